@@ -201,7 +201,7 @@ function openDoor(): { door: Door; work: () => boolean } {
     control.settings[Setting.hotKeys] = HotKeyUser.session;
     for (const shard of indexes) control.hotKeysOf(shard)[0]!.begin({ sampleRatio: 1, slots: undefined });
   }
-  const clock = { now: () => performance.timeOrigin + performance.now(), synchronise: () => undefined } as unknown as Clock;
+  const clock = { now: () => performance.timeOrigin + performance.now(), uptimeMs: () => performance.now() } as unknown as Clock;
   const initialBytes = 2 ** Math.max(24, 27 - Math.floor(Math.log2(shardCount)));
   const keyspaces = indexes.map((shard) => new Keyspace(Arena.create({ initialBytes, maxBytes: 1 << 30 }), new KeyHash(1, 2), { shard, shardCount, databaseCount: 16 }));
   for (const keyspace of keyspaces) keyspace.format();

@@ -37,7 +37,7 @@ export function services(rules: readonly string[]): DoorServices {
   });
   access.setUser('worker', rules);
   return {
-    node: { access } as unknown as DoorServices['node'],
+    node: { access, config: { values: { 'latency-tracking': true, 'latency-target': 50 } } } as unknown as DoorServices['node'],
     authenticationRequired: () => false,
     onConnect: (session) => { if (rules.length > 0) session.authenticate(access.find('worker')!); },
     onDisconnect: () => undefined,

@@ -97,8 +97,10 @@ export class HotKeys {
   }
 
   tell({ keysMax, keptShare, looksWanted }: HotKeyQuestion): HotKeyFigures {
-    const figures = { totals: [...this.totals], byTime: this.byTime.list(keysMax), byBytes: this.byBytes.list(keysMax) };
     const [, runRatio, looks] = this.#ratios as unknown as [number, number, number];
+    // A busy shard looks at a smaller share of its commands, so its figures are scaled before they are added to those of others.
+    const scaled = (keys: HeaviestKeys): HeavyKey[] => keys.list(keysMax).map((key) => ({ ...key, weight: key.weight * runRatio }));
+    const figures = { totals: Array.from(this.totals, (total) => total * runRatio), byTime: scaled(this.byTime), byBytes: scaled(this.byBytes) };
     const nextRatio = Math.max(1, Math.round((runRatio * looks) / looksWanted));
     this.#ratios.set([nextRatio, 0], 1);
     // What is looked at less often from now on has to count as much as before.

@@ -5,7 +5,7 @@
 import { families } from '../families/list.ts';
 
 const coreNames = `
-  acl append asking auth backup bgrewriteaof bgsave bitcount bitfield bitfield_ro bitop bitpos bitrangeintarray bless
+  acl activity append asking auth backup bgrewriteaof bgsave bitcount bitfield bitfield_ro bitop bitpos bitrangeintarray bless
   blmove blmovem blmpop blpop brpop brpoplpush bzmove bzmpop bzpopmax bzpopmin client cluster clusterscan command
   commandlog config copy dbsize debug decr decrby del delex delifeq digest discard dump echo eval eval_ro evalsha
   evalsha_ro exec exists expire expireat expiretime failover fcall fcall_ro flushall flushdb function geoadd geodist

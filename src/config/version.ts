@@ -24,6 +24,7 @@ export const usageText = `Usage: tessera [/path/to/cluster.conf] [options] [-]
        tessera group --help (create, inspect and change groups that fail over)
        tessera memory --help (show what fills the memory, by prefix)
        tessera keys --help (list, delete or expire keys by pattern)
+       tessera doctor --help (find what is wrong with a server, group or cluster)
        tessera backup --help (write a node's data into a file)
        tessera check|import|compare --help (move data in from other servers, and verify the copy)
        tessera archive --help (list and verify a continuous backup)

@@ -36,7 +36,8 @@ function clockProblems({ clockSkewSeconds: seconds }: ArchiveState): Problem[] {
 }
 
 function uploadProblems({ state, error, intervalSeconds, uploadAgeSeconds, lagSeconds }: ArchiveState): Problem[] {
-  const detail = uploadAgeSeconds === null ? '' : `The last upload was ${uploadAgeSeconds} seconds ago.`;
+  const age = uploadAgeSeconds === null ? '' : `The last upload was ${uploadAgeSeconds} seconds ago. `;
+  const detail = `${age}Check archive-url, its credentials and the network to it.`;
   if (error !== '') return [{ code: 'archive-failing', level: 'warning', scope: 'node', summary: `the archive cannot be used: ${error}`, detail }];
   if (state === 'restoring' || lagSeconds <= 2 * intervalSeconds + spareSeconds) return [];
   const summary = state === 'standby' ? `this standby is ${lagSeconds} seconds behind the archive` : `the archive lacks the last ${lagSeconds} seconds`;

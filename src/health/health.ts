@@ -1,37 +1,49 @@
 /**
- * Decides how healthy a node is, for the live page, `/health/ready` and the `status` commands alike. It reads the texts of INFO, CLUSTER INFO
- * and CLUSTER NODES and nothing else, so it works for a Redis or Valkey too.
+ * Decides how healthy a node is, for the live page, `/health/ready`, the `status` commands and `tessera doctor` alike. It needs only the texts
+ * of INFO, CLUSTER INFO and CLUSTER NODES, so it works for a Redis or Valkey too.
  */
 import { archiveProblems, archiveStateOf } from './archive-state.ts';
 import { clusterProblems } from './cluster-problems.ts';
+import { commandProblems } from './command-problems.ts';
 import { groupProblems } from './group-problems.ts';
 import { groupStateOf } from './group-state.ts';
-import { fieldsOf } from './info-fields.ts';
+import { type Fields, fieldsOf } from './info-fields.ts';
+import { loadProblems } from './load-problems.ts';
 import { nodeProblems } from './node-problems.ts';
-import { levels, type Problem } from './problem.ts';
+import { levels, needsRepair, type Problem } from './problem.ts';
+import { latencyProblems, requestLatencyOf } from './request-latency.ts';
+import type { Watch } from './watch.ts';
 
 export interface HealthFacts {
   /** INFO, with at least the `healthSections`. The default sections have them. */
   readonly info: string;
   /** CLUSTER INFO and CLUSTER NODES, for a node of a cluster. */
   readonly cluster?: { readonly info: string; readonly nodes: string } | undefined;
+  /** What has happened in the seconds up to `info`. With it, causes are found in the node's load too. */
+  readonly watch?: Watch;
 }
 
 export interface Health {
   /** Whether clients can be sent to the node: no problem has the level `down`. */
   readonly isReady: boolean;
-  /** Whether nothing needs to be repaired: there is at most advice. */
+  /** Whether nothing needs to be repaired: the node is at most slow, or there is advice. */
   readonly isWell: boolean;
   /** The worst comes first. */
   readonly problems: readonly Problem[];
 }
 
-export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'archive', 'incidents', 'shards'] as const;
+export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'archive', 'tls', 'requests', 'incidents', 'shards'] as const;
 
-export function healthOf({ info, cluster }: HealthFacts): Health {
+/** Problems that have another one as their cause, and so come behind the others of their level. */
+const symptoms = new Set(['slow-requests', 'slow-forwarding', 'doors-busy', 'shards-busy', 'main-thread-busy', 'not-examined']);
+/** What in the load may explain slow requests. */
+const burdens = new Set(['keys-command', 'large-read', 'connection-storm', 'evicting', 'hot-key']);
+
+export function healthOf({ info, cluster, watch }: HealthFacts): Health {
   const fields = fieldsOf(info);
   const [group, archive] = [groupStateOf(fields), archiveStateOf(fields)];
   const found = [
+    ...speedProblems(fields, watch),
     ...nodeProblems(fields),
     ...(archive === undefined ? [] : archiveProblems(archive)),
     ...(group === undefined ? [] : groupProblems(group)),
@@ -39,7 +51,7 @@ export function healthOf({ info, cluster }: HealthFacts): Health {
   ];
   return {
     isReady: found.every(({ level }) => level !== 'down'),
-    isWell: found.every(({ level }) => level === 'advice'),
+    isWell: found.every(({ level }) => !needsRepair(level)),
     problems: worstFirst(found),
   };
 }
@@ -53,6 +65,17 @@ export function findLag(facts: HealthFacts): Problem | undefined {
     level === 'down' || code === 'primary-link-down' || code === 'node-replacing' || (code.startsWith('member-') && nodeId === myself));
 }
 
-export function worstFirst(problems: readonly Problem[]): Problem[] {
-  return problems.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
+export function worstFirst<Found extends Problem>(problems: readonly Found[]): Found[] {
+  return problems.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+function rankOf({ level, code }: Problem): number {
+  return 2 * levels.indexOf(level) + Number(symptoms.has(code));
+}
+
+function speedProblems(info: Fields, watch: Watch | undefined): Problem[] {
+  const ofLatency = latencyProblems(requestLatencyOf(info, watch?.before));
+  const ofLoad = watch === undefined ? [] : [...commandProblems(watch), ...loadProblems(watch)];
+  const lacksCause = ofLatency.some(({ code }) => code === 'slow-requests');
+  return [...ofLoad.map((problem): Problem => (lacksCause && burdens.has(problem.code) ? { ...problem, level: 'slow' } : problem)), ...ofLatency];
 }

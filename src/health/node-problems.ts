@@ -10,12 +10,13 @@ const nearlyFullShare = 0.9;
 const lagSecondsMax = 10;
 /** An incident is reported for this time. */
 const incidentSeconds = 60;
+const certificateDaysMin = 14;
 const seeLog = 'The log of the server says why.';
 
 export function nodeProblems(info: Fields): Problem[] {
   const rejections = (info.get('rejecting_commands') ?? '').split(',');
   return [...ofFiles(info, rejections), ...ofReplication(info, rejections), ...ofMemory(info, rejections), ...ofClients(info, rejections), ...ofThreads(info)]
-    .concat(ofIncidents(info)).filter((found) => found !== false);
+    .concat(ofCertificates(info), ofIncidents(info)).filter((found) => found !== false);
 }
 
 function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {
@@ -80,6 +81,16 @@ function ofThreads(info: Fields): Finding[] {
     areBusy(rowsNamed(info, /^shard\d+$/)) && problem('shards-busy', 'advice', 'the shards are at their limit', 'Raise shards, or look for slow commands.'),
     areBusy(rowsNamed(info, /^door$/)) && problem('main-thread-busy', 'advice', 'the main thread is at its limit', doors.length === 0 ? 'Raise io-threads.' : 'Add nodes.'),
   ];
+}
+
+function ofCertificates(info: Fields): Finding[] {
+  return Object.entries({ server: 'tls-cert-file', client: 'tls-client-cert-file', ca: 'tls-ca-cert-file' }).map(([kind, option]) => {
+    const hours = Number(info.get(`tls_${kind}_cert_expires_in_seconds`)) / 3600;
+    const remedy = `Renew it, and load it with CONFIG SET ${option}, or have tls-auto-reload-interval do so.`;
+    if (hours < 0) return problem('certificate-expired', 'error', `the certificate in ${option} has expired`, `New connections fail. ${remedy}`);
+    const left = hours < 2 ? `${Math.ceil(hours * 60)} minutes` : hours < 48 ? `${Math.floor(hours)} hours` : `${Math.floor(hours / 24)} days`;
+    return hours < 24 * certificateDaysMin && problem('certificate-expiring', 'advice', `the certificate in ${option} expires in ${left}`, remedy);
+  });
 }
 
 function ofIncidents(info: Fields): Finding[] {

@@ -3,10 +3,11 @@
  *
  *   down      the node serves no data
  *   error     some commands fail, or read old data
+ *   slow      commands succeed, and clients wait too long for them
  *   warning   clients notice nothing yet, but something has to be repaired
  *   advice    the node works, and is near a limit
  */
-export const levels = ['down', 'error', 'warning', 'advice'] as const;
+export const levels = ['down', 'error', 'slow', 'warning', 'advice'] as const;
 export type Level = (typeof levels)[number];
 
 export interface Problem {
@@ -17,8 +18,15 @@ export interface Problem {
   readonly scope: 'node' | 'cluster' | 'group';
   /** What is wrong, as a clause in lower case: `the cluster is down`. */
   readonly summary: string;
+  /** The figures that show it, in sentences. */
+  readonly evidence?: string;
   /** What follows from it or what helps, in sentences; may be empty. */
   readonly detail: string;
   /** The member that it is about, if that is a single one: its id in a cluster, its address in a group. */
   readonly nodeId?: string;
+}
+
+/** Whether a problem fails the `status` commands, and holds up a rolling restart. Slowness does not: a restart may be its remedy. */
+export function needsRepair(level: Level): boolean {
+  return level !== 'slow' && level !== 'advice';
 }

@@ -6,20 +6,12 @@ import type { Logger } from '../base/logger.ts';
 import type { Config } from '../config/config.ts';
 import type { Door } from '../door/door.ts';
 import type { PatternUsage } from '../observe/prefixes/report.ts';
+import type { NodeActivity } from '../health/activity.ts';
 import type { Events } from './live/events.ts';
 import type { History } from './live/history.ts';
 
 /** A command with its arguments. */
 export type Words = readonly (string | Uint8Array)[];
-
-/** A key, and its shares in the time and in the traffic of all commands with keys. */
-export interface HotKey {
-  readonly db: number;
-  /** One character for each byte. */
-  readonly name: string;
-  readonly timeShare: number;
-  readonly trafficShare: number;
-}
 
 /** What a scan of all keys has found. Names have one character for each byte, and `isCut` says that one is longer. */
 export interface KeyReport {
@@ -39,8 +31,12 @@ export interface HttpHost {
   readonly access: Pick<AccessControl, 'defaultUser' | 'find'>;
   /** Executes commands in the node's own name, which clients do not see. Resolves with the replies, RESP2 with strings as bytes. */
   ask(...commands: readonly Words[]): Promise<readonly unknown[]>;
-  /** Tells the hottest keys of the last seconds. They are counted from the first call of `look` to `end`. */
-  readonly hotKeys: { look(): readonly HotKey[]; end(): void };
+  /** Slow commands, hot keys and clients, of this node and of its group (server/observe/activity.ts). */
+  readonly activity: {
+    atHand(): NodeActivity;
+    collect(asksOthers: boolean): Promise<NodeActivity[]>;
+    visibleTo(user: string, nodes: readonly NodeActivity[]): NodeActivity[];
+  };
   /** Tells the largest keys. They are searched for while `look` is called every second. */
   readonly largeKeys: { look(): KeyReport };
   /** Tells the memory of the keys that `metrics-key-patterns` names. */

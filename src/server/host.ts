@@ -25,6 +25,8 @@ export interface Host extends Node {
   readonly workers: Workers;
   readonly logControl: LogControl;
   readonly disk: DiskMonitor;
+  /** When the certificates in use expire, by their kind. */
+  readonly certificateEnds: Map<string, number>;
   readonly keySurveys: NodeKeySurveys;
   readonly replication: Node['replication'] & StreamSource & { readonly port: ReplicationPort };
   /** The hidden databases of the shards, in which data is loaded or kept. */

@@ -18,20 +18,20 @@ import { listenPlan, type PlannedPort } from '../socket/listen-plan.ts';
 import { openNodeSocket } from '../socket/node-connection.ts';
 import { tlsServerOptions } from '../socket/tls-settings.ts';
 import type { Host } from './host.ts';
-import type { HotKeyHost } from './observe/hot-keys.ts';
 import { InternalClient } from './doors/internal-client.ts';
 import { LargeKeys } from './observe/large-keys.ts';
 import { PatternUsages } from './observe/pattern-usages.ts';
-import { RecentHotKeys } from './observe/recent-hot-keys.ts';
+import type { Activity } from './observe/activity.ts';
 
 /** What is needed of the node. */
-type Surroundings = HotKeyHost & Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'observer' | 'cluster' | 'keySurveys'>;
+type Surroundings = Pick<Host, 'order' | 'pool' | 'config' | 'clock' | 'door' | 'logger' | 'observer' | 'cluster' | 'keySurveys'>;
 
 const eventPeriodMs = 1000;
 
 export class HttpPort {
   readonly #host: Surroundings;
   readonly #access: AccessControl;
+  readonly #activity: Activity;
   readonly #history = new History();
   readonly #events = new Events();
   #recorders: readonly NodeJS.Timeout[] = [];
@@ -40,7 +40,8 @@ export class HttpPort {
   /** What it listens with now. */
   #values: ConfigValues | undefined;
 
-  constructor(host: Surroundings, access: AccessControl) {
+  constructor(host: Surroundings, access: AccessControl, activity: Activity) {
+    this.#activity = activity;
     this.#host = host;
     this.#access = access;
   }
@@ -117,7 +118,7 @@ export class HttpPort {
     const { config, logger, clock, door } = this.#host;
     return new Door({
       config, logger, clock, door, access: this.#access, history: this.#history, events: this.#events,
-      hotKeys: new RecentHotKeys(this.#host), largeKeys: new LargeKeys(this.#host), patternUsages: new PatternUsages(this.#host),
+      activity: this.#activity, largeKeys: new LargeKeys(this.#host), patternUsages: new PatternUsages(this.#host),
       ask: (...commands) => this.#ask(commands), connectToMember: (id) => this.#connectToMember(id),
     });
   }

@@ -25,6 +25,7 @@ import { followView } from './doors/forwarding.ts';
 import { GroupClients } from './group/group-clients.ts';
 import { HttpPort } from './http-port.ts';
 import { limitClients, openFilesMax } from './descriptor-limit.ts';
+import { noteCertificateEnds } from './certificate-ends.ts';
 import { CertificateWatch } from './certificate-watch.ts';
 import { ClientEviction } from './doors/client-eviction.ts';
 import { checkClusterDirectives } from './cluster/cluster-directives.ts';
@@ -100,7 +101,7 @@ export async function openServer(
   doors.open();
   await threads.open();
   await listeners.open({ ...values });
-  const http = new HttpPort(node, services.guard.access);
+  const http = new HttpPort(node, services.guard.access, server.activity);
   await http.open();
   if (values['cluster-enabled']) {
     await attempt(`open the cluster config file ${resolve(values.dir, values['cluster-config-file'])}`, () => membership.open(replication));
@@ -126,6 +127,9 @@ export async function openServer(
   config.onChange(['port', 'tls-port', 'tcp-keepalive', 'max-new-connections-per-cycle'], (changed) => logged(listeners.reconfigure({ ...changed }), logger));
   config.onChange([...certificateOptions, 'max-new-tls-connections-per-cycle'], (changed) => logged(listeners.renewTls({ ...changed }), logger));
   config.onChange(['http-port', 'tls-http', 'bind', 'maxclients', ...certificateOptions], () => logged(http.open(), logger));
+  noteCertificateEnds(config.values, node.certificateEnds);
+  config.onChange([...certificateOptions, 'tls-client-cert-file', 'tls-port', 'tls-http', 'tls-replication', 'tls-cluster'],
+    (changed) => noteCertificateEnds(changed, node.certificateEnds));
   const certificates = new CertificateWatch(config, logger);
   const everySecond = setInterval(() => {
     const nowMs = clock.now();

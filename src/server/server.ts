@@ -23,6 +23,7 @@ import { type ObservedNode, Observer } from '../observe/observer.ts';
 import { Listeners } from '../socket/listeners.ts';
 import { cutOff } from '../socket/partition.ts';
 import type { Wire } from '../socket/wire/wire.ts';
+import { Activity } from './observe/activity.ts';
 import { CommandRecords } from './observe/command-records.ts';
 import { DoorThreads } from './doors/door-threads.ts';
 import { GroupMembership } from './group/group-membership.ts';
@@ -70,6 +71,7 @@ export interface Server {
   /** The node as its parts and its commands know it. */
   readonly node: Host;
   readonly services: Services;
+  readonly activity: Activity;
   readonly membership: Membership;
   readonly groupMembership: GroupMembership;
   readonly persistence: Persistence;
@@ -85,7 +87,7 @@ export interface Server {
 type KnownNode = Host & ObservedNode & { readonly access: AccessControl; readonly membership: Membership; readonly replication: Replication };
 type LateParts = Pick<KnownNode,
   'door' | 'doors' | 'workers' | 'threads' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'indexes' | 'hotKeys' |
-  'keyWindows' | 'keySurveys' | 'lostSlots' | 'group' | 'membership' | 'messages' | 'tracking'
+  'keyWindows' | 'keySurveys' | 'lostSlots' | 'group' | 'membership' | 'messages' | 'tracking' | 'activity'
 >;
 
 export function makeServer({ config, logger, clock, pool, workerThreads, logControl, wire, onFault, requestStop }: ServerParts): Server {
@@ -104,6 +106,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     get tracking() { return services.news.tracking; },
     get membership() { return membership; },
     get listeners() { return listeners; },
+    get activity() { return activity; },
     get observer() { return observer; },
     get access() { return services.guard.access; },
     get cluster() { return membership.node; },
@@ -131,6 +134,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     disk: new DiskMonitor({ values, logs: pool.effectLogs, logControl, logger }),
     hiddenDatabases: new OneAtATime(),
     connectionsReceived: 0,
+    certificateEnds: new Map(),
     isGroupWide: (name) => findOption(name)?.option.groupWide === true,
     setting: (setting, value) => { control.settings[setting] = value; },
     tell: (news) => services.news.take(news),
@@ -166,6 +170,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
   const hotKeys = new HotKeySession(node);
   const keyWindows = new KeyWindows(node);
   const keySurveys = new NodeKeySurveys(node);
+  const activity = new Activity(node);
   const lostSlots = new LostSlots(node);
   const records = new CommandRecords(node);
   const questions = new ScriptQuestions(node, (call, us) => services.countCall(call, us));
@@ -199,5 +204,5 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     isProtected: () => values['protected-mode'] && node.access.defaultUser.needsNoPassword,
   });
 
-  return { node, services, membership, groupMembership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doors, threads };
+  return { node, services, activity, membership, groupMembership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doors, threads };
 }

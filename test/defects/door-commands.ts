@@ -6,6 +6,7 @@ import type { BrokenCommand } from './break-command.ts';
 
 /** Commands that look at something, or concern the client that sends them, so that there is no state to compare. */
 const plain = [
+  'ACTIVITY',
   'AUTH x', 'ECHO x', 'HELLO 3', 'PING', 'QUIT', 'RESET', 'SELECT 1', 'LASTSAVE', 'INFO everything', 'LOLWUT', 'MONITOR', 'TIME', 'REPLCONF listening-port 5', 'ROLE',
   'WAIT 1 10', 'WAITAOF 0 0 10', 'ASKING', 'READONLY', 'READWRITE', 'DISCARD', 'MULTI', 'UNWATCH', 'PSUBSCRIBE a*', 'PUBLISH a b', 'PUNSUBSCRIBE', 'SPUBLISH a b',
   'SSUBSCRIBE a', 'SUBSCRIBE a b', 'SUNSUBSCRIBE', 'UNSUBSCRIBE', 'CLIENT CACHING yes', 'CLIENT CAPA redirect', 'CLIENT GETNAME', 'CLIENT GETREDIR', 'CLIENT HELP',

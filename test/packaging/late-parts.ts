@@ -57,6 +57,7 @@ const nodeCheckPart = 'src/node-check.js';
 const wordsByPart: Readonly<Record<string, readonly string[]>> = {
   'src/shared/backup-command.js': ['backup', '--help'],
   'src/shared/archive-command.js': ['archive', '--help'],
+  'src/shared/doctor-command.js': ['doctor', '--help'],
   'src/shared/move-command.js': ['import', '--help'],
   'src/shared/data-command.js': ['memory', '--help'],
   'src/shared/group-command.js': ['group', '--help'],

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import type { Server } from './server.ts';
 import { makeTempDir } from './temp-dir.ts';
 
-export type SystemFault = 'syncs-hang' | 'increment-syncs-hang' | 'syncs-beyond-shard-0-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail';
+export type SystemFault =
+  'syncs-hang' | 'syncs-slow' | 'increment-syncs-hang' | 'syncs-beyond-shard-0-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail';
 
 export const canInjectFaults = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
 
@@ -26,6 +27,7 @@ const source = `
   }
   int fsync(int file) {
     hang("syncs-hang");
+    if (access("syncs-slow", F_OK) == 0 && hasInPath(file, ".incr.aof")) usleep(800000);
     if (hasInPath(file, ".incr.aof")) hang("increment-syncs-hang");
     if (!hasInPath(file, "/shard-0/")) hang("syncs-beyond-shard-0-hang");
     if (access("aof-syncs-fail", F_OK) != 0 || !hasInPath(file, "/appendonlydir/")) return 0;

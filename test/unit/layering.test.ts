@@ -62,6 +62,7 @@ const mayKnow: Record<string, readonly string[]> = {
   shard: ['observe'],
   http: ['acl', 'door', 'observe'],
   observe: ['commands'],
+  server: ['health'],
   testing: ['health'],
 };
 

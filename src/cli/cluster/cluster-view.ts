@@ -4,6 +4,7 @@
  */
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import type { Health } from '../../health/health.ts';
+import { needsRepair } from '../../health/problem.ts';
 import { isWitness } from '../replies.ts';
 import type { NodeLine } from '../replies.ts';
 import type { NodeFigures } from './node-figures.ts';
@@ -210,7 +211,7 @@ function nodeProblem({ state, address, failure, figures }: NodeView): string[] {
 function healthProblems(nodes: readonly NodeView[], state: Collected['state']): string[] {
   const told = new Set([...nodes.filter((node) => node.state !== 'ok').map(({ id }) => id), 'slots-unassigned', ...(state === 'ok' ? [] : ['cluster-down'])]);
   return nodes.flatMap(({ address, health }) => (health?.problems ?? []).flatMap(({ level, scope, code, nodeId, summary }) => {
-    if (level === 'advice') return [];
+    if (!needsRepair(level)) return [];
     if (scope === 'node') return [`${address}: ${summary}`];
     if (told.has(nodeId ?? code)) return [];
     told.add(nodeId ?? code);

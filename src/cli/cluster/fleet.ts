@@ -4,6 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { healthOf } from '../../health/health.ts';
+import { needsRepair } from '../../health/problem.ts';
 import { plural } from '../amounts.ts';
 import { addressText } from './cluster-view.ts';
 import { Client, isErrorReply, memberAccess, withClient } from '../connect.ts';
@@ -206,7 +207,7 @@ export class Fleet {
     const members = await this.until((seen) => findUnsettled(seen) ?? findStaleRole(seen) ?? obstacle(seen));
     for (const member of members) {
       if (!answers(member)) this.report.note(silenceText(member));
-      for (const { level, summary } of member.problems) if (level !== 'advice') this.report.note(`${member.name}: ${summary}`);
+      for (const { level, summary } of member.problems) if (needsRepair(level)) this.report.note(`${member.name}: ${summary}`);
     }
     const primaryCount = members.filter((member) => answers(member) && isPrimary(member)).length;
     const replicaCount = members.filter((member) => answers(member) && isReplica(member)).length;

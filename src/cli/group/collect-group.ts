@@ -1,6 +1,6 @@
 /** Collects what `tessera group status` shows: the group as its primary sees it, or else the member that was named, and each member's own figures. */
 import type { GroupMember, GroupState } from '../../health/group-state.ts';
-import type { Problem } from '../../health/problem.ts';
+import { needsRepair, type Problem } from '../../health/problem.ts';
 import { parseAddress, type StatusRequest } from '../arguments.ts';
 import { type Seed, seedName } from '../cluster/collect-cluster.ts';
 import { type Access, type Address, isErrorReply, memberAccess } from '../connect.ts';
@@ -94,7 +94,7 @@ export function statusOf(first: Answer, answers: ReadonlyMap<string, Answer | st
       if (typeof answer === 'string') return isReachable || answer.startsWith(wrongPassword) ? [`${address} cannot be asked from here: ${answer}`] : [];
       if (/WRONGPASS|NOAUTH/.test(answer.group.error)) return [`${address} cannot log in at other members: ${wrongPassword}. Give all the same requirepass and masterauth`];
       // What it says of the group only matters if it serves no clients although there is a primary.
-      const own = answer.health.problems.filter(({ scope, level }) => level !== 'advice' && (scope === 'node' || (level === 'down' && primary !== null)));
+      const own = answer.health.problems.filter(({ scope, level }) => needsRepair(level) && (scope === 'node' || (level === 'down' && primary !== null)));
       return own.map(({ summary }) => `${address}: ${summary}`);
     }),
   ];

@@ -64,6 +64,8 @@ export interface Node extends AnyDoorNode {
   readonly doors: Doors;
   readonly commandIndex: ListedCommands;
   readonly observer: Observer;
+  /** `report` resolves with the JSON of ACTIVITY, as far as the user may see it. */
+  readonly activity: { report(user: string, asksOthers: boolean): Promise<string> };
   readonly commandLogs: Readonly<Record<CommandLogName, CommandLog>>;
   /** The shards' keyspaces, whose counts may be read at any time. */
   readonly pool: { readonly keyspaces: readonly Keyspace[] };

@@ -1,6 +1,7 @@
 /** The family of commands about the server itself. */
 import { acl } from '../acl/rows.ts';
 import type { CommandRow } from '../table/command.ts';
+import { activity } from './activity.ts';
 import { backup } from './backup.ts';
 import { command } from './command.ts';
 import { commandlog, slowlog } from './command-logs.ts';
@@ -20,5 +21,5 @@ import { time } from './time.ts';
 
 export const serverCommands: readonly CommandRow[] = [
   bgrewriteaof, bgsave, lastsave, save,
-  acl, backup, command, commandlog, config, debug, group, hotkeys, info, latency, lolwut, memory, module, monitor, shutdown, slowlog, time,
+  acl, activity, backup, command, commandlog, config, debug, group, hotkeys, info, latency, lolwut, memory, module, monitor, shutdown, slowlog, time,
 ];

@@ -16,6 +16,7 @@ export const observeOptions = {
   'hotkeys-sampling-percentage': integer(1, 1, 100),
   'hotkeys-window-seconds': integer(1, 1, 300),
   'latency-monitor-threshold': integer(0, 0, int64Max),
+  'latency-target': integer(50, 0, int32Max),
   'latency-tracking': yesNo(true),
   'latency-tracking-info-percentiles': percentiles([50, 99, 99.9]),
   'key-memory-histograms': yesNo(false),

@@ -4,20 +4,24 @@
  */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import type { NodeActivity } from '../../health/activity.ts';
 import { healthOf, healthSections, worstFirst } from '../../health/health.ts';
 import { fieldsOf } from '../../health/info-fields.ts';
+import { joinProblems } from '../../health/join-problems.ts';
 import { type Member, membersOf } from '../../health/members.ts';
 import type { Problem } from '../../health/problem.ts';
 import { findSingleCopy } from '../../health/single-copy.ts';
 import type { Login } from '../credentials.ts';
-import type { HttpHost, Words } from '../http-host.ts';
+import type { HttpHost, KeyReport, Words } from '../http-host.ts';
 import { healthFacts } from '../readiness.ts';
 import { allowedOf } from '../rights.ts';
 import { ClusterWatch, loadOf, migrationsCommand, type NodeLoad } from './cluster-watch.ts';
+import { GroupWatch } from './group-watch.ts';
 import { historySections, type Reading } from './history.ts';
 import { type Buckets, bucketsOf, latenciesSince } from './latencies.ts';
 import { migrationsOf, type Move } from './moves.ts';
 import { snapshotOf } from './snapshot.ts';
+import { isVisibleKey } from './visible-keys.ts';
 
 export interface Viewer {
   readonly login: Login;
@@ -38,6 +42,8 @@ const rights = {
   latencies: [['LATENCY', 'HISTOGRAM']],
   slow: [['SLOWLOG', 'GET']],
   hot: [['HOTKEYS', 'GET']],
+  members: [['INFO']],
+  clients: [['CLIENT', 'LIST']],
   keys: [['SCAN', '0'], ['MEMORY', 'USAGE', 'any key']],
   cluster: [['CLUSTER', 'NODES']],
   migrations: [migrationsCommand],
@@ -46,7 +52,10 @@ const rights = {
 
 /** The node in one second. */
 interface Collected {
-  readonly parts: Readonly<Record<'figures' | 'latencies' | 'slow' | 'hot' | 'keys', unknown>>;
+  readonly parts: Readonly<Record<'figures' | 'latencies' | 'members', unknown>>;
+  readonly keys: KeyReport | null;
+  /** This node, and the other members of its group. */
+  readonly nodes: readonly NodeActivity[];
   readonly problems: readonly Problem[];
   readonly load: NodeLoad;
   /** Undefined outside a cluster. */
@@ -59,8 +68,7 @@ const periodMs = 1000;
 const firstPeriodMs = 250;
 /** The sections of INFO that the page needs. The CPU times of `cpu` alone would take a quarter of the time that INFO needs. */
 const sections = ['server', 'commandstats', 'databases', ...healthSections, ...historySections];
-const slowCommandsShown = '8';
-const argumentBytesMax = 60;
+const slowCommandsShown = 8;
 
 export class Collector {
   readonly #host: HttpHost;
@@ -72,6 +80,7 @@ export class Collector {
   /** When dump.rdb was written; null if there is none, and undefined until that is known. */
   #savedAtMs: number | null | undefined;
   #isReadingDisk = false;
+  #group: GroupWatch | undefined;
 
   constructor(host: HttpHost) {
     this.#host = host;
@@ -119,7 +128,7 @@ export class Collector {
     this.#timer = undefined;
     this.#before = undefined;
     this.#savedAtMs = undefined;
-    this.#host.hotKeys.end();
+    this.#group = undefined;
   }
 
   /** Looks at the file itself, since INFO counts the start of the process as a snapshot. */
@@ -132,11 +141,13 @@ export class Collector {
   }
 
   async #collect(): Promise<Collected> {
-    const { ask, clock, config, door, hotKeys, largeKeys } = this.#host;
+    const { activity, ask, clock, config, door, largeKeys } = this.#host;
+    const group = config.values.group.length === 0 ? undefined : this.#group ??= new GroupWatch(this.#host);
+    void group?.refresh();
     const facts = await healthFacts(this.#host, sections);
     const reading = { fields: fieldsOf(facts.info), atMs: clock.uptimeMs() };
     // Outside a cluster the last one would fail, and count as an error each second.
-    const [histogram, slow, migrations] = await ask(['LATENCY', 'HISTOGRAM'], ['SLOWLOG', 'GET', slowCommandsShown], ...(facts.cluster === undefined ? [] : [migrationsCommand]));
+    const [histogram, migrations] = await ask(['LATENCY', 'HISTOGRAM'], ...(facts.cluster === undefined ? [] : [migrationsCommand]));
     const now = { reading, buckets: bucketsOf(histogram) };
     const before = this.#before ?? now;
     this.#before = now;
@@ -144,15 +155,16 @@ export class Collector {
     const savedSecondsAgo = typeof this.#savedAtMs === 'number' ? (clock.now() - this.#savedAtMs) / 1000 : this.#savedAtMs;
     // A look at a witness's keys would only start a thread for its shard.
     const hasKeys = !door.loading && !config.values.witness;
+    const own = [...healthOf(facts).problems, ...findSingleCopy(facts)].map((problem) => ({ ...problem, node: '' }));
     return {
       parts: {
         figures: { ...snapshot, savedSecondsAgo, events: this.#host.events.recent },
         latencies: latenciesSince(now.buckets, before.buckets),
-        slow: slowCommandsOf(slow),
-        hot: hasKeys ? hotKeys.look() : null,
-        keys: hasKeys ? largeKeys.look() : null,
+        members: group?.loads,
       },
-      problems: worstFirst([...healthOf(facts).problems, ...findSingleCopy(facts)]),
+      keys: hasKeys ? largeKeys.look() : null,
+      nodes: [{ ...group?.nodes[0], ...activity.atHand() }, ...group?.nodes.slice(1) ?? []],
+      problems: joinProblems([...own, ...group?.problems ?? []]),
       load: { ...loadOf(reading.fields), commandsPerSecond: snapshot.point.commands },
       members: facts.cluster === undefined ? undefined : membersOf(facts.cluster.nodes),
       migrations: migrationsOf(migrations),
@@ -160,14 +172,18 @@ export class Collector {
   }
 
   /** Rights are asked for each time, since they may change. */
-  async #tell({ login, viewers, watch }: Audience, { parts, problems, load, members, migrations }: Collected): Promise<void> {
+  async #tell({ login, viewers, watch }: Audience, { parts, keys, nodes, problems, load, members, migrations }: Collected): Promise<void> {
     const allowed = new Set<Words>(await allowedOf(this.#host, login.user, Object.values(rights).flat()));
     const may = (part: string): boolean => rights[part as keyof typeof rights].every((command) => allowed.has(command));
     if (viewers.size === 0) return;
     watch.asksMigrations = may('migrations');
     const seen = members !== undefined && may('figures') && may('cluster') ? watch.look(load, members, migrations) : undefined;
+    const named = {
+      ...joinedActivity(this.#host.activity.visibleTo(login.user, nodes)),
+      keys: keys && { ...keys, largest: keys.largest.filter(({ db, name }) => isVisibleKey(this.#host.access.find(login.user), db, name)) },
+    };
     const frame = {
-      ...Object.fromEntries(Object.entries(parts).filter(([part]) => may(part))),
+      ...Object.fromEntries(Object.entries({ ...parts, ...named }).filter(([part]) => may(part))),
       ...(may('figures') ? { problems: merged(problems, seen?.problems ?? []) } : {}),
       cluster: seen?.picture,
       isMember: members !== undefined,
@@ -191,10 +207,15 @@ function merged(own: readonly Problem[], others: readonly Problem[]): Problem[] 
   return worstFirst([...own, ...others.filter((problem) => !isKnown(problem))]);
 }
 
-/** Words have one character for each byte. */
-function slowCommandsOf(reply: unknown): readonly object[] {
-  return (reply as readonly (readonly unknown[])[]).map(([, atSeconds, us, words]) => ({
-    atSeconds: Number(atSeconds), us: Number(us),
-    words: (words as readonly Buffer[]).map((word) => word.toString('latin1', 0, argumentBytesMax) + (word.length > argumentBytesMax ? '...' : '')),
-  }));
+/** Makes one list of each kind, in which every entry names its member. Outside a group the page asks for clients by itself. */
+function joinedActivity(nodes: readonly NodeActivity[]): Record<'slow' | 'hot' | 'clients', unknown> {
+  const joined = <Entry>(of: (node: NodeActivity) => readonly Entry[] | undefined): (Entry & { member: string })[] =>
+    nodes.flatMap((node) => (of(node) ?? []).map((entry) => ({ ...entry, member: node.address })));
+  const count = nodes.reduce((sum, { clients }) => sum + (clients?.count ?? 0), 0);
+  return {
+    slow: joined(({ slow }) => slow).toSorted((a, b) => b.atSeconds - a.atSeconds).slice(0, slowCommandsShown)
+      .map(({ atSeconds, figure, words, client, member }) => ({ atSeconds, us: figure, words, client, member })),
+    hot: joined(({ hot }) => hot),
+    clients: nodes[0]!.clients && { count, notable: joined(({ clients }) => clients?.notable) },
+  };
 }

@@ -16,6 +16,8 @@ export interface Point {
   readonly redirects: number;
   /** The mean time of execution; null without commands. */
   readonly commandUs: number | null;
+  /** The mean time from the read of a request to its reply; null without requests. */
+  readonly requestUs: number | null;
   /** The share of reads that found their key; null without reads. */
   readonly hitPercent: number | null;
   readonly receivedBytes: number;
@@ -26,7 +28,7 @@ export interface Point {
 }
 
 export const historyPeriodMs = 5000;
-export const historySections = ['clients', 'memory', 'stats', 'errorstats', 'keyspace'] as const;
+export const historySections = ['clients', 'memory', 'stats', 'errorstats', 'requeststats', 'keyspace'] as const;
 export const redirectKinds = ['MOVED', 'ASK'];
 const pointsMax = 3_600_000 / historyPeriodMs;
 
@@ -47,9 +49,11 @@ export function pointOf(now: Reading, before: Reading): Point {
   const rate = (name: string): number => rateOf(now, before, name);
   const redirects = redirectKinds.reduce((sum, kind) => sum + rateOf(now, before, `errorstat_${kind}`, 'count'), 0);
   const [commands, hits, misses] = [rate('total_commands_processed'), rate('keyspace_hits'), rate('keyspace_misses')];
+  const requests = rateOf(now, before, 'requeststat_total', 'count');
   return {
     atMs: now.atMs, commands, errors: Math.max(0, rate('total_error_replies') - redirects), redirects,
     commandUs: commands === 0 ? null : rate('eventloop_duration_cmd_sum') / commands,
+    requestUs: requests === 0 ? null : rateOf(now, before, 'requeststat_total', 'usec') / requests,
     hitPercent: hits + misses === 0 ? null : (100 * hits) / (hits + misses),
     receivedBytes: rate('total_net_input_bytes'), sentBytes: rate('total_net_output_bytes'),
     usedBytes: Number(now.fields.get('used_memory')), keys: sumOfDatabases(now.fields, 'keys'), clients: Number(now.fields.get('connected_clients')),

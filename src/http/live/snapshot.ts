@@ -3,6 +3,7 @@ import { type ArchiveState, archiveStateOf } from '../../health/archive-state.ts
 import { type GroupState, groupStateOf } from '../../health/group-state.ts';
 import { type Fields, pairsOf, rowsNamed } from '../../health/info-fields.ts';
 import { type Point, pointOf, rateOf, type Reading, redirectKinds, sumOfDatabases } from './history.ts';
+import { type WaitFigures, waitFiguresOf } from './waits.ts';
 
 export interface CommandFigures {
   readonly name: string;
@@ -23,6 +24,7 @@ export interface DatabaseFigures {
 export interface Snapshot {
   readonly node: { readonly version: string; readonly role: string; readonly mode: string; readonly port: string; readonly uptimeSeconds: number };
   readonly point: Point;
+  readonly waits: WaitFigures;
   readonly expiring: number;
   /** The databases that have keys. */
   readonly databases: readonly { readonly db: number; readonly keys: number }[];
@@ -54,6 +56,7 @@ export function snapshotOf(now: Reading, before: Reading): Snapshot {
   return {
     node: { version: text('tessera_version'), role: text('role'), mode: text('redis_mode'), port: text('tcp_port'), uptimeSeconds: number('uptime_in_seconds') },
     point: pointOf(now, before),
+    waits: waitFiguresOf(fields),
     expiring: sumOfDatabases(fields, 'expires'),
     databases: namesAfter(fields, 'db').map((db) => ({ db: Number(db), keys: Number(pairsOf(text(`db${db}`)).get('keys')) })),
     databaseUse: namesAfter(fields, 'database_').map((db) => databaseFiguresOf(Number(db), pairsOf(text(`database_${db}`)))),

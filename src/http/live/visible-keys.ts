@@ -9,7 +9,12 @@ export function withVisibleKeys(reply: Buffer, user: User | undefined, db: numbe
   const value = selectors.some(({ hasAllKeys }) => hasAllKeys) ? undefined : valueOf(reply);
   if (!Array.isArray(value)) return reply;
   const [cursor, names] = value as [Buffer, Buffer[]];
-  const patterns = selectors.flatMap(({ keys }) => keys);
-  const visible = names.filter((name) => patterns.some((pattern) => pattern.matches(name, 0, name.length)));
+  const visible = names.filter((name) => isVisibleKey(user, db, name.toString('latin1')));
   return Buffer.concat([Buffer.from(`*2\r\n$${cursor.length}\r\n${String(cursor)}\r\n`), encodeWords(visible)]);
+}
+
+export function isVisibleKey(user: User | undefined, db: number, name: string): boolean {
+  const bytes = Buffer.from(name, 'latin1');
+  return (user?.selectors ?? []).some(({ databases, hasAllKeys, keys }) =>
+    databases?.has(db) !== false && (hasAllKeys || keys.some((pattern) => pattern.matches(bytes, 0, bytes.length))));
 }

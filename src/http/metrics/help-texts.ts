@@ -288,6 +288,13 @@ const tessera = textsOf('tessera_', `
   group_member_can_vote 0 if a member that answers cannot write its votes to disk.
   group_member_can_write 0 if a member that answers cannot write its data to disk. Witnesses are left out.
   group_member_lag_bytes Bytes of the replication stream that a member has not acknowledged.
+  request_duration_seconds Time from the read of a request to the write of its reply, estimated from a sample.
+  request_wait_seconds The part of that time that has one cause, for the requests that have such a part.
+  replica_confirmation_seconds Time that an in-sync replica takes to confirm writes.
+  slow_requests_total Requests that took latency-target or longer.
+  slow_request_wait_seconds_total The time of those requests, by cause.
+  forwarded_commands_total Commands that were passed on to another node.
+  certificate_expires_in_seconds Time until a certificate in use expires.
   slot_key_count Keys of a slot, for the slots with the most.
   slot_memory_bytes Memory of a slot's keys.
   slot_cpu_usec Execution time of a slot's commands, in microseconds.

@@ -4,6 +4,7 @@ import { type GroupState, groupStateOf } from '../../health/group-state.ts';
 import { type Fields, fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import { counters, gauges } from './exporter-names.ts';
 import type { Exposition, Labels } from './exposition.ts';
+import { addRequestLatency } from './latency-metrics.ts';
 
 /** Adds the figures of INFO, and yields after each field. `atSeconds` is the time of the answer. */
 export function* addInfo(metrics: Exposition, text: string, atSeconds: number): Generator<undefined, void> {
@@ -69,6 +70,9 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
   [/^cluster_(.+)/, (metrics, name, value) => metrics.add('gauge', `redis_cluster_${name}`, numberOf(value))],
   [/^cmdstat_(.+)/, addCommand],
   [/^latency_percentiles_usec_(.+)/, addPercentiles],
+  [/^requeststat_(.+)/, addRequestLatency],
+  [/^total_forwarded_commands()$/, (metrics, _, value) => metrics.add('counter', 'tessera_forwarded_commands_total', numberOf(value))],
+  [/^tls_(.+)_cert_expires_in/, (metrics, kind, value) => metrics.add('gauge', 'tessera_certificate_expires_in_seconds', numberOf(value), { kind })],
   [/^errorstat_(.+)/, (metrics, err, value) => metrics.add('counter', 'redis_errors_total', numberOf(pairsOf(value).get('count')), { err })],
   [/^(db\d+)$/, addDatabase],
   [/^database_(\d+)$/, addDatabaseMemory],

@@ -1,5 +1,6 @@
-/** The view of clients: those who sent and received the most. */
+/** The view of clients: those who sent and received the most, at any member of the group. */
 import { byId, failure, make, note, show, table } from './elements.js';
+import { latestFrame } from './live.js';
 import { call } from './redis.js';
 import { count, longTime, size } from './units.js';
 
@@ -16,9 +17,7 @@ export async function showClients() {
   const isOpen = () => !view.hidden && opening === openings;
   while (isOpen()) {
     try {
-      const clients = String(await call({ db: 0, node: '' }, 'CLIENT', 'LIST')).trim().split('\n').map(readClient);
-      const busiest = clients.toSorted((a, b) => traffic(b) - traffic(a)).slice(0, clientsShown);
-      show(place, draw(busiest, clients.length));
+      show(place, draw((await latestFrame()).clients ?? await listClients()));
     } catch (error) {
       show(place, [failure(error)]);
     }
@@ -26,28 +25,38 @@ export async function showClients() {
   }
 }
 
+/** Resolves with this node's clients, in the form of health/activity.ts. */
+async function listClients() {
+  const notable = String(await call({ db: 0, node: '' }, 'CLIENT', 'LIST')).trim().split('\n').map(readClient).map((client) => ({
+    address: client.addr, name: client.name, user: client.user, command: client.cmd === 'NULL' ? '' : client.cmd,
+    ageSeconds: Number(client.age), idleSeconds: Number(client.idle),
+    sentBytes: Number(client['tot-net-in']), receivedBytes: Number(client['tot-net-out']), unreadBytes: Number(client.omem),
+  }));
+  return { count: notable.length, notable };
+}
+
 /** @param {string} line */
 function readClient(line) {
   return Object.fromEntries(line.split(' ').map((pair) => [pair.slice(0, pair.indexOf('=')), pair.slice(pair.indexOf('=') + 1)]));
 }
 
-/** @param {Record<string, string>} client */
-function traffic(client) {
-  return Number(client['tot-net-in']) + Number(client['tot-net-out']);
+/** @param {any} client */
+function traffic({ sentBytes, receivedBytes, unreadBytes }) {
+  return sentBytes + receivedBytes + unreadBytes;
 }
 
-/**
- * @param {Record<string, string>[]} busiest
- * @param {number} total
- */
-function draw(busiest, total) {
+/** @param {{ count: number, notable: any[] }} clients */
+function draw({ count: total, notable }) {
+  const busiest = notable.toSorted((a, b) => traffic(b) - traffic(a)).slice(0, clientsShown);
+  const isGroup = busiest.some(({ member }) => member);
   const rows = busiest.map((client) => [
-    make('code', {}, client.addr ?? ''), client.name ?? '', client.user ?? '',
-    make('code', {}, client.cmd === 'NULL' ? '–' : (client.cmd ?? '').replace('|', ' ')),
-    longTime(Number(client.age)), longTime(Number(client.idle)), size(Number(client['tot-net-in'])), size(Number(client['tot-net-out'])),
+    make('code', {}, client.address), ...(isGroup ? [client.member] : []), client.name, client.user,
+    make('code', {}, client.command.replace('|', ' ') || '–'),
+    longTime(client.ageSeconds), longTime(client.idleSeconds), size(client.sentBytes), size(client.receivedBytes), size(client.unreadBytes),
   ]);
   return [
-    make('h2', {}, 'Clients'), table(['Address', 'Name', 'User', 'Last command', 'Connected', 'Idle', 'Sent>', 'Received>'], rows),
+    make('h2', {}, 'Clients'),
+    table(['Address', ...(isGroup ? ['Member'] : []), 'Name', 'User', 'Last command', 'Connected', 'Idle', 'Sent>', 'Received>', 'Unread>'], rows),
     note(total > busiest.length ? `The ${count(busiest.length)} with the most traffic of ${count(total)}.` : `${count(total)} in all.`),
   ];
 }

@@ -8,6 +8,7 @@ import { keyLink } from './route.js';
 import { showTiles } from './tiles.js';
 import { typeName } from './types.js';
 import { count, counted, longTime, percent, rate, shortTime, size } from './units.js';
+import { drawWaits } from './waits.js';
 
 const kinds = 6;
 
@@ -21,7 +22,8 @@ export function showOverview(frame) {
   if (figures) showTiles(frame);
   const panels = {
     cluster: cluster && drawCluster(cluster, frame.problems),
-    group: figures?.group && drawGroup(figures.group),
+    group: figures?.group && drawGroup(figures.group, frame.members),
+    waits: figures && drawWaits(frame),
     threads: figures && drawThreads(figures.threads),
     memory: (figures || keys) && [...(keys ? drawTypes(keys) : []), ...(figures ? [...drawDatabases(figures.databaseUse), ...drawShards(figures)] : [])],
     commands: figures && drawCommands(figures.commands),
@@ -91,10 +93,14 @@ function drawErrors(errors) {
 /** @param {any[]} commands */
 function drawSlow(commands) {
   if (commands.length === 0) return [note('None so far. SLOWLOG records what takes longer than slowlog-log-slower-than.')];
-  return [table(['When', 'Took>', 'Command…'], commands.map(({ atSeconds, us, words }) => {
+  return [table(['When', 'Took>', 'Command…', 'Client…'], commands.map(({ atSeconds, us, words, client, member }) => {
     const [at, line] = [new Date(atSeconds * 1000), exact(words.join(' '))];
     const when = at.toDateString() === new Date().toDateString() ? at.toLocaleTimeString() : at.toLocaleDateString();
-    return [make('time', { title: at.toLocaleString() }, when), shortTime(us), make('span', { title: line.textContent ?? '' }, line)];
+    const who = [client.address, client.name, client.user && `user ${client.user}`].filter((part) => part).join(', ');
+    return [
+      make('time', { title: at.toLocaleString() }, when), shortTime(us), make('span', { title: line.textContent ?? '' }, line),
+      make('span', { title: member === '' ? who : `${who}; executed on ${member}` }, who),
+    ];
   }))];
 }
 
@@ -107,8 +113,10 @@ function drawEvents(events) {
 /** @param {any[]} keys */
 function drawHot(keys) {
   if (keys.length === 0) return [note('No key stands out.')];
-  const rows = keys.map((key) => [keyLink(key), percent(key.timeShare), percent(key.trafficShare)]);
-  return [table(['Key…', 'Time>', 'Traffic>'], rows), note('Their shares in the last seconds.')];
+  return [...new Set(keys.map(({ member }) => member))].flatMap((member) => {
+    const rows = keys.filter((key) => key.member === member).map((key) => [keyLink(key), percent(key.timeShare), percent(key.trafficShare)]);
+    return [table(['Key…', 'Time>', 'Traffic>'], rows), note(`Their shares in the last seconds${member === '' ? '' : ` on ${member}`}.`)];
+  });
 }
 
 /** @param {{ largest: any[], keyCount: number, isDone: boolean, ageSeconds: number }} keys */

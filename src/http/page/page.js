@@ -12,7 +12,7 @@ import { currentRoute } from './route.js';
 import { prepareTiles } from './tiles.js';
 import { longTime } from './units.js';
 
-/** @typedef {{ level: string, summary: string, detail: string }} Problem as in health/problem.ts */
+/** @typedef {{ level: string, summary: string, evidence?: string, detail: string }} Problem as in health/problem.ts */
 
 /** @type {Record<string, () => unknown>} What opens each view. */
 const views = { overview: () => undefined, keys: showKeys, clients: showClients, console: showConsole, indexes: showIndexes, prefixes: showPrefixes };
@@ -63,8 +63,8 @@ function showNode({ role, mode, port, uptimeSeconds, version }, groupRole) {
 /** @param {Problem[]} problems */
 function showState(problems) {
   document.title = `${problems.some(({ level }) => level !== 'advice' && level !== 'unknown') ? '! ' : ''}${nodeName} – Tessera`;
-  show(byId('state'), problems.length === 0 ? [make('p', {}, 'All is well.')] : problems.map(({ level, summary, detail }) => (
-    make('p', { class: level }, make('b', {}, `${summary.replace(/^[a-z]+ /, (word) => word[0]?.toUpperCase() + word.slice(1))}.`), ` ${detail}`))));
+  show(byId('state'), problems.length === 0 ? [make('p', {}, 'All is well.')] : problems.map(({ level, summary, evidence = '', detail }) => (
+    make('p', { class: level }, make('b', {}, `${summary.replace(/^[a-z]+ /, (word) => word[0]?.toUpperCase() + word.slice(1))}.`), ` ${evidence} ${detail}`))));
 }
 
 function changeView() {

@@ -17,8 +17,8 @@ const tiles = [
   },
   { title: 'Errors a second', value: (point) => point.errors, format: rate, axis: brief, remark: errorsRemark, isTrouble: true },
   {
-    title: 'Mean latency', value: (point) => point.commandUs, format: shortTime,
-    remark: ({ latencies }) => (latencies ? `p50 ${shortTime(latencies.medianUs)}, p99 ${shortTime(latencies.p99Us)}` : ''),
+    title: 'Mean latency', value: (point) => point.requestUs, format: shortTime,
+    remark: ({ figures: { waits: { total } } }) => (total ? `p50 ${shortTime(total.medianUs)}, p99 ${shortTime(total.p99Us)}` : ''),
   },
   {
     title: 'Traffic a second', value: (point) => point.receivedBytes + point.sentBytes, format: size,

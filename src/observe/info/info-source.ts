@@ -98,6 +98,8 @@ export interface InfoSource {
   /** The service manager that started the process, or `no`. */
   readonly supervisedBy: string;
   readonly startedMs: number;
+  /** When the certificates in use expire, by their kind: `server`, `client` or `ca`. */
+  readonly certificateEnds?: ReadonlyMap<string, number>;
   readonly logControl: Pick<LogControl, 'refusal' | 'keeper' | 'slowSyncCount'>;
   readonly disk?: { readonly isStalled: boolean; readonly holdsReplies: boolean };
   readonly pool: {

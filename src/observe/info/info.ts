@@ -15,6 +15,7 @@ import { keySizeFields } from './keysizes-section.ts';
 import { memoryFields } from './memory-section.ts';
 import { persistenceFields } from './persistence-section.ts';
 import { replicationFields } from './replication-section.ts';
+import { requestFields, requestStatFields } from './requests-section.ts';
 import type { Field, InfoContext, Section } from './section.ts';
 import { clusterFields, cpuFields, hotKeyFields, serverFields } from './server-section.ts';
 import { shardFields } from './shards-section.ts';
@@ -40,6 +41,7 @@ const sections: readonly Section[] = [
     title: 'Archive', names: ['archive'], isDefault: true, isThere: ({ replication }) => replication.archive !== undefined,
     fields: ({ replication }) => archiveFields(replication.archive!.figures()),
   },
+  { title: 'TLS', names: ['tls'], isDefault: true, isThere: (context) => certificateFields(context).length > 0, fields: certificateFields },
   { title: 'CPU', names: ['cpu'], isDefault: true, fields: cpuFields },
   { title: 'Hotkeys', names: ['hotkeys'], isDefault: true, fields: hotKeyFields },
   { title: 'Modules', names: ['modules', 'module_list'], isDefault: true, fields: () => modules },
@@ -47,6 +49,8 @@ const sections: readonly Section[] = [
   { title: 'Commandstats', names: ['commandstats'], isDefault: false, fields: commandFields },
   { title: 'Errorstats', names: ['errorstats'], isDefault: true, fields: errorFields },
   { title: 'Latencystats', names: ['latencystats'], isDefault: false, fields: latencyFields },
+  { title: 'Requests', names: ['requests'], isDefault: true, fields: requestFields },
+  { title: 'Requeststats', names: ['requeststats'], isDefault: false, fields: requestStatFields },
   { title: 'Cluster', names: ['cluster'], isDefault: true, fields: clusterFields },
   { title: 'Databases', names: ['databases'], isDefault: true, fields: databaseFields },
   { title: 'Keyspace', names: ['keyspace'], isDefault: true, fields: keyspaceFields },
@@ -86,6 +90,10 @@ function chosenSections(wanted: readonly string[], context: InfoContext): Sectio
 
 function passwordFields({ source: { config, access } }: InfoContext): readonly Field[] {
   return access !== undefined && isPasswordIgnored(config.values, access) ? [['requirepass_ignored', 1]] : [];
+}
+
+function certificateFields({ source, nowMs }: InfoContext): readonly Field[] {
+  return Array.from(source.certificateEnds ?? [], ([kind, endMs]) => [`tls_${kind}_cert_expires_in_seconds`, Math.floor((endMs - nowMs) / 1000)]);
 }
 
 /** Each kind has its fields once it has happened. */

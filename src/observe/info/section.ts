@@ -2,6 +2,7 @@
 import type { CommandStatistics } from '../command-statistics.ts';
 import type { ReplicationFigures } from '../replication-figures.ts';
 import type { LogSizes } from '../log-sizes.ts';
+import type { RequestLatencies } from '../request-latencies.ts';
 import type { Sampler } from '../sampler.ts';
 import type { Traffic } from '../traffic.ts';
 import type { InfoSource } from './info-source.ts';
@@ -13,6 +14,7 @@ export interface InfoContext {
   readonly sampler: Sampler;
   readonly traffic: Traffic;
   readonly commands: CommandStatistics;
+  readonly requests: RequestLatencies;
   readonly logSizes: LogSizes;
   readonly replication: ReplicationFigures;
   readonly nowMs: number;

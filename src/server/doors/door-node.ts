@@ -11,6 +11,7 @@ import type { LogControl } from '../../effects/log-control.ts';
 import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
 import type { ForwardingView, GroupRoute } from '../../forward/view.ts';
 import type { Party } from '../../door/throttle.ts';
+import type { Clients } from '../../health/activity.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
 
@@ -36,6 +37,7 @@ export interface NodeTasks extends DoorTasks, ForwardingTasks {
   /** Returns the addresses and users that were too fast. */
   throttled(): Pick<Party, 'kind' | 'name' | 'connectionCount' | 'commandCount'>[];
   resetThrottled(): void;
+  notableClients(): Clients;
   /** Returns the clients that count for maxmemory-clients. */
   clientSizes(): { readonly id: number; readonly bytes: number; readonly noEvict: boolean }[];
 }

@@ -10,6 +10,7 @@ import type { NewsDesk } from '../../messages/news-desk.ts';
 import type { DoorForwarding } from './forwarding.ts';
 import { runInternally } from './internal-client.ts';
 import { countsForLimit } from './client-figures.ts';
+import { clientsOf } from './notable-clients.ts';
 import type { DoorNode, NodeTasks } from './door-node.ts';
 
 export interface TaskParts {
@@ -73,6 +74,7 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
     throttled: () => node.door.throttle.throttled().map(({ kind, name, connectionCount, commandCount }) => ({ kind, name, connectionCount, commandCount })),
     resetThrottled: () => node.door.throttle.resetCounts(),
     clientSizes: () => [...node.door.sessions].filter(countsForLimit).map((session) => ({ id: session.id, bytes: clientBytes(session), noEvict: session.modes.noEvict })),
+    notableClients: () => clientsOf(node.door.sessions.clients(), node.clock.now()),
     ...forwarding.tasks,
   };
 }

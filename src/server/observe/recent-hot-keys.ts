@@ -1,7 +1,7 @@
-/** The hottest keys of the last seconds, for the live page. What is older counts less and less. */
+/** The hottest keys of the last seconds, for the live page and ACTIVITY. What is older counts less and less. */
 import type { HeavyKey } from '../../channel/heaviest-keys.ts';
 import { type HotKeyQuestion, HotKeyTotal, HotKeyUser } from '../../channel/hot-keys.ts';
-import type { HotKey } from '../../http/http-host.ts';
+import type { HotKey } from '../../health/activity.ts';
 import { HotKeyCounts, type HotKeyHost } from './hot-keys.ts';
 
 /** So few commands are enough to see keys that stand out, and cost next to nothing. */
@@ -23,6 +23,10 @@ export class RecentHotKeys {
 
   constructor(host: HotKeyHost) {
     this.#counts = new HotKeyCounts(host, HotKeyUser.livePage);
+  }
+
+  get latest(): readonly HotKey[] {
+    return this.#latest;
   }
 
   /** Returns what the shards told last. It does not wait for them, since one may be busy. */

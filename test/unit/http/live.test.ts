@@ -61,10 +61,10 @@ test('all viewers share what is asked, each gets the history once, and without o
   vi.useFakeTimers();
   const asked: string[] = [];
   const replies: Record<string, unknown> = { INFO: Buffer.from('role:master'), ACL: Buffer.from('OK') };
-  const hotKeys = { look: () => [], end: vi.fn<() => void>() };
+  const activity = { atHand: () => asked.push('hot keys'), visibleTo: () => [{}] };
   const host = {
-    hotKeys, largeKeys: { look: () => ({}) }, history: { points: [] }, events: { recent: [] }, door: { loading: false },
-    config: { values: { 'cluster-enabled': false, dir: '.', dbfilename: 'none.rdb' } }, clock: { now: () => Date.now(), uptimeMs: () => performance.now() },
+    activity, largeKeys: { look: () => ({ largest: [] }) }, history: { points: [] }, events: { recent: [] }, door: { loading: false },
+    config: { values: { group: [], dir: '.', dbfilename: 'none.rdb' } }, clock: { now: () => Date.now(), uptimeMs: () => performance.now() },
     ask: async (...commands: string[][]) => {
       asked.push(...commands.map(([name]) => name!));
       return commands.map(([name]) => replies[name!] ?? []);
@@ -81,8 +81,7 @@ test('all viewers share what is asked, each gets the history once, and without o
   await vi.advanceTimersByTimeAsync(1500);
   const count = asked.length;
   await vi.advanceTimersByTimeAsync(10_000);
-  // A collector that went on would also end the counting of hot keys again and again.
-  expect([asked.length, hotKeys.end.mock.calls.length]).toEqual([count, 1]);
+  expect(asked.length).toBe(count);
   join(0);
   await vi.advanceTimersByTimeAsync(300);
   expect(received.map(({ length }) => length)).toEqual([4, 3]);

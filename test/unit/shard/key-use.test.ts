@@ -103,6 +103,8 @@ test(`the live page looks at as many commands as it wants, and what it saw befor
   const weightOf = (name: string): number => next.byBytes.find((key) => Buffer.from(key.name).toString() === name)!.weight;
   expect(weightOf('a') / weightOf('b')).toBeGreaterThan(0.25);
   expect(weightOf('a') / weightOf('b')).toBeLessThan(1);
+  // The figures stand for all commands, so they can be added to those of a shard with another ratio.
+  expect(weightOf('b')).toBeGreaterThan(first.byBytes[0]!.weight / 3);
   expect(page.runRatio).toBeGreaterThan(10);
   expect(page.runRatio).toBeLessThan(40);
 });
