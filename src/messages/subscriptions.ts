@@ -4,7 +4,13 @@ import { Topic } from '../channel/audience.ts';
 export const SubscriptionKind = { channel: Topic.channel, pattern: Topic.pattern, shardChannel: Topic.shardChannel } as const;
 export type SubscriptionKind = (typeof SubscriptionKind)[keyof typeof SubscriptionKind];
 
+/** Returns about the memory that a client's channel, pattern, tracked prefix or watched key takes, with its places in tables. */
+export function bytesOfName(name: string): number {
+  return name.length + 64;
+}
+
 export class Subscriptions {
+  usedBytes = 0;
   readonly #names = [new Set<string>(), new Set<string>(), new Set<string>()] as const;
 
   get channels(): ReadonlySet<string> {
@@ -37,11 +43,14 @@ export class Subscriptions {
     const names = this.#names[kind];
     if (names.has(name)) return false;
     names.add(name);
+    this.usedBytes += bytesOfName(name);
     return true;
   }
 
   /** False if there was none. */
   remove(kind: SubscriptionKind, name: string): boolean {
-    return this.#names[kind].delete(name);
+    if (!this.#names[kind].delete(name)) return false;
+    this.usedBytes -= bytesOfName(name);
+    return true;
   }
 }

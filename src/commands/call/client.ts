@@ -38,6 +38,8 @@ export interface Client {
   readonly transaction: { readonly count: number; readonly byteLength: number } | undefined;
   /** The keys that the client watches, with their databases. */
   readonly watchedKeys: ReadonlySet<string>;
+  /** The memory that its watches take until they are ended. */
+  readonly watchedBytes: number;
   /** Whether a key that the client watches has been changed, so that EXEC will fail. */
   readonly isWatchBroken: boolean;
   /** The replies that came before their turn and are kept, in bytes. */

@@ -3,6 +3,7 @@
  * fields of Redis in its order. `fd` is left out where the system does not tell it; redir is that of a client that never
  * redirects.
  */
+import { bytesOfName } from '../../messages/subscriptions.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import type { Client } from '../call/client.ts';
 import type { AnyDoorCall } from '../call/door-call.ts';
@@ -116,9 +117,16 @@ function fieldsOf(
 }
 
 /** Returns the bytes that a client takes, without those that are kept for every one. */
-export function clientBytes({ connection, replies, transaction, wait: { held } }: Client, argumentBytes = bytesOf(held)): number {
-  const { input, output, heldBytes } = connection;
-  return heldBytes + input.capacityBytes + argumentBytes + (transaction?.byteLength ?? 0) + output.chunkBytes + output.queuedBytes + replies.earlyBytes;
+export function clientBytes(client: Client, argumentBytes = bytesOf(client.wait.held)): number {
+  const { connection: { input, output, heldBytes }, replies, transaction } = client;
+  const requestBytes = heldBytes + input.capacityBytes + argumentBytes + (transaction?.byteLength ?? 0);
+  return requestBytes + output.chunkBytes + output.queuedBytes + replies.earlyBytes + namesBytes(client);
+}
+
+/** Returns the bytes of what a client watches, is subscribed to, and tracks by prefix. */
+function namesBytes({ watchedBytes, subscriptions, modes: { tracking } }: Client): number {
+  const prefixBytes = tracking?.prefixes.reduce((sum, prefix) => sum + bytesOfName(prefix), 0) ?? 0;
+  return watchedBytes + (subscriptions?.usedBytes ?? 0) + prefixBytes;
 }
 
 export function ageSeconds(session: Client, nowMs: number): number {

@@ -4,7 +4,7 @@ import type { Control } from '../../channel/control.ts';
 import { packContext, RequestFlag } from '../../channel/records.ts';
 import type { Client } from '../../commands/call/client.ts';
 import { fullNames } from '../../commands/table/table.ts';
-import type { Subscriptions } from '../../messages/subscriptions.ts';
+import { bytesOfName, type Subscriptions } from '../../messages/subscriptions.ts';
 import type { RequestLimits } from '../../protocol/request-limits.ts';
 import { RequestParser } from '../../protocol/request-parser.ts';
 import type { Request } from '../../protocol/request.ts';
@@ -95,6 +95,7 @@ export class Session implements Client, ConnectionOwner {
   ended = false;
   /** Whether the connection is lost, and the door still executes what it has read. */
   isOrphan = false;
+  watchedBytes = 0;
   /** What the client watches on another node. */
   remoteWatch: RemoteWatch | undefined;
   /** Undefined until the client has a command for the primary of a group. */
@@ -252,6 +253,7 @@ export class Session implements Client, ConnectionOwner {
   /** Notes that the client watches a key from now on, which is named with its database. */
   watch(key: string): void {
     this.#watchedKeys ??= new Set();
+    if (!this.#watchedKeys.has(key)) this.watchedBytes += bytesOfName(key);
     this.#watchedKeys.add(key);
     this.#watchers.add(this);
   }
@@ -259,6 +261,7 @@ export class Session implements Client, ConnectionOwner {
   forgetWatches(): void {
     if (this.#watchedKeys !== undefined) this.#watchers.delete(this);
     this.#watchedKeys = undefined;
+    this.watchedBytes = 0;
     this.#watchedShards = undefined;
     this.remoteWatch?.release();
     this.remoteWatch = undefined;

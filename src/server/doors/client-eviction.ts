@@ -1,7 +1,7 @@
 /**
- * Enforces maxmemory-clients: when the commands and replies that wait for clients take more memory than that, the clients that
- * take the most are closed. The memory of clients that CLIENT NO-EVICT protects counts too; that of replicas and of the primary
- * does not.
+ * Enforces maxmemory-clients: when clients' commands, replies, watched keys, subscriptions and tracked prefixes take more memory than that,
+ * the clients that take the most are closed. The memory of clients that CLIENT NO-EVICT protects counts too; that of replicas and of the
+ * primary does not.
  */
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
@@ -30,7 +30,7 @@ export class ClientEviction {
       excess -= bytes;
       ids.push(id);
       stats.add(Counter.evictedClients, 1);
-      logger.warning('Evicting client, whose commands and replies take too much memory', { client: id, bytes });
+      logger.warning('Evicting client, which takes too much memory', { client: id, bytes });
     }
     if (ids.length > 0) tellDoors(this.#host, 'killClients', { ids, skipsMe: false, tests: [] }, 0);
   }

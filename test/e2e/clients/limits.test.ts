@@ -132,6 +132,22 @@ test('maxmemory-clients closes those who take the most, but nobody whom CLIENT N
   for (const client of [greedy, guarded, other]) client.close();
 });
 
+test.each([
+  ['WATCH', 'UNWATCH'], ['SUBSCRIBE', 'UNSUBSCRIBE'], ['PSUBSCRIBE', 'PUNSUBSCRIBE'], ['CLIENT TRACKING ON BCAST PREFIX', 'CLIENT TRACKING OFF'],
+])('maxmemory-clients counts the names of %s until %s', async (begin, end) => {
+  await limit('maxmemory-clients', '0');
+  const [greedy, modest, other] = [await connect(shared), await connect(shared), await connect(shared)];
+  for (let i = 0; i < 60; i++) {
+    for (const client of [greedy, modest]) await client.call(...begin.split(' '), `${i}:`.padEnd(30_000, 'x'));
+    await modest.call(...end.split(' '));
+  }
+  const [greedyPort, modestPort] = [greedy.socket.localPort, modest.socket.localPort];
+  await other.call('CONFIG', 'SET', 'maxmemory-clients', '1500000');
+  await until('the greedy client is closed', async () => !String(await other.call('CLIENT', 'LIST')).includes(`:${greedyPort} `));
+  expect(await other.call('CLIENT', 'LIST')).toContain(`:${modestPort} `);
+  for (const client of [greedy, modest, other]) client.close();
+});
+
 /** Returns true once a client that asks for much and reads nothing has been closed. */
 async function isCutOff(server: Server): Promise<boolean> {
   const [reader, other] = [await connect(server), await connect(server)];
