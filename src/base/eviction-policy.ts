@@ -40,6 +40,12 @@ export interface ShardContent {
 }
 
 /** Whether a shard has keys of a database that a policy lets go. */
-export function canEvict({ order, onlyVolatile }: EvictionPolicy, shard: ShardContent, db: number): boolean {
-  return order !== undefined && (onlyVolatile ? shard.volatileCount(db) : shard.keyCount(db)) > shard.blessings.count(db, onlyVolatile);
+export function canEvict(policy: EvictionPolicy, shard: ShardContent, db: number): boolean {
+  return evictableCount(policy, shard, db) > 0;
+}
+
+export function evictableCount({ order, onlyVolatile }: EvictionPolicy, shard: ShardContent, db: number): number {
+  if (order === undefined) return 0;
+  const count = onlyVolatile ? shard.volatileCount(db) : shard.keyCount(db);
+  return count === 0 ? 0 : Math.max(0, count - shard.blessings.count(db, onlyVolatile));
 }

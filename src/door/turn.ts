@@ -156,6 +156,7 @@ export class Turn {
     agenda.work(this.#goOn);
     if (keyWaits.hasErrands && this.#links.batches.takesWordsEverywhere) keyWaits.runErrands();
     if (!putsOff) this.#links.publish();
+    this.#links.keepUp();
     this.coldReads?.begin();
     this.#parts.timer.endTurn();
     this.#isRunning = false;

@@ -1,75 +1,93 @@
 /**
- * Has values of a shard go to disk when memory is wanted: of those that were drawn lately the one that has not been used for longest, or
- * is used least under an LFU policy. It also compacts segments that have large gaps, so that the disk gets its room back.
+ * Has values of a shard go to disk when memory is wanted: those of the node that have not been used for longest (candidates.ts), or
+ * are used least under an LFU policy. It also compacts segments that have large gaps, so that the disk gets its room back.
  */
 import { type Control, Setting } from '../channel/control.ts';
+import { coldBoard } from '../channel/rank-board.ts';
 import type { ColdFiles } from '../cold/cold-files.ts';
 import type { ColdPlace, ColdRecord } from '../cold/cold-record.ts';
 import type { RecordOwners } from '../cold/segment-compaction.ts';
 import type { Random } from '../base/random.ts';
-import { frequencyOf, idleMinutes, idleSeconds } from '../keyspace/access-clock.ts';
+import { idleMinutes } from '../keyspace/access-clock.ts';
 import { accessClock, isCold, readColdPlace, writeColdPlace } from '../keyspace/entry.ts';
 import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
 import { goCold, mayGoCold } from '../persistence/cold-values.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
+import { Candidates, elsewhere } from './candidates.ts';
 import { EvictionDraw } from './eviction-draw.ts';
-import { EvictionPool } from './eviction-pool.ts';
+import { type Outcome, type Peers, rankByFrequency, rankByLastUse, type Ranking, sampleSizeOf } from './ranking.ts';
 
-/** So many samples may come without enough keys whose values may go: most are on disk already. */
-const samplesMax = 256;
+const [byLastUse, byFrequency] = [1, 2];
 /** The time after which the shard looks again if there was nothing to be had, and if the disk has refused a value. */
 const [searchAgainMs, writeAgainMs] = [100, 1000];
 /** Keys of all slots go, those on their way from or to another node too. */
 const noMarks = new Uint8Array(slotCount);
 
-export class ColdShift {
+export class ColdShift implements Ranking {
+  readonly board = coldBoard;
+  readonly onlyVolatile = false;
+  /** Most values may be on disk already. */
+  readonly triesMax = 256;
   readonly #keyspace: Keyspace;
   readonly #cold: ColdFiles;
   readonly #control: Control;
-  readonly #settings: Float64Array;
-  readonly #draw: EvictionDraw;
-  readonly #pool: EvictionPool;
+  readonly #candidates: Candidates;
   readonly #found = new AddressList();
   readonly #place: ColdPlace = { segment: 0, offset: 0, length: 0 };
   #nowMs = 0;
-  #offered = 0;
-  readonly #offer = (db: number, slot: number, entry: number): void => {
-    if (!mayGoCold(this.#keyspace, entry)) return;
-    this.#offered++;
-    this.#pool.offer(db, slot, entry);
-  };
 
   readonly #owners: RecordOwners = {
     find: (record) => this.#ownerOf(record),
     move: (entry, place) => writeColdPlace(this.#keyspace.arena, entry, place),
   };
 
-  constructor(keyspace: Keyspace, cold: ColdFiles, control: Control, random: Random) {
+  /** Without `peers` the shard compares only its own values. */
+  constructor(keyspace: Keyspace, cold: ColdFiles, control: Control, random: Random, peers?: Peers) {
     this.#keyspace = keyspace;
     this.#cold = cold;
     this.#control = control;
-    this.#settings = control.settings;
     // Hidden databases are those in which a data set arrives.
-    this.#draw = new EvictionDraw(keyspace, { slotMarks: noMarks }, random, Array.from({ length: 2 * keyspace.databaseCount }, (_, db) => db));
-    this.#pool = new EvictionPool(keyspace, (entry, db) => this.#rankOf(entry, db % keyspace.databaseCount));
+    const draw = new EvictionDraw(keyspace, { slotMarks: noMarks }, random, Array.from({ length: 2 * keyspace.databaseCount }, (_, db) => db));
+    this.#candidates = new Candidates({ own: keyspace, control, random, peers }, this, draw);
   }
 
-  /** Moves a value to disk, or makes some room there; false if neither is possible now. */
-  step(nowMs: number): boolean {
+  /** Where databases have policies of their own, the time of the last use is all that they share. */
+  get kind(): number {
+    return this.#control.databaseLimits.end === 0 && this.#control.countsUses(0) ? byFrequency : byLastUse;
+  }
+
+  get sampleSize(): number {
+    return sampleSizeOf(this.#control);
+  }
+
+  countIn(keyspace: Keyspace): number {
+    if (!keyspace.cold!.takesMore(this.#nowMs)) return 0;
+    let count = 0;
+    for (let db = 0; db < 2 * keyspace.databaseCount; db++) count += keyspace.keyCount(db);
+    return count;
+  }
+
+  rankOf(entry: number, db: number): number {
+    if (!mayGoCold(this.#keyspace, entry)) return Infinity;
+    const clock = accessClock(this.#keyspace.arena, entry);
+    if (this.kind === byFrequency) return rankByFrequency(clock, this.#nowMs, this.#control);
+    if (!this.#control.countsUses(db % this.#keyspace.databaseCount)) return rankByLastUse(clock, this.#nowMs);
+    return Math.floor(this.#nowMs / 1000) - idleMinutes(clock, this.#nowMs) * 60;
+  }
+
+  /** Moves a value to disk or makes some room there, if the next one to go is in this shard. */
+  step(nowMs: number, insists = true): Outcome {
     const cold = this.#cold;
-    if (!cold.takesMore(nowMs)) return false;
+    const candidates = this.#candidates;
     this.#nowMs = nowMs;
-    const entry = this.#choose();
-    if (entry === 0) {
-      cold.restsUntilMs = nowMs + searchAgainMs;
-      return false;
+    if (cold.takesMore(nowMs)) {
+      const entry = candidates.take(nowMs, insists);
+      if (entry > 0 && this.#store(entry)) return 'freed';
+      if (entry <= 0 && candidates.isExhausted && this.countIn(this.#keyspace) > 0) cold.restsUntilMs = nowMs + searchAgainMs;
+      if (entry <= 0) return entry === elsewhere ? 'asked' : 'nothing';
     }
-    if (goCold(this.#keyspace, this.#pool.db, this.#pool.slot, entry)) return true;
-    if (cold.refusal === 'values') return false;
-    if (this.tidy(true)) return true;
-    cold.restsUntilMs = nowMs + (cold.refusal === 'disk' ? writeAgainMs : searchAgainMs);
-    return false;
+    return candidates.askOthers(nowMs, insists) ? 'asked' : 'nothing';
   }
 
   /** Moves all values to disk, even small ones, so that tests find out who forgets that they may be there. */
@@ -92,21 +110,14 @@ export class ColdShift {
     return compaction.hasGaps && compaction.nextPart(this.#owners, mayWait);
   }
 
-  #choose(): number {
-    const wanted = this.#settings[Setting.evictionSamples]!;
-    this.#offered = 0;
-    for (let samples = 0; samples < samplesMax && this.#offered * 2 < wanted; samples++) {
-      if (!this.#draw.sample(wanted, false, this.#offer)) break;
-    }
-    return this.#pool.take();
-  }
-
-  /** The lower it is, the earlier the value should go. Where databases have policies of their own, the time of the last use is all that they share. */
-  #rankOf(entry: number, db: number): number {
-    const clock = accessClock(this.#keyspace.arena, entry);
-    if (!this.#control.countsUses(db)) return Math.floor(this.#nowMs / 1000) - idleSeconds(clock, this.#nowMs);
-    if (this.#control.databaseLimits.end !== 0) return Math.floor(this.#nowMs / 1000) - idleMinutes(clock, this.#nowMs) * 60;
-    return frequencyOf(clock, this.#nowMs, this.#settings[Setting.lfuDecayMinutes]!) - idleMinutes(clock, this.#nowMs) / 65_536;
+  #store(entry: number): boolean {
+    const cold = this.#cold;
+    const { db, slot } = this.#candidates.pool;
+    if (goCold(this.#keyspace, db, slot, entry)) return true;
+    if (cold.refusal === 'values') return false;
+    if (this.tidy(true)) return true;
+    cold.restsUntilMs = this.#nowMs + (cold.refusal === 'disk' ? writeAgainMs : searchAgainMs);
+    return false;
   }
 
   /** Returns the entry whose value a record is, or 0. Databases may have been exchanged since it was written. */
@@ -138,6 +149,6 @@ export function reliefWhileLoading(keyspace: Keyspace, control: Control, random:
   const shift = new ColdShift(keyspace, cold, control, random);
   return () => {
     const shareBytes = (control.settings[Setting.maxmemory]! || Infinity) / control.shardCount;
-    while (arena.usedBytes > shareBytes && shift.step(clock.now()));
+    while (arena.usedBytes > shareBytes && shift.step(clock.now()) === 'freed');
   };
 }

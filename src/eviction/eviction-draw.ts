@@ -77,7 +77,7 @@ export class EvictionDraw {
       if (this.#countOf(db, slot) === 0 || (this.#marks[slot]! & SlotMark.hidden) !== 0) continue;
       isOutdated = false;
       const root = this.#roots.of(db, slot);
-      const entry = this.#searches ? this.#drawFew(root) : this.#keyspace.table.random(root, this.#random);
+      const entry = this.#searches ? this.#drawFew(root) : this.#drawAny(root);
       if (entry !== 0) take(db, slot, entry);
     }
     if (isOutdated) this.#drawsLeft = 0;
@@ -161,11 +161,20 @@ export class EvictionDraw {
     return low;
   }
 
+  /** Most places of a table with one bucket are empty, so its keys are listed instead of tried for. */
+  #drawAny(root: number): number {
+    const { table } = this.#keyspace;
+    if (table.drawnBuckets(root) > 1) return table.random(root, this.#random);
+    const entries = this.#entries;
+    entries.clear();
+    table.recordsBeside(table.drawPlace(root, this.#random) >>> 0, entries);
+    return entries.at(entries.length === 1 ? 0 : this.#random.below(entries.length));
+  }
+
   /** A key that may go, of a slot that has some; 0 if they are few, and none was met. */
   #drawFew(root: number): number {
-    const { table } = this.#keyspace;
     for (let tries = 0; tries < searchTries; tries++) {
-      const entry = table.random(root, this.#random);
+      const entry = this.#drawAny(root);
       if (this.#mayGo(entry)) return entry;
     }
     return this.#search(root);

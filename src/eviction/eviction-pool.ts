@@ -28,8 +28,7 @@ export class EvictionPool {
     this.#rankOf = rankOf;
   }
 
-  offer(db: number, slot: number, entry: number): void {
-    const rank = this.#rankOf(entry, db);
+  offer(db: number, slot: number, entry: number, rank = this.#rankOf(entry, db)): void {
     let at = 0;
     while (at < this.#length && this.#ranks[at]! > rank) at++;
     if (this.#length < keptMax) {
@@ -42,6 +41,10 @@ export class EvictionPool {
     this.#entries[at] = entry;
     this.#hashes[at] = this.#keyspace.hashOfEntry(entry);
     this.#ranks[at] = rank;
+  }
+
+  clear(): void {
+    this.#length = 0;
   }
 
   /** Takes the first key that is still there and has not been used since; its entry, or 0 if there is none. */

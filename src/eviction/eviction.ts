@@ -9,6 +9,7 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Freeing, wholeNode } from './freeing.ts';
 import type { EvictionHost } from './key-evictor.ts';
 import { type KeeperParts, LimitKeeper } from './limit-keeper.ts';
+import type { Peers } from './ranking.ts';
 
 /** This is 1 for the commands that put a key into a database which an argument names. */
 const namesTarget = Uint8Array.from(rows, (row) => Number((row as ShardCommand).changesOtherDatabases === true));
@@ -26,10 +27,10 @@ export class Eviction {
   #selectedDb = -1;
   #fullDb = -1;
 
-  /** `keyspaces`: of all shards; keys of `own` are evicted. */
-  constructor(host: EvictionHost, keyspaces: readonly Keyspace[], own: Keyspace, clock: Clock) {
+  /** Keys of `own` are evicted. */
+  constructor(host: EvictionHost, peers: Peers, own: Keyspace, clock: Clock) {
     this.#control = host.control;
-    this.#parts = { control: host.control, keyspaces, own, clock, freeing: new Freeing(host, own, clock) };
+    this.#parts = { control: host.control, peers, own, clock, freeing: new Freeing(host, own, peers, clock) };
     this.#node = new LimitKeeper(this.#parts, wholeNode);
   }
 

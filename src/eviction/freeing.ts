@@ -1,21 +1,26 @@
 /**
  * What a shard gives up when memory is wanted of one database or of the whole node. Values that are removed and wait for their memory to be
  * freed go first. For the node, values then go to disk where there is a place for them (cold-shift.ts). Last, keys are evicted.
+ * No shard goes on to a later stage while another can still do an earlier one.
  *
  * Ranks of different policies cannot be compared. So for the node a database is drawn, among those that can evict and by its bytes, and gives a
- * key by its own policy.
+ * few keys by its own policy.
  */
 import type { Clock } from '../base/clock.ts';
 import { canEvict, type EvictionPolicy } from '../base/eviction-policy.ts';
 import { type Control, Setting } from '../channel/control.ts';
+import { commonBoard } from '../channel/rank-board.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ColdShift } from './cold-shift.ts';
 import { type EvictionHost, KeyEvictor } from './key-evictor.ts';
+import { isStuck, type Outcome, type Peers } from './ranking.ts';
 
 /** In the place of a database, this stands for all of them. */
 export const wholeNode = -1;
 /** Blocks freed before the memory in use is added up again. */
 const blocksPerLook = 256;
+/** The mean number of keys that a database gives before another is drawn. */
+const keysPerDraw = 4;
 const anyKey: EvictionPolicy = { name: '', order: 'random', onlyVolatile: false };
 
 export class Freeing {
@@ -24,19 +29,21 @@ export class Freeing {
   readonly #host: EvictionHost;
   readonly #control: Control;
   readonly #own: Keyspace;
+  readonly #peers: Peers;
   readonly #clock: Clock;
-  /** By database, as far as they have been needed. Databases without a policy of their own share one. */
+  /** By board, as far as they have been needed. Databases without a policy of their own share one. */
   readonly #evictors = new Map<number, KeyEvictor>();
   #generation = 0;
   #mayEvict = false;
   #nowMs = 0;
 
-  constructor(host: EvictionHost, own: Keyspace, clock: Clock) {
+  constructor(host: EvictionHost, own: Keyspace, peers: Peers, clock: Clock) {
     this.#host = host;
     this.#control = host.control;
     this.#own = own;
+    this.#peers = peers;
     this.#clock = clock;
-    if (own.cold !== undefined) this.cold = new ColdShift(own, own.cold, host.control, host.random);
+    if (own.cold !== undefined) this.cold = new ColdShift(own, own.cold, host.control, host.random, peers);
   }
 
   /** Whether no key may go: the node takes in data, or clients are paused, and then the data stands still. */
@@ -64,46 +71,72 @@ export class Freeing {
     return false;
   }
 
-  /** Frees a part of what was removed, moves a value to disk, or evicts a key; false if none of that is possible. */
-  step(db: number): boolean {
+  /** Frees a part of what was removed, moves a value to disk, or evicts a key. Unless it `insists`, it asks no other shard. */
+  step(db: number, insists: boolean): Outcome {
     const { unlinked } = this.#own;
-    if (db === wholeNode ? unlinked.hasAny : unlinked.hasAnyOf(db)) {
+    if (hasUnlinked(this.#own, db)) {
       if (db === wholeNode) unlinked.freeSome(blocksPerLook);
       else unlinked.freeSomeOf(db, blocksPerLook);
-      return true;
+      return 'freed';
     }
-    if (db === wholeNode && this.cold?.step(this.#nowMs) === true) return true;
-    return this.#mayEvict && this.#evictorOf(db === wholeNode ? this.#drawDatabase() : db).evict(this.#nowMs);
+    if (insists && this.#askForLossless(db)) return 'asked';
+    const outcome = db === wholeNode && this.cold !== undefined ? this.cold.step(this.#nowMs, insists) : 'nothing';
+    if (outcome !== 'nothing' || !this.#mayEvict) return outcome;
+    if (db === wholeNode && this.#control.databaseLimits.end !== 0) return this.#evictByDatabase(insists);
+    return this.#evictorOf(Math.max(0, db)).evict(this.#nowMs, insists);
+  }
+
+  /** Asks the other shards that can free memory without giving anything up. Returns whether there are any. */
+  #askForLossless(db: number): boolean {
+    const { keyspaces, askToFree } = this.#peers;
+    let hasAsked = false;
+    for (let shard = 0; shard < keyspaces.length; shard++) {
+      if (shard === this.#own.shard || !hasUnlinked(keyspaces[shard]!, db) || isStuck(this.#control, shard, this.#nowMs)) continue;
+      askToFree(shard);
+      hasAsked = true;
+    }
+    return hasAsked;
+  }
+
+  /** The draw holds for all shards, since the database's next key may be in another one. */
+  #evictByDatabase(insists: boolean): Outcome {
+    const drawn = this.#control.evictingDatabase;
+    const outcome = this.#evictorOf(drawn[0]!).evict(this.#nowMs, insists);
+    if (outcome === 'nothing' || (outcome === 'freed' && this.#host.random.below(keysPerDraw) === 0)) drawn[0] = this.#drawDatabase();
+    return outcome === 'nothing' ? this.#evictorOf(drawn[0]!).evict(this.#nowMs, insists) : outcome;
   }
 
   #drawDatabase(): number {
-    if (this.#control.databaseLimits.end === 0) return 0;
-    const own = this.#own;
     let drawn = 0;
     let sumBytes = 0;
-    for (let db = 0; db < own.databaseCount; db++) {
-      if (!canEvict(this.#control.policyOf(db), own, db)) continue;
-      const bytes = own.accounts.usedBytes(db);
+    for (let db = 0; db < this.#own.databaseCount; db++) {
+      const policy = this.#control.policyOf(db);
+      let bytes = 0;
+      for (const keyspace of this.#peers.keyspaces) if (canEvict(policy, keyspace, db)) bytes += keyspace.accounts.usedBytes(db);
       sumBytes += bytes;
-      if (this.#host.random.float() * sumBytes <= bytes) drawn = db;
+      if (bytes > 0 && this.#host.random.float() * sumBytes <= bytes) drawn = db;
     }
     return drawn;
   }
 
   #evictorOf(db: number): KeyEvictor {
     const { databaseLimits } = this.#control;
-    const name = databaseLimits.policy(db) === undefined ? wholeNode : db;
-    const known = this.#evictors.get(name);
-    return known?.policy === this.#control.policyOf(db) ? known : this.#newEvictor(name, this.#control.policyOf(db));
+    const board = databaseLimits.policy(db) === undefined ? commonBoard : db;
+    const known = this.#evictors.get(board);
+    return known?.policy === this.#control.policyOf(db) ? known : this.#newEvictor(board, this.#control.policyOf(db));
   }
 
-  #newEvictor(name: number, policy: EvictionPolicy): KeyEvictor {
+  #newEvictor(board: number, policy: EvictionPolicy): KeyEvictor {
     const all = Array.from({ length: this.#own.databaseCount }, (_, db) => db);
-    const databases = name === wholeNode ? all.filter((db) => this.#control.databaseLimits.policy(db) === undefined) : [name];
-    const evictor = new KeyEvictor(this.#host, this.#own, policy, databases);
-    this.#evictors.set(name, evictor);
+    const databases = board === commonBoard ? all.filter((db) => this.#control.databaseLimits.policy(db) === undefined) : [board];
+    const evictor = new KeyEvictor(this.#host, this.#own, this.#peers, { board, policy, databases });
+    this.#evictors.set(board, evictor);
     return evictor;
   }
+}
+
+function hasUnlinked({ unlinked }: Keyspace, db: number): boolean {
+  return db === wholeNode ? unlinked.hasAny : unlinked.hasAnyOf(db);
 }
 
 /** Whether a shard has removed values to free, or keys that their databases' policies let go. */

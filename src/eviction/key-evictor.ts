@@ -1,58 +1,73 @@
 /** Evicts a shard's keys by one policy: those of a database that has its own, or those of all the others by maxmemory-policy. */
-import type { EvictionPolicy } from '../base/eviction-policy.ts';
-import { type Control, Setting } from '../channel/control.ts';
+import { evictableCount, evictionPolicies, type EvictionPolicy } from '../base/eviction-policy.ts';
+import type { Control } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
 import { ChangedKey } from '../effects/changed-key.ts';
 import { KeyEvent } from '../effects/key-events.ts';
-import { frequencyOf, idleMinutes, idleSeconds } from '../keyspace/access-clock.ts';
 import { accessClock, expiryMs, isBlessed, keyLength, keyOffset } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { Candidates, elsewhere } from './candidates.ts';
 import { EvictionDraw } from './eviction-draw.ts';
-import { EvictionPool } from './eviction-pool.ts';
-
-/** More samples at once gain nothing, and would have each write look at many keys. */
-const sampledMax = 64;
-/** So many samples may come without a key that can go, as where few of many keys have an expiry. */
-const samplesMax = 16;
+import { type Outcome, type Peers, rankByFrequency, rankByLastUse, type Ranking, sampleSizeOf } from './ranking.ts';
 
 /** What evictions need of the shard's call; its effects are those of the moment. */
 export type EvictionHost = Pick<Call, 'control' | 'effects' | 'random' | 'stats'>;
 
-export class KeyEvictor {
+/** Databases whose keys are compared with each other. */
+export interface EvictionGroup {
+  readonly board: number;
   readonly policy: EvictionPolicy;
+  readonly databases: readonly number[];
+}
+
+export class KeyEvictor implements Ranking {
+  readonly policy: EvictionPolicy;
+  readonly board: number = 0;
+  readonly kind: number = 0;
+  readonly onlyVolatile: boolean;
+  readonly triesMax = 16;
+  readonly #databases: readonly number[];
   readonly #host: EvictionHost;
   readonly #control: Control;
   readonly #own: Keyspace;
-  readonly #draw: EvictionDraw;
-  readonly #pool: EvictionPool;
+  readonly #candidates: Candidates;
   readonly #changed = new ChangedKey();
   #nowMs = 0;
-  readonly #offer = (db: number, slot: number, entry: number): void => {
-    if (!isBlessed(this.#own.arena, entry)) this.#pool.offer(db, slot, entry);
-  };
 
-  constructor(host: EvictionHost, own: Keyspace, policy: EvictionPolicy, databases: readonly number[]) {
+  constructor(host: EvictionHost, own: Keyspace, peers: Peers, { board, policy, databases }: EvictionGroup) {
+    const { control, random } = host;
     this.policy = policy;
+    this.board = board;
+    this.kind = evictionPolicies.indexOf(policy);
+    this.onlyVolatile = policy.onlyVolatile;
+    this.#databases = databases;
     this.#host = host;
-    this.#control = host.control;
+    this.#control = control;
     this.#own = own;
-    this.#draw = new EvictionDraw(own, host.control, host.random, databases);
-    this.#pool = new EvictionPool(own, (entry) => this.#rankOf(entry));
+    this.#candidates = new Candidates({ own, control, random, peers }, this, new EvictionDraw(own, control, random, databases));
   }
 
-  /** Evicts a key; false if none was found. */
-  evict(nowMs: number): boolean {
-    const { order, onlyVolatile } = this.policy;
-    if (order === undefined) return false;
+  get sampleSize(): number {
+    return this.policy.order === 'random' ? 1 : sampleSizeOf(this.#control);
+  }
+
+  countIn(keyspace: Keyspace): number {
+    let count = 0;
+    for (let i = 0; i < this.#databases.length; i++) count += evictableCount(this.policy, keyspace, this.#databases[i]!);
+    return count;
+  }
+
+  /** Evicts a key, if the next one to go is in this shard. */
+  evict(nowMs: number, insists: boolean): Outcome {
+    if (this.policy.order === undefined) return 'nothing';
+    const { pool } = this.#candidates;
     this.#nowMs = nowMs;
-    const count = order === 'random' ? 1 : Math.min(sampledMax, this.#control.settings[Setting.evictionSamples]!);
-    for (let samples = 0; samples < samplesMax && this.#draw.sample(count, onlyVolatile, this.#offer); samples++) {
-      const entry = this.#pool.take();
-      if (entry === 0 || this.#control.isHidden(this.#pool.slot)) continue;
-      this.#remove(this.#pool.db, this.#pool.slot, entry);
-      return true;
-    }
-    return false;
+    let entry: number;
+    do entry = this.#candidates.take(nowMs, insists);
+    while (entry > 0 && this.#control.isHidden(pool.slot));
+    if (entry <= 0) return entry === elsewhere ? 'asked' : 'nothing';
+    this.#remove(pool.db, pool.slot, entry);
+    return 'freed';
   }
 
   #remove(db: number, slot: number, entry: number): void {
@@ -66,8 +81,7 @@ export class KeyEvictor {
     this.#own.remove(db, slot, entry);
   }
 
-  /** The lower it is, the earlier the key should go. */
-  #rankOf(entry: number): number {
+  rankOf(entry: number): number {
     const { arena } = this.#own;
     const { order, onlyVolatile } = this.policy;
     const clock = accessClock(arena, entry);
@@ -75,9 +89,9 @@ export class KeyEvictor {
     switch (order) {
       case 'lru':
       case 'lrm':
-        return Math.floor(this.#nowMs / 1000) - idleSeconds(clock, this.#nowMs);
+        return rankByLastUse(clock, this.#nowMs);
       case 'lfu':
-        return frequencyOf(clock, this.#nowMs, this.#control.settings[Setting.lfuDecayMinutes]!) - idleMinutes(clock, this.#nowMs) / 65_536;
+        return rankByFrequency(clock, this.#nowMs, this.#control);
       case 'ttl':
         return expiryMs(arena, entry);
       default:

@@ -1,10 +1,8 @@
 /**
- * One limit as a shard heeds it: maxmemory, or that of a database. All shards together may use so much. When they use more, those go down that
- * have more than an equal share of it, so that a shard with few keys keeps them while another is full; what shards use that have nothing
- * to free goes off before the rest is shared. About equal is equal enough: else a write to one shard would have to wake
- * another for a single key, which costs more than the write.
+ * One limit as a shard heeds it: maxmemory, or that of a database. All shards together may use so much. When they use more, the shard
+ * of a write frees memory, or asks the shards that have what should go first (freeing.ts, candidates.ts).
  *
- * Nobody waits for long: a command frees for a moment and is executed, and the shard's thread goes on between the batches.
+ * Nobody waits for long: a command frees for a moment and is executed, and the rest follows between commands.
  * Only when nothing is left to free are commands refused that need memory.
  *
  * A write does not add up what all shards use, since other cores keep changing that. It reads the sum of their ceilings
@@ -15,14 +13,17 @@ import { type Control, Setting } from '../channel/control.ts';
 import type { MemoryCeilings } from '../channel/memory-ceilings.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { type Freeing, wholeNode } from './freeing.ts';
+import type { Peers } from './ranking.ts';
 
-/** The part of its share by which a shard may go below the share before others are woken. */
-const slack = 1 / 32;
+/**
+ * One of several shards frees a little more than it must, so that the next writes find room without a look at other shards: at most so many
+ * keys, so many bytes, and this share of the limit.
+ */
+const [spareKeysMax, spareBytesMax, spareShare] = [16, 64 * 1024, 1 / 512];
 
 export interface KeeperParts {
   readonly control: Control;
-  /** Those of all shards; keys of `own` are evicted. */
-  readonly keyspaces: readonly Keyspace[];
+  readonly peers: Peers;
   readonly own: Keyspace;
   readonly clock: Clock;
   readonly freeing: Freeing;
@@ -31,6 +32,7 @@ export interface KeeperParts {
 export class LimitKeeper {
   readonly #control: Control;
   readonly #keyspaces: readonly Keyspace[];
+  readonly #askToFree: Peers['askToFree'];
   readonly #own: Keyspace;
   readonly #clock: Clock;
   readonly #freeing: Freeing;
@@ -38,9 +40,10 @@ export class LimitKeeper {
   readonly #ceilings: MemoryCeilings;
 
   /** `db` may be `wholeNode`. */
-  constructor({ control, keyspaces, own, clock, freeing }: KeeperParts, db: number) {
+  constructor({ control, peers, own, clock, freeing }: KeeperParts, db: number) {
     this.#control = control;
-    this.#keyspaces = keyspaces;
+    this.#keyspaces = peers.keyspaces;
+    this.#askToFree = peers.askToFree;
     this.#own = own;
     this.#clock = clock;
     this.#freeing = freeing;
@@ -62,17 +65,18 @@ export class LimitKeeper {
     if (!this.isNeeded() || (freeing.cold === undefined && freeing.keepsKeys())) return false;
     const endMs = freeing.begin() + stepMs(this.#control.settings[Setting.evictionTenacity]!);
     const limitBytes = this.#limitBytes();
-    const shareBytes = this.#shareOf(limitBytes - (this.#keyspaces.length === 1 ? 0 : this.#ceilings.excessBytes(limitBytes)));
     let hasFreed = false;
-    const slackBytes = shareBytes * slack;
-    while (this.#hasTooMuch(this.#own, shareBytes - slackBytes) && freeing.step(this.#db)) {
+    while (freeing.step(this.#db, true) === 'freed') {
       hasFreed = true;
-      if (!this.#isStillNeeded(limitBytes)) return true;
-      if (this.#clock.now() >= endMs) break;
+      if (!this.#isStillNeeded(limitBytes)) {
+        if (this.#keyspaces.length > 1 && this.#ceilings.areKnown) this.#freeSpare(limitBytes);
+        break;
+      }
+      if (this.#clock.now() >= endMs) {
+        this.#askToFree(this.#own.shard);
+        break;
+      }
     }
-    // While none of them has so much, this shard is above what it goes down to.
-    const othersBytes = shareBytes + slackBytes / this.#keyspaces.length;
-    for (const keyspace of this.#keyspaces) if (this.#hasTooMuch(keyspace, othersBytes)) this.#control.wakeShard(keyspace.shard);
     return hasFreed;
   }
 
@@ -99,19 +103,13 @@ export class LimitKeeper {
     return this.#keyspaces.length === 1 || this.noteUse() || !ceilings.areKnown ? this.isNeeded() : !ceilings.areWithin(limitBytes);
   }
 
-  #hasTooMuch(keyspace: Keyspace, shareBytes: number): boolean {
-    return this.#bytesOf(keyspace) > shareBytes && this.#freeing.isPossible(keyspace, this.#db);
-  }
-
-  /** What each shard may keep that has something to free. */
-  #shareOf(limitBytes: number): number {
-    let restBytes = limitBytes;
-    let sharers = 0;
-    for (const keyspace of this.#keyspaces) {
-      if (this.#freeing.isPossible(keyspace, this.#db)) sharers++;
-      else restBytes -= this.#bytesOf(keyspace);
+  #freeSpare(limitBytes: number): void {
+    const spareBytes = Math.min(spareBytesMax, limitBytes * spareShare);
+    const goalBytes = this.#bytesOf(this.#own) - spareBytes + Math.max(0, limitBytes - this.#ceilings.sumBytes);
+    for (let left = spareKeysMax; left > 0 && this.#bytesOf(this.#own) > goalBytes; left--) {
+      if (this.#freeing.step(this.#db, false) !== 'freed') break;
     }
-    return sharers === 0 ? Infinity : restBytes / sharers;
+    this.noteUse();
   }
 
   #limitBytes(): number {

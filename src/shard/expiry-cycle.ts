@@ -1,12 +1,8 @@
 /**
- * Active expiry: removes keys, and fields of hashes, whose time is over though nobody asks for them, with
- * bounded effort.
+ * Active expiry: removes keys, and fields of hashes, whose time is over though nobody asks for them. It looks only where something is due
+ * (keyspace/due-times.ts), the earliest first. Keys and fields are exact on access without it; it gives their memory back and sends their events.
  *
- * Each run walks on through the slots that hold keys with an expiry or hashes with fields that expire, within
- * a budget of time that grows with `active-expire-effort`. It goes round all slots and databases and takes up
- * where it stopped; a hash knows its due fields, so no others are looked at. A database in which hardly any time was
- * over is left alone for a while after a round that has taken long, unless many of its keys are over at once. Keys and
- * fields are exact on access without all this; it only gives their memory back.
+ * All state is in shared memory, so any holder of the lock can go on: a door that executes commands anyway (door-upkeep.ts), or else a worker.
  *
  * On a replica only those keys go whose expiry its own clients have set. The others wait for the primary's word.
  */
@@ -16,24 +12,22 @@ import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import { expireFields, fieldsPerEvent } from '../commands/call/expire-fields.ts';
 import { fieldsClass } from '../effects/key-events.ts';
-import { expiryFlag, expiryMs, fieldExpiryFlag, ownExpiryFlag } from '../keyspace/entry.ts';
+import { DueRange } from '../keyspace/due-times.ts';
+import { expiryMs, fieldExpiryFlag, ownExpiryFlag } from '../keyspace/entry.ts';
 import { slotCount, type Keyspace } from '../keyspace/keyspace.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
+import { touchRecords } from '../structures/touch-records.ts';
 
 export const periodMs = 100;
-/** A run takes at most so long, times the effort's factor: 2.5% of the time at effort 1, 25% at 10. */
-const budgetMs = 2.5;
 /** The clock is read once for so many entries looked at. */
 const entriesPerReading = 64;
-/** The least share of what expires that has to have gone for the database to be gone through again at once. */
-const worthwhileShare = 0.01;
-/** Else it is left alone for so many times as long as that has taken, divided by the effort. */
-const restPerWork = 100;
-/** Meanwhile each run looks at so many places of it. If half of the keys there are over, it is gone through after all. */
-const placesOfSample = 16;
-/** The weight of the last run in the share of keys that are over. */
-const newestWeight = 0.05;
+/** What is due and must not go yet is looked at again after this time. */
+const putOffMs = 500;
+/** For INFO, so many buckets of each database are sampled this often. */
+const [sampledBuckets, samplePeriodMs] = [16, 1000];
+/** The weight of the last sample in the share of keys that are over. */
+const newestWeight = 0.4;
 
 export class ExpiryCycle {
   readonly #call: Call;
@@ -42,26 +36,9 @@ export class ExpiryCycle {
   readonly #stats: ShardStats;
   readonly #clock: Clock;
   readonly #found = new AddressList();
-  /** When the next run is due, by the clock that tests neither move nor stop. */
-  #dueMs = 0;
-  #db = 0;
-  #slot = 0;
-  #position = 0;
-  /** Keys with an expiry that were met on the way through the database, and how long they still live together. */
-  #aliveCount = 0;
-  #aliveMs = 0;
-  /** Keys with an expiry that this run has met, and those whose time was over. */
-  #metCount = 0;
-  #overCount = 0;
-  /** How long the way through the database has taken so far, and how many keys and fields have gone. */
-  #workMs = 0;
-  #goneCount = 0;
-  /** The earliest expiry that was met on that way. */
+  readonly #range = new DueRange();
+  /** The earliest time that is left in the range in hand. */
   #earliestMs = Infinity;
-  /** Until when each database is left alone, by the clock that tests neither move nor stop. */
-  readonly #restsUntilMs: Float64Array;
-  /** Whether the node is a replica. */
-  #isFollowing = false;
 
   constructor(call: Call, keyspace: Keyspace, control: Control, stats: ShardStats, clock: Clock) {
     this.#call = call;
@@ -69,142 +46,108 @@ export class ExpiryCycle {
     this.#control = control;
     this.#stats = stats;
     this.#clock = clock;
-    this.#restsUntilMs = new Float64Array(keyspace.databaseCount);
   }
 
-  get isDue(): boolean {
-    return this.#clock.uptimeMs() >= this.#dueMs;
-  }
-
-  /** Whether any key or field has an expiry. This can be asked without the lock. */
-  get hasCandidates(): boolean {
-    const keyspace = this.#keyspace;
-    for (let db = 0; db < keyspace.databaseCount; db++) if (keyspace.volatileCount(db) + keyspace.expiringFieldsCount(db) > 0) return true;
+  /** Whether a run would find work, and no thread has been done with the shard within the last `restMs`. This can be asked without the lock. */
+  isDue(restMs: number): boolean {
+    const { shard, databaseCount, dueTimes } = this.#keyspace;
+    const uptimeMs = this.#clock.uptimeMs();
+    if (uptimeMs < this.#control.expiryDoneMs[shard]! + restMs || this.#isOff()) return false;
+    const nowMs = this.#clock.now();
+    const isSampleDue = uptimeMs >= this.#control.expirySampleDueMs[shard]!;
+    for (let db = 0; db < databaseCount; db++) if (this.#hasCandidates(db) && (isSampleDue || dueTimes.earliestMs(db) <= nowMs)) return true;
+    this.#control.expiryDoneMs[shard] = uptimeMs;
     return false;
   }
 
-  run(): void {
-    const startMs = this.#clock.now();
-    this.#dueMs = nextTickMs(this.#clock, periodMs);
-    const { settings } = this.#control;
-    this.#isFollowing = settings[Setting.followsPrimary] === 1;
-    if (settings[Setting.activeExpire] !== 1 || (settings[Setting.pausedUntilMs]! > startMs && !this.#isFollowing)) return;
-    const effort = Math.max(1, settings[Setting.activeExpireEffort]!);
-    this.#call.setTime(Math.floor(startMs));
-    this.#metCount = 0;
-    this.#overCount = 0;
-    const [keysBefore, fieldsBefore] = [this.#stats.get(Counter.expiredKeys), this.#stats.get(Counter.expiredFields)];
-    if (!this.#walk(startMs + budgetMs * effort, effort)) this.#stats.add(Counter.expiredTimeCapReached, 1);
-    this.#stats.add(Counter.activelyExpiredKeys, this.#stats.get(Counter.expiredKeys) - keysBefore);
-    this.#stats.add(Counter.activelyExpiredFields, this.#stats.get(Counter.expiredFields) - fieldsBefore);
-    this.#stats.add(Counter.expireCycleUs, (this.#clock.now() - startMs) * 1000);
-    const overPercent = this.#metCount === 0 ? 0 : (this.#overCount * 100) / this.#metCount;
-    this.#stats.set(Counter.expiredStalePercent, this.#stats.get(Counter.expiredStalePercent) * (1 - newestWeight) + overPercent * newestWeight);
-  }
-
-  /** Goes once round everything, or until the deadline (false). */
-  #walk(deadlineMs: number, effort: number): boolean {
-    for (let databases = 0; databases < this.#keyspace.databaseCount; databases++) {
-      if (this.#countIn(this.#db) > 0 && (this.#clock.uptimeMs() >= this.#restsUntilMs[this.#db]! || this.#hasManyOver())) {
-        const fromMs = this.#clock.uptimeMs();
-        const isDone = this.#walkDatabase(deadlineMs);
-        this.#workMs += this.#clock.uptimeMs() - fromMs;
-        if (this.#aliveCount > 0) this.#stats.setAverageTtl(this.#db, this.#aliveMs / this.#aliveCount);
-        if (!isDone) return false;
-        this.#rest(effort);
-      }
-      this.#aliveCount = this.#aliveMs = this.#workMs = this.#goneCount = 0;
-      this.#earliestMs = Infinity;
-      this.#db = (this.#db + 1) % this.#keyspace.databaseCount;
-      this.#slot = 0;
-      this.#position = 0;
-    }
-    return true;
-  }
-
-  /** Leaves the database alone for a while if hardly anything has gone. While no key is about to go, all shards together spend what one would. */
-  #rest(effort: number): void {
-    if (this.#goneCount >= this.#aliveCount * worthwhileShare && this.#goneCount > 0) return;
-    const restMs = (this.#workMs * restPerWork) / effort;
-    const isQuiet = this.#goneCount === 0 && this.#keyspace.expiringFieldsCount(this.#db) === 0;
-    const quietMs = isQuiet ? Math.min(restMs * this.#control.shardCount, this.#earliestMs - this.#call.nowMs) : 0;
-    this.#restsUntilMs[this.#db] = this.#clock.uptimeMs() + Math.max(restMs, quietMs);
-  }
-
-  /** Whether many keys of the database seem to be over, as they are at once if they have come at once. */
-  #hasManyOver(): boolean {
-    const { random } = this.#call;
-    const keyspace = this.#keyspace;
-    const found = this.#found;
-    found.clear();
-    let slot = random.below(slotCount);
-    for (let places = 0; places < placesOfSample; places++) {
-      slot = keyspace.nextVolatileSlot(this.#db, slot);
-      if (slot < 0) slot = keyspace.nextVolatileSlot(this.#db, 0);
-      keyspace.scanSlot(this.#db, slot, random.below(scanEnd), found);
-      slot++;
-    }
-    const flags = this.#isFollowing ? ownExpiryFlag : expiryFlag | fieldExpiryFlag;
-    let [expiring, over] = [0, 0];
-    for (let i = 0; i < found.length; i++) {
-      if ((keyspace.arena.i32[found.at(i) * 2]! & flags) === 0) continue;
-      expiring++;
-      if (this.#call.isExpired(keyspace, found.at(i))) over++;
-    }
-    return over > 0 && over >= expiring / 2;
-  }
-
-  /** Returns how many keys of the database may go. */
-  #countIn(db: number): number {
-    const keyspace = this.#keyspace;
-    return this.#isFollowing ? keyspace.ownExpiringCount(db) : keyspace.volatileCount(db) + keyspace.expiringFieldsCount(db);
-  }
-
-  #walkDatabase(deadlineMs: number): boolean {
-    let looked = 0;
-    for (let slot = this.#keyspace.nextVolatileSlot(this.#db, this.#slot); slot >= 0;) {
-      if (slot !== this.#slot) this.#position = 0;
-      this.#slot = slot;
-      while (this.#position < scanEnd && !this.#control.isHidden(slot) && this.#keyspace.slotVolatileCount(this.#db, slot) > 0) {
-        looked += this.#expireAround(slot);
-        if (looked < entriesPerReading) continue;
-        looked = 0;
-        if (this.#clock.now() >= deadlineMs) return false;
-      }
-      this.#slot = slot + 1;
-      this.#position = 0;
-      slot = this.#keyspace.nextVolatileSlot(this.#db, slot + 1);
-    }
-    return true;
-  }
-
-  /** Looks at the entries around the position, and steps on unless a hash has more due fields; returns how much was looked at. */
-  #expireAround(slot: number): number {
-    const found = this.#found;
-    found.clear();
-    const next = this.#keyspace.scanSlot(this.#db, slot, this.#position, found);
+  /** Removes what is due, for about `budgetMs` at most. Returns false if some is left. */
+  run(budgetMs: number): boolean {
+    if (this.#isOff()) return true;
+    const stats = this.#stats;
+    const { shard, databaseCount } = this.#keyspace;
+    const startMs = this.#clock.uptimeMs();
+    const [keysBefore, fieldsBefore] = [stats.get(Counter.expiredKeys), stats.get(Counter.expiredFields)];
+    this.#call.setTime(Math.floor(this.#clock.now()));
+    if (startMs >= this.#control.expirySampleDueMs[shard]!) this.#sample(startMs);
     let isDone = true;
-    let fields = 0;
-    for (let i = 0; i < found.length; i++) {
-      const removed = this.#expire(slot, found.at(i));
-      if (removed === fieldsPerEvent) isDone = false;
-      fields += removed;
+    // Each database gets a few steps also after the deadline, so that none waits for the backlog of another.
+    for (let db = 0; db < databaseCount; db++) if (!this.#expireDatabase(db, startMs + budgetMs)) isDone = false;
+    if (isDone) this.#control.expiryDoneMs[shard] = startMs;
+    stats.add(Counter.activelyExpiredKeys, stats.get(Counter.expiredKeys) - keysBefore);
+    stats.add(Counter.activelyExpiredFields, stats.get(Counter.expiredFields) - fieldsBefore);
+    stats.add(Counter.expireCycleUs, (this.#clock.uptimeMs() - startMs) * 1000);
+    return isDone;
+  }
+
+  #isFollowing(): boolean {
+    return this.#control.settings[Setting.followsPrimary] === 1;
+  }
+
+  #isOff(): boolean {
+    const { settings } = this.#control;
+    return settings[Setting.activeExpire] !== 1 || (settings[Setting.pausedUntilMs]! > this.#clock.now() && !this.#isFollowing());
+  }
+
+  #hasCandidates(db: number): boolean {
+    const keyspace = this.#keyspace;
+    return (this.#isFollowing() ? keyspace.ownExpiringCount(db) : keyspace.volatileCount(db) + keyspace.expiringFieldsCount(db)) > 0;
+  }
+
+  #expireDatabase(db: number, deadlineMs: number): boolean {
+    const { dueTimes } = this.#keyspace;
+    const { nowMs } = this.#call;
+    for (let looked = 0; this.#hasCandidates(db) && dueTimes.earliestMs(db) <= nowMs; looked++) {
+      if (looked >= entriesPerReading) {
+        if (this.#clock.uptimeMs() >= deadlineMs) return false;
+        looked = 0;
+      }
+      const slot = dueTimes.firstSlot(db);
+      if (this.#keyspace.slotVolatileCount(db, slot) === 0) dueTimes.putOff(db, slot, Infinity);
+      else if (this.#control.isHidden(slot)) dueTimes.putOff(db, slot, nowMs + putOffMs);
+      else looked += this.#expireRange(db, slot);
     }
-    if (isDone) this.#position = next;
-    this.#goneCount += fields;
-    return found.length + fields + 1;
+    return true;
+  }
+
+  /** Goes through the range of a slot that is due first. Returns how much was looked at. */
+  #expireRange(db: number, slot: number): number {
+    const keyspace = this.#keyspace;
+    const range = this.#range;
+    const found = this.#found;
+    keyspace.dueTimes.firstRange(db, slot, range);
+    this.#earliestMs = Infinity;
+    let looked = 0;
+    for (let position = range.start, { end } = range; position < end;) {
+      found.clear();
+      while (position < end && found.length < entriesPerReading) position = keyspace.scanSlot(db, slot, position, found);
+      touchRecords(keyspace.arena.i32, found);
+      for (let i = 0; i < found.length; i++) looked += 1 + this.#expire(found.at(i));
+    }
+    keyspace.dueTimes.settle(range, this.#earliestMs);
+    return looked;
   }
 
   /** Removes an entry whose time is over, or some of its fields, whose number is returned. */
-  #expire(slot: number, entry: number): number {
+  #expire(entry: number): number {
     const call = this.#call;
     const keyspace = this.#keyspace;
-    if (this.#isFollowing && (keyspace.arena.i32[entry * 2]! & ownExpiryFlag) === 0) return 0;
-    const isOver = call.isExpired(keyspace, entry);
-    if ((keyspace.arena.i32[entry * 2]! & expiryFlag) !== 0) this.#count(entry, isOver);
-    if (isOver && (this.#isFollowing || !this.#goesInParts(entry))) call.expire(keyspace, slot, entry, this.#db);
-    else if (!this.#isFollowing && (keyspace.arena.i32[entry * 2]! & fieldExpiryFlag) !== 0) return expireFields(call, this.#db, slot, entry, fieldsPerEvent);
-    return 0;
+    const range = this.#range;
+    let atMs = keyspace.dueTimes.timeOf(entry);
+    let fields = 0;
+    if (atMs <= call.nowMs) {
+      const isOver = call.isExpired(keyspace, entry);
+      const isFollowing = this.#isFollowing();
+      if (isOver && (isFollowing ? (keyspace.arena.i32[entry * 2]! & ownExpiryFlag) !== 0 : !this.#goesInParts(entry))) {
+        // A pause of clients that has just begun keeps the key.
+        if (call.expire(keyspace, range.slot, entry, range.db)) return 0;
+      } else if (!isFollowing) {
+        fields = expireFields(call, range.db, range.slot, entry, fieldsPerEvent);
+      }
+      atMs = isFollowing ? call.nowMs + putOffMs : keyspace.dueTimes.timeOf(entry);
+    }
+    // Buckets also hold keys of the neighbouring ranges.
+    if (atMs < this.#earliestMs && (range.count === 1 || range.has(keyspace.hashOfEntry(entry)))) this.#earliestMs = atMs;
+    return fields;
   }
 
   /** Whether a hash that is over loses its fields some at a time: to name all of a large one to subscribers at once would hold others up. */
@@ -215,16 +158,41 @@ export class ExpiryCycle {
     return kind.length(entry) > fieldsPerEvent && kind.isOver(entry, this.#call.nowMs);
   }
 
-  #count(entry: number, isOver: boolean): void {
-    this.#metCount++;
-    if (isOver) {
-      this.#overCount++;
-      this.#goneCount++;
-    } else {
-      this.#aliveCount++;
-      this.#earliestMs = Math.min(this.#earliestMs, expiryMs(this.#keyspace.arena, entry));
-      this.#aliveMs += expiryMs(this.#keyspace.arena, entry) - this.#call.nowMs;
+  /** Estimates how long keys still live, and how many are over. */
+  #sample(uptimeMs: number): void {
+    const { arena, databaseCount, shard } = this.#keyspace;
+    const { nowMs } = this.#call;
+    const stats = this.#stats;
+    let [metCount, overCount] = [0, 0];
+    for (let db = 0; db < databaseCount; db++) {
+      if (!this.#hasCandidates(db)) continue;
+      const found = this.#drawKeys(db);
+      let [aliveCount, aliveMs] = [0, 0];
+      for (let i = 0; i < found.length; i++) {
+        const atMs = expiryMs(arena, found.at(i));
+        if (atMs < 0) continue;
+        metCount++;
+        if (atMs > nowMs) aliveCount++;
+        else overCount++;
+        aliveMs += Math.max(0, atMs - nowMs);
+      }
+      if (aliveCount > 0) stats.setAverageTtl(db, aliveMs / aliveCount);
     }
+    this.#control.expirySampleDueMs[shard] = uptimeMs + samplePeriodMs;
+    const overPercent = (overCount * 100) / Math.max(1, metCount);
+    stats.set(Counter.expiredStalePercent, stats.get(Counter.expiredStalePercent) * (1 - newestWeight) + overPercent * newestWeight);
+  }
+
+  #drawKeys(db: number): AddressList {
+    const { random } = this.#call;
+    const keyspace = this.#keyspace;
+    this.#found.clear();
+    for (let buckets = 0, slot = random.below(slotCount); buckets < sampledBuckets; buckets++, slot++) {
+      slot = keyspace.nextVolatileSlot(db, slot);
+      if (slot < 0) slot = keyspace.nextVolatileSlot(db, 0);
+      keyspace.scanSlot(db, slot, random.below(scanEnd), this.#found);
+    }
+    return this.#found;
   }
 }
 

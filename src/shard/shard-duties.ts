@@ -44,6 +44,8 @@ const recentMs = 10;
 const freeingMs = 0.2;
 /** The clock is read once for so many blocks freed. */
 const blocksPerReading = 256;
+/** A worker expires keys once nobody has for so long. That is less than its period, and more than that of a busy door (door-upkeep.ts). */
+const expiryRestMs = 75;
 const usualRingBytes = 1024 * 1024;
 
 export class ShardDuties {
@@ -93,20 +95,16 @@ export class ShardDuties {
   }
 
   /** Whether a step may find something to do. */
-  hasWork(expires: boolean): boolean {
-    return this.#control.locks.isWorkersTurn(this.index, !this.#shard.queue.isEmpty) || this.#hasChores() || (expires && this.#expiry.hasCandidates);
+  hasWork(): boolean {
+    return this.#control.locks.isWorkersTurn(this.index, !this.#shard.queue.isEmpty) || this.#hasChores() || this.#expiry.isDue(expiryRestMs);
   }
 
-  /**
-   * Executes what is queued, and does a step of the other work. Returns after how many milliseconds there is more of that. Keys expire with only one
-   * of the workers that pass by, for which `expires` holds.
-   */
-  step(expires: boolean): number {
+  /** Executes what is queued, and does a step of the other work. Returns after how many milliseconds there is more of that. */
+  step(): number {
     const fromMs = this.#clock.now();
-    const isExpiryDue = expires && this.#expiry.isDue;
-    if (!this.hasWork(isExpiryDue) || !this.#runner.acquire(this.index)) return Infinity;
-    if (isExpiryDue) this.#expire();
-    this.mustTend = this.#tend(fromMs);
+    if (!this.hasWork() || !this.#runner.acquire(this.index)) return Infinity;
+    const hasToExpire = this.#expiry.isDue(expiryRestMs) && !this.#expire(fromMs);
+    this.mustTend = this.#tend(fromMs) || hasToExpire;
     const pauses = this.taps.isSaving && !this.#keyspace.unlinked.hasAny;
     this.#runner.release(this.index);
     if (!this.mustTend) return Infinity;
@@ -169,13 +167,19 @@ export class ShardDuties {
     while (unlinked.hasAny && this.#clock.now() < deadlineMs);
   }
 
-  #expire(): void {
+  /**
+   * Takes a millisecond for each unit of active-expire-effort, or twice as long as the commands since `fromMs`, so that it keeps up with any
+   * writer. Returns false if keys are left that are due.
+   */
+  #expire(fromMs: number): boolean {
     const atMs = this.#clock.now();
-    this.#expiry.run();
+    const isDone = this.#expiry.run(Math.max(this.#control.settings[Setting.activeExpireEffort]!, 2 * (atMs - fromMs)));
+    if (!isDone) this.#stats.add(Counter.expiredTimeCapReached, 1);
     const tookMs = this.#clock.now() - atMs;
     const thresholdMs = this.#control.settings[Setting.latencyThresholdMs]!;
     if (thresholdMs > 0 && tookMs >= thresholdMs) this.#parts.post({ kind: 'cycle', atMs, us: tookMs * 1000 } satisfies SlowCycle);
     this.#shard.publishEffects();
+    return isDone;
   }
 
   /**

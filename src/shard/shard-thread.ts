@@ -128,7 +128,7 @@ export class ShardThread implements Loop {
     // The step may take long, and this worker may be the only one that was woken.
     for (let other = 0; other < this.#dueMs.length; other++) if (owners.isCalling(other) && owners.ownerOf(other) === noOwner) owners.call(other);
     this.#mail.read(0);
-    const restMs = duties.step(this.#tends(shard, fromMs));
+    const restMs = duties.step();
     const nowMs = this.#clock.uptimeMs();
     this.#dueMs[shard] = nowMs + restMs;
     owners.endStep(this.#index, shard, nowMs);
@@ -143,7 +143,7 @@ export class ShardThread implements Loop {
   #tick(nowMs: number): void {
     this.#tickMs = nextTickMs(this.#clock, periodMs);
     this.#mail.read(0);
-    for (let shard = 0; shard < this.#dueMs.length; shard++) if (this.#tends(shard, nowMs) && this.#duties[shard]?.hasWork(true) !== false) this.#dueMs[shard] = 0;
+    for (let shard = 0; shard < this.#dueMs.length; shard++) if (this.#tends(shard, nowMs) && this.#duties[shard]?.hasWork() !== false) this.#dueMs[shard] = 0;
   }
 
   /** Whether this worker looks at a shard without a call. It stands in for one whose step takes long. */

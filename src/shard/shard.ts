@@ -348,7 +348,7 @@ export class Shard {
     if (command.hasMessages) this.#stream.sendMessages(command.place);
   }
 
-  // What the worker does between parts.
+  // What is done between parts.
 
   /** Serves clients for whom something has come about outside of requests. */
   serveWaiters(): void {
@@ -375,7 +375,12 @@ export class Shard {
   }
 
   #evictionOf(shard: number): Eviction {
-    return (this.#evictions[shard] ??= new Eviction(this.call, this.keyspaces, this.keyspaces[shard]!, this.#parts.clock));
+    return (this.#evictions[shard] ??= this.#newEviction(shard));
+  }
+
+  #newEviction(shard: number): Eviction {
+    const { control, keyspaces, clock, askToFree = (other) => control.wakeShard(other) } = this.#parts;
+    return new Eviction(this.call, { keyspaces, askToFree }, keyspaces[shard]!, clock);
   }
 
   /** What doors execute is short, so the time stays in all their caches until a worker has a part. */

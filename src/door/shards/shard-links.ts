@@ -11,6 +11,7 @@ import { type BigRequest, Trait } from '../../channel/records.ts';
 import type { LogControl } from '../../effects/log-control.ts';
 import type { DirectCommand } from '../../shard/direct-command.ts';
 import { DirectExecution } from '../../shard/direct-execution.ts';
+import { DoorUpkeep } from '../../shard/door-upkeep.ts';
 import { Runner } from '../../shard/runner.ts';
 import { Shard } from '../../shard/shard.ts';
 import type { NumberedOrder } from '../../shard/shard-orders.ts';
@@ -63,6 +64,7 @@ export class ShardLinks {
 
   readonly #links: readonly ShardLink[];
   readonly #runner: Runner | undefined;
+  readonly #upkeep: DoorUpkeep | undefined;
   /** The open batches. The shared ones are queued first, so that none stands behind a slow command of the same turn. */
   readonly #shared: Batch[] = [];
   readonly #private: Batch[] = [];
@@ -71,6 +73,8 @@ export class ShardLinks {
   #knowsBusy = false;
   /** Whether direct commands have added to the replication stream, for which the main thread is woken once a turn. */
   #hasStreamed = false;
+  /** Whether the door has had commands for shards since its last upkeep. */
+  #hasExecuted = false;
 
   constructor({ door = 0, links, control, clock, logControl, partsOf }: ShardLinksParts) {
     this.door = door;
@@ -88,11 +92,13 @@ export class ShardLinks {
     };
     const parts = links.map((_, index) => partsOf(index));
     const shards = links.map((): Shard | undefined => undefined);
-    const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies });
+    const askToFree = (shard: number): void => this.#upkeep!.askToFree(shard);
+    const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies, askToFree });
     const shardAt = (index: number): Shard => shards[index] ??= make(index);
     const moving = make(0);
     const aloneAt = moving.cold === undefined ? (index: number): Shard => moving.moveTo(parts[index]!) : shardAt;
     this.#runner = new Runner({ control, shardAt, aloneAt, isShort: isShortPart });
+    this.#upkeep = new DoorUpkeep(parts, aloneAt, this.#runner, effectBytesMin);
     if (moving.cold === undefined) this.direct = new DirectExecution(door, parts, make(0), this.#runner, effectBytesMin);
   }
 
@@ -178,6 +184,7 @@ export class ShardLinks {
   /** Notes what a command that was executed directly has left for the end of the turn. */
   noteDirect({ isStreamed, isMarked, place, tookUs }: DirectCommand): void {
     this.directUs += tookUs;
+    this.#hasExecuted = true;
     this.#hasStreamed ||= isStreamed;
     if (isMarked) this.gate.openPlace = Math.min(this.gate.openPlace, place);
   }
@@ -207,6 +214,7 @@ export class ShardLinks {
     this.#hasStreamed = false;
     if (!this.batches.hasUnattended) return;
     this.batches.hasUnattended = false;
+    this.#hasExecuted = true;
     const { unattended } = this.batches;
     // Doors begin with different shards, so that they do not follow each other.
     const first = Math.floor((this.door * this.count) / this.control.doorCount);
@@ -217,6 +225,12 @@ export class ShardLinks {
       if (this.#runner === undefined) this.control.wakeShard(shard);
       else this.#runner.tryRun(shard);
     }
+  }
+
+  /** Expires and evicts keys at the end of a turn that has had commands. */
+  keepUp(): void {
+    if (this.#hasExecuted) this.#upkeep?.run();
+    this.#hasExecuted = false;
   }
 
   /** Hands a shard's worker a large command, which the next run of a private batch announces. */

@@ -1,4 +1,5 @@
 /** A cache with a limit: it takes whatever is written, stays near its limit, and is the same after a restart. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { isLong } from '../../support/long-run.ts';
@@ -17,6 +18,10 @@ async function infoNumber(client: RespClient, name: string, section = 'default')
 
 async function keysOf(client: RespClient): Promise<string[]> {
   return (await client.call('KEYS', '*') as string[]).toSorted();
+}
+
+function sets(prefix: string, count: number): string[][] {
+  return Array.from({ length: count }, (_, i) => ['SET', `${prefix}${i}`, 'x'.repeat(7000), 'EX', '1000']);
 }
 
 test('a full cache evicts keys while it is written, and at once when its limit is lowered', async () => {
@@ -44,6 +49,31 @@ test('a full cache evicts keys while it is written, and at once when its limit i
   expect(await keysOf(reader)).toEqual(keys);
   reader.close();
   await again.stop();
+});
+
+test.each([
+  ['allkeys-lru', { maxmemory: '8mb', 'maxmemory-policy': 'allkeys-lru' }],
+  ['volatile-lru in a database', { 'database-maxmemory': '0 8mb volatile-lru' }],
+  ['cold values', { maxmemory: '8mb', 'cold-directory': 'cold' }],
+])('%s: a busy queue and a hot hash tag stay in memory while other shards have idle keys', async (_, config) => {
+  const server = await startTessera({ shards: 8, config });
+  const client = await connect(server);
+  await client.pipeline(sets('idle:', 1200));
+  // Access clocks count seconds.
+  await sleep(1100);
+  await client.pipeline([['RPUSH', 'queue', 'job'], ['EXPIRE', 'queue', '1000']]);
+  for (let i = 0; i < 12; i++) await client.call('RPUSH', 'queue', ...Array.from({ length: 100 }, () => 'j'.repeat(1000)));
+  const hot = sets('{hot}', 200);
+  for (const command of hot) await client.call(...command);
+  await until('memory is near its limit', async () => await infoNumber(client, 'used_memory') <= 9 * mib);
+  await client.call('CONFIG', 'SET', 'maxmemory', 0);
+  const beforeBytes = await infoNumber(client, 'used_memory');
+  expect(await client.call('LLEN', 'queue')).toBe(1201);
+  expect(await client.pipeline(hot.map(([, key]) => ['STRLEN', key!]))).toEqual(hot.map(() => 7000));
+  // Values that came back from disk would take memory.
+  expect(await infoNumber(client, 'used_memory')).toBeLessThan(beforeBytes + 7000);
+  client.close();
+  await server.stop();
 });
 
 test.runIf(isLong)('memory is never above the limit by more than a hundredth and what is under way', async () => {

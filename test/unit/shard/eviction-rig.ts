@@ -16,6 +16,8 @@ export class EvictionRig {
   readonly evictions: readonly Eviction[];
   /** The milliseconds that pass with each reading of the clock. */
   readingMs = 0;
+  /** The shards that have been asked to free memory, and have not yet. */
+  readonly asked = new Set<number>();
   readonly #effects = new RecordedEffects();
 
   constructor(policy: string, shards = 1) {
@@ -30,7 +32,8 @@ export class EvictionRig {
     const clock = new Clock();
     clock.now = () => (bench.nowMs += this.readingMs);
     const host = { control, stats, random: new Random(7), effects: this.#effects };
-    this.evictions = keyspaces.map((own) => new Eviction(host, keyspaces, own, clock));
+    const peers = { keyspaces, askToFree: (shard: number) => void this.asked.add(shard) };
+    this.evictions = keyspaces.map((own) => new Eviction(host, peers, own, clock));
   }
 
   get usedBytes(): number {
@@ -47,7 +50,18 @@ export class EvictionRig {
 
   /** Frees until nothing is left to do. */
   settle(): void {
-    while (this.evictions.map((eviction) => eviction.free()).includes(true));
+    for (const shard of this.evictions.keys()) this.free(shard);
+  }
+
+  /** Frees as a write to a shard does, and then on the shards that are asked. Returns whether any were. */
+  free(shard: number): boolean {
+    this.evictions[shard]!.free();
+    const hasAsked = this.asked.size > 0;
+    for (const other of this.asked) {
+      this.asked.delete(other);
+      this.evictions[other]!.free();
+    }
+    return hasAsked;
   }
 
   /** The keys that evictions have left, by their effects. */

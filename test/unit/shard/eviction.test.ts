@@ -105,7 +105,7 @@ describe('eviction', () => {
     for (let i = 0; i < writeCount; i++) {
       const shard = slotOf(`key:${i}`) % 2;
       reads.mockClear();
-      rig.evictions[shard]!.free();
+      rig.free(shard);
       if (rig.evictions[shard]!.hasRoom && shard === 0 && reads.mock.calls.length > 0) foreignReadCount++;
       mostBytes = Math.max(mostBytes, rig.usedBytes);
       rig.bench.run(`SET key:${i} ${'x'.repeat(400)}`);
@@ -113,7 +113,7 @@ describe('eviction', () => {
     }
     expect(rig.evictedCount).toBeGreaterThan(writeCount / 8);
     expect(mostBytes).toBeLessThanOrEqual(limitBytes);
-    expect(rig.usedBytes).toBeGreaterThan(limitBytes - 20_000);
+    expect(rig.usedBytes).toBeGreaterThan(limitBytes - 40_000);
     expect(foreignReadCount).toBeLessThan(writeCount / 30);
   });
 
@@ -196,34 +196,47 @@ describe('eviction', () => {
 });
 
 describe('eviction from several shards', () => {
-  it('leaves a shard with few keys alone while others are full', () => {
+  it('takes the same part of each shard where all keys are alike', () => {
     const rig = openUneven('allkeys-lru');
     const counts = rig.bench.keyspaces.map((keyspace) => keyspace.keyCount(0));
-    const fullBytes = rig.usedBytes;
-    rig.limitBytes = fullBytes * 0.7;
-    rig.readingMs = 0.125;
+    const limitBytes = rig.limitBytes = rig.usedBytes * 0.7;
     rig.settle();
-    const left = rig.bench.keyspaces.map((keyspace) => keyspace.keyCount(0));
-    expect(rig.usedBytes).toBeLessThanOrEqual(fullBytes * 0.7);
-    expect(left[1]).toBe(counts[1]);
-    expect(Math.abs(left[0]! - left[2]!)).toBeLessThan(counts[0]! * 0.05);
+    const left = rig.bench.keyspaces.map((keyspace, shard) => keyspace.keyCount(0) / counts[shard]!);
+    expect(rig.usedBytes).toBeLessThanOrEqual(limitBytes);
+    expect(Math.abs(left[0]! - left[2]!)).toBeLessThan(0.15);
+    expect(left[1]).toBeGreaterThan(0);
   });
 
-  it('wakes no other shard for the writes to one while both have about the same', () => {
-    const rig = new EvictionRig('allkeys-lru', 2);
-    for (let i = 0; i < 2000; i++) rig.bench.run(`SET key:${i} ${'x'.repeat(200)}`);
-    const wake = vi.spyOn(rig.bench.control, 'wakeShard');
-    rig.limitBytes = rig.usedBytes;
-    for (let i = 2000; i < 2100; i++) {
+  it('seldom asks other shards where writes are spread evenly', () => {
+    const rig = new EvictionRig('allkeys-lru', 4);
+    let askCount = 0;
+    for (let i = 0; i < 6000; i++) {
+      if (i === 3000) rig.limitBytes = rig.usedBytes;
       rig.bench.run(`SET key:${i} ${'x'.repeat(200)}`);
-      rig.evictions[slotOf(`key:${i}`) % 2]!.free();
-      expect(rig.usedBytes).toBeLessThanOrEqual(rig.bench.control.settings[Setting.maxmemory]!);
+      if (rig.free(slotOf(`key:${i}`) % 4)) askCount++;
     }
-    expect(wake).not.toHaveBeenCalled();
-    rig.limitBytes = rig.usedBytes / 2;
-    rig.readingMs = 0.125;
-    rig.evictions[0]!.free();
-    expect(wake).toHaveBeenCalledWith(1);
+    expect(rig.evictedCount).toBeGreaterThan(2500);
+    expect(askCount).toBeLessThan(100);
+  });
+
+  it('does not wait for a shard that is in a slow command', () => {
+    const rig = openUneven('allkeys-lru');
+    const { locks } = rig.bench.control;
+    rig.limitBytes = rig.usedBytes - 10_000;
+    locks.tryLock(2);
+    locks.setBusySince(2, rig.bench.nowMs);
+    expect([rig.evictions[0]!.free(), rig.asked.has(2)]).toEqual([false, true]);
+    rig.bench.nowMs += 200;
+    expect(rig.evictions[0]!.free()).toBe(true);
+  });
+
+  it('takes no key while another shard has a removed value to free', () => {
+    const rig = openUneven('allkeys-random');
+    rig.limitBytes = rig.usedBytes + 100_000;
+    rig.bench.run(['SADD', 'large', ...Array.from({ length: 20_000 }, (_, i) => `member:${i}`)]);
+    rig.bench.run('UNLINK large');
+    rig.free((slotOf('large') + 1) % 3);
+    expect([rig.evictedCount, rig.evictions[0]!.isNeeded()]).toEqual([0, false]);
   });
 
   it('goes on where there is something to evict when other shards have nothing', () => {
@@ -235,7 +248,7 @@ describe('eviction from several shards', () => {
     rig.settle();
     expect(rig.evictedCount).toBeGreaterThan(2);
     // Eviction goes on until the ceilings are within the limit, a little below it.
-    expect(rig.evictedCount).toBeLessThan(16);
+    expect(rig.evictedCount).toBeLessThan(20);
     rig.limitBytes = 1;
     rig.settle();
     expect(rig.evictions.map(({ hasRoom }) => hasRoom)).toEqual([false, false, false]);

@@ -1,10 +1,13 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Clock } from '../../../src/base/clock.ts';
+import { Random } from '../../../src/base/random.ts';
 import { Interest } from '../../../src/channel/audience.ts';
-import { Setting } from '../../../src/channel/control.ts';
+import { Setting, SlotMark } from '../../../src/channel/control.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { fieldsClass, KeyEvent } from '../../../src/effects/key-events.ts';
+import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { ExpiryCycle } from '../../../src/shard/expiry-cycle.ts';
+import { AddressList } from '../../../src/structures/address-list.ts';
 import { ShardRig } from './shard-rig.ts';
 
 /** A clock that moves when told to. */
@@ -25,19 +28,19 @@ function open(effectsOn = false): { rig: ShardRig; clock: TestClock; cycle: Expi
   const rig = new ShardRig(effectsOn);
   const clock = new TestClock();
   rig.control.settings[Setting.activeExpire] = 1;
-  rig.control.settings[Setting.activeExpireEffort] = 1;
   return { rig, clock, cycle: new ExpiryCycle(rig.shard.call, rig.keyspace, rig.control, rig.stats, clock) };
 }
 
-function fill(rig: ShardRig, count: number, atMs: number, db = 0): void {
+function fill(rig: ShardRig, count: number, atMs: number, db = 0, prefix = 'key:'): void {
   for (let i = 0; i < count; i += 100) {
-    rig.request(Array.from({ length: 100 }, (_, j) => `SET key:${i + j} v`), { db });
-    rig.request(Array.from({ length: 100 }, (_, j) => `PEXPIREAT key:${i + j} ${atMs}`), { db });
+    rig.request(Array.from({ length: 100 }, (_, j) => `SET ${prefix}${i + j} v`), { db });
+    rig.request(Array.from({ length: 100 }, (_, j) => `PEXPIREAT ${prefix}${i + j} ${atMs}`), { db });
     rig.drain();
     rig.take();
   }
 }
 
+const budgetMs = 2.5;
 const far = 4_000_000_000_000;
 
 /** Makes a hash of `count` fields, of which the first `expiring` expire at the far time. */
@@ -52,48 +55,85 @@ function fillHash(rig: ShardRig, key: string, count: number, expiring: number): 
   }
 }
 
+/** Returns the earliest time of a database, by a look at every key. */
+function earliestOf(keyspace: Keyspace, db: number): number {
+  const found = new AddressList();
+  for (let slot = keyspace.nextUsedSlot(db, 0); slot >= 0; slot = keyspace.nextUsedSlot(db, slot + 1)) {
+    for (let position = 0; position < 2 ** 32;) position = keyspace.scanSlot(db, slot, position, found);
+  }
+  return Math.min(...Array.from({ length: found.length }, (_, i) => keyspace.dueTimes.timeOf(found.at(i))));
+}
+
 describe('ExpiryCycle', () => {
   it('removes keys whose time is over, in every database, and leaves the others', () => {
     const { rig, clock, cycle } = open();
     fill(rig, 500, far);
     fill(rig, 300, far + 1, 3);
-    cycle.run();
+    cycle.run(budgetMs);
     expect(rig.keyspace.keyCount(0)).toBe(500);
     clock.ms = far;
-    cycle.run();
+    cycle.run(budgetMs);
     expect(rig.keyspace.keyCount(0)).toBe(0);
     expect(rig.keyspace.keyCount(3)).toBe(300);
     clock.ms = far + 1;
-    cycle.run();
+    cycle.run(budgetMs);
     expect(rig.keyspace.keyCount(3)).toBe(0);
     expect(rig.stats.get(Counter.expiredKeys)).toBe(800);
   });
 
-  it('leaves a database alone for a while after a long round in which nothing was over', () => {
+  it.each(['key:', '{tag}'])('looks at few keys %s* for one that is due, and at none while none is', (prefix) => {
     const { rig, clock, cycle } = open();
-    fill(rig, 500, far + 1);
-    fill(rig, 100, far);
-    vi.spyOn(clock, 'uptimeMs').mockImplementation(() => clock.upMs++);
-    cycle.run();
-    clock.ms = far;
-    cycle.run();
-    expect(rig.keyspace.keyCount(0)).toBe(500);
-    clock.upMs += 1000;
-    cycle.run();
-    expect(rig.keyspace.keyCount(0)).toBe(400);
+    fill(rig, 5000, far + 86_400_000, 0, prefix);
+    const scans = vi.spyOn(rig.keyspace.table, 'scan');
+    const scanCounts = [0, 1, 2].map((i) => {
+      rig.request([`PEXPIREAT ${prefix}${i} ${far + i}`]);
+      rig.drain();
+      clock.ms = far + i;
+      scans.mockClear();
+      expect([cycle.isDue(0), cycle.run(budgetMs), cycle.isDue(0), rig.keyspace.keyCount(0)]).toEqual([true, true, false, 4999 - i]);
+      return scans.mock.calls.length;
+    });
+    // The first run samples for INFO, and divides a large slot into ranges.
+    expect(Math.max(...scanCounts.slice(1))).toBeLessThan(6);
   });
 
-  it.each([
-    ['keys', (rig: ShardRig) => fill(rig, 500, far)],
-    ['hashes with all their fields', (rig: ShardRig) => { for (let i = 0; i < 20; i++) fillHash(rig, `hash:${i}`, 10, 10); }],
-  ])('does not leave a database alone in which many %s are over at once', (_, fillWith) => {
+  it('misses nothing while slots grow and shrink, and keys, fields and databases change', () => {
     const { rig, clock, cycle } = open();
-    fillWith(rig);
-    vi.spyOn(clock, 'uptimeMs').mockImplementation(() => clock.upMs++);
-    cycle.run();
+    const { keyspace } = rig;
+    const emptyBytes = keyspace.arena.usedBytes;
+    const random = new Random(1);
+    const key = (): string => `{${random.below(2)}}${random.below(1500)}`;
+    const time = (): number => clock.ms + 1 + random.below(300);
+    const commands = [
+      () => [`SET ${key()} v PXAT ${time()}`], () => [`SET ${key()} v`], () => [`PEXPIREAT ${key()} ${time()}`], () => [`RENAME ${key()} ${key()}`],
+      (name = key()) => [`HSET ${name} a 1 b 2`, `HPEXPIREAT ${name} ${time()} FIELDS 1 ${'ab'[random.below(2)]}`], () => [`MOVE ${key()} 1`],
+    ];
     clock.ms = far;
-    cycle.run();
-    expect(rig.keyspace.keyCount(0)).toBe(0);
+    for (let round = 1; round <= 120; round++) {
+      rig.request(Array.from({ length: 80 }, () => commands[random.below(round < 30 ? 1 : commands.length)]!()).flat());
+      rig.drain();
+      rig.take();
+      if (round % 50 === 0) keyspace.swap(0, 1);
+      if (round % 35 === 0) keyspace.swapSlot(0, 1, keyspace.nextUsedSlot(0, 0));
+      clock.ms += round % 25 === 0 ? 270 : 5;
+      cycle.run(budgetMs);
+      expect(Math.min(earliestOf(keyspace, 0), earliestOf(keyspace, 1))).toBeGreaterThan(clock.ms);
+    }
+    expect(rig.stats.get(Counter.activelyExpiredFields)).toBeGreaterThan(100);
+    keyspace.unlinkDatabase(0);
+    keyspace.flush(1);
+    expect(keyspace.arena.usedBytes).toBe(emptyBytes);
+  });
+
+  it('comes back to the keys of a slot that was hidden', () => {
+    const { rig, clock, cycle } = open();
+    fill(rig, 100, far, 0, '{tag}');
+    rig.control.slotMarks.fill(SlotMark.hidden);
+    clock.ms = far;
+    expect([cycle.run(budgetMs), rig.keyspace.keyCount(0)]).toEqual([true, 100]);
+    rig.control.slotMarks.fill(0);
+    clock.ms += 1000;
+    expect([cycle.run(budgetMs), rig.keyspace.keyCount(0)]).toEqual([true, 0]);
   });
 
   it('tells how long keys with an expiry live on average, by database, and how many it meets too late', () => {
@@ -103,14 +143,15 @@ describe('ExpiryCycle', () => {
     fill(rig, 300, far + 50_000, 3);
     rig.request(['SET stays v']);
     rig.drain();
-    cycle.run();
+    cycle.run(budgetMs);
     expect([0, 1, 3].map((db) => rig.stats.averageTtlMs(db))).toEqual([10_000, 0, 50_000]);
     expect(rig.stats.get(Counter.expiredStalePercent)).toBe(0);
     clock.ms += 10_000;
-    cycle.run();
+    clock.upMs += 10_000;
+    cycle.run(budgetMs);
     expect(rig.stats.averageTtlMs(3)).toBe(40_000);
-    // A quarter of the keys that the cycle has met were stale, and the figure is smoothed over twenty runs.
-    expect(rig.stats.get(Counter.expiredStalePercent)).toBeCloseTo(25 / 20);
+    // Half of the sampled keys were stale, and the figure is smoothed.
+    expect(rig.stats.get(Counter.expiredStalePercent)).toBeCloseTo(20, -1);
   });
 
   it('removes nothing while clients are paused', () => {
@@ -118,10 +159,10 @@ describe('ExpiryCycle', () => {
     fill(rig, 100, far);
     clock.ms = far;
     rig.control.settings[Setting.pausedUntilMs] = far + 1;
-    cycle.run();
+    cycle.run(budgetMs);
     expect(rig.keyspace.keyCount(0)).toBe(100);
     clock.ms = far + 1;
-    cycle.run();
+    cycle.run(budgetMs);
     expect(rig.keyspace.keyCount(0)).toBe(0);
   });
 
@@ -130,7 +171,7 @@ describe('ExpiryCycle', () => {
     fill(rig, 100, far);
     const before = rig.log.written;
     clock.ms = far;
-    cycle.run();
+    cycle.run(budgetMs);
     rig.shard.publishEffects();
     const length = 100 * '*2\r\n$3\r\nDEL\r\n$5\r\nkey:0\r\n'.length;
     expect(rig.log.written - before).toBeGreaterThanOrEqual(length);
@@ -141,7 +182,7 @@ describe('ExpiryCycle', () => {
     fill(rig, 100, far);
     rig.control.settings[Setting.activeExpire] = 0;
     clock.ms = far;
-    cycle.run();
+    cycle.run(budgetMs);
     expect(rig.keyspace.keyCount(0)).toBe(100);
   });
 
@@ -150,15 +191,13 @@ describe('ExpiryCycle', () => {
     fill(rig, 1000, far);
     clock.ms = far;
     // Every reading of the clock costs a millisecond now.
-    const { now } = clock;
-    clock.now = () => (clock.ms += 1);
-    cycle.run();
+    clock.uptimeMs = () => (clock.upMs += 1);
+    cycle.run(budgetMs);
     const left = rig.keyspace.keyCount(0);
     expect(left).toBeGreaterThan(0);
     expect(left).toBeLessThan(1000);
-    for (let runs = 0; runs < 100 && rig.keyspace.keyCount(0) > 0; runs++) cycle.run();
+    for (let runs = 0; runs < 100 && rig.keyspace.keyCount(0) > 0; runs++) cycle.run(budgetMs);
     expect(rig.keyspace.keyCount(0)).toBe(0);
-    clock.now = now;
   });
 
   it('removes fields whose time is over, and hashes that have no others', () => {
@@ -168,11 +207,11 @@ describe('ExpiryCycle', () => {
     fillHash(rig, 'gone', 600, 600);
     fillHash(rig, 'other', 20, 0);
     expect([rig.keyspace.expiringFieldsCount(0), rig.keyspace.keyCount(0)]).toEqual([3, 4]);
-    cycle.run();
+    cycle.run(budgetMs);
     expect(rig.stats.get(Counter.expiredFields)).toBe(0);
     clock.ms = far;
     const before = rig.log.written;
-    cycle.run();
+    cycle.run(budgetMs);
     expect([rig.keyspace.expiringFieldsCount(0), rig.keyspace.keyCount(0), rig.stats.get(Counter.expiredFields)]).toEqual([0, 3, 4 + 1400 + 600]);
     rig.request(['HLEN small', 'HLEN large', 'EXISTS gone', 'HLEN other']);
     rig.drain();
@@ -185,17 +224,15 @@ describe('ExpiryCycle', () => {
     const { rig, cycle, clock } = open();
     fillHash(rig, 'large', 5000, 4900);
     clock.ms = far;
-    const { now } = clock;
-    clock.now = () => (clock.ms += 1);
-    cycle.run();
+    clock.uptimeMs = () => (clock.upMs += 1);
+    cycle.run(budgetMs);
     const removed = rig.stats.get(Counter.expiredFields);
     expect(removed).toBeGreaterThan(0);
     expect(removed).toBeLessThan(4900);
     let runs = 1;
-    for (; runs < 200 && rig.keyspace.expiringFieldsCount(0) > 0; runs++) cycle.run();
+    for (; runs < 200 && rig.keyspace.expiringFieldsCount(0) > 0; runs++) cycle.run(budgetMs);
     expect(rig.stats.get(Counter.expiredFields)).toBe(4900);
     expect(runs).toBeLessThan(60);
-    clock.now = now;
   });
 
   it('takes a large hash apart whose fields are all over if subscribers want to know them', () => {
@@ -204,25 +241,24 @@ describe('ExpiryCycle', () => {
     rig.control.settings[Setting.eventClasses] = KeyEvent.hexpired.classes | fieldsClass;
     rig.control.audience.setInterest(Interest.keyEvents, 0, true);
     clock.ms = far;
-    const { now } = clock;
-    clock.now = () => (clock.ms += 3);
+    clock.uptimeMs = () => (clock.upMs += 3);
     const left: number[] = [];
     for (let runs = 0; runs < 3; runs++) {
-      cycle.run();
+      cycle.run(budgetMs);
       left.push(2500 - rig.stats.get(Counter.expiredFields));
     }
     expect(left).toEqual([1500, 500, 0]);
     expect(rig.keyspace.keyCount(0)).toBe(0);
-    clock.now = now;
   });
 
-  it('is due once every 100 ms, also while a test has the time stand still', () => {
-    const { cycle, clock } = open();
-    cycle.run();
-    expect(cycle.isDue).toBe(false);
-    clock.upMs += 99;
-    expect(cycle.isDue).toBe(false);
+  it('is not due for a thread while another has been done with the shard lately', () => {
+    const { rig, cycle, clock } = open();
+    fill(rig, 100, far);
+    new ExpiryCycle(rig.shard.call, rig.keyspace, rig.control, rig.stats, clock).run(budgetMs);
+    clock.ms = far;
+    clock.upMs += 74;
+    expect(cycle.isDue(75)).toBe(false);
     clock.upMs += 1;
-    expect(cycle.isDue).toBe(true);
+    expect(cycle.isDue(75)).toBe(true);
   });
 });

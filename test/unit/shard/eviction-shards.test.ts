@@ -1,0 +1,57 @@
+/** Sixteen shards keep what one would, however keys and bytes are spread over them. */
+import { expect, it } from 'vitest';
+import { keySlot } from '../../../src/base/crc16.ts';
+import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
+import { Random } from '../../../src/base/random.ts';
+import { isLong } from '../../support/long-run.ts';
+import { zipf } from '../../support/zipf.ts';
+import { EvictionRig } from './eviction-rig.ts';
+
+const [keyCount, useCount, cacheBytes] = [6000, 30_000, 1_000_000];
+const [small, large] = [Buffer.alloc(700), Buffer.alloc(60_000)];
+
+/** Each gives the key and the value for a rank of popularity. */
+const spreads = {
+  'even keys': (rank: number) => [`key:${rank}`, small] as const,
+  'a hot hash tag': (rank: number) => [rank < 700 ? `{hot}${rank}` : `key:${rank}`, small] as const,
+  'a cold hash tag': (rank: number) => [rank > 700 ? `{cold}${rank}` : `key:${rank}`, small] as const,
+  'a few large keys': (rank: number) => [`key:${rank}`, rank < 4 ? large : small] as const,
+};
+type Case = readonly [policy: string, spread: keyof typeof spreads, limit: 'maxmemory' | 'database-maxmemory'];
+
+function hitRate([policy, spread, limit]: Case, shards: number): number {
+  const rig = new EvictionRig(limit === 'maxmemory' ? policy : 'noeviction', shards);
+  const { bench } = rig;
+  const next = zipf(keyCount, 0.9, new Random(1));
+  // The first key of a shard brings the directory of slots with it.
+  for (let i = 0; i < 200; i++) for (const line of [`SET ${i} v`, `DEL ${i}`]) bench.run(line);
+  if (limit === 'maxmemory') rig.limitBytes = rig.usedBytes + cacheBytes;
+  else bench.control.databaseLimits.replace([{ db: 0, limitBytes: cacheBytes, policy }]);
+  let hits = 0;
+  for (let use = -useCount / 5; use < useCount; use++) {
+    const [key, value] = spreads[spread](next());
+    bench.nowMs += 2;
+    if (bench.run(['TOUCH', key]) === ':0\r\n') {
+      bench.run(['SET', key, value, 'EX', '1000']);
+      rig.free(keySlot(Buffer.from(key), 0, key.length) % shards);
+      bench.takeEffects();
+    } else if (use >= 0) {
+      hits++;
+    }
+  }
+  expect(rig.evictions[0]!.isNeeded()).toBe(false);
+  return hits / useCount;
+}
+
+const usual: Case[] = [
+  ['allkeys-lru', 'a hot hash tag', 'maxmemory'],
+  ['volatile-lfu', 'a few large keys', 'database-maxmemory'],
+  ['allkeys-random', 'a cold hash tag', 'maxmemory'],
+];
+const all = evictionPolicies.slice(1).flatMap(({ name }, i) =>
+  Object.keys(spreads).map((spread, j) => [name, spread, (i + j) % 2 === 0 ? 'maxmemory' : 'database-maxmemory'] as Case));
+
+it.each(isLong ? all : usual)('%s with %s under %s has the hit rate of one shard', (...each) => {
+  const [many, one] = [hitRate(each, 16), hitRate(each, 1)];
+  expect(many).toBeGreaterThan(one - 0.01);
+}, 60_000);
