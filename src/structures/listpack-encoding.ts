@@ -54,6 +54,8 @@ export function headBytesAt(u8: Uint8Array, at: number): number {
 
 /** The bytes of the whole element at `at`. */
 export function elementBytesAt(u8: Uint8Array, at: number): number {
+  // Most elements are strings below 64 bytes.
+  if ((u8[at]! & 0xc0) === 0x80) return (u8[at]! & 63) + 2;
   const encodedBytes = encodedBytesAt(u8, at);
   return encodedBytes + backlengthBytes(encodedBytes);
 }
@@ -190,8 +192,9 @@ function longIntegerLow(u8: Uint8Array, at: number, first: number): number {
   return uint32At(u8, at + 1) | 0;
 }
 
+/** It begins at the end, where names with a common prefix differ. */
 function sameBytes(a: Uint8Array, aOffset: number, b: Uint8Array, bOffset: number, length: number): boolean {
-  for (let i = 0; i < length; i++) {
+  for (let i = length - 1; i >= 0; i--) {
     if (a[aOffset + i] !== b[bOffset + i]) return false;
   }
   return true;

@@ -83,21 +83,20 @@ export function equalsAt(u8: Uint8Array, base: number, p: number, value: Listpac
 }
 
 /**
- * Returns the position of the first element that equals the value, or 0. The element at p is compared first, and after each
- * comparison `skip` elements are skipped. If p is 0, as in an empty listpack, nothing is found.
+ * Returns the offset in `u8` of the first element that equals the value, or -1. The element at offset `start` is compared first, and after
+ * each comparison `skip` elements are skipped. The search ends with the listpack, or before the element at `until`.
  */
-export function findFrom(u8: Uint8Array, base: number, p: number, value: ListpackValue, skip: number): number {
-  if (p === 0) return 0;
+export function findFrom(u8: Uint8Array, start: number, until: number, value: ListpackValue, skip: number): number {
   let left = 0;
-  for (let at = base + p; u8[at] !== LISTPACK_END; at += elementBytesAt(u8, at)) {
+  for (let at = start; at !== until && u8[at] !== LISTPACK_END; at += elementBytesAt(u8, at)) {
     if (left > 0) {
       left--;
     } else {
-      if (elementEquals(u8, at, value)) return at - base;
+      if (elementEquals(u8, at, value)) return at;
       left = skip;
     }
   }
-  return 0;
+  return -1;
 }
 
 function seekForward(u8: Uint8Array, base: number, index: number): number {

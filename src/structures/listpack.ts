@@ -111,10 +111,12 @@ export class Listpack {
 
   /**
    * Returns the position of the first element from p on that equals the value, or 0. After each comparison `skip` elements are
-   * skipped.
+   * skipped. The search ends before the element at `until`, if one is given.
    */
-  find(addr: number, p: number, value: ListpackValue, skip: number): number {
-    return findFrom(this.#arena.u8, addr * 8, p, value, skip);
+  find(addr: number, p: number, value: ListpackValue, skip: number, until = 0): number {
+    const base = addr * 8;
+    const at = p === 0 ? -1 : findFrom(this.#arena.u8, base + p, base + until, value, skip);
+    return at < 0 ? 0 : at - base;
   }
 
   append(addr: number, value: ListpackValue): number {

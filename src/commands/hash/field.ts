@@ -18,6 +18,19 @@ export function replyValueOf(call: Call, entry: number, i: number): boolean {
   return isFound;
 }
 
+/** Does so for all arguments from `first` on. Applications mostly name fields in the order in which they set them, so one pass finds all. */
+export function replyValuesOf(call: Call, entry: number, first: number): void {
+  const { hashes } = call.keyspaceOf(1);
+  for (let i = first, from = 0; i < call.argc; i++) {
+    if (entry !== 0 && hashes.find(entry, call.bytes, call.offset(i), call.length(i), from)) {
+      from = hashes.foundAt;
+      replyElement(call, hashes.value);
+    } else {
+      call.reply.nil();
+    }
+  }
+}
+
 /** Sets the field that argument `field` names to argument `value`; true when it is new. */
 export function setField(call: Call, entry: number, field: number, value: number, keepsExpiry: boolean): boolean {
   const { bytes } = call;

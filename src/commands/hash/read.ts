@@ -2,7 +2,7 @@
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import { Extent } from '../call/extent-kinds.ts';
-import { hasField, replyValueOf } from './field.ts';
+import { hasField, replyValueOf, replyValuesOf } from './field.ts';
 import { findHash } from './key.ts';
 import { Part, replyAll } from './reply-all.ts';
 import { shardRow } from './family.ts';
@@ -24,7 +24,7 @@ export const hmget = shardRow('hmget', {
     const entry = findHash(call);
     if (entry === wrongTypeEntry) return;
     call.reply.array(call.argc - 2);
-    for (let i = 2; i < call.argc; i++) replyValueOf(call, entry, i);
+    replyValuesOf(call, entry, 2);
   },
 });
 

@@ -1,6 +1,6 @@
 /**
- * Members of a sorted set in a reply, with or without their scores. The way from the first to the last,
- * which most ranges take, goes past the cursor: members are short and every step counts.
+ * Members of a sorted set in a reply, with or without their scores. Most ranges are read without the cursor: members are short and every
+ * step counts.
  */
 import { parseDouble } from '../../base/parse-double.ts';
 import { valueAddress } from '../../keyspace/entry.ts';
@@ -13,6 +13,9 @@ import { seekIn } from '../../structures/listpack-reader.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
 import { replyElement } from '../call/element.ts';
+
+/** The number of records that are fetched together. */
+const recordsAtOnce = 128;
 
 const records = new AddressList();
 const element = new ListpackValue();
@@ -32,24 +35,31 @@ export function replyMember(call: Call, cursor: SortedSetCursor, hasScore: boole
 /** Answers with `count` members, which there are, from rank `first` on, of the sorted set of key argument 1. */
 export function replyForward(call: Call, entry: number, first: number, count: number, hasScores: boolean): void {
   if (call.keyspaceOf(1).sortedSets.isCompact(entry)) replyPairs(call, entry, first, count, hasScores);
-  else replyRecords(call, entry, first, count, hasScores);
+  else replyRecords(call, entry, first, first + count, hasScores);
 }
 
 /** Answers with `count` members, which there are, from rank `first` back. */
 export function replyBackward(call: Call, entry: number, first: number, count: number, hasScores: boolean): void {
-  const { cursor } = call.keyspaceOf(1).sortedSets;
+  const { sortedSets } = call.keyspaceOf(1);
+  if (!sortedSets.isCompact(entry)) return replyRecords(call, entry, first, first - count, hasScores);
+  const { cursor } = sortedSets;
   for (let on = cursor.moveTo(entry, first), left = count; on && left > 0; left--, on = cursor.prev()) replyMember(call, cursor, hasScores);
 }
 
-function replyRecords(call: Call, entry: number, first: number, count: number, hasScores: boolean): void {
+/** Answers with the members from rank `first` to before `end`, which may be the lower one. */
+function replyRecords(call: Call, entry: number, first: number, end: number, hasScores: boolean): void {
+  const isBackward = end < first;
+  const count = Math.abs(end - first);
   const { reply } = call;
   const { arena, sortedSets } = call.keyspaceOf(1);
   const { i32, u8 } = arena;
-  for (let done = 0; done < count;) {
+  for (let done = 0; done < count; done += recordsAtOnce) {
+    const length = Math.min(recordsAtOnce, count - done);
+    const lowest = isBackward ? first - done - length + 1 : first + done;
     records.clear();
-    done += sortedSets.recordsFrom(entry, first + done, count - done, records);
-    for (let i = 0; i < records.length; i++) {
-      const record = records.at(i);
+    while (records.length < length) sortedSets.recordsFrom(entry, lowest + records.length, length - records.length, records);
+    for (let i = 0; i < length; i++) {
+      const record = records.at(isBackward ? length - 1 - i : i);
       const head = i32[record * 2]!;
       if (hasScores && reply.resp === 3) reply.array(2);
       reply.bulk(u8, keyOffsetOf(i32, record, head), keyLengthOf(i32, record, head));

@@ -76,9 +76,10 @@ export class FieldListpack {
     this.#listpack.read(addr, p, out);
   }
 
-  /** The position of a field, or 0. */
-  find(addr: number, field: ListpackValue, width: number): number {
-    return this.#listpack.find(addr, this.#listpack.first(addr), field, width - 1);
+  /** The position of a field, or 0. The search begins with the field at `from`, if one is given, and wraps around. */
+  find(addr: number, field: ListpackValue, width: number, from = 0): number {
+    const listpack = this.#listpack;
+    return (from === 0 ? 0 : listpack.find(addr, from, field, width - 1)) || listpack.find(addr, listpack.first(addr), field, width - 1, from);
   }
 
   /** The expiry of the field at p; 0 for none. */

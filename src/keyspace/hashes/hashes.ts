@@ -37,6 +37,8 @@ export class Hashes implements ExpiringKind {
   readonly value = new ListpackValue();
   /** Milliseconds since 1970; 0 for none. */
   expiryMs = 0;
+  /** The position in its listpack of the field that `find` has found last. */
+  foundAt = 0;
   readonly #arena: Arena;
   readonly #limits: ValueLimits;
   readonly #compact: FieldListpack;
@@ -107,8 +109,8 @@ export class Hashes implements ExpiringKind {
     setEncoding(this.#arena, entry, isLarge ? HashEncoding.hashtable : HashEncoding.listpack);
   }
 
-  /** Whether the hash has a field; if so `value` and `expiryMs` are the field's. */
-  find(entry: number, field: Uint8Array, offset: number, length: number): boolean {
+  /** Whether the hash has a field; if so `value` and `expiryMs` are the field's. A listpack is searched from the field at `from` on. */
+  find(entry: number, field: Uint8Array, offset: number, length: number, from = 0): boolean {
     const addr = valueAddress(this.#arena, entry);
     if (this.#isTable(entry)) {
       const record = this.#table.find(addr, this.#table.hashOf(field, offset, length), field, offset, length);
@@ -116,8 +118,9 @@ export class Hashes implements ExpiringKind {
       return record !== 0;
     }
     this.#key.setBytes(field, offset, length);
-    const p = this.#compact.find(addr, this.#key, this.#width(entry));
+    const p = this.#compact.find(addr, this.#key, this.#width(entry), from);
     if (p === 0) return false;
+    this.foundAt = p;
     this.#compact.read(addr, this.#compact.next(addr, p), this.value);
     this.expiryMs = this.#compact.expiry(addr, p, this.#width(entry));
     return true;
