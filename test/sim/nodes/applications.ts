@@ -5,7 +5,9 @@ import type { Workload } from './client.ts';
 import type { Words } from './connection.ts';
 import { Flags } from './flags.ts';
 import { describe, type Operation, type Step } from './history.ts';
-import { type Command, command, padded, read, type Request, type Requests, together, tokenOf, transaction, unchecked } from './requests.ts';
+import {
+  append, type Command, command, padded, read, type Request, type Requests, together, tokenOf, transaction, unchecked,
+} from './requests.ts';
 import type { World } from './world.ts';
 
 const fillerBytes = 16_000;
@@ -17,15 +19,18 @@ export class Applications {
   readonly #requests: Requests;
   readonly #group: string;
   /** With one consumer any wrong order of jobs shows. With many, they compete for each job. */
-  readonly #jobs: 'none' | 'one consumer' | 'among all';
+  readonly #jobs: 'none' | 'one consumer' | 'caching consumer' | 'among all';
 
   constructor(world: World, requests: Requests) {
     this.#world = world;
     this.#requests = requests;
     this.#group = world.plan.groups[0]!;
-    this.#jobs = world.scheduler.pick(['none', 'none', 'one consumer', 'one consumer', 'among all'] as const);
+    const cached = world.plan.cachingCount > 0 ? 'caching consumer' : 'none';
+    this.#jobs = world.scheduler.pick([cached, cached, 'one consumer', 'one consumer', 'among all'] as const);
     this.flags = new Flags(world, this.#group);
-    this.jobKeys = [0, 1, 2].map((number) => `${this.#group}jobs${number}`);
+    // The first list has the slot of the string that a caching consumer reads.
+    const first = this.#group.startsWith('{') ? this.#group : `{${this.#group}text0}`;
+    this.jobKeys = [`${first}jobs0`, `${this.#group}jobs1`, `${this.#group}jobs2`];
   }
 
   /** Returns a few of the forms of requests, so that these meet often. */
@@ -44,6 +49,7 @@ export class Applications {
 
   /** What a producer and a consumer of jobs send, if the round has these. */
   get queueWorkloads(): Workload[] {
+    if (this.#jobs === 'caching consumer') return [{ drawPipeline: () => [this.#pushJobAndWrite()] }];
     if (this.#jobs !== 'one consumer') return [];
     return [
       { drawPipeline: (group) => [...this.#requests.drawPipeline(group, false).slice(0, 3), ...this.jobKeys.map((key) => this.#pushJob(key))] },
@@ -52,9 +58,12 @@ export class Applications {
   }
 
   /** Caching clients often begin with PING, whose reply must not overtake an invalidation. */
-  get cachingWorkload(): Workload {
+  get cachingWorkloads(): Workload[] {
     const ping = (): Request[] => (this.#world.scheduler.chance(0.5) ? [unchecked([['PING']])] : []);
-    return { drawPipeline: (group, onlyReads) => [...ping(), ...this.#requests.drawPipeline(group, onlyReads)] };
+    const usual: Workload = { drawPipeline: (group, onlyReads) => [...ping(), ...this.#requests.drawPipeline(group, onlyReads)] };
+    const pops = (): Request[] => [read(`${this.#group}text0`, 'text'), this.#popJob(this.jobKeys.slice(0, 1))];
+    const consumers = this.#jobs === 'caching consumer' ? [{ drawPipeline: () => [...pops(), ...pops(), ...pops(), ...pops()] }] : [];
+    return [...Array.from({ length: this.#world.plan.cachingCount }, () => usual), ...consumers];
   }
 
   #readString(): Command {
@@ -87,9 +96,14 @@ export class Applications {
     return together([['MGET', ...reads.map(({ steps }) => steps[0]!.key)]], reads);
   }
 
-  #pushJob(key: string): Request {
+  #pushJob(key: string): Command {
     const token = this.#requests.token();
     return command(['RPUSH', key, token], { kind: 'give', key, token }, Number);
+  }
+
+  /** Whoever waits for the job has to be told of the write first. */
+  #pushJobAndWrite(): Request {
+    return transaction([this.#pushJob(this.jobKeys[0]!), append(`${this.#group}text0`, this.#requests.token())]);
   }
 
   #someJobKeys(): string[] {

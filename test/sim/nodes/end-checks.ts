@@ -50,6 +50,8 @@ export function* checkCopies(world: World, pairs: readonly Pair[]): Task {
   for (const group of world.plan.isCluster ? world.plan.groups : []) {
     for (const node of world.nodes) {
       const serves = typeof (yield* node.ask(['EXISTS', group])) === 'number';
+      // The scheduler may have killed a node since the roles were found.
+      if (world.endCount !== world.settledEndCount) return;
       if (serves !== (node === ownerOf(pairs, group).primary)) fail('one owner', `${node.name} ${serves ? 'serves' : 'does not serve'} slot ${slotOf(group)}`);
     }
   }

@@ -3,12 +3,14 @@ import { ReplyError } from '../../support/resp-reply.ts';
 import type { Disk } from '../platform/disk.ts';
 import { fail } from '../violation.ts';
 import { outageName } from './archive.ts';
-import { clientIp, Connection, port, type Words } from './connection.ts';
+import { clientIp, Connection, type Words } from './connection.ts';
 import { hangDisks } from './hung-disks.ts';
 import { handOver, replaceMember } from './group.ts';
 import type { Node } from './node.ts';
 import { ownerOf, type Pair, slotOf } from './operator.ts';
 import { drawThreads, type Topology } from './plan.ts';
+import { cacheThrough } from './quiet-cache.ts';
+import { reshard } from './reshard.ts';
 import type { Task, World } from './world.ts';
 import { cutFiles, flipBits, losePages, useForeignFiles, useOlderFiles } from './wrong-files.ts';
 
@@ -69,6 +71,7 @@ export const faults: readonly Fault[] = [
   { name: 'primary killed while a replica is cut off', weight: 4, topologies: synchronous, play: killAhead },
   { name: 'successor cut off once it is elected', weight: 3, topologies: synchronous, play: cutSuccessor },
   { name: 'primary and one replica cut off', weight: 3, topologies: ['group'], play: splitOff },
+  { name: 'replicas cut off under a quiet cache', weight: 1, topologies: ['group'], play: cutReplicas },
   { name: outageName, weight: 0, play: ({ world }) => world.archive!.outage(world.scheduler.spread(100, 8000)) },
   { name: 'BGSAVE', weight: 3, play: (scene) => inBackground(scene, 'BGSAVE') },
   { name: 'SAVE', weight: 1, play: save },
@@ -319,6 +322,11 @@ function* splitOff({ world, pairs, isAlone }: Scene): Task {
   if (kept !== value && world.endCount === endCount) fail('acknowledged', `${replica!.name} has shown a write that is lost`);
 }
 
+function cutReplicas({ world, pairs }: Scene): Task {
+  const ms = world.plan.timeoutMs * world.scheduler.spread(1.5, 4);
+  return cacheThrough(world, pairs[0]!.primary, world.all(pairs.map(({ replica }) => cutFrom(world, replica!, world.nodes, ms))));
+}
+
 function* cutFrom(world: World, { name, machine }: Node, others: readonly Node[], forMs: number): Task {
   world.note('!!', `${name} apart from ${others.map((other) => other.name).join(' ')}`);
   for (const other of others) {
@@ -456,28 +464,8 @@ function* moveWhole(scene: Scene): Task {
   });
 }
 
-/** Moves a slot as `redis-cli --cluster reshard` does. */
 function* moveKeys(scene: Scene): Task {
   if (scene.pairs.length === 1) return;
   const { slot, source, target } = drawMove(scene);
   yield* reshard(scene.world, slot, source, target);
-}
-
-function* reshard(world: World, slot: number, source: Pair, target: Pair): Task {
-  const { endCount } = world;
-  const batchSize = world.scheduler.pick([3, 100]);
-  yield* target.primary.insist(['CLUSTER', 'SETSLOT', slot, 'IMPORTING', source.id]);
-  yield* source.primary.insist(['CLUSTER', 'SETSLOT', slot, 'MIGRATING', target.id]);
-  for (;;) {
-    const keys = (yield* source.primary.insist(['CLUSTER', 'GETKEYSINSLOT', slot, batchSize])) as string[];
-    if (keys.length === 0) break;
-    const reply = yield* source.primary.ask(['MIGRATE', target.primary.machine.ip, port, '', 0, 60_000, 'REPLACE', 'KEYS', ...keys]);
-    if (reply instanceof ReplyError && reply.text.startsWith('MOVED ') && world.endCount !== endCount) {
-      // The scheduler has killed the source, so the operator goes on with the replica that has taken over.
-      const id = (yield* source.replica!.insist(['CLUSTER', 'MYID'])) as string;
-      return yield* reshard(world, slot, { ...source, id, primary: source.replica!, replica: source.primary }, target);
-    }
-    if (reply instanceof ReplyError && !/IOERR|TRYAGAIN|CLUSTERDOWN|LOADING/.test(reply.text)) fail('replies', `MIGRATE is answered with ${reply.text}`);
-  }
-  for (const { primary } of [target, source]) yield* primary.insist(['CLUSTER', 'SETSLOT', slot, 'NODE', target.id]);
 }

@@ -9,6 +9,5 @@ export function* hangDisks(world: World, nodes: readonly Node[]): Task {
     disk.hangsUntilMs = Math.max(disk.hangsUntilMs, world.nowMs + forMs);
     disk.hangsWrites = scheduler.chance(0.3);
   }
-  // A handover that has begun at the last moment of the hang still changes the roles afterwards.
-  yield* world.sleep(forMs + 2 * world.plan.timeoutMs);
+  yield* world.sleep(forMs);
 }

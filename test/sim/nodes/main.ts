@@ -94,6 +94,15 @@ if (possible.length === 0) refuse('no topology has all these faults');
 if (topology === 'steady') wantedFaults?.forEach((fault) => oneOf('faults', fault, steadyFaults));
 else if (topology !== undefined && !possible.includes(topology)) refuse(`these faults need --topology ${possible.join(' or ')}`);
 if (wantedFeatures.includes(features.forwarding) && ['single', 'pair', 'steady'].includes(topology!)) refuse('forwarding needs a cluster or a group');
+// More inlining takes 20 s to compile, and pays where the same few threads run for long.
+if (topology === 'steady' && values.bug === undefined && runCount * roundCount >= 300) {
+  setFlagsFromString('--max-maglev-inline-depth=3');
+  setFlagsFromString('--max-maglev-inlined-bytecode-size=460');
+  setFlagsFromString('--max-maglev-inlined-bytecode-size-small=60');
+  setFlagsFromString('--max-maglev-inlined-bytecode-size-small-total=30000');
+  setFlagsFromString('--min-maglev-inlining-frequency=0.1');
+  setFlagsFromString('--max-valid-polymorphic-map-count=10');
+}
 const bugs = { ...pastBugs, ...orderBugs, ...brokenRules };
 const bugList = new Map([['all', { ...pastBugs, ...orderBugs }], ['order', orderBugs], ['rules', brokenRules]]).get(values.bug ?? '');
 if (bugList !== undefined) findBugs(Object.keys(bugList));
@@ -105,7 +114,7 @@ async function run(): Promise<void> {
   const endCoverage = values.coverage ? await startCoverage() : undefined;
   const simulator = await Simulator.build(bug?.patches);
   const totals = new Totals();
-  let playedCount = 0;
+  let [playedCount, checkedCount] = [0, 0];
   for (const seed of seedsFor(bug).take(runCount)) {
     if (performance.now() > endMs) break;
     if (isPart && playedCount > 0 && residentMegabytes() > megabytesMax) {
@@ -124,9 +133,11 @@ async function run(): Promise<void> {
     totals.add('simulated seconds', outcome.simulatedMs / 1000);
     totals.add('operations', outcome.operationCount);
     totals.add('operations whose replies were checked', outcome.checkedCount);
+    checkedCount += outcome.checkedCount;
     if (playedCount % collectionSeeds === 0 || outcome.topology === 'steady') collectGarbage();
     if (playedCount % progressSeeds === 0 || outcome.topology === 'steady') {
-      console.log(`seeds ${firstSeed} to ${seed}: ${cpuSeconds().toFixed(0)} s of CPU time, ${residentMegabytes().toFixed(0)} MB`);
+      const cost = `${cpuSeconds().toFixed(0)} s of CPU time, ${residentMegabytes().toFixed(0)} MB`;
+      console.log(`seeds ${firstSeed} to ${seed}: ${checkedCount} checked operations, ${cost}`);
     }
     if (failure === undefined) continue;
     explain(seed, { ...outcome, failure });

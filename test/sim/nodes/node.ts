@@ -31,6 +31,8 @@ export class Node {
   downMs = 10;
   /** Whether its disk has failed since the nodes were last found well. */
   hasBadDisk = false;
+  /** Whether it has found its disk to hang since then, which a stalled thread can cause too. */
+  hasHungDisk = false;
   /** The time since which writes may be in no file at all; Infinity if all that are answered are. */
   unloggedSinceMs: number;
   /** The weakest `appendfsync` that answered writes may still depend on. */
@@ -135,6 +137,7 @@ export class Node {
     // A new member is refused if one that it asks has not heard of the last change of members.
     if (/^The group is .* here, but/.test(message)) this.process!.end('another member has an older list');
     if (message.startsWith('This primary has restarted')) this.stuckSinceMs = world.nowMs;
+    if (message.endsWith('(disk-timeout)')) this.hasHungDisk = true;
     if (lastCopyLine.test(message)) this.#noteLastCopy();
     if (message.startsWith('Received replication offset')) this.toldOffset = Number(message.split(' ').at(-1));
     if (message.startsWith('Elected as the primary')) {

@@ -45,16 +45,17 @@ function* formCluster({ nodes }: World): Task {
 export function* settle(world: World): Task<Pair[]> {
   let pairs: Pair[] = [];
   yield* world.until('convergence', function* () {
-    const [fromMs, lossCount] = [world.nowMs, world.losses.length];
+    const [fromMs, lossCount, endCount] = [world.nowMs, world.losses.length, world.endCount];
     const found = yield* survey(world);
     if (typeof found === 'string') return found;
-    if (world.losses.length > lossCount || !world.nodes.every(({ isReady }) => isReady)) return 'nodes keep failing';
+    if (world.losses.length > lossCount || world.endCount !== endCount || !world.nodes.every(({ isReady }) => isReady)) return 'nodes keep failing';
     pairs = found;
     world.settledMs = fromMs;
+    world.settledEndCount = endCount;
     return undefined;
   });
   for (const loss of world.losses) loss.toMs = Math.min(loss.toMs, world.nowMs);
-  for (const node of world.nodes) [node.hasBadDisk, node.stuckSinceMs] = [false, Infinity];
+  for (const node of world.nodes) [node.hasBadDisk, node.hasHungDisk, node.stuckSinceMs] = [false, false, Infinity];
   world.areRolesUnsaved = false;
   world.risks.length = 0;
   world.note('--', `settled: ${pairs.map(({ primary, replica }) => `${primary.name}${replica === undefined ? '' : ` leads ${replica.name}`}`).join(', ')}`);

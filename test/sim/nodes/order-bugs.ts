@@ -17,16 +17,15 @@ export const orderBugs: Record<string, PastBug> = {
     ['src/door/dispatcher.ts', 'if (listening !== undefined) return', "if (listening !== undefined && !rows[id]!.name.includes('tracking')) return"]),
   'reply-of-the-door-overtakes-messages': steady('82c932df',
     ['src/door/dispatcher.ts', 'listens && !wait.isAlone ? Behind.messages : undefined', 'undefined']),
-  // A search of about a CPU minute does not find this one.
   'served-client-overtakes-messages': steady('e15d88ea',
     ['src/shard/waiters.ts', 'this.#stream.tellNewsUpTo(this.#news, message.newsBytes);', '']),
   'later-push-serves-a-waiting-client': steady('f41f0036',
     ['src/shard/wait-order.ts', 'if ((order || shard - this.#parts.index) < 0) return false;', ''], () => true),
   'stream-has-half-a-pipeline': steady('607539ed',
     ['src/door/shards/batches.ts', '(batch.isCrossed ? Trait.crossed : 0)', '(isMarked ? Trait.crossed : 0)'], isWatched),
-  // A search of about a CPU minute does not find this one.
   'void-round-drops-invalidations': {
-    fix: 'b6b2b634', topology: 'group', faults: ['partition', 'stalled and cut off'], needs: (plan) => features.caches(plan) && plan.nodeCount === 3,
+    fix: 'b6b2b634', topology: 'group', faults: ['replicas cut off under a quiet cache'],
+    needs: (plan) => plan.nodeCount === 3 && plan.witnessCount === 1 && plan.directives['min-sync-replicas'] === 1,
     patches: [['src/door/deliveries.ts', 'this.#news.isVoid = verdict === Verdict.void;', 'if (verdict === Verdict.void) return undefined;']],
   },
   'subscriber-outlives-its-link': {

@@ -99,6 +99,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number, observatio
     world.isHalted = true;
     if (count < plan.episodeCount - 1) yield* checkCopies(world, pairs);
     if (world.archive !== undefined) yield* world.all(pairs.map(({ primary }) => world.archive!.noteMoment(primary)));
+    if (world.endCount !== world.settledEndCount) pairs = yield* settle(world);
     world.isHalted = false;
   }
   world.isCalm = true;
@@ -152,5 +153,7 @@ function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]):
   }));
   yield* threadChanges;
   yield* world.sleep(30);
+  // A handover that has begun at the last moment of a disk's trouble still changes the roles afterwards.
+  if (plan.isSynchronous && nodes.some(({ hasBadDisk, hasHungDisk }) => hasBadDisk || hasHungDisk)) yield* world.sleep(2 * plan.timeoutMs);
   Object.assign(scheduler.timing, { preemptEvery: Infinity, lateChance: 0 });
 }

@@ -97,7 +97,7 @@ export class Requests {
     if (scheduler.chance(readChance)) return kind === 'queue' ? pop(key) : read(key, kind);
     if (kind === 'counter') return command(['INCR', key], { kind: 'add', key }, Number);
     const token = this.token();
-    if (kind === 'text') return command(['APPEND', key, token], { kind: 'append', key, token }, (length) => Number(length) / tokenBytes);
+    if (kind === 'text') return append(key, token);
     if (kind === 'register') return command(['SET', key, padded(token, this.#size()), 'GET'], { kind: 'swap', key, token }, tokenOf);
     return command(['RPUSH', key, token], { kind: kind === 'list' ? 'append' : 'push', key, token }, Number);
   }
@@ -162,6 +162,10 @@ export class Requests {
 
 export function command(words: Words, step: Step, seenIn: (reply: Reply) => NonNullable<Step['seen']> | null, keyCount = 1): Command {
   return { commands: [words], steps: [step], keyCount, read: (reply) => { step.seen = seenIn(reply); } };
+}
+
+export function append(key: string, token: string): Command {
+  return command(['APPEND', key, token], { kind: 'append', key, token }, (length) => Number(length) / tokenBytes);
 }
 
 export function read(key: string, kind: Exclude<(typeof kinds)[number], 'queue'>): Command {

@@ -17,7 +17,8 @@ export function* scan(world: World, flags: Flags): Task {
     let cursor = '0';
     do {
       const [reply] = yield* connection.call([['SCAN', cursor, 'MATCH', flags.pattern, 'COUNT', world.scheduler.pick([5, 30, 1000])]]);
-      if (reply === undefined) return connection.close();
+      // The node may have been killed before this client has connected.
+      if (reply === undefined || (reply instanceof ReplyError && reply.text.startsWith('LOADING '))) return connection.close();
       if (!Array.isArray(reply)) fail('replies', `SCAN is answered with ${JSON.stringify(reply)}`);
       cursor = reply[0] as string;
       for (const key of reply[1] as string[]) found.add(key);

@@ -109,12 +109,10 @@ function* prepare(world: World, node: Node, { flags }: Applications): Task {
 
 /** Returns when the round has had its operations, and all clients and `others` have ended. */
 function* runClients(world: World, requests: Requests, applications: Applications, observations: Observations, others: readonly Task[]): Task {
-  const { clientCount, cachingCount, subscriberCount, isMonitored } = world.plan;
+  const { clientCount, subscriberCount, isMonitored } = world.plan;
   const workloads = [...Array<Requests>(clientCount).fill(requests), ...applications.queueWorkloads];
   const clients = workloads.map((workload, i) => new Client(world, workload, `c${i + 1}`));
-  for (let count = 0; count < cachingCount; count++) {
-    clients.push(new Client(world, applications.cachingWorkload, `c${clients.length + 1}`, { observations }));
-  }
+  for (const workload of applications.cachingWorkloads) clients.push(new Client(world, workload, `c${clients.length + 1}`, { observations }));
   const listeners: (Subscriber | Monitor)[] = Array.from({ length: subscriberCount }, (_, i) => new Subscriber(world, observations, `s${i + 1}`));
   if (isMonitored) listeners.push(new Monitor(world, observations));
   let isOver = false;

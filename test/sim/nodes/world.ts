@@ -39,6 +39,8 @@ export class World implements Site {
   readonly trace: { readonly atMs: number; readonly who: string; readonly what: string | Operation }[] = [];
   /** When the nodes were last found well and up to date. */
   settledMs = 0;
+  /** `endCount` at that time. */
+  settledEndCount = 0;
   /** Whether a FAILOVER outside a cluster has been asked for, which a restart takes back. */
   areRolesUnsaved = false;
   /** Whether the faults are over, so that every request has to succeed. */

@@ -46,6 +46,13 @@ const reserves: Readonly<Record<string, number>> = {
   'src/server/replication/stream-router.ts#routedCommandsMin': 2,
 };
 
+/** The classes of modules' scratch objects that point at what they last worked on, and so keep dead nodes reachable. Each thread gets new ones. */
+const scratchClasses = [
+  'AddRequest', 'Addition', 'ArgumentSource', 'ChangedKey', 'ChunkPool', 'CommandKeys', 'CopiedElements', 'Glob', 'ListpackValue', 'Message', 'Move',
+  'NewEntry', 'NewField', 'NewMember', 'NewString', 'ReplySink', 'Request', 'WatchedKey', 'WholeEffects', 'WordCopier', 'WorkBound',
+];
+const scratchDeclaration = new RegExp(`^const (\\w+ = new (?:${scratchClasses.join('|')})\\(\\);)`, 'gm');
+
 /** What a chunk is given in place of the realm's own globals. */
 export const globalNames = [
   'process', 'performance', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'clearImmediate', 'queueMicrotask',
@@ -120,9 +127,9 @@ function prepare(path: string, source: string, patches: readonly Patch[]): strin
   // A variable that is declared without a value is a cache, and may stay.
   const variables = Array.from(code.matchAll(/^(?:export )?let (\w+)\b[^;\n]* = /gm), ([, name]) => `simulator.variable(${name}, (value) => { ${name} = value; });`);
   const collections = Array.from(code.matchAll(/^const (\w+) = new (?:Map|Set)(?:<.*>)?\(\);/gm), ([, name]) => `simulator.collection(${name});`);
-  // Each thread gets a new pool of chunks. A pool remembers the sockets that it has lent to, and through them their whole nodes.
-  const pool = redeclare('src/socket/output-buffer.ts#pool', (declaration) => declaration.replace('const', 'let'));
-  if (pool !== undefined) added.push(`simulator.variable(undefined, () => { ${pool} = new ChunkPool(); });`);
+  code = code.replaceAll(scratchDeclaration, 'let $1 simulator.variable(undefined, () => { $1 });');
+  // Until it is read, the stack of an error has the objects of its calls.
+  for (const [, name] of code.matchAll(/^(?:export )?const (\w+) = new Error\(/gm)) added.push(`${name}.stack = '';`);
   if (path === 'src/channel/shared-lock.ts') added.push('lock = simulator.countLocks(lock, 1); unlock = simulator.countLocks(unlock, -1);');
   return [code, ...variables, ...added, ...collections].join('\n');
 }
