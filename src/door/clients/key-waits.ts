@@ -125,6 +125,16 @@ export class KeyWaits {
     const { afterTimeout } = rows[keyWait.request.id] as ShardCommand;
     if (afterTimeout !== undefined && error === undefined && !keyWait.isSilent) return this.#takeUpAnew(session, reworded(keyWait.request, afterTimeout));
     if (!this.#claim(session, keyWait)) return false;
+    // The reply tells that the keys were still empty, so it must not overtake a message.
+    if (session.listens) this.#parts.inOrder(() => this.#parts.attempt(session, () => this.#answer(session, keyWait, error)));
+    else this.#answer(session, keyWait, error);
+    return true;
+  }
+
+  /** Answers a client that the door has claimed, and that may have gone since. */
+  #answer(session: Session, keyWait: KeyWait, error: string | undefined): void {
+    this.#parts.sessions.answered(session);
+    if (keyWait.isLeft) return;
     const reply = this.#reply;
     reply.resp = session.modes.resp;
     if (error !== undefined) {
@@ -134,11 +144,9 @@ export class KeyWaits {
       reply.nilArray();
     }
     session.replies.unblock(reply.bytes, 0, keyWait.isSilent ? 0 : reply.pos);
-    session.replies.owed--;
     (reply.sink as BufferSink).clear();
     this.#end(session, keyWait, true);
     this.#parts.agenda.resume(session);
-    return true;
   }
 
   /** Ends all waits with an error, and closes those clients behind it. Those of a group's member go on waiting at the next primary. */

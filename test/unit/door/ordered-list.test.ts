@@ -89,6 +89,21 @@ it('a reply of the main thread follows the messages that have come meanwhile', a
   expect(heard()).toBe('event reply');
 });
 
+it.each([false, true])('the end of a wait for keys follows earlier messages (the client leaves meanwhile: %s)', async (leaves) => {
+  const { rig } = await open();
+  const blocked = rig.connect();
+  blocked.send('HELLO 3', 'SUBSCRIBE other', 'BLPOP jobs 0');
+  await rig.drain();
+  const before = blocked.received.length;
+  rig.control.audience.setInterest(Interest.keyEvents, 0, true);
+  rig.onNews = () => { if (!leaves) rig.door.deliveries.push(blocked.session, Buffer.from('event ')); };
+  await leaveEventInRing(rig);
+  expect(rig.door.keyWaits.stop(blocked.session)).toBe(true);
+  if (leaves) rig.door.closeNow(blocked.session);
+  await rig.drain();
+  expect([blocked.received.slice(before), blocked.session.replies.owed, rig.defects]).toEqual([leaves ? '' : 'event _\r\n', 0, []]);
+});
+
 it('a PUBLISH in the door does not overtake a SUBSCRIBE that waits', async () => {
   const { rig } = await open();
   const [late, publisher] = [rig.connect(), rig.connect()];
