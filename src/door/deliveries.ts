@@ -9,7 +9,7 @@
 import { assert, assertsAll } from '../base/assert.ts';
 import { NewsReader } from '../channel/news.ts';
 import { rankOfStep } from '../channel/position.ts';
-import { ReplyKind } from '../channel/records.ts';
+import { ReplyKind, Trait } from '../channel/records.ts';
 import { Horizon } from '../channel/sequence.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { rejectQueuedRuns } from './busy-replies.ts';
@@ -230,6 +230,9 @@ export class Deliveries {
     const { sessions } = this.#parts;
     const position = batch.positionOf(client);
     if (position < 0) return;
+    if (assertsAll && batch.verdict === Verdict.leaves && (batch.traits & Trait.writes) !== 0) {
+      assert(this.#parts.links.gate.isWritten(batch), 'a write is answered only when its effects are in the file');
+    }
     // Rare: replies are void after a change of primary.
     if (batch.verdict === Verdict.void) this.#cutOff(sessions.at(position));
     const known = sessions.at(position) ?? sessions.departures.at(position);

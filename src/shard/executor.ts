@@ -2,6 +2,7 @@
  * Executes the command that the shard's Call holds: refuses or redirects it if that is due, calls its handler, and answers in the
  * handler's place when memory runs out or the handler has a defect.
  */
+import { assert, assertsAll } from '../base/assert.ts';
 import { maxRingCommandBytes } from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
@@ -178,7 +179,8 @@ export class Executor {
     try {
       if (this.#parts.readers.keepsKeys && (flagsOf[call.id]! & mayWrite) !== 0) this.#shard.taps.keep(call);
       payer.db = call.db;
-      (rows[call.id] as ShardCommand).execute(call);
+      const result: unknown = (rows[call.id] as ShardCommand).execute(call);
+      if (assertsAll) assert(!(result instanceof Promise), 'a command has ended when its handler returns');
       return true;
     } catch (error) {
       this.#reply.endAllDeferred();

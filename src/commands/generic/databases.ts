@@ -1,4 +1,5 @@
 /** DBSIZE, FLUSHDB, FLUSHALL, SWAPDB, RANDOMKEY: commands about whole databases, on every shard at once. */
+import { assertsAll } from '../../base/assert.ts';
 import { keySlot, SLOT_COUNT } from '../../base/crc16.ts';
 import { Setting } from '../../channel/control.ts';
 import { keyLength, keyOffset } from '../../keyspace/entry.ts';
@@ -53,6 +54,7 @@ export const flushall = shardRow('flushall', {
     const isLazy = readMode(call);
     if (isLazy === undefined) return;
     for (const keyspace of call.heldKeyspaces()) for (let db = 0; db < keyspace.databaseCount; db++) empty(keyspace, db, isLazy);
+    if (assertsAll && !isLazy) for (const { arena } of call.heldKeyspaces()) arena.check();
     call.control.definitions.replace([]);
     call.control.settings[Setting.flushes]!++;
     call.effects.changeDatabases(true);

@@ -3,7 +3,7 @@
  * A row's position is its command id, the same in all threads because all import this file.
  * The facts of the hot path are kept beside the rows in typed arrays, indexed by id.
  */
-import { assert } from '../../base/assert.ts';
+import { assert, assertsAll } from '../../base/assert.ts';
 import { CommandFlag, type CommandRow, type ContainerCommand, type DoorCommand, followsLinks, leavesValues, type ShardCommand, usualQuickArgc } from './command.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { families } from './families.ts';
@@ -71,6 +71,12 @@ export function lookupForClient(bytes: Uint8Array, offset: number, length: numbe
  */
 export function renameForClients(newNames: ReadonlyMap<string, string>): void {
   clientsNames = new NameTable(rows.slice(0, topLevelCount).map(({ name }) => newNames.get(name) ?? name), topLevelCount);
+  if (!assertsAll) return;
+  for (const [id, { name }] of topLevel.entries()) {
+    const [own, given] = [Buffer.from(name), Buffer.from(newNames.get(name) ?? name, 'latin1')];
+    assert(lookup(own, 0, own.length) === id, 'effects and the node find a command by its own name');
+    assert(given.length === 0 || lookupForClient(given, 0, given.length) === id, 'clients find a command by the name of rename-command');
+  }
 }
 
 /** The id of a container's subcommand, or -1. */

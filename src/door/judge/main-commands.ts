@@ -1,6 +1,7 @@
 /** Which commands a door that has a thread of its own leaves to others. */
+import { assert } from '../../base/assert.ts';
 import { isForAnyDoor } from '../../commands/table/command.ts';
-import { Place, placeOf, rows } from '../../commands/table/table.ts';
+import { fullNames, Place, placeOf, rows } from '../../commands/table/table.ts';
 
 /** Holds 1 for each command of the door that a shard executes where there are several doors, as in a transaction: PUBLISH and SPUBLISH. */
 export const goesToShard = Uint8Array.from(rows, (row) => ('isCarried' in row ? 1 : 0));
@@ -10,3 +11,8 @@ export const needsMainThread = Uint8Array.from(rows, (row, id) => {
   if (placeOf[id] === Place.door) return isForAnyDoor(row) ? 0 : 1;
   return placeOf[id] === Place.container || 'awaitsFreeing' in row ? 1 : 0;
 });
+
+for (const name of ['ping', 'info', 'config|get', 'config|set', 'cluster|slots', 'hello', 'auth', 'select']) {
+  const id = fullNames.indexOf(name);
+  assert(placeOf[id] === Place.door && goesToShard[id] === 0, 'what opens a connection or watches a node needs no shard');
+}

@@ -130,6 +130,14 @@ export class ReplyGate {
     if (isStamped || (door !== 0 && this.#links[0]!.effects?.streamNumber !== 0)) this.#wakeMain();
   }
 
+  /** Whether the files have all that the replies of a batch so far depend on. It is for assertions, and does not ask the policy, which may change. */
+  isWritten({ shards, replies }: Batch): boolean {
+    return this.#logControl === undefined || shards.every((shard) => {
+      const { hasBegun, effectPosition } = replies[shard]!;
+      return !hasBegun || (((this.#links[shard]!.effects?.consumed ?? effectPosition) - effectPosition) | 0) >= 0;
+    });
+  }
+
   /** Whether a batch has been saved since `moveHorizons` was called. */
   isNewlySaved(batch: Batch): boolean {
     return batch.writesAcross && !batch.isSaved && this.#isWhole(batch);
