@@ -1,20 +1,25 @@
-/** Tells the channels of a steady stream of messages, in which a new subscriber cannot count on any single one. Channels are known by a hash. */
+/** Tells a steady stream of messages, to one channel or from one client, in which a new subscriber cannot count on any single one. */
 import { keySlot } from '../base/crc16.ts';
 import type { Request } from '../protocol/request.ts';
 
 const hashCount = 4096;
-/** A channel is busy after so many messages without a pause of a whole tick. */
-const messagesMin = 32;
+/** A channel or a client is busy after so many messages without a pause of a whole tick. */
+const channelMessagesMin = 32;
+const clientMessagesMin = 250;
 
 export class BusyChannels {
-  /** By hash, the number of messages in a row, and the tick of the last. */
-  readonly #counts = new Uint8Array(hashCount);
-  readonly #lastTicks = new Float64Array(hashCount);
+  /** By the hash of a channel and then by that of a client, the number of messages in a row, and the tick of the last. */
+  readonly #counts = new Uint8Array(2 * hashCount);
+  readonly #lastTicks = new Float64Array(2 * hashCount);
   #tick = 0;
 
-  /** Counts a PUBLISH, and returns whether its channel is busy. */
-  note(request: Request): boolean {
-    const hash = keySlot(request.bytes, request.offset(1), request.length(1)) % hashCount;
+  /** Counts a PUBLISH of the client at a position, and returns whether that or the channel is busy. */
+  note(position: number, request: Request): boolean {
+    const isChannelBusy = this.#count(keySlot(request.bytes, request.offset(1), request.length(1)) % hashCount, channelMessagesMin);
+    return this.#count(hashCount + (position % hashCount), clientMessagesMin) || isChannelBusy;
+  }
+
+  #count(hash: number, messagesMin: number): boolean {
     const count = this.#tick - this.#lastTicks[hash]! > 1 ? 0 : this.#counts[hash]!;
     this.#lastTicks[hash] = this.#tick;
     this.#counts[hash] = Math.min(count + 1, messagesMin);
@@ -25,7 +30,7 @@ export class BusyChannels {
     this.#tick++;
   }
 
-  /** Has all channels count as if they had paused. */
+  /** Has all count as if they had paused. */
   clear(): void {
     this.#tick += 2;
   }

@@ -31,7 +31,7 @@ import { Monitors } from './monitors.ts';
 import { Prefetch } from './prefetch.ts';
 import { Refusals } from './refusals.ts';
 import { RequestTimer } from './request-timer.ts';
-import { RollCall } from './roll-call.ts';
+import { type DoorSockets, RollCall } from './roll-call.ts';
 import { Send } from './send.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
 import type { NodeView } from './threads/node-view.ts';
@@ -39,7 +39,7 @@ import { Throttle } from './throttle.ts';
 import { LoneTransaction } from './transactions/lone-transaction.ts';
 import { Turn } from './turn.ts';
 
-export interface DoorParts {
+export interface DoorParts extends DoorSockets {
   readonly links: Send['links'];
   readonly control: Control;
   /** Counters of what the door executes and refuses. */
@@ -139,7 +139,7 @@ export class Door {
     });
     const defects = this.#defects = new ClientDefects({ ...common, alone });
     const shardsPublish = (): boolean => control.doorCount > 1 || (control.settings[Setting.clusterEnabled] !== 1 && (links.linkOf(0).effects?.streamNumber ?? 0) !== 0);
-    const rollCall = this.rollCall = new RollCall(common);
+    const rollCall = this.rollCall = new RollCall(common, given);
     const judge = this.judge = new Judge({
       shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish, rollCall,
     });

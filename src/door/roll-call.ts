@@ -3,7 +3,9 @@
  * which bytes have come, and redis-py and go-redis rely on it: they do not wait for the reply to SUBSCRIBE.
  *
  * So a PUBLISH waits until every other door has read its sockets once more. One call serves all clients that wait when it begins, and all that
- * they have sent by its end. A steady stream to a channel does without calls, as long as nobody subscribes to anything.
+ * they have sent by its end. A steady stream of messages does without calls, as long as nobody subscribes to anything (busy-channels.ts).
+ *
+ * A SUBSCRIBE may be the first bytes of a connection that has not reached a door yet. So a call begins only when those have arrived.
  *
  * A SUBSCRIBE that needs another node, as at a member of a group, counts as unread until that node has confirmed it, in its own door too.
  */
@@ -18,14 +20,23 @@ import type { CommonParts } from './common-parts.ts';
 /** A call ends after so many ticks without the doors that have not answered, and the subscriptions that are not confirmed. */
 const ticksMax = 2;
 
+/** What a door knows of sockets that it has not read. With Node's sockets that is nothing. */
+export interface DoorSockets {
+  readonly wire?: { readonly hasNewSocket: boolean; readAllNext(): void } | undefined;
+  /** The connections that no door has yet. `gather` resolves when those of this moment have arrived. Undefined in the main thread. */
+  readonly arrivals?: { arePending(): boolean; gather(): Promise<void> } | undefined;
+}
+
 interface Call {
-  readonly number: number;
+  /** Undefined while it waits for new connections. */
+  number: number | undefined;
   readonly clients: readonly Session[];
   ticks: number;
 }
 
 export class RollCall {
   readonly #parts: CommonParts;
+  readonly #sockets: DoorSockets;
   readonly #calls: RollCalls;
   readonly #door: number = 0;
   /** The other doors that may have sockets. The main thread's has none beside doors with threads. */
@@ -35,6 +46,8 @@ export class RollCall {
   readonly #busyChannels = new BusyChannels();
   #subscribeCount = 0;
   #call: Call | undefined;
+  /** The call for which new connections are being gathered. If that has timed out, no other waits for them meanwhile. */
+  #gatheringFor: Call | undefined;
   /** The clients whose SUBSCRIBE waits for another node, oldest first, each with the last call that need not wait for it. */
   readonly #forwarded = new Map<Session, { readonly behind: number; ticks: number }>();
   /** The newest call that the last turn has seen, the last one after which the sockets were read, and the last one that has been answered. */
@@ -42,22 +55,28 @@ export class RollCall {
   #read = 0;
   #answered = 0;
 
-  constructor(parts: CommonParts) {
+  constructor(parts: CommonParts, sockets: DoorSockets) {
     const { control: { rollCalls, doorCount }, links: { door } } = parts;
     this.#parts = parts;
+    this.#sockets = sockets;
     this.#calls = rollCalls;
     this.#door = door;
     this.#others = door === 0 ? [] : Array.from({ length: doorCount - 1 }, (_, i) => i + 1).filter((other) => other !== door);
   }
 
   /** Whether a client's PUBLISH has to wait for a call. */
-  holds({ wait, connection, who }: Session, request: Request): boolean {
+  holds({ wait, connection, who, index }: Session, request: Request): boolean {
     if (wait.calledAtBytes === connection.receivedBytes || who.isInternal || wait.isAlone) return false;
-    if (this.#forwarded.size === 0 && !this.#others.some(this.#isAwaited)) return false;
+    const { wire, arrivals } = this.#sockets;
+    const mayBeUnread = this.#forwarded.size > 0 || wire?.hasNewSocket === true || this.#others.some(this.#isAwaited);
+    if (!mayBeUnread && arrivals === undefined) return false;
     const { subscribeCount } = this.#calls;
     if (subscribeCount !== this.#subscribeCount) this.#busyChannels.clear();
     this.#subscribeCount = subscribeCount;
-    return !this.#busyChannels.note(request);
+    if (this.#busyChannels.note(index, request)) return false;
+    if (mayBeUnread || this.#call !== undefined || this.#hasArrivals()) return true;
+    wait.calledAtBytes = connection.receivedBytes;
+    return false;
   }
 
   /** Notes a SUBSCRIBE that is about to wait for another node. */
@@ -73,11 +92,14 @@ export class RollCall {
     const isRetrying = this.#forwarded.size > 0 && this.#dropConfirmed();
     const oldest = this.#forwarded.size === 0 ? undefined : this.#forwarded.values().next().value;
     this.#answer(oldest?.behind ?? this.#read);
-    const call = this.#call;
-    const isHeldHere = call !== undefined && oldest !== undefined && distance(oldest.behind, call.number) < 0;
-    if (call !== undefined && !isHeldHere && !this.#others.some(this.#isMissing)) this.#end(call);
+    const number = this.#call?.number;
+    const isHeldHere = number !== undefined && oldest !== undefined && distance(oldest.behind, number) < 0;
+    if (number !== undefined && !isHeldHere && !this.#others.some(this.#isMissing)) this.#end(this.#call!);
+    else if (number === undefined && this.#call !== undefined && this.#call.ticks >= ticksMax) this.#end(this.#call);
     if (this.#call === undefined && this.#isCallWanted()) this.#begin();
+    if (this.#call !== undefined && this.#call.number === undefined && this.#call !== this.#gatheringFor) this.#callDoors(this.#call);
     this.#seen = this.#calls.newest;
+    if (this.#seen !== this.#read) this.#sockets.wire?.readAllNext();
     return this.#seen !== this.#read || isRetrying;
   }
 
@@ -87,7 +109,7 @@ export class RollCall {
     if (this.#forwarded.size > 0) this.#parts.control.wakeDoor(this.#door);
     for (const [session, entry] of this.#forwarded) if (++entry.ticks >= ticksMax) this.#forwarded.delete(session);
     if (this.#call === undefined) return;
-    const late = ++this.#call.ticks < ticksMax ? [] : this.#others.filter(this.#isMissing);
+    const late = ++this.#call.ticks < ticksMax || this.#call.number === undefined ? [] : this.#others.filter(this.#isMissing);
     for (const door of late) this.#stalled.set(door, this.#calls.answeredBy(door));
     this.#parts.control.wakeDoor(this.#door);
   }
@@ -113,9 +135,24 @@ export class RollCall {
     for (const door of this.#others) if (this.#calls.isWaiting(door)) this.#parts.control.wakeDoor(door);
   }
 
+  #hasArrivals(): boolean {
+    return this.#gatheringFor === undefined && this.#sockets.arrivals?.arePending() === true;
+  }
+
   #begin(): void {
     const { control, waiting } = this.#parts;
-    this.#call = { number: this.#calls.begin(this.#door), clients: [...waiting.for(Wait.doors)], ticks: 0 };
+    this.#call = { number: undefined, clients: [...waiting.for(Wait.doors)], ticks: 0 };
+    if (!this.#hasArrivals()) return;
+    this.#gatheringFor = this.#call;
+    void this.#sockets.arrivals!.gather().finally(() => {
+      this.#gatheringFor = undefined;
+      control.wakeDoor(this.#door);
+    });
+  }
+
+  #callDoors(call: Call): void {
+    const { control } = this.#parts;
+    call.number = this.#calls.begin(this.#door);
     for (const door of this.#others) if (control.figures.isRunning(door)) control.wakeDoor(door);
   }
 
@@ -134,5 +171,5 @@ export class RollCall {
   readonly #isAwaited = (door: number): boolean =>
     this.#parts.control.figures.isRunning(door) && this.#stalled.get(door) !== this.#calls.answeredBy(door);
 
-  readonly #isMissing = (door: number): boolean => this.#isAwaited(door) && distance(this.#calls.answeredBy(door), this.#call!.number) < 0;
+  readonly #isMissing = (door: number): boolean => this.#isAwaited(door) && distance(this.#calls.answeredBy(door), this.#call!.number!) < 0;
 }

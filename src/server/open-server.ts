@@ -147,6 +147,7 @@ export async function openServer(
     node.observer.sample(clock.now());
     eviction.check();
     threads.tick();
+    doors.delegation?.tick();
   }, samplePeriodMs);
   return {
     server,

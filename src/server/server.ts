@@ -186,10 +186,10 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     },
   });
   const indexes = new NodeIndexes(node);
-  const door = new Door({ links, control, stats, clock, limits: services.requestLimits, services, soon });
+  const door = new Door({ links, control, stats, clock, limits: services.requestLimits, services, soon, wire });
   door.sessions.defaultUser = node.access.defaultUser;
   if (values['cold-directory'] !== '') door.readFor(new ColdReads({ shards: pool.links, control, clock, kernel: wire }), (position) => doors.resume(position));
-  const doors = new DoorThreads({ host: node, own: services, logger, wire, onReport: report });
+  const doors = new DoorThreads({ host: node, own: services, logger, wire, onReport: report, memberHosts: groupMembership.hosts });
   const threads = new ThreadKeeper(node, doors, workers);
   const observer = new Observer(node, fullNames, startedMs);
   const listeners = new Listeners({
@@ -201,7 +201,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     admit: (handshakingCount) => door.sessions.count + handshakingCount < values.maxclients,
     throttle: door.throttle,
     memberHosts: groupMembership.hosts,
-    isProtected: () => values['protected-mode'] && node.access.defaultUser.needsNoPassword,
+    isProtected: () => services.guard.isProtected,
   });
 
   return { node, services, activity, membership, groupMembership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doors, threads };

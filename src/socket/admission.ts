@@ -42,7 +42,7 @@ export function refuseForRoom(admission: Admission, handshakingCount: number): R
  * Refuses clients of other hosts in protected mode. If the address is no longer known, the client has gone. What it sent may
  * still be there to read, so it counts as one of another host.
  */
-export function refuseForOrigin(admission: Admission, kind: ConnectionKind, peerAddress: string | undefined): Refusal | undefined {
+export function refuseForOrigin(admission: Pick<Admission, 'isProtected'>, kind: ConnectionKind, peerAddress: string | undefined): Refusal | undefined {
   const isLocal = kind === 'unix' || isLoopback(peerAddress);
   return isLocal || !admission.isProtected() ? undefined : protectedMode;
 }

@@ -1,8 +1,10 @@
 /** Protected mode as a client of another address meets it. */
 import { connect as connectTls } from 'node:tls';
 import { expect, test } from 'vitest';
+import { linuxFfi } from '../../src/base/ffi.ts';
 import { RespClient } from '../support/resp-client.ts';
-import { connect, startSubject } from '../support/start-server.ts';
+import { connect, startSubject, startTessera } from '../support/start-server.ts';
+import { until } from '../support/until.ts';
 import { outsideAddress } from './outside-address.ts';
 
 test('a client from another address is refused in words, unless there is a password', async () => {
@@ -21,5 +23,14 @@ test('a client from another address is refused in words, unless there is a passw
   const free = await RespClient.connect(outside);
   expect(await free.call('PING')).toBe('PONG');
   for (const client of [local, allowed, free]) client.close();
+  await server.stop();
+});
+
+test.runIf(linuxFfi() !== undefined)('it is also refused while doors accept for themselves', async () => {
+  const config = { bind: ['127.0.0.1', outsideAddress], 'io-threads': '2', loglevel: 'verbose' };
+  const server = await startTessera({ config, environment: { TESSERA_DOORS_ACCEPT: 'yes' } });
+  await until('doors accept', () => server.log.includes('accept for themselves'));
+  const refused = await RespClient.connect({ host: outsideAddress, port: server.address.port });
+  expect(String(await refused.readToEnd())).toMatch(/^-DENIED .+ protected mode .+\r\n$/);
   await server.stop();
 });

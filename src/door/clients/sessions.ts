@@ -15,6 +15,11 @@ import { Session, type SessionParts, type StandInLink } from './session.ts';
 /** The user of clients within this process. */
 export const nodeItself = ordinaryUser('default');
 
+/** Returns the id of a new client, in any thread. */
+export function takeClientId(nextId: BigInt64Array): number {
+  return Number(Atomics.add(nextId, 0, 1n));
+}
+
 export class Sessions {
   /** The user that clients are before they say otherwise. */
   defaultUser: User = ordinaryUser('default');
@@ -23,6 +28,8 @@ export class Sessions {
   /** The number of clients from outside of this process. The main thread counts those of all doors. */
   count = 0;
   isClosed = false;
+  /** Doors that accept for themselves share the main thread's. */
+  readonly nextId = new BigInt64Array(new SharedArrayBuffer(8)).fill(1n);
   readonly departures: Departures;
   readonly watchers = new Set<Session>();
   /** Called when `isClosed` has changed. */
@@ -32,7 +39,6 @@ export class Sessions {
   readonly #sessions: (Session | undefined)[] = [];
   readonly #freeIndexes: number[] = [];
   #nextIndex = 0;
-  #nextId = 1;
 
   /** `onFree` is given by a door that has its positions from the main thread. It is told of each that the door has done with. */
   constructor(common: Pick<SessionParts, 'limits' | 'events'>, control: Control, onFree?: (index: number) => void) {
@@ -63,15 +69,14 @@ export class Sessions {
     return this.#sessions[index];
   }
 
-  /** Counts a client of another door until `noteLeft`, and returns its id and its position, which is its own until `free`. */
-  reserve(): Pick<SessionParts, 'index' | 'id'> {
-    this.count++;
-    return { index: this.#takeIndex(), id: this.#nextId++ };
-  }
-
   /** Has the ids of further clients begin with this one. */
   numberFrom(id: number): void {
-    this.#nextId = id;
+    Atomics.store(this.nextId, 0, BigInt(id));
+  }
+
+  /** Counts a client of another door until `noteLeft`. */
+  noteJoined(): void {
+    this.count++;
   }
 
   noteLeft(): void {
@@ -85,7 +90,7 @@ export class Sessions {
 
   /** Opens the session of a client. Its position and id are new unless they are given. */
   open(parts: Pick<SessionParts, 'connection' | 'authenticated' | 'nowMs'> & Partial<Pick<SessionParts, 'index' | 'id' | 'limits'>>): Session {
-    const { index = this.#takeIndex(), id = this.#nextId++ } = parts;
+    const { index = this.takeIndex(), id = takeClientId(this.nextId) } = parts;
     const session = new Session({ ...this.#common, ...parts, index, id, account: this.defaultUser, control: this.#control, watchers: this.watchers });
     while (this.#sessions.length < index) this.#sessions.push(undefined);
     this.count++;
@@ -146,7 +151,8 @@ export class Sessions {
     this.departures.add(session);
   }
 
-  #takeIndex(): number {
+  /** Returns a position, which is the caller's until `free`. */
+  takeIndex(): number {
     return this.#freeIndexes.pop() ?? this.#nextIndex++;
   }
 }

@@ -66,6 +66,8 @@ export type ToDoor =
   /** A task for which the main thread waits in place. */
   | { readonly kind: 'task-now'; readonly name: string; readonly args: readonly unknown[] }
   | { readonly kind: 'message'; readonly channel: string; readonly content: string; readonly isSharded: boolean }
+  /** Positions for the clients that the door accepts itself. */
+  | { readonly kind: 'positions'; readonly positions: readonly number[] }
   | { readonly kind: 'tls'; readonly settings: TlsSettings | undefined }
   | { readonly kind: 'view'; readonly view: NodeView }
   /** The change that the last views have told of is whole. */

@@ -14,7 +14,7 @@ import type { DoorTask } from './door-thread.ts';
 const answerWaitMs = 1;
 
 export interface DoorLinkParts {
-  readonly task: Pick<DoorTask, 'door' | 'shards' | 'values' | 'loggerPort' | 'driver' | 'bell' | 'stats'>;
+  readonly task: Pick<DoorTask, 'door' | 'shards' | 'values' | 'loggerPort' | 'driver' | 'bell' | 'acceptQueue' | 'stats'>;
   /** Called now and then while this thread waits for the door. */
   readonly relieve: () => void;
   readonly mailbox: MailboxParts<Exclude<ToMain, TaskLetter | { kind: 'ready' }>>;

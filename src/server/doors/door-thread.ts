@@ -26,10 +26,13 @@ import { ThreadShards } from '../../shard/thread-shards.ts';
 import { channelBetween, postToOwner } from '../../shard/worker-mail.ts';
 import { idleSocketOver } from '../../socket/accept.ts';
 import { NewSockets } from '../../socket/new-sockets.ts';
+import type { AcceptQueueHandle } from '../../socket/wire/accept-queue.ts';
+import { isAccepted } from '../../socket/wire/accepted-socket.ts';
 import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import { Wire } from '../../socket/wire/wire.ts';
 import { orderBatches } from '../replication/order-batches.ts';
 import { Movers } from '../threads/movers.ts';
+import { DoorAcceptor } from './door-acceptor.ts';
 import { perform } from './door-tasks.ts';
 import { MainCalls } from './main-calls.ts';
 import { ThreadNode } from './thread-node.ts';
@@ -53,6 +56,7 @@ export interface DoorTask {
   readonly stats: SharedArrayBuffer;
   /** What serves sockets; undefined for Node's own. */
   readonly driver: SocketDriver['name'] | undefined;
+  readonly acceptQueue: AcceptQueueHandle | undefined;
   /** The bell of the last thread that this door has had. */
   readonly bell: number | undefined;
 }
@@ -65,6 +69,7 @@ export class DoorThread {
   readonly #door: Door;
   readonly #shards: ThreadShards;
   readonly #wire: Wire | undefined;
+  readonly #acceptor: DoorAcceptor | undefined;
   readonly #movers: Movers;
   readonly #services: ThreadServices;
   readonly #sockets: NewSockets<Newcomer>;
@@ -102,7 +107,13 @@ export class DoorThread {
       read: (letter) => this.#read(letter),
       readBytes: (client, bytes, start, end) => this.#forClient(client, (session) => main.append(session, bytes, start, end)),
     });
-    const main = new MainCalls(() => door, mailbox);
+    const acceptor = this.#acceptor = wire && new DoorAcceptor(task.acceptQueue!, {
+      wire,
+      take: (newcomer) => this.#sockets.take(newcomer),
+      wakeMain: () => control.wakeDoor(),
+      isProtected: () => this.#services.guard.isProtected,
+    });
+    const main = new MainCalls(() => door, mailbox, acceptor);
     const calls = this.#calls = new TaskCalls((letter) => mailbox.post(letter), (name, args) => this.#perform(name, args));
     const config = { values: task.values };
     const node = new ThreadNode({ config, clock, logger, stats, logControl, pool: { control, keyspaces }, calls, door: (): Door => door });
@@ -112,16 +123,21 @@ export class DoorThread {
       onName: (position, name) => task.names.postMessage([position, door.sessions.at(position)?.id, name]),
       onOverdue: () => mailbox.post({ kind: 'overdue' }),
     });
-    const door = this.#door = new Door({ links, control, stats, clock, services, soon, limits: services.requestLimits });
+    const arrivals = acceptor && {
+      arePending: () => acceptor.queue.hasPending(),
+      async gather() {
+        acceptor.acceptWaiting();
+        // The main thread accepts before any task, and doors read its letters in order.
+        if (acceptor.queue.hasPending()) await calls.call('confirm', []);
+      },
+    };
+    const door = this.#door = new Door({ links, control, stats, clock, services, soon, wire, arrivals, limits: services.requestLimits });
     door.sessions.defaultUser = services.guard.access.defaultUser;
     this.#sockets = new NewSockets<Newcomer>({
       logger, wire,
       unixPath: () => node.config.values.unixsocket,
       welcome: (connection, { client, id }) => door.welcome(connection, { index: client, id }),
-      onLost: ({ client }) => {
-        mailbox.post({ kind: 'closed', client });
-        main.free(client);
-      },
+      onLost: ({ client }) => main.noteLost(client),
     });
     this.#movers = new Movers({
       door, services,
@@ -164,7 +180,10 @@ export class DoorThread {
     const services = this.#services;
     switch (letter.kind) {
       case 'socket':
+        if (typeof letter.socket !== 'number' && isAccepted(letter.socket)) this.#acceptor!.queue.countInTransit(-1);
         return this.#sockets.take(letter);
+      case 'positions':
+        return this.#acceptor!.addPositions(letter.positions);
       case 'tls':
         return this.#sockets.useTls(letter.settings);
       case 'view':
@@ -206,7 +225,8 @@ export class DoorThread {
   }
 
   #perform(name: string, args: readonly unknown[]): unknown {
-    const result = perform(name in this.#movers ? this.#movers : this.#services.tasks, name, args);
+    const performer = [this.#movers, this.#acceptor].find((each) => each !== undefined && name in each);
+    const result = perform(performer ?? this.#services.tasks, name, args);
     this.#services.figures.noteCounts();
     return result;
   }

@@ -25,12 +25,13 @@ import { isFinal, type Refusal } from '../../socket/admission.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
 import type { SocketTakers } from '../../socket/listeners.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
-import type { AcceptedSocket } from '../../socket/wire/accepted-socket.ts';
+import { type AcceptedSocket, isAccepted } from '../../socket/wire/accepted-socket.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
 import type { Host } from '../host.ts';
 import type { Services } from './services.ts';
 import type { Movers, MoveOutcome } from '../threads/movers.ts';
 import { startThread } from '../threads/start-thread.ts';
+import { AcceptDelegation } from './accept-delegation.ts';
 import { DoorLink, type DoorLinkParts } from './door-link.ts';
 import type { AllDoors } from './door-node.ts';
 import { perform } from './door-tasks.ts';
@@ -43,6 +44,7 @@ export interface DoorThreadsParts {
   readonly own: Pick<Services, 'tasks' | 'figures' | 'noteArrival'>;
   readonly logger: ServerLogger;
   readonly wire: Wire | undefined;
+  readonly memberHosts: ReadonlySet<string>;
   readonly onReport: DoorLinkParts['onReport'];
 }
 
@@ -58,6 +60,8 @@ export class DoorThreads implements AllDoors, SocketTakers {
   active: readonly DoorLink[] = [];
   /** How often a client has moved to another door. */
   movedCount = 0;
+  /** Undefined where Node's sockets serve the connections. */
+  readonly delegation: AcceptDelegation | undefined;
   /** All doors that have threads. */
   #running: readonly DoorLink[] = [];
   readonly #bells: (number | undefined)[] = [];
@@ -74,8 +78,13 @@ export class DoorThreads implements AllDoors, SocketTakers {
   #situations: Uint8Array | undefined;
 
   constructor(parts: DoorThreadsParts) {
-    const { host, wire } = parts;
+    const { host, wire, logger, memberHosts } = parts;
     this.#clients = new RemoteClients({ node: host, beforeCall: () => host.takeReports(), beforeGrant: this.#settle });
+    this.delegation = wire && new AcceptDelegation({
+      host, logger, memberHosts, listeners: wire.listeners, clients: this.#clients,
+      active: () => this.active,
+      askInPlace: (name) => this.#askInPlace(name, []),
+    });
     this.#parts = parts;
     this.#soon = wire?.soon ?? setImmediate;
     this.stats = Array.from({ length: host.pool.control.doorCount - 1 }, () => ShardStats.create(rows.length));
@@ -85,12 +94,15 @@ export class DoorThreads implements AllDoors, SocketTakers {
   open(): void {
     const { host } = this.#parts;
     if (this.count === 1) return;
+    host.config.onChange(['maxclients', 'connections-per-second-per-address'], () => this.delegation?.end());
     host.door.onChange = (isStricter) => this.#tellView(isStricter);
     host.config.onChange(Object.keys(host.config.values) as OptionName[], (values) => this.#tellView(true, values));
     host.access.shareRules();
   }
 
   async stop(): Promise<void> {
+    this.active = [];
+    this.delegation?.end();
     await Promise.all(this.#running.map((link) => this.#end(link)));
   }
 
@@ -112,6 +124,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
       if (i === 0 || !this.#parts.host.workers.startFailures.take(error)) throw error;
     })));
     this.active = links.slice(0, [...links, undefined].indexOf(undefined)) as DoorLink[];
+    this.delegation?.look();
   }
 
   leastBusy(): DoorLink {
@@ -142,6 +155,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
       locks.unlock(shard);
       if (sequence.first(shard) >= 0) locks.owners.call(shard);
     }
+    this.delegation?.readLogs();
     from.takeNames();
     this.movedCount += positions.length;
     for (const position of positions) this.#clients.noteMoved(position, to);
@@ -159,19 +173,29 @@ export class DoorThreads implements AllDoors, SocketTakers {
     const link = new DoorLink(startThread('door'), {
       task: {
         door, shards: memory, values: host.config.values, stats: this.stats[door - 1]!.buffer,
-        loggerPort: logger.portFor(`door ${door - 1}`), driver: wire?.driverName, bell: this.#bells[door],
+        loggerPort: logger.portFor(`door ${door - 1}`), driver: wire?.driverName, bell: this.#bells[door], acceptQueue: wire?.listeners.queue.handle,
       },
       mailbox: {
         soon: this.#soon,
         wake: () => control.wakeDoor(door),
-        // What a client was told of before it sent these letters, replicas have been sent too.
-        begin: () => host.door.catchUp(),
+        begin: () => {
+          this.delegation?.readLogs();
+          // What a client was told of before it sent these letters, replicas have been sent too.
+          host.door.catchUp();
+        },
         read: (letter) => (letter.kind === 'overdue' ? this.#tick() : clients.read(letter)),
         readBytes: (position, bytes, start, end) => clients.at(position)!.standIn!.receive(bytes, start, end),
       },
       onReport,
-      onTask: (name, args) => this.#ask(name, args),
-      onName: (named) => clients.noteName(...named),
+      onTask: (name, args) => {
+        // A client that has connected by now is there for the task.
+        wire?.listeners.acceptWaiting();
+        return this.#ask(name, args);
+      },
+      onName: (named) => {
+        this.delegation?.readLogs();
+        clients.noteName(...named);
+      },
       relieve: this.#relieve,
     });
     this.#bells[door] = await link.ready;
@@ -211,14 +235,18 @@ export class DoorThreads implements AllDoors, SocketTakers {
       return false;
     }
     if (!isFinal(refusal)) this.#parts.host.connectionsReceived++;
+    if (isAccepted(socket)) this.#parts.wire!.listeners.queue.countInTransit(1);
+    this.delegation?.look();
     return true;
   }
 
   resume(position: number): void {
+    this.delegation?.readLogs();
     this.#clients.at(position)?.link.mailbox.post({ kind: 'resume', client: position });
   }
 
   labelAt(position: number): ClientLabel | undefined {
+    this.delegation?.readLogs();
     this.#clients.at(position)?.link.takeNames();
     return this.#clients.at(position);
   }
@@ -265,6 +293,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
   }
 
   takeBytes(): void {
+    this.delegation?.look();
     for (const { mailbox } of this.#running) mailbox.takeBytes();
   }
 

@@ -82,6 +82,11 @@ export class Guard {
     if (config.values['requirepass-file'] !== '' && !access.hasFile) setPasswords();
   }
 
+  /** Whether only clients on this host are served. */
+  get isProtected(): boolean {
+    return this.#host.config.values['protected-mode'] && this.access.defaultUser.needsNoPassword;
+  }
+
   /** Makes a new client the first user that its certificate names and that is on. If there is none, the client stays who it is. */
   recognise(client: Client): void {
     const names = client.connection.certifiedNames;

@@ -12,6 +12,7 @@ import type { SocketFacts, ToClient, ToDoor, ToMain } from '../../door/threads/l
 import type { Mailbox } from '../../door/threads/mailbox.ts';
 import type { Request } from '../../protocol/request.ts';
 import { WireConnection } from '../../socket/wire/wire-connection.ts';
+import type { DoorAcceptor } from './door-acceptor.ts';
 
 /** The link of another node: the bytes that have come for it, and the memory in which the main thread reads how many of them have left. */
 interface Tunnel {
@@ -27,9 +28,13 @@ export class MainCalls implements MainThread {
   /** The reply so far to each listener among them, which becomes an entry of the door's ordered list once it is whole. */
   readonly #pieces = new Map<Session, Uint8Array[]>();
   readonly #tunnels = new Map<Session, Tunnel>();
+  readonly #acceptor: DoorAcceptor | undefined;
+  /** The positions about which letters have been sent, which a record in the acceptor's log could overtake. */
+  readonly #inLetters = new Set<number>();
   #looksAgain = false;
 
-  constructor(door: () => Door, mailbox: Mailbox<ToMain, ToDoor>) {
+  constructor(door: () => Door, mailbox: Mailbox<ToMain, ToDoor>, acceptor?: DoorAcceptor) {
+    this.#acceptor = acceptor;
     this.#door = door;
     this.#mailbox = mailbox;
   }
@@ -40,6 +45,7 @@ export class MainCalls implements MainThread {
     const relayedAddress = relayed?.address;
     const call = { request: request.copy(), user, name, relayedAddress, isSilent, modes: { db, resp, noTouch, readonlyMode, redirects, asking } };
     this.#mailbox.post({ kind: 'call', client: session.index, call, socket: factsOf(session) });
+    this.#inLetters.add(session.index);
     this.#calling.add(session);
     if (session.listens && !session.wait.isAlone) this.#pieces.set(session, []);
     this.#door().waiting.begin(session, Wait.command);
@@ -48,6 +54,7 @@ export class MainCalls implements MainThread {
   }
 
   askToBeAlone(session: Session): void {
+    this.#inLetters.add(session.index);
     this.#mailbox.post({ kind: 'ask-alone', client: session.index, socket: factsOf(session) });
   }
 
@@ -56,7 +63,8 @@ export class MainCalls implements MainThread {
   }
 
   free(position: number): void {
-    this.#mailbox.post({ kind: 'free', client: position });
+    this.#tellGone('free', position);
+    this.#inLetters.delete(position);
   }
 
   isCalling(session: Session): boolean {
@@ -67,7 +75,19 @@ export class MainCalls implements MainThread {
     this.#calling.delete(session);
     this.#pieces.delete(session);
     this.#tunnels.delete(session);
-    this.#mailbox.post({ kind: 'closed', client: session.index });
+    this.#tellGone('closed', session.index);
+  }
+
+  /** Gives up a client that has gone before it had a session. */
+  noteLost(position: number): void {
+    this.#tellGone('closed', position);
+    this.free(position);
+  }
+
+  #tellGone(kind: 'closed' | 'free', client: number): void {
+    if (!this.#inLetters.has(client) && this.#acceptor?.noteGone(kind, client) === true) return;
+    this.#inLetters.add(client);
+    this.#mailbox.post({ kind, client });
   }
 
   /** Takes bytes from the main thread for a client. */

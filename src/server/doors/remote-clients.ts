@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import type { AccessControl } from '../../acl/access-control.ts';
 import type { ClientLabel } from '../../door/clients/label.ts';
+import { takeClientId } from '../../door/clients/sessions.ts';
 import type { FromClient, SocketFacts } from '../../door/threads/letters.ts';
 import { takeDescriptor } from '../../socket/accept.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
@@ -26,6 +27,8 @@ export interface RemoteClientParts {
 }
 
 export class RemoteClients {
+  /** The number of connections that have ended. */
+  closedCount = 0;
   readonly #parts: RemoteClientParts;
   /** A client stays until its position is another's, since shards may still report its slow commands. */
   readonly #byPosition = new Map<number, RemoteClient>();
@@ -42,17 +45,22 @@ export class RemoteClients {
   add(link: DoorLink, socket: AcceptedSocket | Socket, via: ConnectionKind, refusal: string | undefined): void {
     const { door: { sessions }, config } = this.#parts.node;
     const address = isAccepted(socket) ? socket.peerAddress : peerOf(socket, via, config.values.unixsocket);
-    const { index, id } = sessions.reserve();
+    const index = sessions.takeIndex();
+    const id = takeClientId(sessions.nextId);
     try {
       if (isAccepted(socket)) link.mailbox.post({ kind: 'socket', client: index, id, via, refusal, socket });
       else if (via === 'unix') link.mailbox.post({ kind: 'socket', client: index, id, via, refusal, socket: takeDescriptor(socket) });
       else link.mailbox.postWith({ kind: 'socket', client: index, id, via, refusal, socket }, socket);
     } catch (error) {
-      sessions.noteLeft();
       sessions.free(index);
       throw error;
     }
-    this.#byPosition.set(index, { id, link, address, name: '', user: 'default', standIn: undefined });
+    this.noteAccepted(link, index, id, address);
+  }
+
+  noteAccepted(link: DoorLink, position: number, id: number, address: string): void {
+    this.#parts.node.door.sessions.noteJoined();
+    this.#byPosition.set(position, { id, link, address, name: '', user: 'default', standIn: undefined });
     link.connectionCount++;
   }
 
@@ -83,6 +91,7 @@ export class RemoteClients {
         client.standIn?.onClose();
         client.standIn = undefined;
         client.link.connectionCount--;
+        this.closedCount++;
         return node.door.sessions.noteLeft();
       default:
         return node.door.sessions.free(letter.client);

@@ -1,14 +1,9 @@
-/**
- * Accepts connections without Node's event loop and without an object of Node's for each. They inherit their TCP options from the listening socket.
- *
- * The listening sockets are in an epoll of their own, which the wire watches. If io_uring watched them itself, it would keep their ports
- * for a moment after the process was killed, and a restart could fail.
- */
+/** The main thread's listening sockets. It accepts without Node's event loop and objects, and connections inherit their TCP options. */
 import { getSystemErrorName } from 'node:util';
 import { type AcceptCalls, type Ffi, openAcceptCalls, openEpollCalls, openSocketCalls, type SocketCalls } from '../../base/ffi.ts';
 import type { PlannedSocket } from '../listen-plan.ts';
-import { printable } from '../peer-address.ts';
-import { type AcceptedSocket, SocketAddress } from './accepted-socket.ts';
+import { AcceptQueue } from './accept-queue.ts';
+import type { AcceptedSocket } from './accepted-socket.ts';
 import { add, closeOnExecute, dataWord, eventWords, readable, remove } from './epoll.ts';
 import { mapAnonymous } from './mapped-memory.ts';
 import { tryAgain } from './socket-driver.ts';
@@ -26,7 +21,9 @@ export interface KeepAlive {
   readonly probeCount: number;
 }
 
-const doNotBlock = 0o4000;
+/** Has `onReady` called in each turn in which a descriptor is readable, or nothing any more. */
+type Watch = (descriptor: number, onReady: (() => void) | undefined) => void;
+
 const duplicateCloseOnExecute = 1030;
 /** ENFILE and EMFILE. */
 const noDescriptors = new Set([-23, -24]);
@@ -38,35 +35,41 @@ const pauseMs = 100;
 export class WireListeners {
   /** Is readable while a connection waits. */
   readonly descriptor: number;
+  readonly queue: AcceptQueue;
   /** Returns the most connections that are accepted in a turn. The others wait in the kernel. */
   perTurn = (): number => 1;
   readonly #calls: AcceptCalls;
   readonly #epoll: ReturnType<typeof openEpollCalls>;
   readonly #close: SocketCalls['close'];
   readonly #listening = new Map<number, { readonly planned: PlannedSocket; readonly acceptor: WireAcceptor }>();
-  readonly #address: SocketAddress;
+  readonly #watchQueue: Watch;
   readonly #event: Int32Array;
   readonly #eventAddress: bigint;
   /** A descriptor that is given up when the process has none left, so that a waiting connection can be accepted and closed. */
   #spare: number;
   /** The options that connections are given one by one, while some may be waiting that came before their listening socket had them. */
   #uninherited: KeepAlive | undefined;
+  /** Defined while other threads accept. */
+  #endDelegation: (() => void) | undefined;
 
-  constructor(ffi: Ffi) {
+  constructor(ffi: Ffi, watch: Watch) {
     this.#calls = openAcceptCalls(ffi);
     this.#epoll = openEpollCalls(ffi);
     this.#close = openSocketCalls(ffi).close;
-    this.#address = new SocketAddress(this.#calls, (bytes) => ffi.getRawPointer(bytes));
+    this.#watchQueue = watch;
     const event = mapAnonymous(ffi, eventWords * 4);
     this.#event = new Int32Array(event.buffer);
     this.#eventAddress = event.address;
     this.descriptor = this.#epoll.epoll_create1(closeOnExecute, 0, 0, 0);
     if (this.descriptor < 0) throw new Error('the system gives no epoll');
     this.#spare = this.#copy(this.descriptor);
+    this.queue = new AcceptQueue(ffi, { descriptor: this.descriptor, inTransit: new Int32Array(new SharedArrayBuffer(4)) });
+    this.resume();
   }
 
   /** Accepts on a copy of a listening socket, whose original the caller closes. Returns what closes the copy. Throws the system's error. */
   add(original: number, planned: PlannedSocket, acceptor: WireAcceptor): () => void {
+    this.#endDelegation?.();
     const socket = this.#copy(original);
     if (socket < 0 || !this.#watch(socket)) {
       const errno = this.#calls.errno();
@@ -75,6 +78,7 @@ export class WireListeners {
     }
     this.#listening.set(socket, { planned, acceptor });
     return () => {
+      this.#endDelegation?.();
       this.#listening.delete(socket);
       this.#epoll.epoll_ctl(this.descriptor, remove, socket, this.#eventAddress);
       this.#close(socket);
@@ -83,38 +87,54 @@ export class WireListeners {
 
   /** Sets the TCP options of later connections. */
   tune(keepAlive: KeepAlive): void {
+    this.#endDelegation?.();
     this.#uninherited = keepAlive;
     for (const [socket, { planned }] of this.#listening) if (planned.kind !== 'unix') this.#tune(socket, keepAlive);
   }
 
-  /** Accepts the connections of one turn. The kernel names the ready sockets in rotation, so none is starved. */
-  acceptWaiting(): void {
+  /**
+   * Leaves accepting to other threads until `resume`, and returns the sockets; undefined if that cannot be now. `end` is called before any
+   * of them changes, and has to stop those threads.
+   */
+  delegate(end: () => void): Map<number, PlannedSocket> | undefined {
+    if (this.queue.readyListener() < 0) this.#uninherited = undefined;
+    if (this.#uninherited !== undefined || this.#listening.size === 0) return undefined;
+    this.#endDelegation = end;
+    this.#watchQueue(this.descriptor, undefined);
+    return new Map(Array.from(this.#listening, ([socket, { planned }]) => [socket, planned]));
+  }
+
+  resume(): void {
+    this.#endDelegation = undefined;
+    this.#watchQueue(this.descriptor, this.acceptWaiting);
+  }
+
+  /** Accepts the connections of one turn. */
+  readonly acceptWaiting = (): void => {
     for (let left = this.perTurn(); left > 0; left--) {
-      if (this.#epoll.epoll_wait(this.descriptor, this.#eventAddress, 1, 0) !== 1) {
+      const listener = this.queue.readyListener();
+      if (listener < 0) {
         this.#uninherited = undefined;
         return;
       }
-      this.#accept(this.#event[dataWord]!);
+      this.queue.countInTransit(1);
+      this.#accept(listener);
+      this.queue.countInTransit(-1);
     }
+  };
+
+  /** Takes a connection that any thread has accepted on `listener`. */
+  admit(listener: number, socket: AcceptedSocket): void {
+    if (this.#uninherited !== undefined && socket.kind !== 'unix') this.#tune(socket.descriptor, this.#uninherited);
+    this.#listening.get(listener)!.acceptor.take(socket);
   }
 
   #accept(listener: number): void {
-    const address = this.#address;
     const { planned, acceptor } = this.#listening.get(listener)!;
     if (this.#spare < 0) this.#spare = this.#copy(this.descriptor);
-    address.reset();
-    const descriptor = this.#calls.accept4(listener, address.pointer, address.lengthPointer, doNotBlock | closeOnExecute);
-    if (descriptor < 0) return this.#onFailure(listener, this.#calls.errno(), acceptor);
-    if (planned.kind === 'unix') {
-      const name = `${planned.path}:0`;
-      return acceptor.take({ descriptor, kind: 'unix', peerAddress: name, localAddress: name, isIpv6: false });
-    }
-    if (this.#uninherited !== undefined) this.#tune(descriptor, this.#uninherited);
-    const peerAddress = printable(address.host, address.port);
-    address.reset();
-    this.#calls.getsockname(descriptor, address.pointer, address.lengthPointer);
-    const localAddress = printable(address.host, address.port);
-    return acceptor.take({ descriptor, kind: planned.kind, peerAddress, localAddress, isIpv6: peerAddress.startsWith('[') });
+    const socket = this.queue.accept(listener, planned);
+    if (typeof socket === 'number') this.#onFailure(listener, socket, acceptor);
+    else this.admit(listener, socket);
   }
 
   #onFailure(listener: number, errno: number, acceptor: WireAcceptor): void {

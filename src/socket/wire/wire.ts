@@ -49,6 +49,13 @@ export class Wire implements ConnectionWire {
   /** Reads that the driver has not been told of: to begin one takes longer than to answer a client, so replies go first. */
   readonly #newReads: (() => void)[] = [];
   #listeners: WireListeners | undefined;
+  /** The descriptor of the accept queue, whether the driver watches it, and who accepts from it. */
+  #acceptQueue = -1;
+  #isQueueWatched = false;
+  #acceptWaiting: (() => void) | undefined;
+  /** The last turn that reads all sockets before Node's loop has its turn, and the one in which the newest socket is first read. */
+  #fullTurn = 0;
+  #firstReadTurn = -1;
   #isDriving = false;
   #onClosed: (() => void) | undefined;
   /** Wakes this thread for `onBell`, from any thread (base/bell.ts). */
@@ -93,6 +100,8 @@ export class Wire implements ConnectionWire {
 
   /** Takes over a socket, which does not read yet. */
   adopt(socket: number, addresses: Addresses): WireConnection {
+    this.readAllNext();
+    this.#firstReadTurn = this.#fullTurn;
     const position = this.#freePositions.pop() ?? this.#connections.length;
     return (this.#connections[position] = new WireConnection(this, position, socket, addresses));
   }
@@ -105,11 +114,26 @@ export class Wire implements ConnectionWire {
 
   /** The listening sockets on which this thread accepts. */
   get listeners(): WireListeners {
-    if (this.#listeners === undefined) {
-      this.#listeners = new WireListeners(linuxFfi()!);
-      this.#driver.watch(Purpose.listeners, this.#listeners.descriptor, false);
-    }
-    return this.#listeners;
+    return this.#listeners ??= new WireListeners(linuxFfi()!, (descriptor, onReady) => this.watchListeners(descriptor, onReady));
+  }
+
+  /** Has `onReady` called in each turn in which connections wait in the accept queue, or nothing any more. */
+  watchListeners(descriptor: number, onReady: (() => void) | undefined): void {
+    this.#acceptQueue = descriptor;
+    this.#acceptWaiting = onReady;
+    if (onReady === undefined || this.#isQueueWatched) return;
+    this.#isQueueWatched = true;
+    this.#driver.watch(Purpose.listeners, descriptor, false);
+  }
+
+  /** Whether a socket is so new that its first bytes may be read behind later ones of other sockets. */
+  get hasNewSocket(): boolean {
+    return this.turnCount <= this.#firstReadTurn;
+  }
+
+  /** Has the next turn read all sockets that are readable by then, even if Node's loop has work. */
+  readAllNext(): void {
+    this.#fullTurn = this.turnCount + 1;
   }
 
   /** Gives all back to the system but the bell, which other threads may still ring. There must be no connection left. */
@@ -192,11 +216,11 @@ export class Wire implements ConnectionWire {
   #turn(mayWait: boolean): void {
     this.turnCount++;
     // The kernel has tried already what was submitted before the loop's turn.
-    if (this.#attempts.length > 0) this.#takeAll();
+    if (this.#attempts.length > 0 || this.turnCount <= this.#fullTurn) this.#takeAll();
     // An attempt that succeeds wakes nobody, so there is no waiting if more is to follow it.
     const hasMoreToSend = this.#willSend.length > 0 && this.#send();
     callAll(this.#newReads);
-    const waits = mayWait && !hasMoreToSend && this.#planned.length === 0 && this.#ending.size === 0;
+    const waits = mayWait && this.#loop.isWatched && !hasMoreToSend && this.#planned.length === 0 && this.#ending.size === 0;
     if (waits && this.#loop.needsTimer()) this.#driver.wakeAfter(this.#loop.dueMs);
     this.#driver.enter(waits);
     this.#loop.noteTime();
@@ -215,7 +239,7 @@ export class Wire implements ConnectionWire {
       // A client that has gone before others sent is forgotten before they are served.
       if (isWhole && this.#ending.size > 0) this.#close();
       // What came after the loop's event waits for the loop's turn: a client that has connected before others sent is there for them.
-      if (isWhole && !this.#loop.isWatched) break;
+      if (isWhole && !this.#loop.isWatched && this.turnCount > this.#fullTurn) break;
     }
     driver.buffers.publish();
     this.#settle();
@@ -229,10 +253,7 @@ export class Wire implements ConnectionWire {
       if (!hasMore) this.#driver.watch(Purpose.bell, this.bell, true);
       return this.#hearBell();
     }
-    if (purpose === Purpose.listeners) {
-      this.#driver.watch(Purpose.listeners, this.listeners.descriptor, false);
-      return this.listeners.acceptWaiting();
-    }
+    if (purpose === Purpose.listeners) return this.#accept();
     if (purpose === Purpose.nothing) return undefined;
     if (purpose === Purpose.file) return this.#endRead(position);
     const connection = this.#connections[position];
@@ -240,6 +261,13 @@ export class Wire implements ConnectionWire {
     if (purpose === Purpose.receive) this.#takeReceived(connection, result, hasMore, buffer);
     else if (purpose === Purpose.attempt) this.#takeShort(position, result);
     else this.#takePiece(connection, result);
+  }
+
+  #accept(): void {
+    this.#isQueueWatched = false;
+    if (this.#acceptWaiting === undefined) return this.#driver.forget?.(this.#acceptQueue);
+    this.watchListeners(this.#acceptQueue, this.#acceptWaiting);
+    return this.#acceptWaiting();
   }
 
   #endRead(position: number): void {

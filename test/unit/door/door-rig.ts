@@ -50,6 +50,8 @@ export class DoorRig {
   readonly defects: string[] = [];
   nowMs = 1_700_000_000_000;
   readonly replication = { settle: () => undefined, isReplica: false };
+  /** Connections that are on their way to a door. */
+  readonly arrivals = { arePending: (): boolean => false, gather: (): Promise<void> => Promise.resolve() };
   /** Called with what shards have others told. */
   onNews: (news: NewsReader, door: number) => void = () => undefined;
 
@@ -110,7 +112,7 @@ export class DoorRig {
       tell: (news: NewsReader) => this.onNews(news, links.door),
     };
     const services = this.#services(node as unknown as Node, links.door);
-    const door = new Door({ links, control, stats, clock, limits: defaultRequestLimits(), services, soon });
+    const door = new Door({ links, control, stats, clock, limits: defaultRequestLimits(), services, soon, arrivals: this.arrivals });
     const news = { broker: undefined, tracking: undefined } as unknown as TaskParts['news'];
     const tasks = makeTasks(node as unknown as DoorNode, { news, forwarding: {} } as TaskParts);
     Object.assign(node, { door, doors: { count: 1, ask: async (name: string, ...args: unknown[]) => [await perform(tasks, name, args)] } });

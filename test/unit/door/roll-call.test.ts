@@ -60,6 +60,30 @@ it('the only door that runs makes no call', async () => {
   expect(await waits('PUBLISH news 1')).toBe(false);
 });
 
+it.each([[true, ':1'], [false, ':0']])('a call waits for new connections, but not for ever (they arrive: %s)', async (arrive, reply) => {
+  const { rig, publisher, finish, waits, tickTwice } = open();
+  const { promise, resolve } = Promise.withResolvers<void>();
+  rig.control.figures.ofDoors[2]![Figure.isRunning] = 0;
+  Object.assign(rig.arrivals, { arePending: () => true, gather: () => promise });
+  expect([await waits('PUBLISH news 1'), publisher.received]).toEqual([true, '']);
+  if (arrive) {
+    rig.connect('tcp', 1).send('SUBSCRIBE news');
+    resolve();
+  } else {
+    tickTwice();
+  }
+  await finish();
+  expect([publisher.received.trim(), await waits('PUBLISH news 2')]).toEqual([reply, arrive]);
+});
+
+it('a client with a steady stream of messages needs no call until a SUBSCRIBE', async () => {
+  const { listener, waits } = open();
+  for (let i = 0; i < 250; i++) await waits(`PUBLISH news${i} 1`);
+  expect(await waits('PUBLISH other 1')).toBe(false);
+  listener.send('SUBSCRIBE any');
+  expect(await waits('PUBLISH other 1')).toBe(true);
+});
+
 it.each(['a pause', 'a SUBSCRIBE'])('a busy channel needs no call until %s', async (end) => {
   const { listener, waits, tickTwice } = open();
   for (let i = 0; i < 32; i++) await waits('PUBLISH news 1');

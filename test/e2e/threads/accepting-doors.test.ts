@@ -1,0 +1,88 @@
+/** Doors that accept for themselves, which a switch has them do at any rate of connections. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { linuxFfi } from '../../../src/base/ffi.ts';
+import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
+import type { Server } from '../../support/server.ts';
+import { connect, startTessera } from '../../support/start-server.ts';
+import { until } from '../../support/until.ts';
+
+describe.runIf(linuxFfi() !== undefined).each(['auto', 'epoll'])('with socket-driver %s', (driver) => {
+  let server: Server;
+  let admin: RespClient;
+  const figure = async (name: string): Promise<number> => Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await admin.call('INFO')))![1]);
+  const acceptedCounts = (): number[] => Array.from(server.log.matchAll(/front doors have accepted (\d+)/g), ([, count]) => Number(count));
+
+  /** Returns how many connections the doors accept during `action`. They have no room to afterwards. */
+  async function delegated(action: () => Promise<void>, clientsMax = 600): Promise<number> {
+    const before = acceptedCounts().length;
+    await admin.call('CONFIG', 'SET', 'maxclients', clientsMax);
+    await until('doors accept', () => server.log.split('accept for themselves').length > before + 1);
+    await action();
+    await admin.call('CONFIG', 'SET', 'maxclients', 100);
+    await until('only one client is left', async () => await figure('connected_clients') === 1);
+    await until('the main thread accepts', () => server.log.split('accept for themselves').length === acceptedCounts().length + 1);
+    return acceptedCounts().slice(before).reduce((sum, count) => sum + count, 0);
+  }
+
+  async function missedMessages(): Promise<number> {
+    let missedCount = 0;
+    for (let round = 0; round < 50; round++) {
+      const listener = await connect(server);
+      listener.write(encodeCommand(['SUBSCRIBE', `answer${round}`]));
+      if (await admin.call('PUBLISH', `answer${round}`, 'done') === 0) missedCount++;
+      listener.close();
+    }
+    return missedCount;
+  }
+
+  beforeAll(async () => {
+    const config = { 'io-threads': '2', 'socket-driver': driver, loglevel: 'verbose', maxclients: '100' };
+    server = await startTessera({ shards: 2, tls: true, unixSocket: true, config, environment: { TESSERA_DOORS_ACCEPT: 'yes' } });
+    admin = await connect(server);
+  });
+  afterAll(async () => {
+    admin.close();
+    await server.stop();
+  });
+
+  test('short connections of all kinds are served and counted, and their ids rise', async () => {
+    const before = await figure('total_connections_received');
+    const ids: number[] = [];
+    expect(await delegated(async () => {
+      for (let i = 0; i < 300; i++) {
+        const client = await connect(server, i < 2 ? 'tls' : i < 10 ? 'unix' : 'tcp');
+        ids.push(Number(await client.call('CLIENT', 'ID')));
+        if (i % 10 === 0) await client.call('CONFIG', 'GET', 'maxclients');
+        client.close();
+      }
+    })).toBe(300);
+    expect(ids).toEqual([...new Set(ids)].toSorted((a, b) => a - b));
+    expect(await figure('total_connections_received')).toBe(before + 300);
+  });
+
+  test('a client is known to the slow log, and can move', async () => {
+    expect(await delegated(async () => {
+      const client = await connect(server);
+      await client.pipeline([['CLIENT', 'SETNAME', 'sleeper'], ['DEBUG', 'SLEEP', 0.02]]);
+      const [, address] = /addr=(\S+)/.exec(String(await client.call('CLIENT', 'INFO')))!;
+      await until('it is logged', async () => String(await admin.call('SLOWLOG', 'GET')).includes(`${address},sleeper`));
+      for (const doorCount of [1, 2]) await admin.call('DEBUG', 'THREADS', doorCount, 2);
+      expect(await client.call('CLIENT', 'GETNAME')).toBe('sleeper');
+      client.close();
+    })).toBe(1);
+  });
+
+  test('maxclients is exact', async () => {
+    expect(await delegated(async () => {
+      const clients = await Promise.all(Array.from({ length: 310 }, () => connect(server)));
+      await until('the others are refused', async () => await figure('rejected_connections') === 11);
+      expect(await figure('connected_clients')).toBe(300);
+      for (const client of clients) client.close();
+    }, 300)).toBeGreaterThan(0);
+  });
+
+  test('a PUBLISH does not overtake a SUBSCRIBE that is the first bytes of a connection, whoever accepts', async () => {
+    expect(await missedMessages()).toBeLessThanOrEqual(1);
+    await delegated(async () => expect(await missedMessages()).toBeLessThanOrEqual(1));
+  });
+});
