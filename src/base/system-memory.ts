@@ -11,9 +11,10 @@ export type GiveBack = (buffer: SharedArrayBuffer, offset: number, bytes: number
 
 export type MemoryRange = Pick<Uint8Array, 'buffer' | 'byteOffset' | 'byteLength'>;
 
-/** The numbers of MADV_DONTNEED and MADV_HUGEPAGE on Linux. */
+/** The numbers of MADV_DONTNEED, MADV_HUGEPAGE and MADV_NOHUGEPAGE on Linux. */
 const dontNeed = 4;
 const hugePage = 14;
+const noHugePage = 15;
 
 /** A ring keeps this many bytes at its beginning, which ordinary work uses all the time. */
 const ringKeptBytes = 256 * 1024;
@@ -68,6 +69,11 @@ export function residentFileBytes(): number | undefined {
  */
 export function wantHugePages(buffer: SharedArrayBuffer, offset: number): void {
   systemPages()?.advise(buffer, offset, buffer.maxByteLength - offset, hugePage);
+}
+
+/** Asks the system to make no further pages of 2 MB in the first `bytes` of `buffer`. Those that are there stay. */
+export function refuseHugePages(buffer: SharedArrayBuffer, bytes: number): void {
+  systemPages()?.advise(buffer, 0, bytes, noHugePage);
 }
 
 const largeBytes = 2 ** 22;

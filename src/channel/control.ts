@@ -98,10 +98,18 @@ export const Setting = {
   lfuDecayMinutes: 33,
   /** 1 once a value may name a key of another slot (`linkedKeys` in commands/table/row-facts.ts). Any thread may set it, and none clears it. */
   linksCrossSlots: 47,
+  /** The value of activedefrag as 0 or 1, and those of the directives that begin with active-defrag. */
+  defrag: 48,
+  defragIgnoredBytes: 49,
+  defragThresholdLower: 50,
+  defragThresholdUpper: 51,
+  defragPercentMin: 52,
+  defragPercentMax: 53,
+  defragStepUs: 54,
   /** The first of the limits of compact values, which follow in the order of keyspace/value-limits.ts. */
-  valueLimits: 48,
+  valueLimits: 64,
   /** The first of the families' directives, which follow in the order of families/list.ts. */
-  familyDirectives: 64,
+  familyDirectives: 80,
   /** 1 if the node persists its data, so that indexes keep files that speed up the next start. */
   indexesKeepFiles: 46,
   /** The value of DEBUG QUICKLIST-PACKED-THRESHOLD in bytes; 0 for none. */
@@ -161,7 +169,7 @@ const DoorState = {
   /** Something has come for the door since it last looked. */
   notified: 2,
 } as const;
-export const settingCount = 96;
+export const settingCount = 112;
 /** The most clients. A process may have so many files open where nobody has changed Linux's limit. */
 export const clientCount = 1 << 20;
 const allowanceBytes = 1024 * 1024;

@@ -68,10 +68,19 @@ export const Counter = {
   replicatedCommands: 39,
   /** Those among `commandsProcessed` that another node has executed. */
   forwardedCommands: 40,
+  /** The blocks that compaction has moved and has left in place, the same for keys, and the duration of its finished passes. */
+  defragHits: 41,
+  defragMisses: 42,
+  defragKeyHits: 43,
+  defragKeyMisses: 44,
+  defragMs: 45,
+  /** The share of a worker's time that the running pass may take, or 0 without one, and when it began. */
+  defragPercent: 46,
+  defragSinceMs: 47,
 } as const;
 
 /** These are measured rather than counted, so they stay when statistics are reset. */
-const gauges = [Counter.heapUsedBytes, Counter.heapResidentBytes, Counter.bufferBytes, Counter.ringBytes];
+const gauges = [Counter.heapUsedBytes, Counter.heapResidentBytes, Counter.bufferBytes, Counter.ringBytes, Counter.defragPercent, Counter.defragSinceMs];
 
 /** The prefixes of our own errors. Others, which scripts make, are counted by name as far as there is room, and behind that as the last. */
 export const errorPrefixes = [

@@ -11,7 +11,7 @@
  *
  * Beside the words of the log (effect-log.ts):
  *   40   database that the walk is in     41   slot     42   hash position within it     43   1 once all keys are written
- *   48   entry of the key that is being written in parts, 0 = none     49   position of its next part     50..52   its database, slot and hash
+ *   48   1 while a key is being written in parts     49   position of its next part     50..52   its database, slot and hash
  *   53   1 while keys are being written, as against changes     55   1 while the tap is open on the shard
  */
 import type { Control } from '../channel/control.ts';
@@ -24,7 +24,7 @@ const databaseWord = 40;
 const slotWord = 41;
 const positionWord = 42;
 const overWord = 43;
-export const PartWord = { entry: 48, position: 49, database: 50, slot: 51, hash: 52 } as const;
+export const PartWord = { isWithin: 48, position: 49, database: 50, slot: 51, hash: 52 } as const;
 const writingKeysWord = 53;
 const openWord = 55;
 

@@ -112,11 +112,15 @@ export class Arena extends SharedPages {
     this.#giveBlock(slabOf(this.i32, addr), addr);
   }
 
-  /** About how many bytes would be gained by moving blocks together. Half a slab of each class stays free on average whatever is done. */
+  /** About how many bytes would be gained by moving blocks together. Each class keeps one slab with room, which is half empty on average. */
   get fragmentedBytes(): number {
     let bytes = this.reservedBytes - this.usedBytes;
     for (let sizeClass = 0; sizeClass < CLASS_COUNT; sizeClass++) {
-      if (this.i32[CLASS_PAGES + sizeClass] !== 0) bytes -= (pagesOfSlab(sizeClass) * PAGE_BYTES) / 2;
+      const slab = this.i32[CLASS_PAGES + sizeClass]!;
+      if (slab === 0) continue;
+      const slabBytes = pagesOfSlab(sizeClass) * PAGE_BYTES;
+      const isOnly = this.i32[descriptorOf(slab) + NEXT] === 0;
+      bytes -= isOnly ? slabBytes - this.i32[descriptorOf(slab) + LIVE]! * granulesOfClass(sizeClass) * 8 : slabBytes / 2;
     }
     return Math.max(0, bytes);
   }

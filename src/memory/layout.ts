@@ -33,7 +33,7 @@ export const TOUCHED_PAGES = 16;
 export const HELD_PAGES = 17;
 /** The smallest number of free pages that held memory since this was last asked for. */
 export const LEAST_FREE = 18;
-/** This is 1 once the system was asked for huge pages. */
+/** The page from which on the system was first asked for huge pages, or 0. */
 export const HUGE = 19;
 /** The number of large blocks that hold values, for each of 16 classes of length: those of `Purpose.value`, and behind them those of `Purpose.flat`. */
 export const VALUE_RUNS = 32;

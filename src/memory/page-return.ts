@@ -38,6 +38,7 @@ export class PageReturn {
 
   #look(nowMs: number): void {
     this.#due = this.#arena.takeLeastFree();
+    if (this.#due > 0) this.#arena.limitHugePages();
     this.#lookAtMs = nowMs + periodMs;
   }
 }

@@ -8,7 +8,7 @@
  * anything that may allocate.
  */
 import { assert } from '../base/assert.ts';
-import { wantHugePages } from '../base/system-memory.ts';
+import { refuseHugePages, wantHugePages } from '../base/system-memory.ts';
 import {
   CAPACITY_PAGES, descriptorOf, DESCRIPTORS, DESCRIPTOR_WORDS, EMPTY_BINS, FIRST_PAGE, FREE_RUNS, HELD_BINS, HELD_PAGES, HUGE, KIND,
   KIND_FREE, KIND_RUN_END, LEAST_FREE, LENGTH, MAGIC, MAGIC_VALUE, MAX_PAGES, NEXT, PAGE_BYTES, PREV, RESERVED_PAGES, RETURNED, TOP_PAGE,
@@ -100,6 +100,16 @@ export class SharedPages {
     this.#unbin(page, length);
     this.#bin(page, length, returned + pages);
     return pages;
+  }
+
+  /**
+   * Has the system make huge pages only above the top. Linux otherwise joins pages in use with their free neighbours in the background, and so
+   * takes again what was given back.
+   */
+  limitHugePages(): void {
+    const bytes = Math.max(this.i32[TOP_PAGE]!, this.i32[HUGE]!) * PAGE_BYTES;
+    refuseHugePages(this.buffer, bytes);
+    if (this.i32[HUGE] !== 0) wantHugePages(this.buffer, bytes);
   }
 
   /** Hands out `pages` neighbouring pages. Returns the number of the first one, or 0 if there is no room. */
@@ -212,7 +222,7 @@ export class SharedPages {
     this.i32[CAPACITY_PAGES] = this.#viewPages;
     // Small arenas stay without huge pages, since such a page takes memory as a whole.
     if (this.i32[HUGE] === 0 && goal > hugeFromPages) {
-      this.i32[HUGE] = 1;
+      this.i32[HUGE] = capacity;
       wantHugePages(this.buffer, capacity * PAGE_BYTES);
     }
     return true;

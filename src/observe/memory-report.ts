@@ -23,7 +23,7 @@ export function memoryReport(figures: MemoryFigures, maxmemoryBytes: number): st
       `${formatBytesHuman(heldBytes - reservedBytes)} of free pages have not gone back to the system. That takes a few seconds after keys were removed.`,
     isMuch(reservedBytes, usedBytes) &&
       `${formatBytesHuman(reservedBytes - usedBytes)} of the arenas' pages are free room between keys, left by keys that were removed; ` +
-      'new keys of similar size fill it.',
+      'new keys of similar size fill it, and activedefrag gives it back unless indexes or the types of modules hold those pages.',
   ].filter((finding) => finding !== false);
   if (findings.length === 0) return 'Nothing found: memory is in good order.\n';
   return `Findings:\n\n${findings.map((finding) => ` * ${finding}\n`).join('')}`;

@@ -23,6 +23,12 @@ const shardNumbers = [
   ['maxmemory-eviction-tenacity', Setting.evictionTenacity],
   ['lfu-log-factor', Setting.lfuLogFactor],
   ['lfu-decay-time', Setting.lfuDecayMinutes],
+  ['active-defrag-ignore-bytes', Setting.defragIgnoredBytes],
+  ['active-defrag-threshold-lower', Setting.defragThresholdLower],
+  ['active-defrag-threshold-upper', Setting.defragThresholdUpper],
+  ['active-defrag-cycle-min', Setting.defragPercentMin],
+  ['active-defrag-cycle-max', Setting.defragPercentMax],
+  ['active-defrag-cycle-us', Setting.defragStepUs],
 ] as const;
 
 /** Applies every value once and again whenever CONFIG SET changes it. */
@@ -44,6 +50,7 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
   follow(['database-maxmemory'], (values) => limitDatabases(node, values));
   follow(['active-expire-effort'], (values) => node.setting(Setting.activeExpireEffort, values['active-expire-effort']));
   for (const [name, setting] of shardNumbers) follow([name], (values) => node.setting(setting, values[name]));
+  follow(['activedefrag'], (values) => node.setting(Setting.defrag, values.activedefrag ? 1 : 0));
   for (const [i, { directive }] of Object.values(valueLimits).entries()) {
     follow([directive], (values) => node.setting(Setting.valueLimits + i, values[directive]));
   }

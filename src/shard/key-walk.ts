@@ -66,7 +66,7 @@ export class KeyWalk {
 
   /** Whether a key is being written in parts. */
   get isWithinKey(): boolean {
-    return this.#log.words[PartWord.entry] !== 0;
+    return this.#log.words[PartWord.isWithin] !== 0;
   }
 
   /** Whether that is the key with this hash. */
@@ -114,7 +114,7 @@ export class KeyWalk {
     }
     const next = this.#output.writePart(words[PartWord.database]!, entry, words[PartWord.position]! >>> 0);
     words[PartWord.position] = next;
-    if (next === partsEnd) words[PartWord.entry] = 0;
+    if (next === partsEnd) words[PartWord.isWithin] = 0;
   }
 
   /** Returns the entry with a hash, or 0 if there is none or more than one. */
@@ -167,7 +167,7 @@ export class KeyWalk {
     }
     if (large === 0) return;
     const { words } = this.#log;
-    words[PartWord.entry] = 1;
+    words[PartWord.isWithin] = 1;
     words[PartWord.position] = 0;
     words[PartWord.database] = place.database;
     words[PartWord.slot] = place.slot;

@@ -7,7 +7,6 @@ import { atStart, awaits, foreign, refuses } from './traits.ts';
 const [noEviction, ...evictions] = evictionPolicies.map(({ name }) => name);
 
 const freeing = { ...foreign('large values are always freed in steps'), idle: true };
-const defragmentation = foreign('the arena returns empty pages by itself');
 
 export const memoryOptions = {
   databases: integer(16, 1, int32Max, atStart),
@@ -29,14 +28,14 @@ export const memoryOptions = {
   'lazyfree-lazy-user-del': yesNo(false, freeing),
   'lazyfree-lazy-user-flush': yesNo(false),
   activerehashing: yesNo(true, foreign('tables grow a bucket at a time')),
-  activedefrag: yesNo(false, defragmentation),
-  'active-defrag-cycle-min': integer(1, 1, 99, defragmentation),
-  'active-defrag-cycle-max': integer(25, 1, 99, defragmentation),
-  'active-defrag-cycle-us': integer(500, 0, 100_000, defragmentation),
-  'active-defrag-threshold-lower': integer(10, 0, 1000, defragmentation),
-  'active-defrag-threshold-upper': integer(100, 0, 1000, defragmentation),
-  'active-defrag-ignore-bytes': memory(100 * 2 ** 20, 1, int64Max, defragmentation),
-  'active-defrag-max-scan-fields': integer(1000, 1, int64Max, defragmentation),
+  activedefrag: yesNo(true),
+  'active-defrag-cycle-min': integer(1, 1, 99),
+  'active-defrag-cycle-max': integer(25, 1, 99),
+  'active-defrag-cycle-us': integer(500, 0, 100_000),
+  'active-defrag-threshold-lower': integer(10, 0, 1000),
+  'active-defrag-threshold-upper': integer(100, 0, 1000),
+  'active-defrag-ignore-bytes': memory(2 ** 20, 1, int64Max),
+  'active-defrag-max-scan-fields': integer(1000, 1, int64Max, foreign('every collection is compacted in steps')),
   'jemalloc-bg-thread': yesNo(true, foreign('the arena gives memory back by itself')),
   'hash-seed': integer(0, 0, 0, { hidden: true, ...foreign('hashes are seeded at random') }),
 

@@ -7,11 +7,13 @@ import { changeMark } from '../../keyspace/change-mark.ts';
 import { setValueAddress, valueAddress } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { type Arena, Purpose } from '../../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import type { FamilyKind } from '../../persistence/rdb/family-codec.ts';
 import type { ModuleReader, ModuleWriter } from '../../persistence/rdb/module-items.ts';
 import type { Budget } from '../../structures/automaton.ts';
 import { readDocument, versionOf, writeDocument } from './codec.ts';
 import { Editor } from './document/editor.ts';
+import { moveSlot } from './document/moving.ts';
 import { documentBytes, documentGranulesWord, setSlot, Tag } from './document/slots.ts';
 import { Store } from './document/store.ts';
 import { TextBuffer } from './document/text-buffer.ts';
@@ -28,6 +30,8 @@ const stepsPerByte = ({ length }: Path): number => Math.min(64, 2 + (length >> 4
 export const [leastBudget, budgetPerByte] = [2 ** 25, 8];
 /** The bytes that count as one block where documents are freed in parts. */
 const bytesPerBlock = 128;
+/** Compaction takes a document in one step, so larger ones stay where they are. */
+const movedBytesMax = 64 * 1024;
 
 export class Documents implements FamilyKind {
   readonly values: Values;
@@ -93,6 +97,11 @@ export class Documents implements FamilyKind {
 
   free(entry: number): void {
     this.freeSome(entry, Infinity);
+  }
+
+  moveSome(entry: number, mover: BlockMover): number {
+    if (this.usedBytes(entry) <= movedBytesMax) moveSlot(this.#arena, valueAddress(this.#arena, entry), mover);
+    return moveEnd;
   }
 
   freeSome(entry: number, budget: number): boolean {

@@ -59,7 +59,8 @@ export function memoryFields(context: InfoContext): readonly Field[] {
     ['mem_allocator', 'arena'],
     // This tells what happens to pages that no key needs any more.
     ['mem_free_pages', memoryReturn() === undefined ? 'kept' : 'returned'],
-    ...nothingOf('mem_overhead_db_hashtable_rehashing', 'active_defrag_running'),
+    ...nothingOf('mem_overhead_db_hashtable_rehashing'),
+    ['active_defrag_running', Math.max(...source.pool.stats.map((stats) => stats.get(Counter.defragPercent)))],
     ['lazyfree_pending_objects', source.pool.keyspaces.reduce((sum, { unlinked }) => sum + unlinked.pendingCount, 0)],
     ['lazyfreed_objects', traffic.lazyFreedCount],
   ];

@@ -56,6 +56,20 @@ function keyFields({ source, sampler, nowMs }: InfoContext): readonly Field[] {
   ];
 }
 
+/** Shards are compacted side by side, so the times are those of the shard that has taken longest. */
+function compactionFields({ source, nowMs }: InfoContext): readonly Field[] {
+  const { stats } = source.pool;
+  const currentMs = stats.map((shard) => (shard.get(Counter.defragPercent) === 0 ? 0 : Math.max(0, nowMs - shard.get(Counter.defragSinceMs))));
+  return [
+    ['active_defrag_hits', counted(source, Counter.defragHits)],
+    ['active_defrag_misses', counted(source, Counter.defragMisses)],
+    ['active_defrag_key_hits', counted(source, Counter.defragKeyHits)],
+    ['active_defrag_key_misses', counted(source, Counter.defragKeyMisses)],
+    ['total_active_defrag_time', Math.floor(Math.max(...stats.map((shard, i) => shard.get(Counter.defragMs) + currentMs[i]!)))],
+    ['current_active_defrag_time', Math.floor(Math.max(...currentMs))],
+  ];
+}
+
 function otherFields(context: InfoContext): readonly Field[] {
   const { source, sampler, commands } = context;
   const { eventLoop, loopCycles, loopBusyTime } = sampler;
@@ -67,9 +81,7 @@ function otherFields(context: InfoContext): readonly Field[] {
     ...nothingOf('latest_fork_usec', 'total_forks'),
     ['migrate_cached_sockets', source.keyMigrations.cachedCount],
     ['slave_expires_tracked_keys', context.replication.following === undefined ? 0 : countIn(source, (keyspace, db) => keyspace.ownExpiringCount(db))],
-    ...nothingOf(
-      'active_defrag_hits', 'active_defrag_misses', 'active_defrag_key_hits', 'active_defrag_key_misses',
-      'total_active_defrag_time', 'current_active_defrag_time'),
+    ...compactionFields(context),
     ['tracking_total_keys', source.doors.figures.sum(Figure.trackedKeyCount)],
     ['tracking_total_items', source.doors.figures.sum(Figure.trackedItemCount)],
     ['tracking_total_prefixes', source.tracking.prefixCount],

@@ -68,13 +68,15 @@ describe.runIf(hasRedis())('agreement with redis-server', () => {
   it('knows every name of CONFIG GET *, with the same default', async () => {
     const config = new Config();
     const given = new Set(['port', 'bind', 'dir', 'save', 'enable-debug-command', 'pidfile']);
+    // Compaction is on by default, also for little data.
+    for (const name of ['activedefrag', 'active-defrag-ignore-bytes']) given.add(name);
     const ours = Object.fromEntries(config.configGet(['*']));
     const theirs = Object.fromEntries([...await redisValues('*')].filter(([name]) => !given.has(name)));
     expect(ours).toMatchObject(theirs);
   });
 
   it('answers CONFIG SET of each option alike, to the byte, and then holds the same value', async () => {
-    const config = new Config({ ...new Config().values, save: [], appendonly: true });
+    const config = new Config({ ...new Config().values, save: [], appendonly: true, 'active-defrag-ignore-bytes': 100 * 2 ** 20 });
     const names = [...(await redisValues('*')).keys()].filter((name) => !(name in elsewhere) && !(name in { 'enable-debug-command': 1, dir: 1 }));
     expect(names.length).toBeGreaterThan(150);
     const refused = new Set<string>();

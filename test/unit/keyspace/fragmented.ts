@@ -23,6 +23,11 @@ export const forms = {
     `XADD ${key} ${1 + (i >> 3)}-${i} f ${text(i, 80)}`,
     `XREADGROUP GROUP g c${i % 2} CLAIM 1000 STREAMS ${key} >`,
   ],
+  'JSON documents': (key, i) => [
+    ...(i % 15 === 0 ? [`JSON.SET ${key}:${i} $ '{"list":[1.5,true],"long":"${text(i, 1200)}"}'`] : []),
+    `JSON.SET ${key}:${i - (i % 15)} $.f${i} '"${text(i, i % 20)}"'`,
+    `JSON.ARRAPPEND ${key}:${i - (i % 15)} $.list '{"a":"${text(i, 100)}"}'`,
+  ],
 } satisfies Record<string, Form>;
 
 export function contentOf(bench: CommandBench): DatasetEntry[] {

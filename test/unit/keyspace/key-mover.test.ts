@@ -86,7 +86,7 @@ test.each([[500, 10_000], [3000, 3000], [36_000, 500], [70_000, 300]])('one pass
   const before = contentOf(bench);
   expect(arena.reservedBytes / arena.usedBytes).toBeGreaterThan(3);
   pass(bench, new BlockMover(arena));
-  expect(arena.reservedBytes / arena.usedBytes).toBeLessThan(1.25);
+  expect(arena.reservedBytes - arena.usedBytes).toBeLessThan(2 ** 20);
   expect(contentOf(bench)).toEqual(before);
   bench.checkAndFlush();
 });

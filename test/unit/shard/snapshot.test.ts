@@ -13,8 +13,10 @@ import { LogControl } from '../../../src/effects/log-control.ts';
 import { SnapshotLoss, SnapshotReader, SnapshotWord } from '../../../src/effects/snapshot-logs.ts';
 import { isWalkOver, PartWord } from '../../../src/effects/tap.ts';
 import { keyLength, keyOffset } from '../../../src/keyspace/entry.ts';
+import { KeyMover } from '../../../src/keyspace/key-mover.ts';
 import { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { Arena } from '../../../src/memory/arena.ts';
+import { EagerMover } from '../../../src/memory/block-mover.ts';
 import { FileWindow } from '../../../src/persistence/file-window.ts';
 import { diskFiles } from '../../../src/persistence/files.ts';
 import { RdbFile } from '../../../src/persistence/rdb/rdb-file.ts';
@@ -235,13 +237,14 @@ describe('a snapshot', () => {
     }
   });
 
-  it.each(sized([2], [1, 2]))('writes large values in parts, with changes to them and to other keys in between (seed %i)', (seed) => {
+  it.each(sized([2], [1, 2]))('writes large values in parts, with changes to them and to other keys and with compaction in between (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new ShardRig();
     const writers = new Writers(rig, random, 300);
     writers.write(1000);
     const changes = addLargeValues(rig);
     const reading = new Reading(rig, `parts-${seed}`, seed > 1);
+    const mover = new KeyMover(rig.keyspace, new EagerMover(rig.keyspace.arena));
     let turnsWithinKeys = 0;
     // Each step reads the clock twice before it begins, and then has time for one part.
     let ticks = 0;
@@ -249,7 +252,8 @@ describe('a snapshot', () => {
     while (!reading.isOver) {
       rig.taps.step(ticking, ticks * 0.2);
       writers.write(random.below(10));
-      if (reading.log.words[PartWord.entry] !== 0 && ++turnsWithinKeys % 5 === 0) execute(rig, [changes[random.below(changes.length)]!]);
+      if (reading.log.words[PartWord.isWithin] !== 0 && ++turnsWithinKeys % 5 === 0) execute(rig, [changes[random.below(changes.length)]!]);
+      if (turnsWithinKeys % 10 === 1 && reading.log.words[PartWord.isWithin] !== 0) while (mover.step());
       reading.read();
     }
     expect(turnsWithinKeys).toBeGreaterThan(10);
