@@ -10,10 +10,11 @@
 import { ChecksumLine } from '../effects/checksum-line.ts';
 import { AofReader } from './aof-reader.ts';
 import type { Files } from './files.ts';
+import type { KeyLoader, KeyTarget } from './key-loader.ts';
 import type { CheckedEnd } from './log-end.ts';
 import { DamageError, PersistenceError } from './persistence-error.ts';
 import { LeftOut } from './rdb/left-out.ts';
-import { RdbAofReader, type TakeKeys } from './rdb-aof-reader.ts';
+import { RdbAofReader } from './rdb-aof-reader.ts';
 
 /** A transaction of several shards as earlier releases wrote it: the log of each has all of it, behind a `#TX` line. */
 export interface SharedTransaction {
@@ -34,8 +35,6 @@ export interface TornTail {
 
 export interface StreamOptions {
   readonly loadTruncated: boolean;
-  /** Takes all keys of each part in RDB format at once. Without it they come as commands. */
-  readonly takeKeys?: TakeKeys | undefined;
   /** The number of bytes that are read at once. */
   readonly chunkBytes?: number;
   /** Where what is left out of parts in RDB format is noted. */
@@ -77,6 +76,11 @@ export class AofStream {
 
   close(): void {
     this.#reader.close();
+  }
+
+  /** Returns a reader of the keys in RDB format with which the files begin, if they do. Those that it leaves come as commands. */
+  keyLoader(target: KeyTarget): KeyLoader | undefined {
+    return this.#reader instanceof RdbAofReader ? this.#reader.keyLoader(target) : undefined;
   }
 
   /** The command last read: `argc` pairs (offset, length) into `bytes`, until the next call. */
@@ -283,10 +287,10 @@ export class AofStream {
 
   #open(fileIndex: number): AofReader {
     const path = this.#paths[fileIndex]!;
-    const { chunkBytes, takeKeys } = this.#options;
+    const { chunkBytes } = this.#options;
     const reader = new AofReader(this.#files, path, chunkBytes);
     if (!RdbAofReader.begins(reader)) return reader;
     reader.close();
-    return new RdbAofReader(this.#files, path, { leftOut: this.leftOut, takeKeys, chunkBytes });
+    return new RdbAofReader(this.#files, path, { leftOut: this.leftOut, chunkBytes });
   }
 }

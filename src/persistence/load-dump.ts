@@ -1,38 +1,33 @@
-/**
- * Loads dump.rdb, the snapshot of a redis-server or valkey-server, into the shards: each reads the whole file and takes the keys
- * that are its own. Keys that have expired are left out, as in Redis.
- */
+/** Reads a snapshot, of ours or of a redis-server or valkey-server. Keys that have expired are left out, as in Redis. */
 import type { StoredDefinition } from '../channel/definition-store.ts';
 import type { Files } from './files.ts';
 import { FileWindow } from './file-window.ts';
 import { KeyLoader, type KeyTarget } from './key-loader.ts';
-import { LoadProgress } from './load-progress.ts';
 import { PersistenceError } from './persistence-error.ts';
 import { LeftOut } from './rdb/left-out.ts';
 import { RdbFile } from './rdb/rdb-file.ts';
+import type { RdbOrigin } from './rdb/rdb-scanner.ts';
 
-/** Tells the shards how to load the file. Plain data. */
-export interface DumpPlan {
-  /** Where the file comes from; a snapshot by default. */
-  readonly origin?: 'dump' | 'primary';
+/** Tells the shards how to store the keys of a file. Plain data. */
+export interface StorePlan {
+  readonly origin: RdbOrigin;
   readonly path: string;
-  readonly shardCount: number;
   readonly databaseCount: number;
-  /** Keys that expire before this moment are left out; with 0, none are. */
-  readonly nowMs: number;
   /** The shard rests this many microseconds after each key that it loads. For tests (key-load-delay). */
   readonly keyDelayUs?: number;
-  /** Keys of the file take the place of those that are there. */
-  readonly isMerged?: boolean;
+  /** The keys go into the hidden databases, and clients are served meanwhile. */
+  readonly isStaged?: boolean;
   /** Keys whose values cannot be read are left out. Without this, they keep the file from being loaded. */
   readonly skipsUnreadable: boolean;
-  /** The memory of a LoadProgress. */
-  readonly progress: SharedArrayBuffer;
 }
 
-/** What a shard has found in the file. Plain data. */
+export interface DumpPlan extends StorePlan {
+  /** Keys that expire before this moment are left out; with 0, none are. */
+  readonly nowMs: number;
+}
+
+/** What the reader has found in the file. Plain data. */
 export interface DumpReport {
-  readonly keyCount: number;
   readonly expiredCount: number;
   /** The sources of the function libraries in the file. */
   readonly functions: readonly Uint8Array[];
@@ -44,64 +39,37 @@ export interface DumpReport {
   readonly modules: readonly string[];
   /** What was wrong with values whose keys were left out, and how many there were. */
   readonly leftOut: readonly (readonly [string, number])[];
-  /** Whether there are commands between the keys, so that the file has to be read as a log. The shard has stopped at the first. */
+  /** Whether there are commands between the keys, so that the file has to be read as a log. The reader has stopped at the first. */
   readonly hasCommands: boolean;
 }
 
 /** What is remembered of a file that was loaded. */
-export type LoadedDump = Pick<DumpReport, 'keyCount' | 'expiredCount' | 'facts'>;
-
-/** The number of keys that are looked at in one step, which takes a fraction of a millisecond. */
-const keysPerStep = 256;
-/**
- * The number of keys in a step when the whole file is loaded at once. Steps are few, because V8 would compile a loop of many
- * anew, with all that it calls, while the processors have better things to do.
- */
-const keysPerLongStep = 4096;
-const neverWoken = new Int32Array(new SharedArrayBuffer(4));
+export type LoadedDump = Pick<DumpReport, 'expiredCount' | 'facts'> & { readonly keyCount: number };
 
 /** A load that is under way; close it after use. */
 export class DumpLoad {
-  readonly #plan: DumpPlan;
-  readonly #shard: number;
   readonly #window: FileWindow;
   readonly #file: RdbFile;
   readonly #keys: KeyLoader;
-  readonly #progress: LoadProgress;
 
-  constructor(files: Files, plan: DumpPlan, shard: number, target: KeyTarget) {
-    const { path, shardCount, nowMs } = plan;
-    this.#plan = plan;
-    this.#shard = shard;
+  constructor(files: Files, { path, origin, skipsUnreadable, nowMs }: DumpPlan, target: KeyTarget) {
     this.#window = new FileWindow(files, path);
-    const file = new RdbFile(this.#window, plan.origin ?? 'dump', new LeftOut(plan.skipsUnreadable));
-    this.#file = file;
-    this.#keys = new KeyLoader(file, this.#window, {
-      target, isWanted: (slot) => slot % shardCount === shard,
-      // Where the data has a place in replication, its servers remove what is over together: the primary tells the others.
-      get nowMs() { return 'repl-stream-db' in file.facts ? 0 : nowMs; },
-    });
-    this.#progress = new LoadProgress(plan.progress);
+    this.#file = new RdbFile(this.#window, origin, new LeftOut(skipsUnreadable));
+    this.#keys = new KeyLoader(this.#file, this.#window, target, nowMs);
   }
 
-  /** Loads some keys. Returns the report once there are no more. Throws PersistenceError. */
-  step(countMax = keysPerStep): DumpReport | undefined {
-    const { keyDelayUs = 0 } = this.#plan;
-    const { keyCount } = this.#keys;
-    const isMore = this.#keys.step(keyDelayUs > 0 ? 1 : countMax);
-    this.#progress.note(this.#shard, this.#window.offset);
-    if (keyDelayUs > 0 && this.#keys.keyCount > keyCount) Atomics.wait(neverWoken, 0, 0, keyDelayUs / 1000);
-    if (isMore) return undefined;
+  /** Reads some keys. Returns the report once there are no more. Throws PersistenceError. */
+  step(): DumpReport | undefined {
+    if (this.#keys.step()) return undefined;
     const { functions, definitions, definitionsVersion, facts, leftOut: { modules, keys }, isAtCommand } = this.#file;
     return {
-      keyCount: this.#keys.keyCount, expiredCount: this.#keys.expiredCount, functions, definitions, definitionsVersion, facts,
+      expiredCount: this.#keys.expiredCount, functions, definitions, definitionsVersion, facts,
       modules: [...modules], leftOut: [...keys],
       hasCommands: isAtCommand,
     };
   }
 
-  /** The file offset of what is read next. */
-  get offset(): number {
+  get readBytes(): number {
     return this.#window.offset;
   }
 
@@ -110,21 +78,11 @@ export class DumpLoad {
   }
 }
 
-/** Loads all keys of the shard at once. Throws PersistenceError. */
-export function loadDump(files: Files, plan: DumpPlan, shard: number, target: KeyTarget): DumpReport {
-  const load = new DumpLoad(files, plan, shard, target);
-  try {
-    for (;;) {
-      const report = load.step(keysPerLongStep);
-      if (report !== undefined) return report;
-    }
-  } finally {
-    load.close();
-  }
-}
-
 /** Throws PersistenceError if there is no database `db`. */
-export function expectDatabase({ path, databaseCount }: DumpPlan, db: number): void {
+export function expectDatabase({ origin, path, databaseCount }: StorePlan, db: number): void {
   if (db < databaseCount) return;
-  throw new PersistenceError(`${path} holds keys of database ${db}, and there ${databaseCount === 1 ? 'is only database 0' : `are only ${databaseCount}`}: set databases to ${db + 1} or more (a cluster has only database 0)`);
+  const remedy = `set databases to ${db + 1} or more`;
+  if (origin === 'log') throw new PersistenceError(`The append only files use database ${db}, and there are only ${databaseCount}: ${remedy}`);
+  const present = databaseCount === 1 ? 'is only database 0' : `are only ${databaseCount}`;
+  throw new PersistenceError(`${path} holds keys of database ${db}, and there ${present}: ${remedy} (a cluster has only database 0)`);
 }

@@ -16,10 +16,6 @@ export class LoadProgress {
     this.#readBytes[shard] = readBytes;
   }
 
-  of(shard: number): number {
-    return this.#readBytes[shard]!;
-  }
-
   /** The number of bytes that all shards together have read. */
   get readBytes(): number {
     return this.#readBytes.reduce((sum, bytes) => sum + bytes, 0);

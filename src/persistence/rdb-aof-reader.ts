@@ -1,11 +1,11 @@
 /**
  * Reads an append-only file that begins with keys in RDB format, as bases do unless aof-use-rdb-preamble is no. Each key comes as
- * a command that makes it, unless `takeKeys` takes them all at once; after the keys come the commands that follow in the file.
+ * a command that makes it, unless a `keyLoader` has taken them; after the keys come the commands that follow in the file.
  * Commands between the keys, as Valkey writes them, come in their places.
  */
 import { AofReader, type Item } from './aof-reader.ts';
-import type { FileWindow } from './file-window.ts';
 import type { Files } from './files.ts';
+import { KeyLoader, type KeyTarget } from './key-loader.ts';
 import { commandsOfDefinitions } from './rdb/index-definitions.ts';
 import type { LeftOut } from './rdb/left-out.ts';
 import { RdbFile, type RdbKey } from './rdb/rdb-file.ts';
@@ -13,18 +13,13 @@ import { useWords } from './use-words.ts';
 
 export interface RdbAofOptions {
   readonly leftOut: LeftOut;
-  readonly takeKeys?: TakeKeys | undefined;
   readonly chunkBytes?: number | undefined;
 }
-
-/** Takes all keys of the file that `window` reads. */
-export type TakeKeys = (file: RdbFile, window: FileWindow) => void;
 
 const framing = ['SELECT', 'MULTI', 'EXEC'];
 
 export class RdbAofReader extends AofReader {
   readonly #keys: RdbFile;
-  #takeKeys: TakeKeys | undefined;
   #isPastKeys = false;
   /** The command that was last made of a key, as it would stand in the file. It is undefined while a command comes from the file. */
   #made: Buffer | undefined = Buffer.alloc(0);
@@ -37,14 +32,17 @@ export class RdbAofReader extends AofReader {
   #unblessed: Uint8Array | undefined;
   #db = 0;
 
-  constructor(files: Files, path: string, { leftOut, takeKeys, chunkBytes }: RdbAofOptions) {
+  constructor(files: Files, path: string, { leftOut, chunkBytes }: RdbAofOptions) {
     super(files, path, chunkBytes);
     this.#keys = new RdbFile(this.window, 'log', leftOut);
-    this.#takeKeys = takeKeys;
   }
 
   static begins(reader: AofReader): boolean {
     return reader.startsWith('REDIS') || reader.startsWith('VALKEY');
+  }
+
+  keyLoader(target: KeyTarget): KeyLoader {
+    return new KeyLoader(this.#keys, this.window, target);
   }
 
   get facts(): Readonly<Record<string, string>> {
@@ -67,8 +65,6 @@ export class RdbAofReader extends AofReader {
       this.#unblessed = undefined;
       return this.#make('BLESS', 'SET', key, 'NO-EVICT');
     }
-    this.#takeKeys?.(this.#keys, this.window);
-    this.#takeKeys = undefined;
     const found = this.#held ?? (this.#keys.isAtCommand && this.#made !== undefined ? undefined : this.#keys.next());
     if (this.#toldFunctions < this.#keys.functions.length) {
       this.#held = found;

@@ -3,20 +3,20 @@
  * The steps run in all shard threads at once:
  *
  *   checkShard   before that cut: verifies checksums, and finds holes
- *   loadShard    reads logs, and applies what the shard owns
+ *   loadShard    reads the shard's own log, and applies it
  *   repairLog    once all have loaded and torn ends are cut: syncs the shard's own log, and ends it with a checksum
  *
- * If the number of shards is still that of the shards that wrote the logs, each shard reads its own log. Otherwise each reads all
- * of them and takes its share: log s is about keys of slots = s mod the old number, except that `#TX` blocks carry other shards'
- * keys too. The logs then stay as they are, and the caller writes a new generation (generation.ts).
+ * Log s is about keys of slots = s mod the number of logs, except that `#TX` blocks carry other shards' keys too. If the number of shards has
+ * changed, each log is read into chunks for all shards (load-chunk.ts). The logs then stay as they are, and the caller writes a new
+ * generation (generation.ts).
  */
 import { keySlot } from '../base/crc16.ts';
 import { AofStream, type TornTail } from './aof-stream.ts';
 import { checkFile } from './checksums.ts';
 import type { Files } from './files.ts';
-import type { FileWindow } from './file-window.ts';
 import { checkIncrement } from './increment-check.ts';
-import { KeyLoader, type KeyTarget } from './key-loader.ts';
+import { type KeyLoader, type KeyTarget, stepBytes } from './key-loader.ts';
+import type { StorePlan } from './load-dump.ts';
 import { LoadProgress } from './load-progress.ts';
 import type { LogTarget } from './generation.ts';
 import { type CheckedEnd, secureEnd } from './log-end.ts';
@@ -24,24 +24,23 @@ import { PersistenceError } from './persistence-error.ts';
 import type { ForeignPlan, OwnPlan } from './recovery-plan.ts';
 import { LeftOut } from './rdb/left-out.ts';
 import { isDefinitionEffect } from './rdb/index-definitions.ts';
-import type { RdbFile } from './rdb/rdb-file.ts';
+import type { FoundKey } from './rdb/found-key.ts';
 import { sizeOfFile } from './with-file.ts';
 
-/** The progress is noted once for this many keys. */
-const keysPerNote = 4096;
+/** A command of a log: `argc` pairs (offset, length) into `bytes`, valid during a call. */
+export type Effect = Readonly<Pick<AofStream, 'db' | 'bytes' | 'index' | 'argc'>>;
+
+/** Returns the index of an effect's key among its arguments, or 0 if it has none. */
+export type KeyArgument = (effect: Effect) => number;
 
 /** Applies effects to a shard. "Such slots" below are the shard's own slots that leave `residue` when divided by `modulus`. */
-export interface ReplayTarget {
-  /** Takes keys of parts in RDB format as they are. Without it they come as effects. */
-  readonly intake?: KeyTarget;
-  /** Returns the index of an effect's key among its arguments, or 0 if it has none. */
-  keyArgument(bytes: Uint8Array, index: Int32Array, argc: number): number;
-  /** Applies an effect on one key: `argc` pairs (offset, length) into `bytes`, valid during the call. */
-  apply(db: number, bytes: Uint8Array, index: Int32Array, argc: number): void;
+export interface ReplayTarget extends KeyTarget {
+  /** Applies an effect on a key of this slot. RENAME and COPY have a second key, in `otherSlot`. */
+  apply(effect: Effect, slot: number, otherSlot?: number): void;
   /** Removes all keys of such slots, in all databases if `db` is -1. */
   flush(db: number, modulus: number, residue: number): void;
   /** Applies a change of functions or indexes, which concerns all shards. Only the first shard is given it, and applies it for all. */
-  changeFunctions(bytes: Uint8Array, index: Int32Array, argc: number): void;
+  changeFunctions(effect: Effect): void;
   /** Exchanges the keys of such slots between two databases. */
   swap(first: number, second: number, modulus: number, residue: number): void;
 }
@@ -72,42 +71,23 @@ export function checkShard(files: Files, plan: OwnPlan, shard: number): TornTail
   });
 }
 
-/** Reads the logs and returns one report for each log read. Throws PersistenceError. */
-export function loadShard(files: Files, plan: OwnPlan, shard: number, target: ReplayTarget): LogReport[] {
+/** Loads the shard's own log. Throws PersistenceError. */
+export function loadShard(files: Files, plan: OwnPlan, shard: number, target: ReplayTarget, keyArgument: KeyArgument): LogReport {
   const progress = plan.progress === undefined ? undefined : new LoadProgress(plan.progress);
-  const reports: LogReport[] = [];
-  let finishedBytes = 0;
-  for (const [log, logPlan] of plan.logs.entries()) {
-    if (keepsCount(plan) && log !== shard) continue;
-    let isEmpty = true;
-    const replay = new Replay(plan, log, shard, target);
-    const takeKeys = target.intake === undefined ? undefined : (file: RdbFile, window: FileWindow): void => {
-      const isWanted = (slot: number): boolean => {
-        isEmpty = false;
-        return replay.owns(slot, window);
-      };
-      const loader = new KeyLoader(file, window, { target: target.intake!, isWanted, nowMs: 0 });
-      while (loader.step(keysPerNote)) progress?.note(shard, finishedBytes + window.offset);
-    };
-    const stream = new AofStream(files, logPlan.paths, { loadTruncated: plan.loadTruncated, takeKeys });
-    try {
-      while (stream.next()) {
-        isEmpty = false;
-        replay.apply(stream);
-        progress?.note(shard, finishedBytes + stream.readBytes);
-      }
-      finishedBytes += stream.readBytes;
-      reports.push({ log, torn: stream.torn, checked: stream.checked, isEmpty });
-    } finally {
-      stream.close();
+  const load = new LogLoad(files, plan, shard, target, keyArgument);
+  try {
+    for (;;) {
+      const report = load.step();
+      progress?.note(shard, load.readBytes);
+      if (report !== undefined) return report;
     }
+  } finally {
+    load.close();
   }
-  return reports;
 }
 
-/** Brings what the shards have returned into one report for each log. */
-export function mergeReports(plan: OwnPlan, reports: readonly (readonly LogReport[])[]): LogReport[] {
-  return keepsCount(plan) ? reports.flat() : [...reports[0]!];
+export function storePlanOf({ logs }: OwnPlan, log: number, databaseCount: number): StorePlan {
+  return { origin: 'log', path: logs[log]!.paths[0]!, databaseCount, skipsUnreadable: false };
 }
 
 /** Returns the file in which a log goes on; undefined if it is of an earlier release, and the disk has no room for its checksum. */
@@ -127,36 +107,58 @@ export function keepsCount(plan: OwnPlan): boolean {
   return plan.logs.length === plan.shardCount;
 }
 
-/** Applies the commands of one log as far as they concern the shard. */
-class Replay {
+/** Hands the keys and commands of one log to a target. Close it after use. */
+export class LogLoad {
   readonly #log: number;
   readonly #logCount: number;
-  readonly #shard: number;
-  readonly #shardCount: number;
   readonly #target: ReplayTarget;
+  readonly #keyArgument: KeyArgument;
+  readonly #stream: AofStream;
+  #keys: KeyLoader | undefined;
+  #isEmpty = true;
 
-  constructor(plan: OwnPlan, log: number, shard: number, target: ReplayTarget) {
+  constructor(files: Files, { logs, loadTruncated }: OwnPlan, log: number, target: ReplayTarget, keyArgument: KeyArgument) {
     this.#log = log;
-    this.#logCount = plan.logs.length;
-    this.#shard = shard;
-    this.#shardCount = plan.shardCount;
+    this.#logCount = logs.length;
     this.#target = target;
+    this.#keyArgument = keyArgument;
+    this.#stream = new AofStream(files, logs[log]!.paths, { loadTruncated });
+    this.#keys = this.#stream.keyLoader({ put: (found) => this.#put(found) });
   }
 
-  /**
-   * Whether this shard loads a key of a base. Throws if the base may not hold the key, since a base has only keys of the shard
-   * that wrote it.
-   */
-  owns(slot: number, { path, offset }: FileWindow): boolean {
-    if (slot % this.#logCount !== this.#log) throw this.#misplaced(path, offset, slot % this.#logCount);
-    return slot % this.#shardCount === this.#shard;
+  get readBytes(): number {
+    return this.#stream.readBytes;
+  }
+
+  /** Reads a little. Returns the report at the end. Throws PersistenceError. */
+  step(): LogReport | undefined {
+    if (this.#keys?.step() === true) return undefined;
+    this.#keys = undefined;
+    const stream = this.#stream;
+    for (const endBytes = stream.readBytes + stepBytes; stream.readBytes < endBytes;) {
+      if (!stream.next()) return { log: this.#log, torn: stream.torn, checked: stream.checked, isEmpty: this.#isEmpty };
+      this.#isEmpty = false;
+      this.#apply(stream);
+    }
+    return undefined;
+  }
+
+  close(): void {
+    this.#stream.close();
+  }
+
+  /** A base has only keys of the shard that wrote it. */
+  #put(found: FoundKey): void {
+    if (found.slot % this.#logCount !== this.#log) throw this.#misplaced(this.#stream.path, found.offset, found.slot % this.#logCount);
+    this.#isEmpty = false;
+    this.#target.put(found);
   }
 
   /** Applies the command that `stream` has just read. */
-  apply(stream: AofStream): void {
+  #apply(stream: AofStream): void {
     if (this.#applyToAll(stream)) return;
     const { bytes, index } = stream;
-    const key = this.#target.keyArgument(bytes, index, stream.argc);
+    const key = this.#keyArgument(stream);
     if (key === 0 && isDefinitionEffect(stream.argument(0))) return this.#applyOnce(stream);
     if (key === 0 || key >= stream.argc) throw stream.corrupt(`${stream.argument(0)} is an effect without a key`);
     const slot = keySlot(bytes, index[key * 2]!, index[key * 2 + 1]!);
@@ -164,7 +166,8 @@ class Replay {
       if (stream.transaction !== undefined) return;
       throw this.#misplaced(stream.path, stream.commandOffset, slot % this.#logCount);
     }
-    if (slot % this.#shardCount === this.#shard) this.#target.apply(stream.db, bytes, index, stream.argc);
+    const hasTwoKeys = stream.argc > 2 && (stream.commandIs('RENAME') || stream.commandIs('COPY'));
+    this.#target.apply(stream, slot, hasTwoKeys ? keySlot(bytes, index[4]!, index[5]!) : slot);
   }
 
   #misplaced(path: string, offset: number, owner: number): PersistenceError {
@@ -195,7 +198,7 @@ class Replay {
     return true;
   }
 
-  #applyOnce({ bytes, index, argc }: AofStream): void {
-    if (this.#log === 0 && this.#shard === 0) this.#target.changeFunctions(bytes, index, argc);
+  #applyOnce(effect: Effect): void {
+    if (this.#log === 0) this.#target.changeFunctions(effect);
   }
 }

@@ -15,6 +15,7 @@ import type { AllDoors } from './doors/door-node.ts';
 import type { NodeKeySurveys } from './observe/key-surveys.ts';
 import type { StreamSource } from './replication/stream-source.ts';
 import type { DiskMonitor } from './persistence/disk-monitor.ts';
+import type { LoadWatch } from './persistence/load-watch.ts';
 import type { Snapshots } from './persistence/snapshots.ts';
 import type { Workers } from './threads/workers.ts';
 
@@ -32,7 +33,7 @@ export interface Host extends Node {
   /** The hidden databases of the shards, in which data is loaded or kept. */
   readonly hiddenDatabases: OneAtATime;
   /** `dump` has what was taken from dump.rdb at the start. */
-  readonly persistence: LogFiles & { readonly snapshots: Snapshots; readonly dump: LoadedDump | undefined; readonly hasDroppedData: boolean };
+  readonly persistence: LogFiles & Readonly<{ snapshots: Snapshots; watch: LoadWatch; dump: LoadedDump | undefined; hasDroppedData: boolean }>;
   /**
    * `act` has to be called by the time `atMs`. If the process was stopped for a while and is late, that happens before another
    * command is looked at.

@@ -1,7 +1,8 @@
 /**
- * Puts keys that are read from files straight into a shard: what SET and RESTORE would make of them, without the words of a
+ * Puts keys that are read from files straight into a shard: what RESTORE would make of them, without the words of a
  * command. Nothing expires meanwhile, and nobody is told.
  */
+import { copyOf } from '../base/copy-bytes.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import { clockAfterUse } from '../commands/call/clock-after-use.ts';
@@ -9,55 +10,88 @@ import { payer } from '../keyspace/accounts.ts';
 import { setAccessClock } from '../keyspace/entry.ts';
 import { clockOfFrequency, clockOfSecond } from '../keyspace/access-clock.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import type { NewString } from '../keyspace/new-string.ts';
 import type { KeyTarget } from '../persistence/key-loader.ts';
-import type { KeyUse, RdbKey } from '../persistence/rdb/rdb-file.ts';
-import { restorePayload } from '../persistence/rdb/value-codec.ts';
+import type { KeyPrefetch } from '../persistence/load-chunk.ts';
+import { expectDatabase, type StorePlan } from '../persistence/load-dump.ts';
+import { BadFormatError } from '../persistence/rdb/bad-format.ts';
+import type { FoundKey } from '../persistence/rdb/found-key.ts';
+import { damagedValue, type KeyUse } from '../persistence/rdb/rdb-file.ts';
+import { RdbReader } from '../persistence/rdb/rdb-reader.ts';
+import { readValue, type RestoreTarget } from '../persistence/rdb/value-codec.ts';
 
-export class KeyIntake implements KeyTarget {
+export interface KeyCounts {
+  keyCount: number;
+  /** Those among them that have taken the place of a key. */
+  replacedCount: number;
+  /** The keys that were left out since their values are damaged. */
+  damagedCount: number;
+}
+
+const reader = new RdbReader(new Uint8Array(0), 0, 0, true);
+
+export class KeyIntake implements KeyTarget, KeyPrefetch {
+  readonly counts: KeyCounts = { keyCount: 0, replacedCount: 0, damagedCount: 0 };
   readonly #keyspace: Keyspace;
-  readonly #placeOf: (db: number) => number;
+  readonly #plan: StorePlan;
   readonly #call: Call;
   readonly #afterEach: () => void;
+  readonly #dbOffset: number = 0;
+  readonly #target: { -readonly [Name in keyof RestoreTarget]: RestoreTarget[Name] };
 
-  /**
-   * `placeOf` says where a database of the file belongs, and throws PersistenceError if it belongs nowhere. `afterEach` is called after
-   * each key.
-   */
-  constructor(keyspace: Keyspace, call: Call, placeOf: (db: number) => number, afterEach: () => void) {
+  /** `afterEach` is called after each key. */
+  constructor(keyspace: Keyspace, call: Call, plan: StorePlan, afterEach: () => void) {
+    const onMended = (): void => call.stats.add(Counter.mendedValues, 1);
     this.#keyspace = keyspace;
     this.#afterEach = afterEach;
-    this.#placeOf = placeOf;
+    this.#plan = plan;
     this.#call = call;
+    this.#dbOffset = plan.isStaged === true ? keyspace.databaseCount : 0;
+    this.#target = { keyspace, db: 0, slot: 0, key: reader.bytes, keyAt: 0, keyBytes: 0, expiry: 'none', old: 0, onMended };
+    keyspace.changedKeys.addAll(this.#dbOffset);
   }
 
-  putString(string: NewString, use: KeyUse): void {
-    const keyspace = this.#keyspace;
-    string.db = payer.db = this.#placeOf(string.db);
-    string.entry = keyspace.find(string.db, string.slot, string.key, string.keyAt, string.keyBytes);
-    setAccessClock(keyspace.arena, keyspace.strings.put(string), this.#clockOf(string.db, use));
+  add(db: number, slot: number, key: Uint8Array, offset: number, length: number): void {
+    if (db < this.#plan.databaseCount) this.#keyspace.ahead.add(db + this.#dbOffset, slot, key, offset, length);
+  }
+
+  run(): void {
+    this.#keyspace.ahead.run();
+  }
+
+  /** Throws PersistenceError or ArenaFullError. */
+  put(found: FoundKey): void {
+    expectDatabase(this.#plan, found.db);
+    try {
+      this.#store(found);
+    } catch (error) {
+      if (!(error instanceof BadFormatError)) throw error;
+      const { db, key, keyAt, keyBytes, offset } = found;
+      if (!this.#plan.skipsUnreadable) throw damagedValue(error, { db, key: copyOf(key, keyAt, keyAt + keyBytes) }, { ...this.#plan, offset });
+      this.counts.damagedCount++;
+    }
     this.#afterEach();
   }
 
-  putValue(found: RdbKey, slot: number): boolean {
-    const { db: fileDb, key, payload, expiresAt } = found;
+  #store(found: FoundKey): void {
     const keyspace = this.#keyspace;
-    const db = payer.db = this.#placeOf(fileDb);
-    const expiry = expiresAt === 0n ? 'none' : expiresAt <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(expiresAt) : expiresAt;
-    const entry = restorePayload(payload, 0, payload.length, {
-      keyspace, db, slot, key, keyAt: 0, keyBytes: key.length, expiry, old: keyspace.find(db, slot, key, 0, key.length), isStored: true,
-      onMended: () => this.#call.stats.add(Counter.mendedValues, 1),
-    });
-    if (entry === 0) this.#call.stats.add(Counter.emptyValues, 1);
-    else setAccessClock(keyspace.arena, entry, this.#clockOf(db, found));
-    if (entry !== 0 && found.isBlessed) keyspace.blessings.set(db, entry, true);
-    this.#afterEach();
-    return entry !== 0;
+    const target = this.#target;
+    const db = target.db = payer.db = found.db + this.#dbOffset;
+    target.slot = found.slot;
+    target.key = found.key;
+    target.keyAt = found.keyAt;
+    target.keyBytes = found.keyBytes;
+    target.expiry = found.expiresAt === 0 ? 'none' : found.expiresAt;
+    target.old = keyspace.find(db, found.slot, found.key, found.keyAt, found.keyBytes);
+    const entry = readValue(reader.pointAt(found.value, found.valueAt, found.end), found.rdbType, target);
+    if (entry === 0) return this.#call.stats.add(Counter.emptyValues, 1);
+    setAccessClock(keyspace.arena, entry, this.#clockOf(found.db, found));
+    if (found.isBlessed) keyspace.blessings.set(db, entry, true);
+    this.counts.keyCount++;
+    if (target.old !== 0) this.counts.replacedCount++;
   }
 
-  #clockOf(place: number, { idleSeconds, frequency }: KeyUse): number {
+  #clockOf(db: number, { idleSeconds, frequency }: KeyUse): number {
     const { control, countedFromMs } = this.#call;
-    const db = place % this.#keyspace.databaseCount;
     if (frequency !== undefined && control.countsUses(db)) return clockOfFrequency(frequency, countedFromMs);
     if (idleSeconds !== undefined && !control.countsUses(db)) return clockOfSecond(countedFromMs - idleSeconds * 1000);
     return clockAfterUse(this.#call, db, 0, true);

@@ -17,23 +17,24 @@ import type { ShardCommand } from '../commands/table/command.ts';
 import { firstKeyOf, lookup, lookupSubcommand, Place, placeOf, rows } from '../commands/table/table.ts';
 import { payer } from '../keyspace/accounts.ts';
 import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
-import { Arrival, filesWith } from '../persistence/arrival.ts';
 import { cutIncomplete } from '../persistence/batch-cut.ts';
 import { type BatchSurvey, surveyShard } from '../persistence/batch-survey.ts';
 import { readableError } from '../persistence/file-error.ts';
 import { diskFiles } from '../persistence/files.ts';
 import { createShardLog, type LogTarget } from '../persistence/generation.ts';
-import { DumpLoad, type DumpPlan, type DumpReport, expectDatabase, loadDump } from '../persistence/load-dump.ts';
+import { ChunkReader } from '../persistence/load-chunk.ts';
+import { expectDatabase, type StorePlan } from '../persistence/load-dump.ts';
 import { DamageError, PersistenceError } from '../persistence/persistence-error.ts';
 import type { OwnPlan } from '../persistence/recovery-plan.ts';
-import { checkShard, loadShard, type LogReport, repairLog, type ReplayTarget } from '../persistence/recovery.ts';
+import { checkShard, type Effect, loadShard, type LogReport, repairLog, type ReplayTarget, storePlanOf } from '../persistence/recovery.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
 import { reliefWhileLoading } from '../eviction/cold-shift.ts';
 import { measureSlots, type SlotMeasurement } from './slot-memory.ts';
-import { KeyIntake } from './key-intake.ts';
+import { ChunkReading, type LoadSource } from './chunk-reading.ts';
+import { type KeyCounts, KeyIntake } from './key-intake.ts';
 import { scanKeySizes, type SizeCursor } from './key-sizes.ts';
 import { scriptsOf } from './shard-scripts.ts';
 import type { StreamHandle } from './stream-output.ts';
@@ -42,8 +43,7 @@ import { surveyKeys, type SurveyWish } from './survey/key-survey.ts';
 import { countSizes } from './survey/size-histograms.ts';
 import type { Taps } from './taps.ts';
 
-/** The longest that commands wait while keys are staged. */
-const stagingMs = 3;
+const neverWoken = new Int32Array(new SharedArrayBuffer(4));
 /** Memory is measured in steps of so many blocks, for a fraction of a millisecond, in which commands wait. */
 const blocksPerMeasurement = 2048;
 
@@ -69,14 +69,23 @@ export interface OrderAnswer {
   readonly defect?: unknown;
 }
 
+/** A shard's records of a chunk, from `first` on. */
+interface ChunkShare {
+  readonly plan: StorePlan;
+  readonly memory: SharedArrayBuffer;
+  readonly first: number;
+  readonly forMs: number;
+}
+
+/** `next` is the first record for which there was no time, or 0. */
+export type StoreOutcome = KeyCounts & Pick<ChunkReader, 'next' | 'recordCount'>;
+
 /** Orders that only look at the data, so that it is whole whatever fails in them. */
 const looks: ReadonlySet<ShardOrder['order']> = new Set([
   'begin-log', 'count-hot-keys', 'count-sizes', 'measure-slots', 'scan-key-sizes', 'survey-keys', 'tell-hot-keys', 'turn-key-window',
 ]);
 
 export class ShardOrders {
-  /** Whether the hidden databases are in use, since other data is loaded beside the shard's own. */
-  isLoading = false;
   readonly #keyspace: Keyspace;
   readonly #log: EffectLog;
   readonly #taps: Taps;
@@ -85,7 +94,9 @@ export class ShardOrders {
   readonly #replies = new BufferSink();
   readonly #clock: Clock;
   readonly #relieve: () => void;
-  #staging: DumpLoad | undefined;
+  #reading: ChunkReading | undefined;
+  /** Whether the hidden databases have data that waits for `end-load`. */
+  #hasHidden = false;
 
   constructor(keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext, 'reply'>, clock: Clock) {
     this.#clock = clock;
@@ -94,6 +105,11 @@ export class ShardOrders {
     this.#log = log;
     this.#taps = taps;
     this.#call = new Call({ ...context, reply: new ReplyWriter(this.#replies) }, noEffects);
+  }
+
+  /** Whether a load has state in this worker. */
+  get isLoading(): boolean {
+    return this.#hasHidden || this.#reading !== undefined;
   }
 
   readonly handlers = {
@@ -112,16 +128,23 @@ export class ShardOrders {
     'survey': ({ plan }: { plan: OwnPlan }) => surveyShard(diskFiles, plan, this.#keyspace.shard),
     /** Cuts those that are incomplete from all logs, so one shard is given it. */
     'cut': ({ plan, surveys }: { plan: OwnPlan; surveys: readonly BatchSurvey[] }) => cutIncomplete(diskFiles, plan, surveys),
-    /** Reads the shard's share of the logs. */
-    'load': ({ plan }: { plan: OwnPlan }) => loadShard(diskFiles, plan, this.#keyspace.shard, this.#replayTarget()),
-    /** Takes the shard's keys from dump.rdb. */
-    'load-dump': ({ plan }: { plan: DumpPlan }) => this.#loadDump(plan),
-    /** Takes keys from such a file into the hidden databases, for a moment each time, and reports at the end. The file may still be coming. */
-    'stage-dump': ({ plan, arrival }: { plan: DumpPlan; arrival: SharedArrayBuffer }) => this.#stage(plan, new Arrival(arrival)),
+    /** Reads the shard's own log. */
+    'load': ({ plan }: { plan: OwnPlan }) => this.#loadLog(plan),
+    /** Reads a file into chunks for all shards, for a moment each time. */
+    'begin-read': ({ source }: { source: LoadSource }) => void (this.#reading = new ChunkReading(source, this.#keyspace.shardCount, keyArgumentOf)),
+    'read-chunk': ({ memory, forMs }: { memory: SharedArrayBuffer; forMs: number }) => this.#reading!.read(memory, this.#clock, forMs),
+    'end-read': () => {
+      this.#reading?.close();
+      this.#reading = undefined;
+    },
+    /** Stores the shard's records of a chunk, for a moment each time. */
+    'store-chunk': (share: ChunkShare) => this.#storeChunk(share),
+    /** Says that keys may have been staged in the hidden databases. */
+    'staged': () => void (this.#hasHidden = true),
     /** Keeps all data in the hidden databases, while other data is loaded in its place. */
     'set-aside': () => {
       this.#exchangeDatabases();
-      this.isLoading = true;
+      this.#hasHidden = true;
     },
     /** Ends either. With `isWanted` what is in the hidden databases takes the place of the other data. The order can be repeated. */
     'end-load': ({ isWanted }: { isWanted: boolean }) => this.#endLoad(isWanted),
@@ -169,45 +192,33 @@ export class ShardOrders {
     }
   }
 
-  #loadDump(plan: DumpPlan): DumpReport {
-    const countKeys = (): number => Array.from({ length: this.#keyspace.databaseCount }, (_, db) => this.#keyspace.keyCount(db))
-      .reduce((sum, count) => sum + count, 0);
-    const before = countKeys();
-    this.#taps.changeDatabases();
-    const report = loadDump(diskFiles, plan, this.#keyspace.shard, this.#intake(plan));
-    if (plan.isMerged === true || countKeys() - before === report.keyCount) return report;
-    throw new PersistenceError(`${plan.path} cannot be loaded: it holds a key twice, so it is damaged. redis-check-rdb ${plan.path} shows more`);
+  #loadLog(plan: OwnPlan): LogReport {
+    const { shard, databaseCount } = this.#keyspace;
+    const storePlan = storePlanOf(plan, shard, databaseCount);
+    const intake = new KeyIntake(this.#keyspace, this.#call, storePlan, this.#relieve);
+    return loadShard(diskFiles, plan, shard, this.#replayTarget(storePlan, intake), keyArgumentOf);
   }
 
-  #stage(plan: DumpPlan, arrival: Arrival): DumpReport | undefined {
-    const { databaseCount, shard } = this.#keyspace;
-    this.#staging ??= new DumpLoad(filesWith(arrival, diskFiles), plan, shard, this.#intake(plan, databaseCount));
-    const load = this.#staging;
-    this.isLoading = true;
-    for (const endMs = this.#clock.now() + stagingMs; this.#clock.now() < endMs && !arrival.isNear(load.offset);) {
-      const report = load.step();
-      if (report !== undefined) return report;
-    }
-    return undefined;
-  }
-
-  /** Databases of the file are moved up by `dbOffset`. */
-  #intake(plan: DumpPlan, dbOffset = 0): KeyIntake {
-    this.#keyspace.changedKeys.addAll(dbOffset);
-    return new KeyIntake(this.#keyspace, this.#call, (db) => {
-      expectDatabase(plan, db);
-      return db + dbOffset;
-    }, this.#relieve);
+  #storeChunk({ plan, memory, first, forMs }: ChunkShare): StoreOutcome {
+    const { keyDelayUs = 0, isStaged = false } = plan;
+    const intake = new KeyIntake(this.#keyspace, this.#call, plan, this.#relieve);
+    const target = this.#replayTarget(plan, intake);
+    const chunk = new ChunkReader(memory, first);
+    const endMs = this.#clock.uptimeMs() + forMs;
+    if (!isStaged) this.#taps.changeDatabases();
+    do {
+      chunk.step(target, intake, keyDelayUs > 0 ? 1 : undefined);
+      if (keyDelayUs > 0) Atomics.wait(neverWoken, 0, 0, keyDelayUs / 1000);
+    } while (chunk.next !== 0 && this.#clock.uptimeMs() < endMs);
+    return { ...intake.counts, next: chunk.next, recordCount: chunk.recordCount };
   }
 
   #endLoad(isWanted: boolean): void {
     const { databaseCount } = this.#keyspace;
-    if (!this.isLoading) return;
-    this.#staging?.close();
+    if (!this.#hasHidden) return;
     if (isWanted) this.#exchangeDatabases();
     for (let db = 0; db < databaseCount; db++) this.#keyspace.unlinkDatabase(db + databaseCount);
-    this.#staging = undefined;
-    this.isLoading = false;
+    this.#hasHidden = false;
   }
 
   /**
@@ -223,24 +234,19 @@ export class ShardOrders {
     for (let db = 0; db < databaseCount; db++) keyspace.swap(db, db + databaseCount);
   }
 
-  #replayTarget(): ReplayTarget {
+  #replayTarget(plan: StorePlan, intake: KeyIntake): ReplayTarget {
     // What functions need is made with the first one, and gone after the load.
     const scripts = scriptsOf({ clock: this.#clock, control: this.#call.control });
     const call = this.#call;
-    this.#keyspace.changedKeys.addAll(0);
     call.host = { ...replayHost, get scripts() { return scripts(call); } };
     return {
-      intake: new KeyIntake(this.#keyspace, this.#call, (db) => {
-        this.#expectDatabase(db);
-        return db;
-      }, this.#relieve),
-      keyArgument: (bytes, index, argc) => firstKeyOf[this.#idOf(bytes, index, argc)]!,
-      apply: (db, bytes, index, argc) => {
-        this.#expectDatabase(db);
-        this.#replay(db, bytes, index, argc);
+      put: (found) => intake.put(found),
+      apply: (effect, slot) => {
+        expectDatabase(plan, effect.db);
+        this.#replay(effect.db, effect, slot);
         this.#relieve();
       },
-      changeFunctions: (bytes, index, argc) => this.#replay(0, bytes, index, argc),
+      changeFunctions: (effect) => this.#replay(0, effect, 0),
       flush: (db, modulus, residue) => {
         if (db <= 0 && residue === 0 && this.#keyspace.shard === 0) call.control.definitions.replace([]);
         for (const slot of this.#slots(modulus, residue)) {
@@ -248,34 +254,22 @@ export class ShardOrders {
         }
       },
       swap: (first, second, modulus, residue) => {
-        this.#expectDatabase(Math.max(first, second));
+        expectDatabase(plan, Math.max(first, second));
         for (const slot of this.#slots(modulus, residue)) this.#keyspace.swapSlot(first, second, slot);
       },
     };
   }
 
-  #replay(db: number, bytes: Uint8Array, index: Int32Array, argc: number): void {
+  #replay(db: number, effect: Effect, slot: number): void {
+    const { bytes, index, argc } = effect;
     const call = this.#call;
-    const id = this.#idOf(bytes, index, argc);
+    const id = idOf(effect);
     const key = firstKeyOf[id]! * 2;
-    call.point(id, argc, keySlot(bytes, index[key]!, index[key + 1]!), index, bytes);
+    call.point(id, argc, slot, index, bytes);
     call.db = payer.db = db;
     this.#replies.clear();
     (rows[id] as ShardCommand).execute(call);
     if (call.failed) throw new PersistenceError(`the log's command ${latin1(bytes, index[0]!, index[1]!)} ${latin1(bytes, index[key]!, index[key + 1]!)} fails: ${this.#replies.peek().toString('latin1', 1).trimEnd()}`);
-  }
-
-  #expectDatabase(db: number): void {
-    const { databaseCount } = this.#keyspace;
-    if (db >= databaseCount) throw new PersistenceError(`The append only files use database ${db}, and there are only ${databaseCount}: set databases to ${db + 1} or more`);
-  }
-
-  /** The command of an effect, which runs on shards. */
-  #idOf(bytes: Uint8Array, index: Int32Array, argc: number): number {
-    let id = lookup(bytes, index[0]!, index[1]!);
-    if (id >= 0 && placeOf[id] === Place.container && argc > 1) id = lookupSubcommand(id, bytes, index[2]!, index[3]!);
-    if (id >= 0 && (placeOf[id] === Place.shard || placeOf[id] === Place.everyShard)) return id;
-    throw new PersistenceError(`the log holds the command ${latin1(bytes, index[0]!, index[1]!)}, which this version does not know`);
   }
 
   /** The shard's slots that are `residue` modulo `modulus`. */
@@ -283,6 +277,18 @@ export class ShardOrders {
     const { shard, shardCount } = this.#keyspace;
     for (let slot = residue; slot < slotCount; slot += modulus) if (slot % shardCount === shard) yield slot;
   }
+}
+
+function keyArgumentOf(effect: Effect): number {
+  return firstKeyOf[idOf(effect)]!;
+}
+
+/** The command of an effect, which runs on shards. */
+function idOf({ bytes, index, argc }: Effect): number {
+  let id = lookup(bytes, index[0]!, index[1]!);
+  if (id >= 0 && placeOf[id] === Place.container && argc > 1) id = lookupSubcommand(id, bytes, index[2]!, index[3]!);
+  if (id >= 0 && (placeOf[id] === Place.shard || placeOf[id] === Place.everyShard)) return id;
+  throw new PersistenceError(`the log holds the command ${latin1(bytes, index[0]!, index[1]!)}, which this version does not know`);
 }
 
 /** No effect is refused, carries others or is counted. */

@@ -13,7 +13,7 @@ import { CommandError } from '../usage.ts';
 import type { ReplicaFeed } from './replica-feed.ts';
 import { longBytes } from './resp-reader.ts';
 import { inPieces, type LongPayload, type Spool } from './spool.ts';
-import type { PlacedString, TargetWriter } from './target-writer.ts';
+import type { TargetWriter } from './target-writer.ts';
 
 export interface LoadParts {
   readonly writer: TargetWriter;
@@ -39,28 +39,6 @@ class SpoolWindow extends FileWindow {
   override copyPassed(from: number, target: Uint8Array, targetAt: number): void {
     if (this.isAtValue && targetAt === 1 && target.length >= longBytes) this.left = { from, to: this.offset, at: targetAt };
     else super.copyPassed(from, target, targetAt);
-  }
-}
-
-/** Takes a string from PlainString. */
-class FoundString implements PlacedString {
-  key: Uint8Array = new Uint8Array(0);
-  keyAt = 0;
-  keyBytes = 0;
-  value = this.key;
-  valueAt = 0;
-  valueBytes = 0;
-
-  under(key: Uint8Array, at: number, length: number): void {
-    this.key = key;
-    this.keyAt = at;
-    this.keyBytes = length;
-  }
-
-  of(value: Uint8Array, at: number, length: number): void {
-    this.value = value;
-    this.valueAt = at;
-    this.valueBytes = length;
   }
 }
 
@@ -99,13 +77,12 @@ export async function checkSnapshot(feed: ReplicaFeed, name: string): Promise<vo
 
 /** `sent.offset` is the end of the last key that has been sent. */
 async function sendKeys(feed: ReplicaFeed, window: SpoolWindow, file: RdbFile, { writer, targetOf, onKey }: LoadParts, sent: { offset: number }): Promise<void> {
-  const [plain, string] = [new PlainString(), new FoundString()];
+  const plain = new PlainString();
   const isWanted = ({ db }: RdbKeyName): boolean => window.isAtValue = targetOf(db) !== undefined && window.offset > sent.offset;
   for (let db = targetOf(0); ;) {
     if (file.nextPlain(plain)) {
       if (db === undefined || window.offset <= sent.offset) continue;
-      plain.into(string, window.bytes);
-      writer.setString(db, string, plain.expiresAt);
+      writer.setString(db, plain, Number(plain.expiresAt));
     } else {
       if (!feed.isSnapshotWhole && feed.snapshot.sizeBytes < window.offset + leadBytes) await feed.untilSnapshotHas(window.offset + 2 * leadBytes);
       [window.isAtValue, window.left] = [false, undefined];

@@ -262,7 +262,7 @@ export class ShardLinks {
     } finally {
       this.enqueue();
       // This may be in the middle of a client's command, where nothing is executed.
-      for (let shard = 0; shard < this.count; shard++) this.control.wakeShard(shard);
+      for (let shard = 0; shard < this.count; shard++) if (this.control.sequence.first(shard) >= 0) this.control.wakeShard(shard);
     }
   }
 

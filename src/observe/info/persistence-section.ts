@@ -10,7 +10,8 @@ export function persistenceFields(context: InfoContext): readonly Field[] {
   const { appendonly } = source.config.values;
   return [
     ['loading', source.door.loading ? 1 : 0],
-    ...nothingOf('async_loading', 'current_cow_peak', 'current_cow_size', 'current_cow_size_age'),
+    ['async_loading', !source.door.loading && source.persistence?.loading !== undefined ? 1 : 0],
+    ...nothingOf('current_cow_peak', 'current_cow_size', 'current_cow_size_age'),
     ['current_fork_perc', '0.00'],
     ...nothingOf('current_save_keys_processed', 'current_save_keys_total'),
     ...saveFields(context),

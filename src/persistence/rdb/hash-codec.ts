@@ -17,6 +17,7 @@ import { NewField } from '../../keyspace/hashes/new-field.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { LISTPACK_END } from '../../structures/listpack-encoding.ts';
 import { LISTPACK_HEADER_BYTES, nextOf, readAt, UNKNOWN_COUNT } from '../../structures/listpack-reader.ts';
+import { hasRepeats } from '../../structures/listpack-repeats.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import { expectFormat } from './bad-format.ts';
 import { readTemplateHash } from './hash-template.ts';
@@ -126,15 +127,11 @@ export function writeText(writer: RdbWriter, value: ListpackValue): void {
 function readListpack(reader: RdbReader, keyspace: Keyspace, entry: number, width: 2 | 3): void {
   const bytes = reader.listpack();
   const fieldCount = Math.floor(reader.elementCount / width);
-  const names = new Set<string>();
   let before = 0;
   let isInOrder = true;
   let p = LISTPACK_HEADER_BYTES;
-  for (let left = fieldCount; left > 0; left--) {
-    readAt(bytes, 0, p, element);
-    names.add(textOf(element).toString('latin1'));
+  for (let left = width === 3 ? fieldCount : 0; left > 0; left--) {
     p = nextOf(bytes, 0, nextOf(bytes, 0, p));
-    if (width === 2) continue;
     readAt(bytes, 0, p, element);
     expectFormat(element.isInteger && element.integer >= 0 && element.integer < EXPIRY_END, 'an expiry of a field is in range');
     const atMs = element.integer || Infinity;
@@ -142,7 +139,7 @@ function readListpack(reader: RdbReader, keyspace: Keyspace, entry: number, widt
     before = atMs;
     p = nextOf(bytes, 0, p);
   }
-  const isSound = names.size === fieldCount && reader.elementCount === fieldCount * width;
+  const isSound = !hasRepeats(bytes, fieldCount, width) && reader.elementCount === fieldCount * width;
   reader.isMended ||= !isSound;
   if (isInOrder && isSound && fieldCount > 0) keyspace.hashes.adopt(entry, bytes, 0, bytes.length, width);
   else setEach(keyspace, entry, { bytes, fieldCount, width });

@@ -12,13 +12,12 @@ import type { StoredDefinition } from '../../channel/definition-store.ts';
 import type { FileWindow } from '../file-window.ts';
 import { Crc64 } from './crc64.ts';
 import { codecOfModule } from './family-codec.ts';
-import { BadFormatError } from './bad-format.ts';
+import type { BadFormatError } from './bad-format.ts';
 import { HashTemplateReferences, PACKED_REFERENCE, STRINGS_REFERENCE } from './hash-template-references.ts';
 import { isDefinitionsId, readDefinitions, versionFact } from './index-definitions.ts';
 import { LeftOut } from './left-out.ts';
 import { moduleIdBytes, moduleName, readModuleId, skipAuxiliaryData, skipKeyMetadata, skipModuleData } from './module-data.ts';
-import type { PlainString } from './plain-string.ts';
-import { type RdbOrigin, RdbScanner } from './rdb-scanner.ts';
+import { type RdbOrigin, type RdbPlace, RdbScanner, unsupportedAt } from './rdb-scanner.ts';
 import { payloadVersion, RdbType, rdbTypeOf, typeByte, valkeyTypes } from './rdb-types.ts';
 import { valueShapes } from './value-shapes.ts';
 
@@ -139,13 +138,13 @@ export class RdbFile {
     }
   }
 
-  /** Passes the next record if it is a string that `found` can read. Otherwise it returns false, and the record is left to `next`. */
-  nextPlain(found: PlainString): boolean {
+  /** Passes the next record if `found` can read it (found-key.ts). Otherwise it returns false, and the record is left to `next`. */
+  nextPlain(found: { readonly end: number; find(bytes: Uint8Array, at: number, limit: number, isValkey: boolean): boolean }): boolean {
     const window = this.#window;
     if (this.#version === 0 || this.#isOver || this.#expiresAt !== 0n || this.#idleSeconds !== undefined || this.#frequency !== undefined || this.#isBlessed) {
       return false;
     }
-    if (!found.find(window.bytes, window.at, window.at + window.bytesAhead)) return false;
+    if (!found.find(window.bytes, window.at, window.at + window.bytesAhead, this.#isValkey)) return false;
     window.at = found.end;
     return true;
   }
@@ -153,18 +152,6 @@ export class RdbFile {
   /** The database of the key last read. */
   get db(): number {
     return this.#db;
-  }
-
-  /** Turns an error met in a value into one that tells the operator what it means. */
-  explain(error: unknown): unknown {
-    return this.#scanner.explain(error);
-  }
-
-  /** Does so for a value that was handed out: names its key, and what to do with it. */
-  explainValue(error: unknown, name: RdbKeyName): unknown {
-    if (!(error instanceof BadFormatError)) return error;
-    const reason = `the value of ${named(name)} is damaged (it breaks the rule that ${error.message})`;
-    return this.#scanner.unsupported(reason, 'delete that key', skipAdvice);
   }
 
   #readHeader(): void {
@@ -328,7 +315,12 @@ export class RdbFile {
   }
 }
 
-function named({ db, key }: RdbKeyName): string {
+/** Returns the error for a value that was handed out and is damaged. It names the key, and what to do with it. */
+export function damagedValue({ message }: BadFormatError, name: Omit<RdbKeyName, 'expiresAt'>, place: RdbPlace): Error {
+  return unsupportedAt(place, `the value of ${named(name)} is damaged (it breaks the rule that ${message})`, 'delete that key', skipAdvice);
+}
+
+function named({ db, key }: Omit<RdbKeyName, 'expiresAt'>): string {
   return `the key ${shown(key)} of database ${db}`;
 }
 

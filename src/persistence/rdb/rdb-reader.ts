@@ -8,7 +8,7 @@ import { countListpack } from '../../structures/listpack-check.ts';
 import { UNKNOWN_COUNT } from '../../structures/listpack-reader.ts';
 import { withUsualLengths } from '../../structures/listpack-short-lengths.ts';
 import { expectFormat } from './bad-format.ts';
-import { decompressLzf } from './lzf.ts';
+import { decompressLzf, decompressLzfInto } from './lzf.ts';
 import { type ShapeSource, textScoreMax } from './value-shapes.ts';
 
 /** The greatest ratio of a text's length to its compressed length: LZF puts 264 bytes into three. */
@@ -18,10 +18,11 @@ const COUNT = 0x80;
 const LONG_COUNT = 0x81;
 /** The most characters that an int32 has in decimal. */
 const DIGITS_MAX = 11;
+const SCRATCH_BYTES = 16 * 1024;
 
 export class RdbReader implements ShapeSource {
-  readonly bytes: Uint8Array;
-  readonly end: number;
+  bytes: Uint8Array;
+  end: number;
   pos: number;
   /** Whether the payload comes from a log. It was accepted once then, so what earlier versions accepted is still read. */
   readonly isStored: boolean;
@@ -39,9 +40,12 @@ export class RdbReader implements ShapeSource {
   text: Uint8Array;
   textAt = 0;
   textBytes = 0;
-  readonly #view: DataView;
+  #view: DataView;
   readonly #digits = new Uint8Array(2 * DIGITS_MAX);
   #digitsAt = 0;
+  /** A reader of many values decompresses the first string of each into this. */
+  #scratch: Uint8Array | undefined;
+  #isScratchFree = false;
 
   constructor(bytes: Uint8Array, offset: number, length: number, isStored = false) {
     this.isStored = isStored;
@@ -50,6 +54,17 @@ export class RdbReader implements ShapeSource {
     this.pos = offset;
     this.end = offset + length;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  }
+
+  /** Begins another value. No string of the last one is valid any more. */
+  pointAt(bytes: Uint8Array, offset: number, end: number): this {
+    if (bytes !== this.bytes) this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.bytes = bytes;
+    this.pos = offset;
+    this.end = end;
+    this.isMended = false;
+    this.#isScratchFree = true;
+    return this;
   }
 
   get isAtEnd(): boolean {
@@ -134,6 +149,11 @@ export class RdbReader implements ShapeSource {
     return this.#view.getFloat64(this.#take(8), true);
   }
 
+  /** Reads an unsigned integer of 4 bytes, little-endian. */
+  uint32(): number {
+    return this.#view.getUint32(this.#take(4), true);
+  }
+
   /** Reads an integer of 8 bytes, little-endian. */
   int64(): bigint {
     return this.#view.getBigInt64(this.#take(8), true);
@@ -186,9 +206,7 @@ export class RdbReader implements ShapeSource {
       case 2: return this.#readInteger(this.#view.getInt32(this.#take(4), true));
       default:
         expectFormat(form === 3, 'a string has an encoding that is known');
-        this.text = this.#compressed();
-        this.textAt = 0;
-        this.textBytes = this.text.length;
+        this.#readCompressed();
     }
   }
 
@@ -200,12 +218,20 @@ export class RdbReader implements ShapeSource {
     this.#digitsAt = DIGITS_MAX - this.#digitsAt;
   }
 
-  #compressed(): Uint8Array {
+  #readCompressed(): void {
     const length = this.count();
     const outBytes = this.count();
     expectFormat(outBytes <= length * COMPRESSION_MAX, 'a compressed string has a length that is possible');
     const start = this.#take(length);
-    return decompressLzf(this.bytes, start, length, outBytes);
+    this.textAt = 0;
+    this.textBytes = outBytes;
+    if (this.#isScratchFree && outBytes <= SCRATCH_BYTES) {
+      this.#isScratchFree = false;
+      this.text = this.#scratch ??= new Uint8Array(SCRATCH_BYTES);
+      decompressLzfInto(this.text, outBytes, this.bytes, start, start + length);
+    } else {
+      this.text = decompressLzf(this.bytes, start, length, outBytes);
+    }
   }
 
   #take(length: number): number {

@@ -13,6 +13,27 @@ const oneString = ['string'] as const;
 /** Whether the file is a snapshot, part of a log, or what a primary sends, which decides the advice how to write it anew. */
 export type RdbOrigin = 'dump' | 'log' | 'primary';
 
+/** A position in a file. */
+export interface RdbPlace {
+  readonly path: string;
+  readonly offset: number;
+  readonly origin: RdbOrigin;
+}
+
+/**
+ * Returns the error for a file with something that cannot be loaded. `remedy` is what has to be done on the server that wrote
+ * the file before it is written anew, and `otherwise` another way out.
+ */
+export function unsupportedAt(place: RdbPlace, reason: string, remedy: string, otherwise: string): PersistenceError {
+  const advice = place.origin === 'primary' ? `On the primary, ${remedy}`
+    : `On the server that wrote the file, ${remedy} and run ${place.origin === 'dump' ? 'SAVE' : 'BGREWRITEAOF'}, then start again with the new file`;
+  return new PersistenceError(`${findingAt(place, reason)}. ${advice}${otherwise}`);
+}
+
+function findingAt({ path, offset }: Omit<RdbPlace, 'origin'>, reason: string): string {
+  return `${path} cannot be loaded: at byte ${offset} ${reason}`;
+}
+
 export class RdbScanner implements ShapeSource {
   readonly window: FileWindow;
   readonly #origin: RdbOrigin;
@@ -66,7 +87,7 @@ export class RdbScanner implements ShapeSource {
   damaged(reason: string): DamageError {
     const tool = this.#origin === 'log' ? 'redis-check-aof' : 'redis-check-rdb';
     const remedy = `The file is damaged: bring it back from a copy. ${tool} ${this.window.path} shows what is left of it`;
-    return new DamageError(this.#finding(reason), remedy);
+    return new DamageError(findingAt(this.window, reason), remedy);
   }
 
   gzipped(): PersistenceError {
@@ -78,22 +99,13 @@ export class RdbScanner implements ShapeSource {
       : 'A newer version of this server may know it');
   }
 
-  /**
-   * Returns the error for a file with something that cannot be loaded. `remedy` is what has to be done on the server that wrote
-   * the file before it is written anew, and `otherwise` another way out.
-   */
   unsupported(reason: string, remedy: string, otherwise = ''): PersistenceError {
-    if (this.#origin === 'primary') return this.#refusal(reason, `On the primary, ${remedy}${otherwise}`);
-    return this.#refusal(reason, `On the server that wrote the file, ${remedy} and run ${this.#origin === 'dump' ? 'SAVE' : 'BGREWRITEAOF'}, then start again with the new file${otherwise}`);
+    const { path, offset } = this.window;
+    return unsupportedAt({ path, offset, origin: this.#origin }, reason, remedy, otherwise);
   }
 
   #refusal(reason: string, advice: string): PersistenceError {
-    return new PersistenceError(`${this.#finding(reason)}. ${advice}`);
-  }
-
-  #finding(reason: string): string {
-    const { path, offset } = this.window;
-    return `${path} cannot be loaded: at byte ${offset} ${reason}`;
+    return new PersistenceError(`${findingAt(this.window, reason)}. ${advice}`);
   }
 
   skipCount(): void {

@@ -2,7 +2,6 @@
  * Sorted sets in RDB files. A small one is its listpack; a large one is a count and then, from the last member to the first, as
  * Redis writes them, a string and its score in 8 bytes. The reader also knows scores as text, and ziplists.
  */
-import { compareBytes } from '../../base/compare-bytes.ts';
 import { parseDecimal, parseDouble } from '../../base/parse-double.ts';
 import { valueAddress, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -12,6 +11,7 @@ import { backlengthBytes, encodedBytesOf, LISTPACK_END, writeElement } from '../
 import {
   countOf, EMPTY_LISTPACK_BYTES, firstOf, LISTPACK_HEADER_BYTES, nextOf, readAt, totalBytesOf, UNKNOWN_COUNT,
 } from '../../structures/listpack-reader.ts';
+import { hasRepeats } from '../../structures/listpack-repeats.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import { expectFormat } from './bad-format.ts';
 import type { RdbReader } from './rdb-reader.ts';
@@ -117,27 +117,22 @@ function wholeBytesOf(element: ListpackValue): number {
 
 /** Whether pairs are in order, their scores numbers, and no member is there twice. */
 function isInOrder(bytes: Uint8Array, pairCount: number): boolean {
-  const members = new Set<string>();
   let last = Number.NEGATIVE_INFINITY;
-  let lastMember: Uint8Array = Buffer.alloc(0);
-  for (let p = firstOf(bytes, 0); p !== 0;) {
-    const member = textAt(bytes, p);
+  for (let p = firstOf(bytes, 0), lastAt = 0; p !== 0;) {
     const scoreAt = nextOf(bytes, 0, p);
     const score = scoreFrom(bytes, scoreAt);
-    const isBehind = score > last ||
-      (score === last && (members.size === 0 || compareBytes(lastMember, 0, lastMember.length, member, 0, member.length) < 0));
+    const isBehind = score > last || (score === last && (lastAt === 0 || textAt(bytes, lastAt).compare(textAt(bytes, p)) < 0));
     if (!isBehind) return false;
-    members.add(member.toString('latin1'));
     last = score;
-    lastMember = member;
+    lastAt = p;
     p = nextOf(bytes, 0, scoreAt);
   }
-  return members.size === pairCount;
+  return !hasRepeats(bytes, pairCount, 2);
 }
 
 function textAt(bytes: Uint8Array, p: number): Buffer {
   readAt(bytes, 0, p, value);
-  const text = Buffer.alloc(value.byteLength());
+  const text = Buffer.allocUnsafe(value.byteLength());
   value.writeBytes(text, 0);
   value.clear();
   return text;

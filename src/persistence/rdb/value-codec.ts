@@ -143,14 +143,16 @@ export function restoreValue(value: Uint8Array, target: RestoreTarget): number {
 
 const restored = new NewString();
 
-/** Reads a value, which has to fill the rest of the payload, and stores it. */
-function readValue(reader: RdbReader, rdbType: number, target: RestoreTarget): number {
+/** Reads a value, which has to fill the rest of the payload, and stores it as `restorePayload` does. */
+export function readValue(reader: RdbReader, rdbType: number, target: RestoreTarget): number {
   const { keyspace, db, slot, key, keyAt, keyBytes, expiry, old } = target;
   if (rdbType === RdbType.string || rdbType === RdbType.bitmap) {
-    const value = rdbType === RdbType.string ? reader.string() : readBitmap(reader);
+    if (rdbType === RdbType.string) reader.readText();
+    else readBitmap(reader);
+    const { text, textAt, textBytes } = reader;
     if (!reader.isAtEnd) target.onMended?.();
-    const encoding = encodingOfBytes(value, 0, value.length);
-    return keyspace.strings.put(restored.into(db, slot, old).under(key, keyAt, keyBytes).of(value, 0, value.length, encoding, expiry));
+    const encoding = encodingOfBytes(text, textAt, textBytes);
+    return keyspace.strings.put(restored.into(db, slot, old).under(key, keyAt, keyBytes).of(text, textAt, textBytes, encoding, expiry));
   }
   const codec = rdbType === RdbType.module ? codecOfNextModule(reader) : readers.get(rdbType);
   if (codec === undefined) throw new BadFormatError('the type of a value is known');
@@ -171,10 +173,13 @@ function readValue(reader: RdbReader, rdbType: number, target: RestoreTarget): n
   return entry;
 }
 
-function readBitmap(reader: RdbReader): Uint8Array {
+/** Leaves the bits as the reader's text. */
+function readBitmap(reader: RdbReader): void {
   const length = reader.count();
   expectFormat(length <= STRING_BYTES_MAX, 'a string has at most 512 MB');
-  return bitsOfRoaring(reader.string(), length);
+  reader.text = bitsOfRoaring(reader.string(), length);
+  reader.textAt = 0;
+  reader.textBytes = reader.text.length;
 }
 
 /** Returns the number of bytes that an entry's value takes in an RDB file. */

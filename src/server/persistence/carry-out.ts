@@ -8,10 +8,12 @@ type Surroundings = Pick<Host, 'order'>;
 
 /** Sends one order to each shard and waits for all answers. Throws PersistenceError with the first failure. */
 export async function carryOut(server: Surroundings, make: (shard: number) => ShardOrder): Promise<OrderAnswer['result'][]> {
-  const answers = await server.order(make);
-  for (const { failure, damage } of answers) {
-    if (damage !== undefined) throw new DamageError(damage.finding, damage.remedy);
-    if (failure !== undefined) throw new PersistenceError(failure);
-  }
-  return answers.map(({ result }) => result);
+  return (await server.order(make)).map(resultOf);
+}
+
+/** Throws PersistenceError if the order has failed. */
+export function resultOf({ failure, damage, result }: OrderAnswer): OrderAnswer['result'] {
+  if (damage !== undefined) throw new DamageError(damage.finding, damage.remedy);
+  if (failure !== undefined) throw new PersistenceError(failure);
+  return result;
 }

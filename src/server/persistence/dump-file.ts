@@ -2,18 +2,17 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Logger } from '../../base/logger.ts';
-import type { DumpReport, LoadedDump } from '../../persistence/load-dump.ts';
+import type { DumpPlan, DumpReport, LoadedDump } from '../../persistence/load-dump.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
-import { LoadProgress } from '../../persistence/load-progress.ts';
-import { carryOut } from './carry-out.ts';
 import { beginLoading, type LoadingHost, loadWithCommands } from './foreign-loader.ts';
 import type { Host } from '../host.ts';
 import { allLeftOut, tellLeftOut, watchValues } from './odd-values.ts';
+import { ParallelLoad } from './parallel-load.ts';
 import { replaceFunctions } from './replace-functions.ts';
 import type { LoadWatch } from './load-watch.ts';
 
 /** What is needed of the node. */
-type Surroundings = LoadingHost & Pick<Host, 'clock' | 'order'>;
+type Surroundings = LoadingHost & Pick<Host, 'clock' | 'workers'>;
 
 export class DumpFile {
   /** The number of keys that were taken from the file, and of those that had expired, and what it says of its place in replication. */
@@ -35,31 +34,31 @@ export class DumpFile {
     return !values.witness && existsSync(path) ? path : undefined;
   }
 
-  /** Makes all shards take their keys from the file at `path`. Shards may have keys already if `isMerged`. Throws PersistenceError. */
+  /** Loads the file at `path`. Shards may have keys already if `isMerged`. Throws PersistenceError. */
   async load(path: string, isMerged = false): Promise<void> {
     const { config: { values }, clock, pool } = this.#server;
     const startMs = clock.now();
-    const shardCount = pool.links.length;
-    const progress = LoadProgress.create(shardCount);
-    const plan = {
-      path, shardCount, databaseCount: values['cluster-enabled'] ? 1 : values.databases, nowMs: startMs,
-      keyDelayUs: values['key-load-delay'], isMerged, progress: progress.buffer,
-      skipsUnreadable: values['skip-unreadable-keys'],
+    const plan: DumpPlan = {
+      origin: 'dump', path, databaseCount: values['cluster-enabled'] ? 1 : values.databases, nowMs: startMs,
+      keyDelayUs: values['key-load-delay'], skipsUnreadable: values['skip-unreadable-keys'],
     };
+    const load = new ParallelLoad(this.#server, plan);
     const tellOddValues = watchValues(this.#server);
     const endLoading = beginLoading(this.#server);
-    const reports = await this.#watch.during([path], () => progress.readBytes / shardCount, () =>
-      carryOut(this.#server, () => ({ order: 'load-dump', plan }))).finally(endLoading) as DumpReport[];
-    if (reports.some(({ hasCommands }) => hasCommands)) return this.#loadWithCommands(path, isMerged);
-    const keyCount = reports.reduce((sum, report) => sum + report.keyCount, 0);
-    const expiredCount = reports.reduce((sum, report) => sum + report.expiredCount, 0);
-    await replaceFunctions(this.#server, reports[0]!.functions).catch((error: Error) => {
+    const report = await this.#watch.during([path], () => load.loadedBytes, () => load.run<DumpReport>({ dump: plan })).finally(endLoading);
+    if (report.hasCommands) return this.#loadWithCommands(path, isMerged);
+    const { keyCount, replacedCount, damagedCount } = load.counts;
+    const { expiredCount } = report;
+    if (replacedCount > 0 && !isMerged) {
+      throw new PersistenceError(`${path} cannot be loaded: it holds a key twice, so it is damaged. redis-check-rdb ${path} shows more`);
+    }
+    await replaceFunctions(this.#server, report.functions).catch((error: Error) => {
       throw new PersistenceError(`${path} holds a library of functions that cannot be loaded: ${error.message}`, { cause: error });
     });
-    pool.control.definitions.replace(reports[0]!.definitions, reports[0]!.definitionsVersion);
-    this.loaded = { keyCount, expiredCount, facts: reports[0]!.facts };
+    pool.control.definitions.replace(report.definitions, report.definitionsVersion);
+    this.loaded = { keyCount, expiredCount, facts: report.facts };
     tellOddValues(path);
-    tellLeftOut(this.#logger, path, allLeftOut(reports));
+    tellLeftOut(this.#logger, path, allLeftOut(report, damagedCount));
     this.#logger.notice(`Done loading RDB, keys loaded: ${keyCount}, keys expired: ${expiredCount}.`);
     this.#logger.notice(`DB loaded from disk: ${((clock.now() - startMs) / 1000).toFixed(3)} seconds`);
   }

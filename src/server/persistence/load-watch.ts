@@ -3,6 +3,7 @@ import { statSync } from 'node:fs';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { formatBytesHuman } from '../../base/memory-size.ts';
+import { errnoOf } from '../../persistence/errno-of.ts';
 
 const logPeriodMs = 5000;
 
@@ -26,16 +27,24 @@ export class LoadWatch {
     this.#clock = clock;
   }
 
-  /** Watches `load`, which reads the files at `paths`; `readBytes` tells how much of them it has read. */
+  /** Watches `load`, which reads the files at `paths`; `readBytes` tells how much of them it has read. A file may still grow. */
   async during<T>(paths: readonly string[], readBytes: () => number, load: () => Promise<T>): Promise<T> {
-    const totalBytes = paths.reduce((sum, path) => sum + (statSync(path, { throwIfNoEntry: false })?.size ?? 0), 0);
-    const current = { startMs: this.#clock.now(), totalBytes, get loadedBytes() { return Math.min(readBytes(), totalBytes); } };
+    let knownBytes = 0;
+    const current = {
+      startMs: this.#clock.now(),
+      get totalBytes() {
+        errnoOf(() => { knownBytes = paths.reduce((sum, path) => sum + statSync(path).size, 0); });
+        return knownBytes;
+      },
+      get loadedBytes() { return Math.min(readBytes(), knownBytes); },
+    };
     this.current = current;
     const timer = setInterval(() => {
-      this.#logger.notice(`Loading: ${Math.floor((current.loadedBytes / totalBytes) * 100)}% of ${formatBytesHuman(totalBytes)}`);
+      const { totalBytes, loadedBytes } = current;
+      if (totalBytes > 0) this.#logger.notice(`Loading: ${Math.floor((loadedBytes / totalBytes) * 100)}% of ${formatBytesHuman(totalBytes)}`);
     }, logPeriodMs);
     try {
-      await this.#prepare(totalBytes);
+      await this.#prepare(current.totalBytes);
       return await load();
     } finally {
       clearInterval(timer);

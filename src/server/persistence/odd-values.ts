@@ -28,13 +28,12 @@ export function tellLeftOut(logger: Logger, path: string, { modules, keys: unrea
   logger.warning(`${path} holds ${keys(count)} whose values cannot be read, and skip-unreadable-keys is set, so they are left out: ${reasons}`);
 }
 
-/** Brings together what all shards have left out. */
-export function allLeftOut(reports: readonly DumpReport[]): LeftOut {
+/** Brings together what the reader and the shards have left out. */
+export function allLeftOut({ modules, leftOut }: DumpReport, damagedCount: number): LeftOut {
   const all = new LeftOut();
-  for (const { modules, leftOut } of reports) {
-    for (const name of modules) all.modules.add(name);
-    for (const [reason, count] of leftOut) all.noteKey(reason, count);
-  }
+  for (const name of modules) all.modules.add(name);
+  for (const [reason, count] of leftOut) all.noteKey(reason, count);
+  if (damagedCount > 0) all.noteKey('a value that is damaged', damagedCount);
   return all;
 }
 

@@ -9,14 +9,18 @@ import { LoadProgress } from '../../persistence/load-progress.ts';
 import { dropTornEnd } from '../../persistence/log-end.ts';
 import { checksumBytesBetween, type Extent, measureLogs } from '../../persistence/log-lengths.ts';
 import type { OwnPlan } from '../../persistence/recovery-plan.ts';
-import { keepsCount, type LogReport, mergeReports } from '../../persistence/recovery.ts';
+import { keepsCount, type LogReport, storePlanOf } from '../../persistence/recovery.ts';
 import type { Host } from '../host.ts';
 import { carryOut } from './carry-out.ts';
 import { beginLoading } from './foreign-loader.ts';
 import type { LoadWatch } from './load-watch.ts';
+import { type LoadHost, ParallelLoad } from './parallel-load.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'door' | 'logger' | 'order' | 'pool' | 'setting'>;
+type Surroundings = LoadHost & Pick<Host, 'door' | 'logger' | 'order' | 'setting'>;
+
+/** One worker reads about as fast as so many store. */
+const workersPerReader = 4;
 
 export interface LoadedLogs {
   /** One for each log. */
@@ -33,19 +37,20 @@ export interface LoadedLogs {
 /** Nothing expires and nothing is evicted meanwhile. Throws PersistenceError. */
 export async function loadOwnLogs(server: Surroundings, watch: LoadWatch, plan: OwnPlan): Promise<LoadedLogs> {
   const progress = LoadProgress.create(plan.shardCount);
-  const readerCount = keepsCount(plan) ? 1 : plan.shardCount;
+  const { databaseCount } = server.pool.keyspaces[0]!;
+  const loads = keepsCount(plan) ? [] : plan.logs.map((_, log) => new ParallelLoad(server, storePlanOf(plan, log, databaseCount)));
+  const loadedBytes = (): number => loads.reduce((sum, each) => sum + each.loadedBytes, progress.readBytes);
   const paths = plan.logs.flatMap((log) => log.paths);
   const endLoading = beginLoading(server);
-  return await watch.during(paths, () => progress.readBytes / readerCount, () => load(server, { ...plan, progress: progress.buffer }))
-    .finally(endLoading);
+  return await watch.during(paths, loadedBytes, () => load(server, { ...plan, progress: progress.buffer }, loads)).finally(endLoading);
 }
 
-async function load(server: Surroundings, plan: OwnPlan): Promise<LoadedLogs> {
+async function load(server: Surroundings, plan: OwnPlan, loads: readonly ParallelLoad[]): Promise<LoadedLogs> {
   const holes = (await carryOut(server, () => ({ order: 'check', plan })) as TornTail[][]).flat();
   dropTornEnds(server, plan, holes);
   const extent = measureLogs(diskFiles, plan);
   const batchId = await cutIncomplete(server, plan);
-  const reports = mergeReports(plan, await carryOut(server, () => ({ order: 'load', plan })) as LogReport[][]);
+  const reports = await (keepsCount(plan) ? carryOut(server, () => ({ order: 'load', plan })) : redistribute(server, plan, loads)) as LogReport[];
   const tornEnds = reports.flatMap(({ torn }) => torn ?? []);
   dropTornEnds(server, plan, tornEnds);
   server.setting(Setting.transactionBase, batchId - server.door.links.newestPlace);
@@ -55,6 +60,17 @@ async function load(server: Surroundings, plan: OwnPlan): Promise<LoadedLogs> {
     return bytes;
   };
   return { reports, extent, loadedExtent: measureLogs(diskFiles, plan), wasCut: holes.length + tornEnds.length > 0, checksumBytesBehind };
+}
+
+/** Loads logs that another number of shards has written. They have no key in common, so several are read side by side. */
+async function redistribute({ workers }: Surroundings, plan: OwnPlan, loads: readonly ParallelLoad[]): Promise<LogReport[]> {
+  const reports: LogReport[] = [];
+  const waiting = loads.entries();
+  const outcomes = await Promise.allSettled(Array.from({ length: Math.ceil(workers.count / workersPerReader) || 1 }, async (_, reader) => {
+    for (const [log, each] of waiting) reports[log] = await each.run<LogReport>({ plan, log }, reader);
+  }));
+  for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+  return reports;
 }
 
 function dropTornEnds({ logger }: Surroundings, { root }: OwnPlan, ends: readonly TornTail[]): void {

@@ -2,7 +2,7 @@
  * The append-only files of a running node: has them loaded at the start, keeps the log thread, and begins or ends logging when
  * `appendonly` changes. The shards and the log thread do the reading and writing; this class decides who does what, and when.
  *
- *   start, nothing there       every shard takes its keys from dump.rdb if there is one, and begins a log
+ *   start, nothing there       dump.rdb is loaded if there is one, and every shard begins a log
  *   start, our own logs        incomplete batches and transactions are cut; all shards load, and go on with their logs;
  *                              with another number of shards they begin new ones
  *   start, redis-server's      the commands go through the door like a client's; then as if nothing was there
@@ -80,7 +80,7 @@ export class Persistence {
   /** The lock of whoever tells the shards of a running node where to log: a compaction, a new generation, or a switch of `appendonly`. */
   readonly fileChanges = new OneAtATime();
   #isRetrying = false;
-  readonly #watch: LoadWatch;
+  readonly watch: LoadWatch;
   readonly #dump: DumpFile;
 
   constructor(server: Surroundings, logger: ServerLogger) {
@@ -93,8 +93,8 @@ export class Persistence {
     this.compaction = new LogCompaction(server, this.snapshots, this, logger);
     this.backup = new Backup(server, this.snapshots, logger);
     this.damaged = new DamagedFiles(server);
-    this.#watch = new LoadWatch(logger, server.clock, (bytes) => server.workers.prepareToLoad(bytes));
-    this.#dump = new DumpFile(server, logger, this.#watch);
+    this.watch = new LoadWatch(logger, server.clock, (bytes) => server.workers.prepareToLoad(bytes));
+    this.#dump = new DumpFile(server, logger, this.watch);
   }
 
   /** Whether a start would find what is synced. That is not so while CONFIG SET turns `appendonly` on or off. */
@@ -104,7 +104,7 @@ export class Persistence {
 
   /** The load that is under way, for INFO. */
   get loading(): LoadWatch['current'] {
-    return this.#watch.current;
+    return this.watch.current;
   }
 
   /** What was taken from dump.rdb at start, for INFO. */
@@ -169,7 +169,7 @@ export class Persistence {
     await this.#changeData(async () => {
       const plan = this.#plan();
       assert(plan.kind === 'own', 'a node that logs has logs of its own');
-      await loadInPlace(this.#server, () => loadOwnLogs(this.#server, this.#watch, plan));
+      await loadInPlace(this.#server, () => loadOwnLogs(this.#server, this.watch, plan));
     });
   }
 
@@ -345,7 +345,7 @@ export class Persistence {
     for (const { orphan } of plan.logs) {
       if (orphan !== undefined) this.#logger.warning(`Moved the content of ${orphan} to dropped/, since the file before it was not written to its end`);
     }
-    const { reports } = this.found = await loadOwnLogs(this.#server, this.#watch, plan);
+    const { reports } = this.found = await loadOwnLogs(this.#server, this.watch, plan);
     const { path } = this.#dump;
     if (path !== undefined && reports.every(({ isEmpty }) => isEmpty)) {
       this.#logger.warning(`The append only files are empty, and ${path} is not loaded beside them. To take it over, stop, move ${this.root} away and start again`);
@@ -369,7 +369,7 @@ export class Persistence {
     this.#logger.notice('Taking over the append only files of redis-server');
     const stream = openForeign(diskFiles, plan, new LeftOut(this.#server.config.values['skip-unreadable-keys']));
     try {
-      await this.#watch.during(plan.paths, () => stream.readBytes, () => loadThroughDoor(this.#server, stream));
+      await this.watch.during(plan.paths, () => stream.readBytes, () => loadThroughDoor(this.#server, stream));
     } finally {
       stream.close();
     }

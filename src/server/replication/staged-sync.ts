@@ -3,20 +3,18 @@
  * while it is still coming, and clients go on reading the old data until both change places. If anything fails on the way,
  * nothing of the old data is lost. While a data set with commands among its keys is loaded, clients are told to wait.
  */
-import { statSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Arrival } from '../../persistence/arrival.ts';
 import type { DumpPlan, DumpReport } from '../../persistence/load-dump.ts';
-import { LoadProgress } from '../../persistence/load-progress.ts';
-import { carryOut } from '../persistence/carry-out.ts';
 import { beginLoading, type LoadingHost, loadWithCommands } from '../persistence/foreign-loader.ts';
 import type { Host } from '../host.ts';
 import { insist } from '../insist.ts';
 import { allLeftOut, tellLeftOut, watchValues } from '../persistence/odd-values.ts';
+import { ParallelLoad } from '../persistence/parallel-load.ts';
 import { replaceFunctions } from '../persistence/replace-functions.ts';
 
 /** What is needed of the node to take over a data set in place of its own. */
-export type TakeOverHost = LoadingHost & Pick<Host, 'workers'>;
+export type TakeOverHost = LoadingHost & Pick<Host, 'persistence' | 'workers'>;
 
 export interface ComingFile {
   readonly path: string;
@@ -47,13 +45,13 @@ async function takeStaged(host: TakeOverHost, file: ComingFile, beforeChange: ()
   const endLoading = beginLoading(host);
   let isWanted = false;
   try {
-    const reports = (file.arrival.isWhole ? undefined : await stageEarly(host, file)) ?? await stage(host, file);
+    const report = (file.arrival.isWhole ? undefined : await stageEarly(host, file)) ?? await stage(host, file);
     await file.whole;
     file.expectGoingOn();
     beforeChange();
-    if (reports.some(({ hasCommands }) => hasCommands)) return false;
-    await replaceFunctions(host, reports[0]!.functions);
-    host.pool.control.definitions.replace(reports[0]!.definitions, reports[0]!.definitionsVersion);
+    if (report.hasCommands) return false;
+    await replaceFunctions(host, report.functions);
+    host.pool.control.definitions.replace(report.definitions, report.definitionsVersion);
     isWanted = true;
     return true;
   } finally {
@@ -64,6 +62,7 @@ async function takeStaged(host: TakeOverHost, file: ComingFile, beforeChange: ()
 }
 
 async function endStaging(host: TakeOverHost, isWanted: boolean): Promise<void> {
+  await insist(host, 'the end of a data set that was loaded', () => host.order(() => ({ order: 'staged' })));
   await insist(host, 'the end of a data set that was loaded', () => host.order(() => ({ order: 'end-load', isWanted })));
 }
 
@@ -78,7 +77,7 @@ export async function takeOverFile(host: TakeOverHost, path: string): Promise<vo
  * Loads what is there while the rest is coming. Returns undefined if that has failed, as it does when a large value comes slowly;
  * the file is complete then.
  */
-async function stageEarly(host: TakeOverHost, file: ComingFile): Promise<readonly DumpReport[] | undefined> {
+async function stageEarly(host: TakeOverHost, file: ComingFile): Promise<DumpReport | undefined> {
   try {
     return await stage(host, file);
   } catch {
@@ -88,27 +87,21 @@ async function stageEarly(host: TakeOverHost, file: ComingFile): Promise<readonl
   }
 }
 
-async function stage(host: TakeOverHost, { path, arrival, whole, expectGoingOn }: ComingFile): Promise<readonly DumpReport[]> {
-  const { config: { values }, pool } = host;
-  const shardCount = pool.links.length;
-  const progress = LoadProgress.create(shardCount);
+async function stage(host: TakeOverHost, { path, arrival, whole, expectGoingOn }: ComingFile): Promise<DumpReport> {
+  const { config: { values }, persistence: { watch }, workers } = host;
   const tellOddValues = watchValues(host);
-  const plan: DumpPlan = {
-    path, shardCount, databaseCount: values['cluster-enabled'] ? 1 : values.databases, nowMs: 0, progress: progress.buffer, origin: 'primary',
+  const dump: DumpPlan = {
+    origin: 'primary', path, databaseCount: values['cluster-enabled'] ? 1 : values.databases, nowMs: 0, isStaged: true,
     skipsUnreadable: values['skip-unreadable-keys'],
   };
-  const reports: (DumpReport | undefined)[] = Array.from({ length: shardCount });
-  while (reports.includes(undefined)) {
-    expectGoingOn();
-    if (reports.every((report, shard) => report !== undefined || arrival.isNear(progress.of(shard)))) {
-      await Promise.race([whole, delay(lookMs)]);
-      continue;
-    }
-    await host.workers.prepareToLoad(arrival.isWhole ? statSync(path).size : Infinity);
-    const answers = await carryOut(host, () => ({ order: 'stage-dump', plan, arrival: arrival.buffer })) as (DumpReport | undefined)[];
-    for (const [shard, answer] of answers.entries()) reports[shard] ??= answer;
-  }
+  const beforeRead = async (offset: number): Promise<void> => {
+    for (expectGoingOn(); arrival.isNear(offset); expectGoingOn()) await Promise.race([whole, delay(lookMs)]);
+    await workers.prepareToLoad(arrival.arrivedBytes);
+  };
+  await beforeRead(0);
+  const load = new ParallelLoad(host, dump);
+  const report = await watch.during([path], () => load.loadedBytes, () => load.run<DumpReport>({ dump, arrival: arrival.buffer }, 0, beforeRead));
   tellOddValues('The data set of the primary');
-  tellLeftOut(host.logger, 'The data set of the primary', allLeftOut(reports as DumpReport[]));
-  return reports as DumpReport[];
+  tellLeftOut(host.logger, 'The data set of the primary', allLeftOut(report, load.counts.damagedCount));
+  return report;
 }

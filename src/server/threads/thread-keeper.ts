@@ -116,7 +116,8 @@ export class ThreadKeeper {
     for (const [i, link] of this.#doors.active.entries()) link.busyShare = doors[i]!;
     return {
       doors, workers, usedBytes: pool.usedBytes, commands: Math.max(0, now.commands - before.commands),
-      stuckCount: workers.filter((_, worker) => (owners.sinceMs(worker) || Infinity) < before.atMs).length,
+      // No client waits for a worker while data is loaded.
+      stuckCount: this.#host.door.loading ? 0 : workers.filter((_, worker) => (owners.sinceMs(worker) || Infinity) < before.atMs).length,
       freeCores: () => this.#freeCores.measure(now.atMs),
     };
   }

@@ -17,8 +17,8 @@ const calmShare = 0.5;
 const calmSamples = 150;
 /** The data for which there is a worker, so that snapshots and expiry keep up. A worker takes a tenth of that. */
 const bytesPerWorker = 256 * 2 ** 20;
-/** The same for files while they are loaded. */
-const loadedBytesPerWorker = 4 * 2 ** 20;
+/** The same for files while they are loaded. To start a worker takes about as long as to load half of that. */
+const loadedBytesPerWorker = 64 * 2 ** 20;
 
 export interface Load {
   /** The share of the last period for which each door, and each worker, was busy. */
@@ -46,8 +46,8 @@ export interface Decision {
   readonly moves: readonly Move[];
 }
 
-export function workersToLoad(bytes: number): number {
-  return Math.ceil(bytes / loadedBytesPerWorker);
+export function workersToLoad(bytes: number, cores: number): number {
+  return Math.min(cores, Math.ceil(bytes / loadedBytesPerWorker));
 }
 
 /** Returns the number of workers at rest. The second is in reserve for the time of a slow command. */

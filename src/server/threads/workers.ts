@@ -5,6 +5,7 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Piscina } from 'piscina';
 import { callAt, Clock } from '../../base/clock.ts';
+import { hostLimits } from '../../base/host-limits.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import type { Question } from '../../channel/question.ts';
 import type { ShardOwners } from '../../channel/shard-owners.ts';
@@ -120,9 +121,9 @@ export class Workers {
     for (let shard = 0; shard < control.shardCount; shard++) control.wakeShard(shard);
   }
 
-  /** Has to come before the orders that load so many bytes, since shards stay with their workers meanwhile. */
+  /** Starts the workers that pay for a load of so many bytes. */
   prepareToLoad(bytes: number): Promise<void> {
-    return this.grow(workersToLoad(bytes));
+    return this.grow(workersToLoad(bytes, hostLimits().cores));
   }
 
   /** Has a node without a worker get one soon, since keys expire there, and memory is freed. Called once clients are served. */

@@ -1,16 +1,18 @@
-/** Strings that are found without taking records apart are those that the slower way gives, wherever a chunk ends. */
+/** Keys that are found in place and pass through a chunk are those that the slower way gives, wherever a read ends. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { FileWindow } from '../../../src/persistence/file-window.ts';
 import { KeyLoader } from '../../../src/persistence/key-loader.ts';
+import { ChunkReader, ChunkWriter, slackBytes } from '../../../src/persistence/load-chunk.ts';
+import type { ReplayTarget } from '../../../src/persistence/recovery.ts';
 import { PersistenceError } from '../../../src/persistence/persistence-error.ts';
 import { BadFormatError } from '../../../src/persistence/rdb/bad-format.ts';
 import { RdbFile, type RdbKey } from '../../../src/persistence/rdb/rdb-file.ts';
-import { RdbReader } from '../../../src/persistence/rdb/rdb-reader.ts';
 import { RdbWriter } from '../../../src/persistence/rdb/rdb-writer.ts';
 import { FaultyFiles } from './faulty-files.ts';
 
 const path = '/data/dump.rdb';
+const memory = new SharedArrayBuffer(2 * slackBytes);
 const recorded = readFileSync(new URL('../../formats/redis-7.0/appendonlydir/appendonly.aof.2.base.rdb', import.meta.url));
 
 /** Strings of every form and of lengths around the bounds, some with an expiry. */
@@ -32,6 +34,9 @@ function stringsOnly(): Buffer {
   }
   // Compressed: a literal and a long reference to it.
   raw(0, 1, 99, 0xc3, 6, 0x40, 0x40, 1, 120, 120, 0xe0, 53, 0);
+  // A key that is an integer, with an expiry that no double holds.
+  raw(252, 1, 0, 0, 0, 0, 0, 0, 0x70, 0, 0xc0, 7, 1, 120);
+  raw(0, 0xc0, 8, 0xc0, 9);
   raw(255);
   return Buffer.concat([writer.view(), Buffer.alloc(8)]);
 }
@@ -43,7 +48,7 @@ function open(content: Uint8Array, chunkBytes: number | undefined): [RdbFile, Fi
   return [new RdbFile(window, 'dump'), window];
 }
 
-type Found = [db: number, key: string, value: string, expiresAt: number, idleSeconds: number | undefined, frequency: number | undefined];
+type Found = [db: number, key: string, value: string, expiresAt: bigint, idleSeconds: number | undefined, frequency: number | undefined];
 
 function oneByOne(content: Uint8Array): Found[] {
   const [file] = open(content, undefined);
@@ -53,30 +58,24 @@ function oneByOne(content: Uint8Array): Found[] {
 }
 
 function foundOf({ db, key, payload, expiresAt, idleSeconds, frequency }: RdbKey): Found {
-  return [db, latin1(key), valueOf(payload), Number(expiresAt), idleSeconds, frequency];
+  return [db, latin1(key), latin1(payload.subarray(1, -10)), expiresAt, idleSeconds, frequency];
 }
 
 function loaded(content: Uint8Array, chunkBytes?: number): Found[] {
   const [file, window] = open(content, chunkBytes);
   const found: Found[] = [];
-  const loader = new KeyLoader(file, window, {
-    isWanted: () => true, nowMs: 0, target: {
-      putString: ({ db, key, keyAt, keyBytes, value, valueAt, valueBytes, expiry }, { idleSeconds, frequency }) => {
-        found.push([db, latin1(key.subarray(keyAt, keyAt + keyBytes)), latin1(value.subarray(valueAt, valueAt + valueBytes)), typeof expiry === 'string' ? 0 : Number(expiry), idleSeconds, frequency]);
-      },
-      putValue: (key) => found.push(foundOf(key)) > 0,
-    },
-  });
-  while (loader.step(3));
-  expect(loader.keyCount).toBe(found.length);
+  const writer = new ChunkWriter(1);
+  writer.begin(memory);
+  for (const loader = new KeyLoader(file, window, writer); loader.step(););
+  const put: ReplayTarget['put'] = ({ db, key, keyAt, keyBytes, value, valueAt, end, expiresAt, idleSeconds, frequency }) => {
+    found.push([db, latin1(key.subarray(keyAt, keyAt + keyBytes)), latin1(value.subarray(valueAt, end)), BigInt(expiresAt), idleSeconds, frequency]);
+  };
+  const chunk = new ChunkReader(memory, writer.end().sections[0]!.firsts[0]!);
+  while (chunk.next !== 0) chunk.step({ put } as ReplayTarget, { add: () => undefined, run: () => undefined });
   return found;
 }
 
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
-
-function valueOf(payload: Uint8Array): string {
-  return payload[0] === 0 ? latin1(new RdbReader(payload, 1, payload.length - 1).string()) : latin1(payload.subarray(0, payload.length - 8));
-}
 
 function outcomeOf(read: (damaged: Uint8Array) => Found[], damaged: Uint8Array): Found[] | 'refused' {
   try {

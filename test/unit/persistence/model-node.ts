@@ -10,8 +10,9 @@ import type { Files } from '../../../src/persistence/files.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../../src/persistence/generation.ts';
 import type { LogTarget } from '../../../src/persistence/generation.ts';
 import { dropTornEnd } from '../../../src/persistence/log-end.ts';
-import { checkShard, keepsCount, loadShard, mergeReports, openForeign, repairLog } from '../../../src/persistence/recovery.ts';
-import type { ReplayTarget } from '../../../src/persistence/recovery.ts';
+import { checkShard, keepsCount, loadShard, openForeign, repairLog } from '../../../src/persistence/recovery.ts';
+import { ChunkReader, ChunkWriter, slackBytes } from '../../../src/persistence/load-chunk.ts';
+import type { Effect, LogReport, ReplayTarget } from '../../../src/persistence/recovery.ts';
 import { planRecovery } from '../../../src/persistence/recovery-plan.ts';
 import type { OwnPlan, RecoveryPlan } from '../../../src/persistence/recovery-plan.ts';
 import { appendFilename, root } from './log-rig.ts';
@@ -22,15 +23,15 @@ export class ModelShard implements ReplayTarget {
   /** The effects of FUNCTION that have come to this shard. */
   readonly functionChanges: string[] = [];
 
-  keyArgument(): number {
-    return 1;
+  put(): void {
+    throw new Error('the model writes no base in RDB format');
   }
 
-  apply(db: number, bytes: Uint8Array, index: Int32Array, argc: number): void {
+  apply({ db, bytes, index, argc }: Effect): void {
     this.perform(db, wordsOf(bytes, index, argc));
   }
 
-  changeFunctions(bytes: Uint8Array, index: Int32Array, argc: number): void {
+  changeFunctions({ bytes, index, argc }: Effect): void {
     this.functionChanges.push(wordsOf(bytes, index, argc).join(' '));
   }
 
@@ -109,11 +110,25 @@ function startOwn(files: Files, plan: OwnPlan, shards: readonly ModelShard[]): M
   for (const hole of shards.flatMap((_, shard) => checkShard(files, plan, shard))) dropTornEnd(files, root, hole);
   const surveys = shards.flatMap((_, shard) => surveyShard(files, plan, shard));
   const cut = cutIncomplete(files, plan, surveys);
-  const reports = mergeReports(plan, shards.map((target, shard) => loadShard(files, plan, shard, target)));
+  const reports = plan.logs.map((_, log) => loadLog(files, plan, log, shards));
   for (const { torn } of reports) if (torn !== undefined) dropTornEnd(files, root, torn);
   const highestId = highestBatchId(plan, surveys, cut);
   const targets = keepsCount(plan) ? reports.map((report) => repairLog(files, plan, report)!) : writeGeneration(files, shards, highestId);
   return { plan, shards, targets, highestId, cut };
+}
+
+const chunkMemory = new SharedArrayBuffer(2 * slackBytes);
+
+function loadLog(files: Files, plan: OwnPlan, log: number, shards: readonly ModelShard[]): LogReport {
+  if (keepsCount(plan)) return loadShard(files, plan, log, shards[log]!, () => 1);
+  const writer = new ChunkWriter(shards.length);
+  writer.begin(chunkMemory);
+  const report = loadShard(files, plan, log, writer, () => 1);
+  const { memory, sections } = writer.end();
+  for (const [shard, first] of sections[0]!.firsts.entries()) {
+    for (const chunk = new ChunkReader(memory, first); chunk.next !== 0;) chunk.step(shards[shard]!, { add: () => undefined, run: () => undefined });
+  }
+  return report;
 }
 
 export function writeGeneration(
