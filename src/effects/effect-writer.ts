@@ -11,7 +11,7 @@ import { copyBytes } from '../base/copy-bytes.ts';
 import { WordCopier } from '../base/word-copier.ts';
 import { LogWord, TransactionState } from './effect-log.ts';
 import type { EffectLog } from './effect-log.ts';
-import type { Effects } from './effects.ts';
+import type { Effects, EmitFor } from './effects.ts';
 import type { LogControl } from './log-control.ts';
 
 export { noEffects, type Effects } from './effects.ts';
@@ -71,6 +71,10 @@ export class EffectWriter implements Effects {
   change(): void {}
 
   changeDatabases(): void {}
+
+  byDestination(emit: EmitFor): void {
+    emit(this, 'file');
+  }
 
   command(db: number, name: string, argc: number): void {
     if (this.#words[LogWord.enabled] === 0) return;

@@ -9,7 +9,7 @@ import { assert, assertsAll } from '../base/assert.ts';
 import { empty } from '../base/empty.ts';
 import type { ChangedKey } from './changed-key.ts';
 import type { EffectWriter } from './effect-writer.ts';
-import type { Effects } from './effects.ts';
+import type { Effects, EmitFor } from './effects.ts';
 import type { KeyEvent } from './key-events.ts';
 
 export class JointEffects implements Effects {
@@ -81,6 +81,10 @@ export class JointEffects implements Effects {
 
   changeFunctions(): void {
     this.#first = this.#last = 0;
+  }
+
+  byDestination(emit: EmitFor): void {
+    emit(this, 'file');
   }
 
   command(db: number, name: string, argc: number): void {

@@ -6,8 +6,8 @@
  */
 import { empty } from '../base/empty.ts';
 import type { ChangedKey } from './changed-key.ts';
-import { noEffects } from './effects.ts';
-import type { Effects } from './effects.ts';
+import { emitByDestination, noEffects } from './effects.ts';
+import type { Effects, EmitFor } from './effects.ts';
 import { KeyEvent } from './key-events.ts';
 
 const eventsToldBefore: readonly KeyEvent[] = [KeyEvent.expired, KeyEvent.hexpired, KeyEvent.sexpired, KeyEvent.evicted];
@@ -69,6 +69,11 @@ export class SharedEffects implements Effects {
       const taker = reader.changeFunctions?.();
       if (taker !== undefined) this.#takers.push(taker);
     }
+  }
+
+  byDestination(emit: EmitFor): void {
+    emitByDestination(this.#log, emit);
+    for (const taker of this.#takers) emit(taker, 'feed');
   }
 
   command(db: number, name: string, argc: number): void {

@@ -1,7 +1,7 @@
 /** The effects of several commands as one transaction: what each of them begins and ends is within it. */
 import type { ChangedKey } from './changed-key.ts';
-import { noEffects } from './effects.ts';
-import type { Effects } from './effects.ts';
+import { emitByDestination, noEffects } from './effects.ts';
+import type { Effects, EmitFor } from './effects.ts';
 import type { KeyEvent } from './key-events.ts';
 
 export class WholeEffects implements Effects {
@@ -39,6 +39,10 @@ export class WholeEffects implements Effects {
 
   changeFunctions(): void {
     this.#inner.changeFunctions?.();
+  }
+
+  byDestination(emit: EmitFor): void {
+    emitByDestination(this.#inner, emit);
   }
 
   command(db: number, name: string, argc: number): void {

@@ -25,6 +25,10 @@ export class HeldMarks {
     this.#keyspaces = keyspaces;
   }
 
+  get areAnyHeld(): boolean {
+    return this.#keys.size > 0;
+  }
+
   hold({ db, slot, bytes, offset, length }: ChangedKey): void {
     const key = Buffer.from(bytes.subarray(offset, offset + length));
     this.#keys.set(`${db} ${key.toString('latin1')}`, { db, slot, key });

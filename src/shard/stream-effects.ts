@@ -4,7 +4,7 @@
  */
 import type { Call } from '../commands/call/call.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
-import { type Effects, noEffects } from '../effects/effects.ts';
+import { type Effects, emitByDestination, type EmitFor, noEffects } from '../effects/effects.ts';
 import { KeyEvent } from '../effects/key-events.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { HeldMarks } from './held-marks.ts';
@@ -12,6 +12,7 @@ import { HeldMarks } from './held-marks.ts';
 /** What nobody has asked for, so that replicas are always told. */
 const unasked: readonly KeyEvent[] = [KeyEvent.expired, KeyEvent.hexpired, KeyEvent.evicted];
 const aboutMarks: readonly KeyEvent[] = [KeyEvent.bless, KeyEvent.unbless, KeyEvent.markInherited];
+const arrivals: readonly KeyEvent[] = [KeyEvent.renameTo, KeyEvent.moveTo, KeyEvent.copyTo];
 
 export class StreamEffects implements Effects {
   readonly enabled = true;
@@ -53,6 +54,8 @@ export class StreamEffects implements Effects {
       this.#isTaken = false;
       this.#marks.hold(key);
     }
+    // A replica gives the new key the mark that it knows the old one to have.
+    if (this.#marks.areAnyHeld && this.#isTaken && arrivals.includes(event)) this.#marks.hold(key);
     this.#log.change(event, key);
   }
 
@@ -65,6 +68,11 @@ export class StreamEffects implements Effects {
   changeFunctions(): void {
     this.#isTaken = !this.#isWithheld;
     this.#log.changeFunctions?.();
+  }
+
+  byDestination(emit: EmitFor): void {
+    emitByDestination(this.#log, emit);
+    if (this.#isTaken) emit(this.#stream, 'replicas');
   }
 
   command(db: number, name: string, argc: number): void {

@@ -93,6 +93,13 @@ test('the values in pieces open whole', async () => {
   expect(await use(dir, 2, (client) => client.pipeline(questions))).toEqual([['new'], entries, 4_102_444_800_000]);
 });
 
+test.each([3, ...longOnly(1)])('linked increments with RENAME, COPY and MOVE open with %i shards', async (shards) => {
+  const dir = makeTempDir('format');
+  cpSync(join(import.meta.dirname, 'renames'), dir, { recursive: true });
+  const questions = [['KEYS', '*'], ['STRLEN', 'b'], ['SELECT', 1], ['KEYS', '*'], ['STRLEN', 'c']];
+  expect(await use(dir, shards, (client) => client.pipeline(questions))).toEqual([['b'], 20_002, 'OK', ['c'], 20_001]);
+});
+
 test.each([3, ...longOnly(2)])('the files in batches open with %i shards as they were before the incomplete batch, and take writes', async (shards) => {
   const dir = makeTempDir('format');
   cpSync(join(import.meta.dirname, 'batches'), dir, { recursive: true });

@@ -10,8 +10,9 @@ import { dumpValue, restorePayload } from '../../persistence/rdb/value-codec.ts'
 import type { Call } from '../call/call.ts';
 import { stringUnder } from '../string/write-string.ts';
 import { emitBlessing } from '../emit-blessing.ts';
-import { emitValue, hasSeveralEffects } from '../emit-entry.ts';
+import { hasSeveralEffects } from '../emit-entry.ts';
 import { noteChange } from '../log-change.ts';
+import { type Transfer, TransferEffects } from './transfer-effects.ts';
 
 /**
  * Puts the value and expiry of key argument 1's entry `source` under key argument `target` of `db`, in
@@ -19,10 +20,12 @@ import { noteChange } from '../log-change.ts';
  */
 export function duplicate(call: Call, source: number, target: number, db: number): number {
   const isToBeBlessed = isBlessed(call.keyspaceOf(1).arena, source);
+  const transfer: Transfer = { name: 'COPY', target, db };
+  const effects = effectsOf(call, source, transfer);
   const placed = place(call, source, target, db, isString(call, source) ? placeString : placeCopy);
   call.keyspaceOf(target).noteRenewed(db, placed);
   noteChange(call, target, KeyEvent.copyTo, db);
-  return settle(call, placed, target, db, isToBeBlessed);
+  return settle(call, placed, transfer, effects, isToBeBlessed);
 }
 
 /** Whether the effects of a copy of `source` under key argument `target` of `db` are several, and so a transaction. */
@@ -34,7 +37,9 @@ export function needsTransaction(call: Call, source: number, target: number, db:
 }
 
 /** Does what `duplicate` does and removes `source`. A value that is no string moves without being touched if it stays on its shard. */
-export function relocateValue(call: Call, source: number, target: number, db: number): number {
+export function relocateValue(call: Call, source: number, transfer: Transfer): number {
+  const { name, target, db } = transfer;
+  const effects = effectsOf(call, source, transfer);
   const from = call.keyspaceOf(1);
   const to = call.keyspaceOf(target);
   const isNear = from === to && !isString(call, source);
@@ -46,10 +51,16 @@ export function relocateValue(call: Call, source: number, target: number, db: nu
     from.accounts.moveValue(placed, call.db, db);
   }
   from.remove(call.db, call.slotOf(1), source);
-  const isRename = db === call.db;
+  const isRename = name === 'RENAME';
   noteChange(call, 1, isRename ? KeyEvent.renameFrom : KeyEvent.moveFrom);
   noteChange(call, target, isRename ? KeyEvent.renameTo : KeyEvent.moveTo, db);
-  return settle(call, placed, target, db, isToBeBlessed);
+  settle(call, placed, transfer, effects, isToBeBlessed);
+  effects?.emitRemoval();
+  return placed;
+}
+
+function effectsOf(call: Call, source: number, transfer: Transfer): TransferEffects | undefined {
+  return call.effects.enabled ? new TransferEffects(call, transfer, source, occupant(call, transfer.target, transfer.db)) : undefined;
 }
 
 /** Makes the new entry in one of the ways below, at the expense of its database. */
@@ -62,13 +73,13 @@ function place(call: Call, source: number, target: number, db: number, way: type
   }
 }
 
-function settle(call: Call, placed: number, target: number, db: number, isToBeBlessed: boolean): number {
+function settle(call: Call, placed: number, { target, db }: Transfer, effects: TransferEffects | undefined, isToBeBlessed: boolean): number {
   const to = call.keyspaceOf(target);
   // What was there before has left its mark.
   const hasOtherMark = to.blessings.set(db, placed, isToBeBlessed);
   call.touch(to, placed, db);
-  if (!call.effects.enabled) return placed;
-  emitValue(call.effects, db, to, placed);
+  if (effects === undefined) return placed;
+  effects.emitArrival(placed);
   if (!hasOtherMark) return placed;
   noteChange(call, target, KeyEvent.markInherited, db);
   emitBlessing(call.effects, db, to, placed);

@@ -1,13 +1,11 @@
 /** RENAME, RENAMENX, COPY, MOVE: a value gets another key or database. The keys may live on two shards. */
 import { Setting } from '../../channel/control.ts';
-import { KeyEvent } from '../../effects/key-events.ts';
 import { loadCode } from '../../families/load.ts';
 import { accessClock, setAccessClock, typeOf } from '../../keyspace/entry.ts';
 import { familyTypeOf } from '../../keyspace/family-types.ts';
 import { areEqual } from '../../protocol/ascii.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import * as errors from '../../protocol/errors.ts';
-import { logDelete } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { oneKey } from '../table/key-specs.ts';
@@ -129,10 +127,9 @@ function relocate(call: Call, source: number, target: number, db: number, finish
   call.effects.beginTransaction();
   try {
     const clock = accessClock(from.arena, source);
-    const placed = relocateValue(call, source, target, db);
+    const placed = relocateValue(call, source, { name: db === call.db ? 'RENAME' : 'MOVE', target, db });
     // A clock that counts uses means nothing where the time of the last use is wanted, and the other way round.
     if (call.control.countsUses(db) === call.control.countsUses(call.db)) setAccessClock(to.arena, placed, clock);
-    logDelete(call, 1, KeyEvent.none);
     finish?.(placed);
   } finally {
     call.effects.endTransaction();

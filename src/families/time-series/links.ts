@@ -10,6 +10,7 @@ import type { Call } from '../../commands/call/call.ts';
 import { emitValue } from '../../commands/emit-entry.ts';
 import { Place, placeOf } from '../../commands/table/table.ts';
 import { ChangedKey } from '../../effects/changed-key.ts';
+import { emitByDestination } from '../../effects/effects.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
 import { typeOf } from '../../keyspace/entry.ts';
@@ -119,7 +120,10 @@ export function prepareRename(call: Call, entry: number): (placed: number) => vo
     const update = (peer: Peer, change: () => void): void => {
       announceChange(call, peer, KeyEvent.none);
       change();
-      if (call.effects.enabled) emitValue(call.effects, call.db, peer.keyspace, peer.entry);
+      // Replicas get the RENAME, and follow the links themselves.
+      emitByDestination(call.effects, (effects, destination) => {
+        if (destination !== 'replicas') emitValue(effects, call.db, peer.keyspace, peer.entry);
+      });
     };
     const source = renamed.source === newKey ? undefined : sourceOf(call, { source: renamed.source, key: oldKey });
     if (source !== undefined) {
