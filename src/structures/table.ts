@@ -211,6 +211,16 @@ export class Table {
     return start + Math.ceil(((home + 1) * 65536) / n) * perTag;
   }
 
+  /** Like `scan`, for all records of a segment, which are some hundreds. It is several times quicker, since it need not find their homes. */
+  scanSegment(root: number, position: number, out: AddressList): number {
+    const i32 = this.#arena.i32;
+    const segment = segmentOf(i32, root, position);
+    const shape = i32[segment + SHAPE]!;
+    const span = uint32Range / (1 << depthOf(shape));
+    for (let index = 0; index < (shape & N_MASK); index++) this.recordsBeside(i32[segment]! * 2 + index * BUCKET_WORDS, out);
+    return position - (position % span) + span;
+  }
+
   /** Scans some dozens of records at once, which can then be read quickly. It is for callers that read all records. */
   walk(root: number, position: number, out: AddressList): number {
     let next = position;
