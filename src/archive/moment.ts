@@ -94,7 +94,8 @@ function shareOut(shares: readonly Share[]): number[] {
   return missing;
 }
 
-function flagsOf(ranges: string): Uint8Array {
+/** Returns 1 for each slot of the ranges. */
+export function flagsOf(ranges: string): Uint8Array {
   const flags = new Uint8Array(SLOT_COUNT);
   for (const [, start, end] of ranges.matchAll(/(\d+)-(\d+)/g)) flags.fill(1, Number(start), Number(end) + 1);
   return flags;

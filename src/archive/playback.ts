@@ -11,6 +11,11 @@ interface Wanted {
   readonly end?: number;
 }
 
+interface StoredObject {
+  readonly header: unknown;
+  readonly body: Uint8Array;
+}
+
 const aheadCountMax = 8;
 const aheadBytesMax = 32 * 2 ** 20;
 
@@ -26,16 +31,21 @@ export async function readStream(vault: Vault, line: Line, start: Pick<Snapshot,
 }
 
 export async function* readAll(vault: Vault, wanted: readonly Wanted[]): AsyncGenerator<Uint8Array> {
-  const ahead: Promise<{ readonly body: Uint8Array }>[] = [];
+  for await (const [{ start, end }, { body }] of readObjects(vault, wanted)) yield body.subarray(start, end);
+}
+
+/** Yields each whole object with what has asked for it. */
+export async function* readObjects<Each extends Wanted>(vault: Vault, wanted: readonly Each[]): AsyncGenerator<[Each, StoredObject]> {
+  const ahead: Promise<StoredObject>[] = [];
   let [asked, aheadBytes] = [0, 0];
-  for (const { bytes, start, end } of wanted) {
+  for (const each of wanted) {
     for (; asked < wanted.length && ahead.length < aheadCountMax && (ahead.length === 0 || aheadBytes < aheadBytesMax); aheadBytes += wanted[asked++]!.bytes) {
       const object = vault.get(wanted[asked]!.name);
       // A failure is thrown when it is that object's turn.
       object.catch(() => undefined);
       ahead.push(object);
     }
-    yield (await ahead.shift()!).body.subarray(start, end);
-    aheadBytes -= bytes;
+    yield [each, await ahead.shift()!];
+    aheadBytes -= each.bytes;
   }
 }

@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import type { Environment } from '../../archive/credentials.ts';
 import { endpointForm, isEndpoint, parseArchiveUrl, urlForms } from '../../config/archive-url.ts';
 import { suggestion } from '../../config/nearest-name.ts';
-import { accessOf, accessOptions, inWords, parseAddress } from '../arguments.ts';
+import { accessOf, accessOptions, integer, inWords, parseAddress } from '../arguments.ts';
 import type { Access, Address } from '../connect.ts';
 import { pathForChildren } from '../standard-streams.ts';
 import { UsageError } from '../usage.ts';
@@ -18,6 +18,18 @@ export interface Place {
   readonly keyFile: string;
   readonly usesInstanceMetadata: boolean;
 }
+
+export interface HistoryQuestion {
+  readonly key: string;
+  readonly db: number;
+  readonly sinceMs: number;
+  readonly limit: number;
+}
+
+const actions = ['list', 'verify', 'release', 'history'] as const;
+
+export type ArchiveRequest = { readonly place: Place; readonly asJson: boolean } &
+  ({ readonly action: 'list' | 'verify' | 'release' } | ({ readonly action: 'history' } & HistoryQuestion));
 
 export interface RestoreRequest {
   readonly place: Place;
@@ -36,12 +48,16 @@ const placeHelp = `  --archive-endpoint URL, --archive-region NAME, --archive-ke
 export const archiveUsage = `Usage: tessera archive list URL [--json]
        tessera archive verify URL
        tessera archive release URL
+       tessera archive history URL KEY [--db 0] [--since TIME] [--limit 20] [--json]
 
 URL is a server's archive-url: s3://BUCKET/PATH or file:///PATH.
 
   list              shows which moments can be restored, the gaps between them, and the size
   verify            reads and checks every object, and loads the latest moment
   release           lets a server with other data go on with this archive; earlier moments stay
+  history           lists when a key was written, deleted or flushed, and how to restore it
+  --since TIME      reads only from this time on, such as "2 hours ago"; else all of the archive
+  --limit N         shows the last N removals, and the last N other changes
 ${placeHelp}
 
 Exit codes: 0 done, 1 failed, 2 wrong arguments. "tessera restore --help" tells how to restore.`;
@@ -70,11 +86,22 @@ const [text, flag] = [{ type: 'string', default: '' }, { type: 'boolean', defaul
 const placeOptions = { 'archive-endpoint': text, 'archive-region': text, 'archive-key-file': text, 'archive-instance-metadata': { type: 'string', default: 'no' } } as const;
 
 /** Throws UsageError. */
-export function parseArchiveArguments(argv: readonly string[]): { readonly action: 'list' | 'verify' | 'release'; readonly place: Place; readonly asJson: boolean } {
-  const { values, positionals: [action, ...rest] } = inWords(() => parseArgs({ args: [...argv], allowPositionals: true, options: { ...placeOptions, json: flag } }));
-  if (action !== 'list' && action !== 'verify' && action !== 'release') throw new UsageError(action === undefined ? 'what to do is missing' : `there is no '${action}'${suggestion(action, ['list', 'verify', 'release'])}`);
-  if (values.json && action !== 'list') throw new UsageError('--json is for list');
-  return { action, place: placeOf(values, rest), asJson: values.json };
+export function parseArchiveArguments(argv: readonly string[], nowMs = Date.now()): ArchiveRequest {
+  const options = { ...placeOptions, json: flag, db: text, since: text, limit: text };
+  const { values, positionals: [word, ...rest] } = inWords(() => parseArgs({ args: [...argv], allowPositionals: true, options }));
+  const action = actions.find((each) => each === word);
+  if (action === undefined) throw new UsageError(word === undefined ? 'what to do is missing' : `there is no '${word}'${suggestion(word, actions)}`);
+  if (values.json && action !== 'list' && action !== 'history') throw new UsageError('--json is for list and history');
+  if (action !== 'history') {
+    if (values.db + values.since + values.limit !== '') throw new UsageError('--db, --since and --limit are for history');
+    return { action, place: placeOf(values, rest), asJson: values.json };
+  }
+  const [place, key] = [placeOf(values, rest.toSpliced(1, 1)), rest[1]];
+  if (key === undefined) throw new UsageError('the key is missing');
+  return {
+    action, place, key, asJson: values.json, sinceMs: values.since === '' ? 0 : parseMoment(values.since, nowMs),
+    db: integer('--db', values.db || '0', 0, 999_999), limit: integer('--limit', values.limit || '20', 1, 10_000),
+  };
 }
 
 /** Throws UsageError. */

@@ -10,6 +10,9 @@ import { isStandardOutput } from '../standard-streams.ts';
 import { processTerminal } from '../terminal.ts';
 import { CommandError, UsageError } from '../usage.ts';
 import { archiveUsage, parseArchiveArguments, parseRestoreArguments, type Place, restoreUsage } from './archive-arguments.ts';
+import { besideRetention } from './beside-retention.ts';
+import { historyLines, restoreCommand } from './history-lines.ts';
+import { readHistory } from './history.ts';
 import { listArchive, listingLines, verifyArchive } from './inspect.ts';
 import { restore } from './restore.ts';
 
@@ -36,12 +39,17 @@ async function runRestore(argv: readonly string[], say: Say, complain: Say): Pro
 }
 
 async function runAction(argv: readonly string[], say: Say): Promise<void> {
-  const { action, place, asJson } = parseArchiveArguments(argv);
+  const request = parseArchiveArguments(argv);
+  const { action, place, asJson } = request;
   const catalog = await open(place);
   if (action === 'list') {
     const listing = await listArchive(catalog);
     say(asJson ? JSON.stringify(listing, undefined, 2) : listingLines(place.url, listing).join('\n'));
     if (listing.lines.some(({ problems }) => problems.length > 0)) process.exitCode = 1;
+  } else if (request.action === 'history') {
+    const history = await besideRetention(catalog, (lines) => readHistory(catalog.vault, lines, request));
+    const changes = history.changes.map((change) => ({ ...change, restore: restoreCommand(place, request.key, change) }));
+    say(asJson ? JSON.stringify({ ...history, changes }, undefined, 2) : historyLines(place, request, history).join('\n'));
   } else if (action === 'verify') {
     say((await interruptible((signal) => verifyArchive(place, catalog, signal), interruption('not all is checked'))).join('\n'));
   } else {
