@@ -20,6 +20,8 @@ import { ordinaryUser, User } from './user.ts';
 import { readRole, readUser, readUsers } from './user-lines.ts';
 
 export interface AccessParts {
+  /** Called after each attempt to log in with a password. */
+  readonly onLogin?: (client: Client, user: User | undefined, isProved: boolean) => void;
   /** The absolute path of the ACL file; '' if there is none. */
   readonly filePath: string;
   /** Whether new users may use every channel (acl-pubsub-default). */
@@ -118,6 +120,7 @@ export class AccessControl implements Access {
     const isProved = user !== undefined && user.accepts(password);
     if (isProved) client.authenticate(user);
     else this.#parts.onRefusal(client, Denial.none, 'AUTH', name);
+    this.#parts.onLogin?.(client, user, isProved);
     return isProved;
   }
 

@@ -146,6 +146,33 @@ export function keyPatternsOf(user: User, id: number, use: 'read' | 'write', db 
   return selectors.flatMap(({ keys }) => keys.filter(({ permissions }) => (permissions & Permission[use]) !== 0).map(({ text }) => text));
 }
 
+/** A key of a call, and the bits of Permission for what the call does to it. */
+export interface KeyArgument {
+  readonly position: number;
+  readonly permissions: number;
+}
+
+export function keyArgumentsOf(request: Request): KeyArgument[] {
+  if (hasKeys[request.id] === 0) return [];
+  const keys: KeyArgument[] = [];
+  findKeys(request, found);
+  for (let i = 0; i < found.length; i++) {
+    keys.push({ position: found.at(i), permissions: permissionsOfCall(request, permissionsOf[request.id]![found.specOf(i)]!) || Permission.read });
+  }
+  return keys;
+}
+
+/** Whether a selector has a command and the database that it uses, whatever its keys are. */
+export function concerns(selector: Selector, request: Request, db: number): boolean {
+  return isAllowed(selector, request) && (usesDatabase[request.id] === 0 || selector.databases?.has(db) !== false);
+}
+
+/** Whether a selector has a pattern for the key, and for any of what is done to it. */
+export function namesKey({ keys }: Selector, request: Request, { position, permissions }: KeyArgument): boolean {
+  const [offset, length] = [request.offset(position), request.length(position)];
+  return keys.some((pattern) => (pattern.permissions & permissions) !== 0 && pattern.matches(request.bytes, offset, length));
+}
+
 function allowsKey({ keys }: Selector, request: Request, argument: number, permissions: number): boolean {
   for (let i = 0; i < keys.length; i++) {
     const pattern = keys[i]!;

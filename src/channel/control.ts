@@ -15,6 +15,7 @@ import { shareMovedTime } from '../base/clock.ts';
 import { SLOT_COUNT } from '../base/crc16.ts';
 import { type EvictionPolicy, evictionPolicies } from '../base/eviction-policy.ts';
 import { Audience } from './audience.ts';
+import { AuditQueue } from './audit-queue.ts';
 import { DatabaseLimits } from './database-limits.ts';
 import { DefinitionStore } from './definition-store.ts';
 import { DoorFigures } from './door-figures.ts';
@@ -93,6 +94,8 @@ export const Setting = {
   /** The values of maxmemory-samples and maxmemory-eviction-tenacity. */
   evictionSamples: 30,
   evictionTenacity: 31,
+  /** 1 while there is an audit log. */
+  audits: 19,
   /** The values of lfu-log-factor and lfu-decay-time. */
   lfuLogFactor: 32,
   lfuDecayMinutes: 33,
@@ -225,6 +228,7 @@ export class Control {
   readonly userOfClient: Int32Array;
   /** The rules of the other users, for scripts: each user's number, a space, and its line as in an ACL file. */
   readonly userLines: SharedValue<readonly string[]>;
+  readonly audit: AuditQueue;
   /** These return where a shard's hot keys are counted, in the order of `hotKeyUsers`, and how often its keys are used. */
   readonly hotKeysOf: (shard: number) => readonly HotKeys[];
   readonly keyAccessesOf: (shard: number) => KeyAccesses;
@@ -276,6 +280,7 @@ export class Control {
     this.allowances = layout.words(allowanceBytes / 4);
     this.userOfClient = layout.words(clientCount);
     this.userLines = new SharedValue<readonly string[]>(layout, userLinesBytes, []);
+    this.audit = new AuditQueue(layout);
     this.hotKeysOf = layout.each(shardCount, (ofShard) => hotKeyUsers.map(() => new HotKeys(ofShard)));
     this.keyAccessesOf = layout.each(shardCount, (ofShard) => new KeyAccesses(ofShard));
   }

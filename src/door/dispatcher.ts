@@ -19,6 +19,7 @@ import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
 import { Behind, type Deliveries } from './deliveries.ts';
+import type { DoorAudit } from './door-audit.ts';
 import type { Judge } from './judge/judge.ts';
 import { goesToShard, needsMainThread } from './judge/main-commands.ts';
 import { Outcome, type Verdict } from './judge/outcome.ts';
@@ -55,6 +56,7 @@ export class Dispatcher {
   readonly #parts: DispatcherParts;
   readonly #judge: Judge;
   readonly #send: Send;
+  #audit: DoorAudit | undefined;
 
   constructor(parts: DispatcherParts) {
     this.#parts = parts;
@@ -125,11 +127,13 @@ export class Dispatcher {
 
   #begin(session: Session, context?: number): void {
     session.modes.isMonitored = this.#parts.monitors.areSome;
+    this.#audit = this.#parts.services.audit;
     this.#send.begin(session, context);
   }
 
   #execute(session: Session, request: Request): void {
     const outcome = this.#judge.judge(session, request);
+    this.#audit?.note(session, request, outcome, this.#judge.verdict);
     if (outcome !== Outcome.shard) return this.#carryOut(session, request, outcome);
     const { shard } = this.#judge.verdict;
     if (this.#send.directlyOn(request, shard)) return this.#endOneCommand(session);

@@ -5,6 +5,7 @@ import type { AnyDoorCall } from '../commands/call/door-call.ts';
 import type { AnyDoorNode, Node } from '../commands/call/node.ts';
 import type { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
+import type { DoorAudit } from './door-audit.ts';
 
 /** The main thread, as a door in a thread of its own needs it. */
 export interface MainThread {
@@ -23,6 +24,8 @@ export interface DoorServices {
   readonly wholeNode?: Node | undefined;
   /** Undefined in the main thread's own door. */
   readonly main?: MainThread | undefined;
+  /** Undefined while there is no audit log. */
+  readonly audit?: DoorAudit | undefined;
   authenticationRequired(): boolean;
   onConnect(session: Session): void;
   onDisconnect(session: Session): void;

@@ -32,7 +32,7 @@ export interface Health {
   readonly problems: readonly Problem[];
 }
 
-export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'archive', 'tls', 'requests', 'incidents', 'shards'] as const;
+export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'archive', 'audit', 'tls', 'requests', 'incidents', 'shards'] as const;
 
 /** Problems that have another one as their cause, and so come behind the others of their level. */
 const symptoms = new Set(['slow-requests', 'slow-forwarding', 'doors-busy', 'shards-busy', 'main-thread-busy', 'not-examined']);

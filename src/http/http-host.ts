@@ -43,6 +43,8 @@ export interface HttpHost {
   readonly patternUsages: { look(): Promise<readonly PatternUsage[]> };
   readonly history: Pick<History, 'points'>;
   readonly events: Pick<Events, 'recent'>;
+  /** The events that name users and clients: flushes, CONFIG SET and their like. */
+  readonly changes: Pick<Events, 'recent'>;
   /** Opens a connection to the port for clients of a member of the cluster. Throws if there is no such member. */
   connectToMember(id: string): Socket;
 }

@@ -77,6 +77,7 @@ export class Functions implements FunctionRunner {
       const library = this.#examine(call.latin1(last), last > 2 ? [] : libraries);
       this.#keep(join(libraries, [library], true));
       logLibrary(call.effects, call.db, library.source);
+      call.host.noteChange?.(library.name);
       call.reply.bulkLatin1(library.name);
     });
   }
@@ -88,6 +89,7 @@ export class Functions implements FunctionRunner {
     return this.#change(call, () => {
       this.#keep(libraries.filter((library) => library.name !== name));
       logDelete(call.effects, call.db, name);
+      call.host.noteChange?.(name);
       call.reply.ok();
     });
   }
@@ -99,6 +101,7 @@ export class Functions implements FunctionRunner {
       this.#keep([]);
       this.#executor.functionState.json.reset();
       logFlush(call.effects, call.db);
+      call.host.noteChange?.();
       call.reply.ok();
     });
   }
@@ -118,6 +121,7 @@ export class Functions implements FunctionRunner {
       this.#keep(all);
       if (isFlush) logFlush(call.effects, call.db);
       for (const library of added) logLibrary(call.effects, call.db, library.source);
+      call.host.noteChange?.();
       call.reply.ok();
     });
   }

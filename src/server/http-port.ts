@@ -17,6 +17,7 @@ import { listenOrSkip } from '../socket/listen-error.ts';
 import { listenPlan, type PlannedPort } from '../socket/listen-plan.ts';
 import { openNodeSocket } from '../socket/node-connection.ts';
 import { tlsServerOptions } from '../socket/tls-settings.ts';
+import type { ChangeLog } from './audit/change-log.ts';
 import type { Host } from './host.ts';
 import { InternalClient } from './doors/internal-client.ts';
 import { LargeKeys } from './observe/large-keys.ts';
@@ -24,7 +25,8 @@ import { PatternUsages } from './observe/pattern-usages.ts';
 import type { Activity } from './observe/activity.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'order' | 'pool' | 'config' | 'clock' | 'door' | 'logger' | 'observer' | 'cluster' | 'keySurveys'>;
+type Surroundings = Pick<Host, 'order' | 'pool' | 'config' | 'clock' | 'door' | 'logger' | 'observer' | 'cluster' | 'keySurveys'> &
+  { readonly changes: ChangeLog };
 
 const eventPeriodMs = 1000;
 
@@ -117,7 +119,7 @@ export class HttpPort {
     const { HttpDoor: Door } = await import('../http/http-door.ts');
     const { config, logger, clock, door } = this.#host;
     return new Door({
-      config, logger, clock, door, access: this.#access, history: this.#history, events: this.#events,
+      config, logger, clock, door, access: this.#access, history: this.#history, events: this.#events, changes: this.#host.changes,
       activity: this.#activity, largeKeys: new LargeKeys(this.#host), patternUsages: new PatternUsages(this.#host),
       ask: (...commands) => this.#ask(commands), connectToMember: (id) => this.#connectToMember(id),
     });

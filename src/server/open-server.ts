@@ -94,6 +94,7 @@ export async function openServer(
   listenToBell(wire, node);
   followSettings(server, logger);
   services.guard.open(config);
+  await node.auditLog.open();
   const secrets = new SecretWatch(node, groupMembership);
   await groupMembership.recall();
   await limitClients(config, openFilesMax(), logger);
@@ -176,6 +177,8 @@ export async function openServer(
       { name: 'keep the place in replication', timeoutMs: 5000, run: () => replication.end.keep() },
       { name: 'close the connections', timeoutMs: 5000, run: async () => { await doors.ask('closeAll'); } },
       { name: 'end the front doors', timeoutMs: 5000, run: () => doors.stop() },
+      { name: 'log the last changes', timeoutMs: 100, run: () => node.changes.flush() },
+      { name: 'write the audit log', timeoutMs: 5000, run: () => node.auditLog.flush() },
     ],
   };
 }

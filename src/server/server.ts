@@ -24,6 +24,8 @@ import { Listeners } from '../socket/listeners.ts';
 import { cutOff } from '../socket/partition.ts';
 import type { Wire } from '../socket/wire/wire.ts';
 import { Activity } from './observe/activity.ts';
+import { AuditLog } from './audit/audit-log.ts';
+import { ChangeLog } from './audit/change-log.ts';
 import { CommandRecords } from './observe/command-records.ts';
 import { DoorThreads } from './doors/door-threads.ts';
 import { GroupMembership } from './group/group-membership.ts';
@@ -66,10 +68,15 @@ export interface ServerParts {
   readonly requestStop: (isForced: boolean) => Promise<boolean>;
 }
 
+interface AuditParts {
+  readonly auditLog: AuditLog;
+  readonly changes: ChangeLog;
+}
+
 /** The parts by which the process opens, tends and stops the node. */
 export interface Server {
   /** The node as its parts and its commands know it. */
-  readonly node: Host;
+  readonly node: Host & AuditParts;
   readonly services: Services;
   readonly activity: Activity;
   readonly membership: Membership;
@@ -84,7 +91,8 @@ export interface Server {
   readonly threads: ThreadKeeper;
 }
 
-type KnownNode = Host & ObservedNode & { readonly access: AccessControl; readonly membership: Membership; readonly replication: Replication };
+type KnownNode = Host & AuditParts & ObservedNode &
+  { readonly access: AccessControl; readonly membership: Membership; readonly replication: Replication };
 type LateParts = Pick<KnownNode,
   'door' | 'doors' | 'workers' | 'threads' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'indexes' | 'hotKeys' |
   'keyWindows' | 'keySurveys' | 'lostSlots' | 'group' | 'membership' | 'messages' | 'tracking' | 'activity'
@@ -132,6 +140,8 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     commandLogs: makeCommandLogs(values),
     due: { atMs: Infinity, act: () => undefined },
     disk: new DiskMonitor({ values, logs: pool.effectLogs, logControl, logger }),
+    auditLog: new AuditLog({ clock, config, logger, control }),
+    changes: new ChangeLog({ clock, logger }),
     hiddenDatabases: new OneAtATime(),
     connectionsReceived: 0,
     certificateEnds: new Map(),
@@ -187,6 +197,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
   });
   const indexes = new NodeIndexes(node);
   const door = new Door({ links, control, stats, clock, limits: services.requestLimits, services, soon, wire });
+  door.sessions.beforeForgetting = () => { if (control.audit.hasUnreadChanges) node.takeReports(); };
   door.sessions.defaultUser = node.access.defaultUser;
   if (values['cold-directory'] !== '') door.readFor(new ColdReads({ shards: pool.links, control, clock, kernel: wire }), (position) => doors.resume(position));
   const doors = new DoorThreads({ host: node, own: services, logger, wire, onReport: report, memberHosts: groupMembership.hosts });

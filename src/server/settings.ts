@@ -88,7 +88,7 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
   }));
   follow(['proto-max-bulk-len'], (values) => node.setting(Setting.maxBulkBytes, values['proto-max-bulk-len']));
   follow([
-    'notify-keyspace-events', 'tracking-table-max-keys', 'proto-max-bulk-len',
+    'notify-keyspace-events', 'tracking-table-max-keys', 'proto-max-bulk-len', 'audit-log',
     'connections-per-second-per-address', 'commands-per-second-per-address', 'commands-per-second-per-user', 'beyond-rates',
   ], () => node.setting(Setting.eventClasses, services.heedConfig()));
   follow(['loglevel'], (values) => logger.setLevel(values.loglevel));

@@ -31,6 +31,12 @@ export interface LargeCommand extends ReportedCommand {
   readonly bytes: number;
 }
 
+/** A command that has destroyed data in bulk or changed functions, which the server's log always tells. */
+export interface ChangeReport extends Pick<ReportedCommand, 'id' | 'connection'> {
+  readonly kind: 'change';
+  readonly details: readonly string[];
+}
+
 /** Copied of a command: beyond the defaults of slowlog-entry-max-argc and slowlog-entry-max-string-len. */
 const maxArguments = 128;
 const maxArgumentBytes = 1024;

@@ -54,6 +54,8 @@ export interface ShardParts {
   readonly onSlow: (call: Call, us: number) => void;
   /** Called for each command whose request or reply has reached the size from which on it is logged. */
   readonly onLarge?: (command: LargeCommand) => void;
+  /** Called for `CommandHost.noteChange`, if a client has sent the command. */
+  readonly onChange?: (call: Call, details: readonly string[]) => void;
   /** Called when a command met a defect of ours and the data is whole. Without it every defect ends the thread. */
   readonly onDefect?: (defect: Defect) => void;
 }

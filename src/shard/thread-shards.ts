@@ -4,7 +4,7 @@ import { Random } from '../base/random.ts';
 import { systemRandom } from '../base/system-random.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
-import { type LargeCommand, slowCommand, type SlowCommand } from './command-reports.ts';
+import { type ChangeReport, type LargeCommand, slowCommand, type SlowCommand } from './command-reports.ts';
 import type { Defect } from './defects.ts';
 import type { AttachedShards } from './shard-memory.ts';
 import type { ShardParts } from './shard-parts.ts';
@@ -14,7 +14,7 @@ import { tellOfUnreadable } from './shared-cold.ts';
 import { type StreamHandle, StreamOutput } from './stream-output.ts';
 import { ThreadTaps } from './thread-taps.ts';
 
-export type CommandReport = SlowCommand | LargeCommand | Defect | ScriptLine;
+export type CommandReport = SlowCommand | LargeCommand | ChangeReport | Defect | ScriptLine;
 
 interface WorkerHooks extends WorkerScripts {
   readonly readMail: () => void;
@@ -55,6 +55,10 @@ export class ThreadShards {
       stream: this.streams[index]!,
       stats: stats[index]!,
       onSlow: (call, us) => this.#onReport(slowCommand(call, us)),
+      onChange: ({ id, connection }, details) => {
+        control.audit.countUnreadChanges(1);
+        this.#onReport({ kind: 'change', id, connection, details });
+      },
       onLarge: this.#onReport,
       onDefect: this.#onReport,
     };

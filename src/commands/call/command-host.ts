@@ -44,6 +44,8 @@ export interface CommandHost {
   watchesChanged(): void;
   /** Tells the shard, at the end of a command that no client has called, that it does not count as a call. */
   noteUncalled(): void;
+  /** Has the server's log tell who has sent the command in hand, which is one of audit/changes.ts. It is absent while files are loaded. */
+  noteChange?(...details: readonly string[]): void;
   /** Keeps what commands change from replicas until it is called with false. */
   keepFromReplicas(isKept: boolean): void;
   readonly scripts: ScriptRunner;

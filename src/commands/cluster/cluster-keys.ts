@@ -53,6 +53,7 @@ export const flushSlot = shardRow('flushslot', {
     call.effects.beginTransaction();
     for (let db = 0; db < call.keyspaceOfSlot(slot).databaseCount; db++) removeAll(call, db, slot);
     call.effects.endTransaction();
+    call.host.noteChange?.(String(slot));
     return call.reply.ok();
   },
 });

@@ -40,6 +40,7 @@ export const flushdb = shardRow('flushdb', {
     call.control.settings[Setting.flushes]!++;
     call.effects.changeDatabases(true);
     call.effects.command(call.db, 'FLUSHDB', 0);
+    call.host.noteChange?.(`of database ${call.db}`);
     call.changes++;
     call.reply.ok();
   },
@@ -59,6 +60,7 @@ export const flushall = shardRow('flushall', {
     call.control.settings[Setting.flushes]!++;
     call.effects.changeDatabases(true);
     call.effects.command(call.db, 'FLUSHALL', 0);
+    call.host.noteChange?.();
     call.changes++;
     call.reply.ok();
   },
@@ -83,6 +85,7 @@ export const swapdb = shardRow('swapdb', {
     call.effects.command(call.db, 'SWAPDB', 2);
     call.effects.integer(first);
     call.effects.integer(second);
+    call.host.noteChange?.(`${first} ${second}`);
     call.changes++;
     call.reply.ok();
   },

@@ -1,5 +1,6 @@
 /** The options for access: passwords, users and protected commands. */
 import { int64Max, integer, oneOf, text, yesNo } from '../kinds.ts';
+import { wordList } from '../list-kinds.ts';
 import { atStart, foreign, groupWide } from './traits.ts';
 
 const whoMay = ['no', 'yes', 'local'] as const;
@@ -17,6 +18,8 @@ export const securityOptions = {
   'enable-module-command': oneOf('no', whoMay, atStart),
   aclfile: text('', atStart),
   'acllog-max-len': integer(128, 0, int64Max),
+  'audit-log': text('', { isProtected: true }),
+  'audit-commands': wordList(['+@admin', '-slowlog', '-latency', '+@keyspace', '-@read'], 'rules'),
   'acl-pubsub-default': oneOf('resetchannels', ['allchannels', 'resetchannels'], groupWide),
   'extended-redis-compatibility': yesNo(false, foreign('INFO and HELLO name their fields as Redis does')),
 };

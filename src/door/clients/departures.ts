@@ -42,7 +42,7 @@ export class Departures {
   /** Frees the position of a client that has gone, if shards have done with it. */
   look(session: Session): void {
     if (session.replies.owed > 0 || session.watchedShards.size > 0 || this.#sessions.get(session.index) !== session) return;
-    this.#sessions.delete(session.index);
     this.#onOver(session.index);
+    this.#sessions.delete(session.index);
   }
 }

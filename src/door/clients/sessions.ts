@@ -34,6 +34,8 @@ export class Sessions {
   readonly watchers = new Set<Session>();
   /** Called when `isClosed` has changed. */
   onChange: () => void = () => {};
+  /** Called before it is forgotten who is at a position, by which the reports of shards name their clients. */
+  beforeForgetting: () => void = () => {};
   readonly #common: Pick<SessionParts, 'limits' | 'events'>;
   readonly #control: Control;
   readonly #sessions: (Session | undefined)[] = [];
@@ -84,6 +86,7 @@ export class Sessions {
   }
 
   free(index: number): void {
+    this.beforeForgetting();
     this.#control.goneClients[index] = 0;
     this.#freeIndexes.push(index);
   }
@@ -146,6 +149,7 @@ export class Sessions {
   }
 
   forget(session: Session): void {
+    this.beforeForgetting();
     this.remove(session);
     this.noteGone(session);
     this.departures.add(session);

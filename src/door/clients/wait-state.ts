@@ -18,6 +18,8 @@ export class WaitState {
   calledAtBytes = -1;
   /** Whether monitors have been shown the command in hand. */
   isShown = false;
+  /** Whether the audit log has been told of it. */
+  isAudited = false;
   /** The client's wait for keys, or what is known of a command that may lead to one. */
   keys: KeyWait | undefined;
   /** A queue's worker sends the same blocking command again and again, so its copy and its timer serve the next wait too. */

@@ -45,6 +45,7 @@ const rights = {
   members: [['INFO']],
   clients: [['CLIENT', 'LIST']],
   keys: [['SCAN', '0'], ['MEMORY', 'USAGE', 'any key']],
+  changes: [['ACL', 'LOG']],
   cluster: [['CLUSTER', 'NODES']],
   migrations: [migrationsCommand],
   write: [['UNLINK', 'any key']],
@@ -52,7 +53,7 @@ const rights = {
 
 /** The node in one second. */
 interface Collected {
-  readonly parts: Readonly<Record<'figures' | 'latencies' | 'members', unknown>>;
+  readonly parts: Readonly<Record<'figures' | 'changes' | 'latencies' | 'members', unknown>>;
   readonly keys: KeyReport | null;
   /** This node, and the other members of its group. */
   readonly nodes: readonly NodeActivity[];
@@ -159,6 +160,7 @@ export class Collector {
     return {
       parts: {
         figures: { ...snapshot, savedSecondsAgo, events: this.#host.events.recent },
+        changes: this.#host.changes.recent,
         latencies: latenciesSince(now.buckets, before.buckets),
         members: group?.loads,
       },

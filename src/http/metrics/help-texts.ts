@@ -277,6 +277,9 @@ const tessera = textsOf('tessera_', `
   disk_free_bytes Room for the server on the file system of dir.
   disk_size_bytes Size of the file system of dir.
   config_save_points The number of rules in the directive save.
+  audit_written_lines_total Lines written to the audit log.
+  audit_lost_lines_total Lines of the audit log that were dropped because its disk was full or slow.
+  audit_failing 1 while the audit log cannot be written, or has lost lines within the last minute.
   pattern_keys Keys that match a pattern of metrics-key-patterns.
   pattern_bytes Memory of the keys that match a pattern of metrics-key-patterns.
   pattern_without_expiry_bytes Memory of the keys of a pattern that never expire.

@@ -85,6 +85,8 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
   [/^shard(\d+)$/, (metrics, shard, value) => addEach(metrics, 'tessera_shard', value, { shard })],
   [/^(sockets\d+|worker\d+|door)$/, (metrics, thread, value) => addEach(metrics, 'tessera_thread', value, { thread })],
   [/^running_(doors|workers)$/, (metrics, name, value) => metrics.add('gauge', `tessera_running_${name}`, numberOf(value))],
+  [/^(audit_\w+_lines)$/, (metrics, name, value) => metrics.add('counter', `tessera_${name}_total`, numberOf(value))],
+  [/^audit_status()$/, (metrics, _, value) => metrics.add('gauge', 'tessera_audit_failing', Number(value !== 'ok'))],
   [/^moved_clients()$/, (metrics, _, value) => metrics.add('counter', 'tessera_moved_clients_total', numberOf(value))],
   [/^mem_process_(.+)/, (metrics, part, value) => metrics.add('gauge', 'tessera_process_memory_bytes', numberOf(value), { part })],
   [/^(cold_keys|disk_stalled)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],

@@ -30,7 +30,7 @@ export function showOverview(frame) {
     errors: figures && drawErrors(figures.errors),
     hot: hot && drawHot(hot),
     large: keys && drawLarge(keys),
-    events: figures && drawEvents(figures.events),
+    events: figures && drawEvents([...figures.events, ...frame.changes ?? []].toSorted((a, b) => b.atMs - a.atMs)),
     slow: slow && drawSlow(slow),
     safety: figures && safetyOf(figures).map((sentence) => make('p', {}, sentence)),
   };

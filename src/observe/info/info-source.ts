@@ -116,6 +116,7 @@ export interface InfoSource {
     readonly throttle: { readonly connectionCount: number };
     readonly pause: { view(): { readonly reason: string; readonly holds: string; readonly leftMs: number } };
   };
+  readonly auditLog?: { fields(): readonly (readonly [name: string, value: string | number])[] };
   readonly keySurveys?: { readonly histograms: ReadonlyMap<number, readonly (readonly number[])[]> };
   readonly indexes?: { readonly cutResults: Incidents; infoFields(): [name: string, value: string | number][] };
   readonly workers?: { readonly startFailures: Incidents };

@@ -42,6 +42,10 @@ const sections: readonly Section[] = [
     fields: ({ replication }) => archiveFields(replication.archive!.figures()),
   },
   { title: 'TLS', names: ['tls'], isDefault: true, isThere: (context) => certificateFields(context).length > 0, fields: certificateFields },
+  {
+    title: 'Audit', names: ['audit'], isDefault: true, isThere: ({ source }) => source.config.values['audit-log'] !== '',
+    fields: ({ source }) => source.auditLog?.fields() ?? [],
+  },
   { title: 'CPU', names: ['cpu'], isDefault: true, fields: cpuFields },
   { title: 'Hotkeys', names: ['hotkeys'], isDefault: true, fields: hotKeyFields },
   { title: 'Modules', names: ['modules', 'module_list'], isDefault: true, fields: () => modules },

@@ -12,6 +12,7 @@ import { channelSlot } from '../../commands/pubsub/shard-channels.ts';
 import { CommandFlag } from '../../commands/table/row-facts.ts';
 import { flagsOf, fullNames } from '../../commands/table/table.ts';
 import type { Session } from '../../door/clients/session.ts';
+import { DoorAudit } from '../../door/door-audit.ts';
 import { canFree } from '../../eviction/freeing.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Message } from '../../messages/message.ts';
@@ -39,7 +40,7 @@ export interface DutyParts {
   readonly report: (report: SlowCommand | LargeCommand | DenialReport) => void;
   /** Takes a message that has not come through a shard to this set of other doors. */
   readonly passOn: (message: Message, doors: number) => void;
-  readonly guard: Omit<GuardParts, 'onDenial'>;
+  readonly guard: Omit<GuardParts, 'onDenial' | 'audit'>;
   readonly disconnectPrimary?: () => void;
 }
 
@@ -51,6 +52,7 @@ export abstract class DoorDuties {
   readonly forwarding: DoorForwarding;
   readonly figures: ClientFigures;
   readonly tasks: NodeTasks;
+  audit: DoorAudit | undefined;
   /** What has to forget a client that has gone. */
   protected readonly forgetters: ((session: Session) => void)[];
   readonly #node: DoorNode;
@@ -75,7 +77,7 @@ export abstract class DoorDuties {
     this.#report = report;
     this.#limits = new ClientLimits(node);
     this.#memory = new ClientMemory(node);
-    this.guard = new Guard(node, { ...guard, onDenial: (denial) => report({ kind: 'denial', denial }) });
+    this.guard = new Guard(node, { ...guard, audit: () => this.audit, onDenial: (denial) => report({ kind: 'denial', denial }) });
     this.node = new DoorView(node, news, this.guard.access);
     this.forwarding = new DoorForwarding(node, soon);
     this.figures = new ClientFigures(node, news);
@@ -90,7 +92,8 @@ export abstract class DoorDuties {
 
   /** Takes over the configuration. Returns the classes of keyspace events that shards have to tell. */
   heedConfig(): number {
-    const { door, config: { values } } = this.#node;
+    const { door, clock, pool, config: { values } } = this.#node;
+    this.audit = values['audit-log'] === '' ? undefined : this.audit ?? new DoorAudit(pool.control.audit, clock, values.databases);
     this.requestLimits.maxBulkBytes = values['proto-max-bulk-len'];
     door.throttle.rates = {
       connectionsPerAddress: values['connections-per-second-per-address'],

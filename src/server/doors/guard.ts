@@ -5,6 +5,7 @@
 import { resolve } from 'node:path';
 import { AccessControl, type AccessParts } from '../../acl/access-control.ts';
 import type { NewDenial } from '../../acl/denials.ts';
+import { Denial } from '../../acl/judge.ts';
 import type { Role } from '../../acl/role.ts';
 import { ordinaryUser, type User } from '../../acl/user.ts';
 import { UserLineError } from '../../acl/user-lines.ts';
@@ -17,6 +18,7 @@ import type { UserLine, WrittenUser } from '../../config/user-lines.ts';
 import { quoteReadably } from '../../base/words.ts';
 import { StartError } from '../../lifecycle/start-error.ts';
 import type { Session } from '../../door/clients/session.ts';
+import type { DoorAudit } from '../../door/door-audit.ts';
 import type { DoorNode } from './door-node.ts';
 
 /** What is needed of the node. */
@@ -30,6 +32,8 @@ export interface GuardParts {
   /** Whether the main thread has a command of the client, which may be the one that changes the rules. */
   readonly isCalling?: (session: Session) => boolean;
   readonly onDenial: (denial: NewDenial) => void;
+  /** Returns undefined while there is no audit log. */
+  readonly audit: () => DoorAudit | undefined;
 }
 
 /** An entry for ACL LOG on its way to the main thread. */
@@ -61,7 +65,12 @@ export class Guard {
       filePath: values.aclfile ? resolve(values.aclfile) : '',
       hasAllChannels: () => values['acl-pubsub-default'] === 'allchannels',
       onChange: (changed, gone, by) => this.#onChange(changed, gone, by),
-      onRefusal: (client, denial, object, user) => this.#note(client, reasons[denial]!, object, user),
+      onRefusal: (client, denial, object, user) => {
+        this.#note(client, reasons[denial]!, object, user);
+        if (denial !== Denial.none) parts.audit()?.refusal(client as Session, reasons[denial]![0], object);
+      },
+      // A name that is no user's may be a password.
+      onLogin: (client, user, isProved) => parts.audit()?.login(client as Session, isProved ? 'login' : 'login-failed', 'password', user?.name ?? ''),
       log: (text) => host.logger.warning(text),
       shared: parts.shared,
     });
@@ -94,6 +103,7 @@ export class Guard {
     const user = names.map((name) => this.access.find(name)).find((known) => known?.isOn === true);
     if (user === undefined) this.#note(client, wrongCertificate, '', names.at(-1)!);
     else client.authenticate(user);
+    this.#parts.audit()?.login(client as Session, user === undefined ? 'login-failed' : 'login', 'certificate', user?.name ?? names.at(-1)!);
   }
 
   #add({ kind, name, rules, place }: UserLine): void {

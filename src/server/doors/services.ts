@@ -1,10 +1,14 @@
 /** What the main thread's door asks of the rest of the node, and tells it. */
+import { isChange, namesOfChange } from '../../audit/changes.ts';
+import type { AnyDoorCall } from '../../commands/call/door-call.ts';
 import type { ShardCommand } from '../../commands/table/command.ts';
 import { rows } from '../../commands/table/table.ts';
+import { labelOf } from '../../door/clients/label.ts';
 import type { Session } from '../../door/clients/session.ts';
 import type { DoorServices } from '../../door/door-services.ts';
 import { SlotAnswer } from '../../door/slot-decision.ts';
 import type { Request } from '../../protocol/request.ts';
+import type { ChangeLog } from '../audit/change-log.ts';
 import { DoorDuties, type DutyParts } from './door-duties.ts';
 import { whenFreed } from '../freed-memory.ts';
 import type { Host } from '../host.ts';
@@ -14,6 +18,7 @@ import type { Replication } from '../replication/replication.ts';
 
 interface ServicesNode extends Host {
   readonly membership: Membership;
+  readonly changes: ChangeLog;
   readonly replication: Host['replication'] & Replication;
 }
 
@@ -30,6 +35,15 @@ export class Services extends DoorDuties implements DoorServices {
   override onConnect(session: Session): void {
     this.wholeNode.connectionsReceived++;
     super.onConnect(session);
+  }
+
+  override onDoorCommand(session: Session, call: AnyDoorCall, us: number): void {
+    if (isChange(call.id) && !call.failed && !session.who.isInternal) {
+      // What shards have done before comes first in the log.
+      this.wholeNode.takeReports();
+      this.wholeNode.changes.note(call.id, namesOfChange(call.id, { argc: call.argc, text: (i) => call.latin1(i) }), labelOf(session));
+    }
+    super.onDoorCommand(session, call, us);
   }
 
   endpointOf(session: Session, slot: number, answer: number): string {

@@ -97,6 +97,7 @@ export class StandIn extends Connection implements StandInLink {
     this.#state = 'idle';
     session.isListed = !wait.isAlone && (who.isReplica || who.isMember || session.reader !== undefined);
     if (session.isListed) return this.#post({ kind: 'done', client: this.#client, progress: this.output.follow() });
+    this.#parts.door.sessions.beforeForgetting();
     // The client may become another user, and then changes of this one do not concern it.
     session.authenticate(nodeItself);
     return this.#post({ kind: 'done', client: this.#client });

@@ -63,7 +63,7 @@ test('all viewers share what is asked, each gets the history once, and without o
   const replies: Record<string, unknown> = { INFO: Buffer.from('role:master'), ACL: Buffer.from('OK') };
   const activity = { atHand: () => asked.push('hot keys'), visibleTo: () => [{}] };
   const host = {
-    activity, largeKeys: { look: () => ({ largest: [] }) }, history: { points: [] }, events: { recent: [] }, door: { loading: false },
+    activity, largeKeys: { look: () => ({ largest: [] }) }, history: { points: [] }, events: { recent: [] }, changes: { recent: [] }, door: { loading: false },
     config: { values: { group: [], dir: '.', dbfilename: 'none.rdb' } }, clock: { now: () => Date.now(), uptimeMs: () => performance.now() },
     ask: async (...commands: string[][]) => {
       asked.push(...commands.map(([name]) => name!));
