@@ -7,6 +7,7 @@ import { flagsOf } from '../commands/table/table.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageReturn } from '../memory/page-return.ts';
+import { Compaction, type CompactionParts } from './compaction.ts';
 import { ExpiryCycle } from './expiry-cycle.ts';
 import { IndexUpkeep } from './index-upkeep.ts';
 import { Runner } from './runner.ts';
@@ -29,6 +30,7 @@ export interface DutiesParts {
   /** The worker executes on other shards too, in joint batches. */
   readonly shardAt: (index: number) => Shard;
   readonly clock: Clock;
+  readonly compactionRest: CompactionParts['rest'];
   /** Sends the main thread an answer or a report. */
   readonly post: (message: unknown) => void;
 }
@@ -65,7 +67,9 @@ export class ShardDuties {
   readonly #orders: ShardOrders;
   readonly #indexes: IndexUpkeep;
   readonly #pageReturn: PageReturn;
+  readonly #compaction: Compaction;
   readonly #runner: Runner;
+  #mustCompact = false;
   #secondsSinceShrink = 0;
   /** The shard's place in the sequence at the last pause, and when commands were last seen to have come behind it. */
   #seenPlace = 0;
@@ -82,6 +86,7 @@ export class ShardDuties {
     this.#clock = clock;
     this.#stats = stats[index]!;
     this.#pageReturn = new PageReturn(keyspace.arena);
+    this.#compaction = new Compaction(keyspace, { keyspaces, control, stats: this.#stats, clock, rest: parts.compactionRest });
     this.#indexes = new IndexUpkeep({ keyspace, control, clock });
     this.taps = new Taps(shards.taps, index, control, shards.streams[index]!);
     this.#orders = new ShardOrders(keyspace, effectLogs[index]!, this.taps, { keyspaces, own: index, stats: this.#stats, control, random: shards.random, flagsOf }, clock);
@@ -102,12 +107,13 @@ export class ShardDuties {
   /** Executes what is queued, and does a step of the other work. Returns after how many milliseconds there is more of that. */
   step(): number {
     const fromMs = this.#clock.now();
-    if (!this.hasWork() || !this.#runner.acquire(this.index)) return Infinity;
+    if (!this.hasWork()) return this.#compaction.restMs;
+    if (!this.#runner.acquire(this.index)) return Infinity;
     const hasToExpire = this.#expiry.isDue(expiryRestMs) && !this.#expire(fromMs);
     this.mustTend = this.#tend(fromMs) || hasToExpire;
     const pauses = this.taps.isSaving && !this.#keyspace.unlinked.hasAny;
     this.#runner.release(this.index);
-    if (!this.mustTend) return Infinity;
+    if (!this.mustTend) return this.#compaction.restMs;
     return pauses && this.#hasRecentCommands(fromMs) ? pauseMs : 0;
   }
 
@@ -115,6 +121,11 @@ export class ShardDuties {
     const { post } = this.#parts;
     if (order.order === 'ask-indexes') this.#indexes.ask(order.question, (result) => post({ kind: 'order', number: order.number, shard: this.index, result }));
     else post({ ...this.#orders.execute(order), shard: this.index });
+  }
+
+  /** Called ten times a second. */
+  tick(): void {
+    this.#mustCompact = this.#compaction.isNeeded;
   }
 
   /** A shard without indexes, and without memory to give back, is looked at only when its rings are due. */
@@ -131,7 +142,11 @@ export class ShardDuties {
     const { unlinked, waits, cold } = this.#keyspace;
     const { locks } = this.#control;
     return this.mustTend || this.taps.mayStep || unlinked.hasAny || waits.hasReady || cold !== undefined || this.#shard.eviction.isNeeded() ||
-      (locks.owners.isSettled && this.#indexes.hasNews) || locks.longCount(this.index, false) > 0;
+      (locks.owners.isSettled && this.#indexes.hasNews) || locks.longCount(this.index, false) > 0 || this.#isCompactionDue();
+  }
+
+  #isCompactionDue(): boolean {
+    return this.#mustCompact || this.#compaction.restMs === 0;
   }
 
   /** Does a step of all that is the worker's beside commands, after those that began at `fromMs`. Returns whether there is more. */
@@ -144,6 +159,8 @@ export class ShardDuties {
     // Those who wait have to know of keys whose time was over, or that were evicted.
     shard.serveWaiters();
     const walked = this.taps.step(this.#clock, fromMs);
+    if (this.#isCompactionDue()) this.#compaction.step();
+    this.#mustCompact = false;
     const returned = this.#pageReturn.step(fromMs);
     const tidied = this.#keyspace.cold !== undefined && shard.eviction.tidy();
     const hasToFree = this.#keyspace.unlinked.hasAny;

@@ -9,6 +9,7 @@ import { Clock } from '../base/clock.ts';
 import { LargeGarbage, noteGarbage, trimAllocator } from '../base/large-garbage.ts';
 import { type Loop, loopEnd, runLoop } from '../base/loop.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
+import { collectYoungGarbage } from '../base/young-garbage.ts';
 import type { Control } from '../channel/control.ts';
 import { publishHeap, watchGarbageCollection } from '../channel/gc-watch.ts';
 import type { BigRequest } from '../channel/records.ts';
@@ -53,6 +54,7 @@ export class ShardThread implements Loop {
   #tickMs = 0;
   #statisticsDueMs = Infinity;
   #isLeaving = false;
+  #hasServedSinceTick = false;
 
   constructor(task: ShardTask) {
     const clock = this.#clock;
@@ -75,7 +77,7 @@ export class ShardThread implements Loop {
     this.#control = control;
     this.#owners = control.locks.owners;
     this.#stats = attached.stats[task.index]!;
-    this.#parts = { attached, shards, shardAt, clock, post };
+    this.#parts = { attached, shards, shardAt, clock, post, compactionRest: { untilMs: 0 } };
     this.#duties = task.arenas.map(() => undefined);
     this.#dueMs = new Float64Array(task.shardCount).fill(Infinity);
     this.#isKept = new Uint8Array(task.shardCount);
@@ -124,6 +126,7 @@ export class ShardThread implements Loop {
     const owners = this.#owners;
     const duties = this.#dutiesOf(shard);
     this.#current = duties;
+    this.#hasServedSinceTick = true;
     owners.beginStep(this.#index, shard, fromMs);
     // The step may take long, and this worker may be the only one that was woken.
     for (let other = 0; other < this.#dueMs.length; other++) if (owners.isCalling(other) && owners.ownerOf(other) === noOwner) owners.call(other);
@@ -143,7 +146,13 @@ export class ShardThread implements Loop {
   #tick(nowMs: number): void {
     this.#tickMs = nextTickMs(this.#clock, periodMs);
     this.#mail.read(0);
-    for (let shard = 0; shard < this.#dueMs.length; shard++) if (this.#tends(shard, nowMs) && this.#duties[shard]?.hasWork() !== false) this.#dueMs[shard] = 0;
+    if (this.#hasServedSinceTick) collectYoungGarbage();
+    this.#hasServedSinceTick = false;
+    for (let shard = 0; shard < this.#dueMs.length; shard++) {
+      if (!this.#tends(shard, nowMs)) continue;
+      this.#duties[shard]?.tick();
+      if (this.#duties[shard]?.hasWork() !== false) this.#dueMs[shard] = 0;
+    }
   }
 
   /** Whether this worker looks at a shard without a call. It stands in for one whose step takes long. */

@@ -1,0 +1,147 @@
+/**
+ * Decides when a shard's memory is compacted, and how fast (`activedefrag`). A pass is one walk through all keys (keyspace/key-mover.ts). It
+ * begins when enough memory lies free between blocks, and goes on in short steps, whose share of a worker's time rises with that amount.
+ *
+ * Blocks that do not move can keep slabs sparse. So what a pass has failed to gain does not count for a long while.
+ *
+ *   root words 104 to 113, as float64    State
+ */
+import type { Clock } from '../base/clock.ts';
+import { type Control, Setting } from '../channel/control.ts';
+import { Counter, type ShardStats } from '../channel/shard-stats.ts';
+import { KeyMover } from '../keyspace/key-mover.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import type { Arena } from '../memory/arena.ts';
+import { BlockMover } from '../memory/block-mover.ts';
+
+const stateWord = 104;
+const State = {
+  /** What was fragmented when the pass began, the bytes of the slabs that it has freed, and the time of its steps. */
+  foundBytes: 0,
+  gainedBytes: 1,
+  spentMs: 2,
+  /** What the last pass has failed to gain, and the uptime until which that does not count. */
+  stuckBytes: 3,
+  stuckUntilMs: 4,
+} as const;
+
+/** A pass has failed if it gains less than this share of what it has found. */
+const gainedShareMin = 0.25;
+/** It is tried again after so many times its own duration, but no sooner than after `retryMsMin`. */
+const retryFactor = 1000;
+const retryMsMin = 30_000;
+/** A step that was preempted seems long. It counts as at most so much longer than planned. */
+const overrunMsMax = 1;
+
+export interface CompactionParts {
+  readonly keyspaces: readonly Keyspace[];
+  readonly control: Control;
+  readonly stats: ShardStats;
+  readonly clock: Pick<Clock, 'now' | 'uptimeMs'>;
+  /** The uptime until which the worker rests from compaction. All its shards share it. */
+  readonly rest: { untilMs: number };
+}
+
+export class Compaction {
+  readonly #parts: CompactionParts;
+  readonly #arena: Arena;
+  readonly #settings: Float64Array;
+  readonly #state: Float64Array;
+  readonly #blocks: BlockMover;
+  readonly #keys: KeyMover;
+
+  constructor(keyspace: Keyspace, parts: CompactionParts) {
+    const { arena } = keyspace;
+    const first = (arena.rootIndex + stateWord) / 2;
+    this.#parts = parts;
+    this.#arena = arena;
+    this.#settings = parts.control.settings;
+    this.#state = arena.f64.subarray(first, first + State.stuckUntilMs + 1);
+    this.#blocks = new BlockMover(arena);
+    this.#keys = new KeyMover(keyspace, this.#blocks);
+  }
+
+  /** Whether a pass is running or should begin. This can be asked without the lock. */
+  get isNeeded(): boolean {
+    return this.#isRunning() || this.#wantedPercent() > 0;
+  }
+
+  /** The time until the next step of the running pass; Infinity if there is none. This can be asked without the lock. */
+  get restMs(): number {
+    return this.#isRunning() ? Math.max(0, this.#parts.rest.untilMs - this.#parts.clock.uptimeMs()) : Infinity;
+  }
+
+  /** Begins a pass if one is needed, and does a step of it unless the worker rests. */
+  step(): void {
+    const { stats, clock, rest } = this.#parts;
+    // As in Redis, a pass does not slow down as it succeeds.
+    const wanted = Math.max(stats.get(Counter.defragPercent), this.#wantedPercent());
+    const percent = Math.min(wanted, Math.max(this.#settings[Setting.defragPercentMin]!, this.#settings[Setting.defragPercentMax]!));
+    if (percent === 0) return;
+    if (!this.#isRunning()) this.#begin();
+    stats.set(Counter.defragPercent, percent);
+    const fromMs = clock.uptimeMs();
+    if (fromMs < rest.untilMs) return;
+    const stepMs = this.#settings[Setting.defragStepUs]! / 1000;
+    const isOn = this.#settings[Setting.defrag] === 1;
+    const hasMore = isOn && this.#moveUntil(fromMs + stepMs);
+    const tookMs = Math.min(clock.uptimeMs() - fromMs, stepMs + overrunMsMax);
+    rest.untilMs = fromMs + (tookMs * 100) / percent;
+    this.#state[State.spentMs]! += tookMs;
+    if (!hasMore) this.#end(isOn);
+  }
+
+  #isRunning(): boolean {
+    return this.#parts.stats.get(Counter.defragPercent) > 0;
+  }
+
+  /** Returns the share of time that the present fragmentation calls for, or 0. */
+  #wantedPercent(): number {
+    const settings = this.#settings;
+    const { usedBytes, reservedBytes } = this.#arena;
+    const lower = settings[Setting.defragThresholdLower]!;
+    if (settings[Setting.defrag] !== 1 || (reservedBytes - usedBytes) * 100 <= usedBytes * lower) return 0;
+    const stuckBytes = this.#parts.clock.uptimeMs() < this.#state[State.stuckUntilMs]! ? this.#state[State.stuckBytes]! : 0;
+    const fragmentation = ((this.#arena.fragmentedBytes - stuckBytes) * 100) / usedBytes;
+    if (fragmentation <= lower) return 0;
+    if (this.#parts.keyspaces.reduce((sum, { arena }) => sum + arena.fragmentedBytes, 0) < settings[Setting.defragIgnoredBytes]!) return 0;
+    const urgency = Math.min(1, (fragmentation - lower) / Math.max(0, settings[Setting.defragThresholdUpper]! - lower));
+    const least = settings[Setting.defragPercentMin]!;
+    return Math.round(least + urgency * Math.max(0, settings[Setting.defragPercentMax]! - least));
+  }
+
+  #begin(): void {
+    this.#state[State.foundBytes] = this.#arena.fragmentedBytes;
+    this.#state[State.gainedBytes] = this.#state[State.spentMs] = 0;
+    this.#parts.stats.set(Counter.defragSinceMs, this.#parts.clock.now());
+    this.#keys.startOver();
+  }
+
+  /** Returns false if the pass is over. */
+  #moveUntil(endMs: number): boolean {
+    const { stats, clock } = this.#parts;
+    const { reservedBytes } = this.#arena;
+    // A pass leaves at most half the fragmentation at which the next one begins.
+    this.#blocks.denseShare = 1 / (1 + this.#settings[Setting.defragThresholdLower]! / 200);
+    let hasMore: boolean;
+    do {
+      hasMore = this.#keys.step();
+      stats.add(Counter.defragHits, this.#blocks.movedCount);
+      stats.add(Counter.defragMisses, this.#blocks.leftCount);
+      stats.add(Counter.defragKeyHits, this.#keys.movedCount);
+      stats.add(Counter.defragKeyMisses, this.#keys.leftCount);
+    } while (hasMore && clock.uptimeMs() < endMs);
+    this.#state[State.gainedBytes]! += reservedBytes - this.#arena.reservedBytes;
+    return hasMore;
+  }
+
+  #end(isComplete: boolean): void {
+    const { stats, clock } = this.#parts;
+    const state = this.#state;
+    const hasFailed = isComplete && state[State.gainedBytes]! < state[State.foundBytes]! * gainedShareMin;
+    state[State.stuckBytes] = hasFailed ? Math.min(state[State.foundBytes]!, this.#arena.fragmentedBytes) : 0;
+    state[State.stuckUntilMs] = clock.uptimeMs() + Math.max(retryMsMin, state[State.spentMs]! * retryFactor);
+    stats.set(Counter.defragPercent, 0);
+    stats.add(Counter.defragMs, Math.max(0, clock.now() - stats.get(Counter.defragSinceMs)));
+  }
+}
