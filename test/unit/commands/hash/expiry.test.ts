@@ -3,7 +3,6 @@
  * HPERSIST, HGETEX, HSETEX and HGETDEL on redis.io; the error texts are the ones of Redis 8.
  */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { decodeReply } from '../../../support/resp-reply.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
 
@@ -32,7 +31,7 @@ describe.each([['small', 0], ['large', 600]])('fields of a %s hash', (_, others)
     bench.run(['HSET', 'h', 'a', 'b', 'b', 'x', 'c', '7', '7', 'a']);
     for (const before of [['HLEN', 'h'], ['HEXPIRE', 'h', '100', 'FIELDS', '1', 'b']]) {
       bench.run(before);
-      expect(decodeReply(Buffer.from(bench.run(['HMGET', 'h', 'c', 'x', '7', 'b', 'b', 'a', '0', 'c'])))).toEqual(['7', null, 'a', 'x', 'x', 'b', null, '7']);
+      expect(bench.read(['HMGET', 'h', 'c', 'x', '7', 'b', 'b', 'a', '0', 'c'])).toEqual(['7', null, 'a', 'x', 'x', 'b', null, '7']);
     }
   });
 
