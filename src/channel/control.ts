@@ -56,8 +56,14 @@ export const Setting = {
   coldBytes: 12,
   /** 1 while nothing is evicted or refused for want of memory, since the node takes in data. Values go to disk all the same. */
   keepsAllKeys: 13,
-  /** 1 after DEBUG SET-ALL-COLD 1: all values go to disk before each command. */
+  /** 1 after DEBUG SET-ALL-COLD 1: all values are compressed, or go to disk, before each command. */
   allCold: 14,
+  /** The values of value-compression, value-compression-idle and value-compression-dictionary. */
+  valueCompression: 16,
+  compressionIdleSeconds: 17,
+  compressionDictionary: 18,
+  /** 1 with cold-directory, and once value-compression has been on. Until then no command has to ask its shard for cold values. */
+  mayHaveCold: 19,
   /** 1 if cluster-enabled is on. */
   clusterEnabled: 9,
   /** The value of hll-sparse-max-bytes, up to which HyperLogLogs stay sparse. */

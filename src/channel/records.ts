@@ -190,7 +190,7 @@ export function packContext(db: number, resp: 2 | 3, flags: number): number {
 
 export const contextDb = (context: number): number => context & 0xffff;
 export const contextResp = (context: number): 2 | 3 => ((context >> 16) & 15) as 2 | 3;
-export const contextFlags = (context: number): number => context >> 20;
+export const contextFlags = (context: number): number => context >>> 20;
 
 export const commandId = (head: number): number => head & 0xffff;
 export const commandArgc = (head: number): number => head >>> 16;

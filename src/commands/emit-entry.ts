@@ -7,6 +7,7 @@
  */
 import type { Effects } from '../effects/effects.ts';
 import { expiryOf, fieldExpiryFlag, isBlessed, keyLength, keyOffset, typeOf, valueLength, valueOffset, ValueType } from '../keyspace/entry.ts';
+import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { dumpValue } from '../persistence/rdb/value-codec.ts';
 import { emitBlessing } from './emit-blessing.ts';
@@ -24,7 +25,7 @@ const piecesAtLimit = 32;
 export function hasSeveralEffects(keyspace: Keyspace, entry: number): boolean {
   if (typeOf(keyspace.arena, entry) === ValueType.string) return false;
   // A copy or a payload may be larger than the value is here.
-  return hasExpiringElements(keyspace, entry) || keyspace.entryBytes(entry) > effectBytesMax(keyspace) / 4;
+  return hasExpiringElements(keyspace, entry) || expandedBytes(keyspace, entry) > effectBytesMax(keyspace) / 4;
 }
 
 export function emitEntry(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
@@ -73,7 +74,7 @@ function needsParts(keyspace: Keyspace, entry: number): boolean {
   const type = typeOf(keyspace.arena, entry);
   const isCollection = type === ValueType.list || type === ValueType.set || type === ValueType.hash || type === ValueType.zset;
   // The compact forms are one block.
-  return isCollection && keyspace.entryBytes(entry) > effectBytesMax(keyspace) && keyspace.kindOf(entry).blockCount(entry) > 1;
+  return isCollection && expandedBytes(keyspace, entry) > effectBytesMax(keyspace) && keyspace.kindOf(entry).blockCount(entry) > 1;
 }
 
 function emitPayload(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {

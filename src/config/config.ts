@@ -207,8 +207,8 @@ export class Config {
     }
     Object.assign(this.values, after);
     await this.#runHooks(changed, before, changes);
-    for (const name of changed) {
-      const reason = findOption(name)!.option.ignoredReason(this.values[name]);
+    for (const { found: { name, option } } of changes) {
+      const reason = option.ignoredReason(this.values[name]);
       if (reason !== undefined) this.onIgnored(ignoredText([name], reason, 'CONFIG SET'));
     }
   }

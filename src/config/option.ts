@@ -5,7 +5,7 @@
  * A value is parsed from the words after the directive. They come from a line of a file, or from a CONFIG SET value, which is one
  * word unless the option is variadic. `format` returns the text for CONFIG GET; two values are equal if their texts are.
  */
-export interface Option<Value> extends Required<Omit<Traits<Value>, 'check' | 'takesBytes' | 'adjust' | 'unused' | 'idle'>> {
+export interface Option<Value> extends Required<Omit<Traits<Value>, 'check' | 'takesBytes' | 'adjust' | 'unused' | 'idle' | 'defaultAsks'>> {
   readonly fallback: Value;
   /** Whether the option takes any number of words. CONFIG SET then splits its value at single blanks. */
   readonly variadic: boolean;
@@ -13,7 +13,7 @@ export interface Option<Value> extends Required<Omit<Traits<Value>, 'check' | 't
   readonly domain: string;
   /** The reason why setting the option changes nothing here, if that is so. */
   readonly unused: string | undefined;
-  /** Returns `unused` if `value` asks for something that is not done. The default asks for nothing. */
+  /** Returns `unused` if `value` asks for something that is not done. Mostly the default asks for nothing. */
   ignoredReason(value: Value): string | undefined;
   /** Parses a value. Throws OptionError with the reason in Redis's words. */
   parse(words: readonly string[], context: ParseContext<Value>): Value;
@@ -52,6 +52,8 @@ export interface Traits<Value> {
   readonly unused?: string;
   /** The value that asks for nothing, and so needs no warning. */
   readonly idle?: Value;
+  /** Whether the default saves memory or protects data in Redis and does not here, so that whoever sets it is warned too. */
+  readonly defaultAsks?: boolean;
   /** Returns the reason why a well-formed value is refused. */
   readonly check?: (value: Value) => string | undefined;
   /** Moves an accepted value to the nearest one that is used. */
@@ -111,7 +113,8 @@ export function defineOption<Value>(shape: Shape<Value>, traits: Traits<Value>):
     unused: traits.unused,
     ignoredReason(value) {
       const idleText = 'idle' in traits ? format(traits.idle!) : fallbackText;
-      return [fallbackText, idleText].includes(format(value)) ? undefined : traits.unused;
+      const quietTexts = traits.defaultAsks === true ? [idleText] : [fallbackText, idleText];
+      return quietTexts.includes(format(value)) ? undefined : traits.unused;
     },
     format,
     lineKey,

@@ -15,7 +15,7 @@ import type { Sender } from './shards/part-builder.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 
 /** The flags that need neither a worker nor a place among the client's messages. */
-const plainFlags = RequestFlag.noTouch | RequestFlag.mayWait | RequestFlag.silent;
+const plainFlags = RequestFlag.noTouch | RequestFlag.mayWait | RequestFlag.silent | RequestFlag.prefetched;
 const noShards: readonly number[] = [];
 
 export class DirectCommands {

@@ -1,10 +1,11 @@
 /**
  * Has values read from disk before the commands that need them are taken up, so that no shard waits for the disk and nothing is executed out of
- * order. It looks ahead through what a client has sent, and asks the shards of the keys. They have the door read what the system's page cache
- * lacks (shards/cold-reads.ts), all at once. The client waits meanwhile, and others go on.
+ * order. It looks ahead through what a client has sent, and looks the keys up. Where a value needs the disk or a shard is locked, it asks that
+ * shard, which has the door read what the page cache lacks (shards/cold-reads.ts), all at once. The client waits meanwhile, and others go on.
  *
  * Nothing depends on it but time: a value that is missing after all is read in place.
  */
+import { contextDb } from '../channel/records.ts';
 import { leavesValues } from '../commands/table/command.ts';
 import { arityOf, execId, flagsOf, lookupForClient, Place, placeOf } from '../commands/table/table.ts';
 import type { RequestLimits } from '../protocol/request-limits.ts';
@@ -42,11 +43,12 @@ export class Prefetch {
     const last = Math.min(end, start + lookedBytes);
     let hasAsked = false;
     parser.reset();
+    this.#parts.send.closeRun();
     // The parser would change the bytes of an inline command.
     for (let at = start; at < last && bytes[at] === asterisk && wait.prefetched < replies.window; at = parser.request.next) {
       if (parser.parseNext(bytes, at, last) !== ParseStatus.Complete) break;
       wait.prefetched++;
-      if (this.#ask()) hasAsked = true;
+      if (this.#ask(contextDb(session.context))) hasAsked = true;
     }
     parser.request.release();
     wait.isPrefetched = wait.prefetched > 0;
@@ -56,7 +58,7 @@ export class Prefetch {
   }
 
   /** Asks the shards of the parsed command. Returns false if none was asked. */
-  #ask(): boolean {
+  #ask(db: number): boolean {
     const { request } = this.#parser;
     const { links } = this.#parts;
     const id = lookupForClient(request.bytes, request.offset(0), request.length(0));
@@ -67,7 +69,8 @@ export class Prefetch {
     request.slot = this.#homes.slot;
     let hasAsked = false;
     for (const shard of this.#homes.shards) {
-      if (links.linkOf(shard).cold!.valueCount > 0 && this.#parts.send.fetch(request, shard) === Wait.nothing) hasAsked = true;
+      if (links.linkOf(shard).cold!.valueCount === 0 || links.direct?.areAtHand(request, this.#homes.keys, shard, db) === true) continue;
+      if (this.#parts.send.fetch(request, shard) === Wait.nothing) hasAsked = true;
     }
     return hasAsked;
   }

@@ -8,15 +8,15 @@ import type { ColdFiles } from '../cold/cold-files.ts';
 import type { ColdPlace, ColdRecord } from '../cold/cold-record.ts';
 import type { RecordOwners } from '../cold/segment-compaction.ts';
 import type { Random } from '../base/random.ts';
-import { idleMinutes } from '../keyspace/access-clock.ts';
-import { accessClock, isCold, readColdPlace, writeColdPlace } from '../keyspace/entry.ts';
+import { isOnDisk, readColdPlace, writeColdPlace } from '../keyspace/entry.ts';
 import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
 import { goCold, mayGoCold } from '../persistence/cold-values.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { Candidates, elsewhere } from './candidates.ts';
+import { CompressionShift } from './compression-shift.ts';
 import { EvictionDraw } from './eviction-draw.ts';
-import { type Outcome, type Peers, rankByFrequency, rankByLastUse, type Ranking, sampleSizeOf } from './ranking.ts';
+import { type Outcome, type Peers, type Ranking, rankOfValue, ranksValuesByFrequency, sampleSizeOf, wholeNode } from './ranking.ts';
 
 const [byLastUse, byFrequency] = [1, 2];
 /** The time after which the shard looks again if there was nothing to be had, and if the disk has refused a value. */
@@ -52,9 +52,8 @@ export class ColdShift implements Ranking {
     this.#candidates = new Candidates({ own: keyspace, control, random, peers }, this, draw);
   }
 
-  /** Where databases have policies of their own, the time of the last use is all that they share. */
   get kind(): number {
-    return this.#control.databaseLimits.end === 0 && this.#control.countsUses(0) ? byFrequency : byLastUse;
+    return ranksValuesByFrequency(this.#control) ? byFrequency : byLastUse;
   }
 
   get sampleSize(): number {
@@ -69,11 +68,7 @@ export class ColdShift implements Ranking {
   }
 
   rankOf(entry: number, db: number): number {
-    if (!mayGoCold(this.#keyspace, entry)) return Infinity;
-    const clock = accessClock(this.#keyspace.arena, entry);
-    if (this.kind === byFrequency) return rankByFrequency(clock, this.#nowMs, this.#control);
-    if (!this.#control.countsUses(db % this.#keyspace.databaseCount)) return rankByLastUse(clock, this.#nowMs);
-    return Math.floor(this.#nowMs / 1000) - idleMinutes(clock, this.#nowMs) * 60;
+    return mayGoCold(this.#keyspace, entry) ? rankOfValue(this.#control, this.#keyspace, entry, db, this.#nowMs) : Infinity;
   }
 
   /** Moves a value to disk or makes some room there, if the next one to go is in this shard. */
@@ -130,7 +125,7 @@ export class ColdShift implements Ranking {
       keyspace.scanSlot(db, slot, hash >>> 0, found);
       for (let i = 0; i < found.length; i++) {
         const entry = found.at(i);
-        if (!isCold(keyspace.arena, entry)) continue;
+        if (!isOnDisk(keyspace.arena, entry)) continue;
         const place = readColdPlace(keyspace.arena, entry, this.#place);
         if (place.segment === segment && place.offset === offset) return entry;
       }
@@ -140,15 +135,18 @@ export class ColdShift implements Ranking {
 }
 
 /**
- * Returns what is to be called after each key that a shard takes in from files: it has values go to disk while the shard has more than an
- * equal share of maxmemory.
+ * Returns what is to be called after each key that a shard takes in from files: it has values compressed, and then go to disk, while the
+ * shard has more than an equal share of maxmemory.
  */
 export function reliefWhileLoading(keyspace: Keyspace, control: Control, random: Random, clock: { now(): number }): () => void {
   const { cold, arena } = keyspace;
-  if (cold === undefined) return () => undefined;
-  const shift = new ColdShift(keyspace, cold, control, random);
+  const shift = cold && new ColdShift(keyspace, cold, control, random);
+  let compression: CompressionShift | undefined;
   return () => {
+    const compresses = control.settings[Setting.valueCompression] === 1;
+    if (shift === undefined && !compresses) return;
+    compression ??= new CompressionShift(keyspace, control, random, wholeNode);
     const shareBytes = (control.settings[Setting.maxmemory]! || Infinity) / control.shardCount;
-    while (arena.usedBytes > shareBytes && shift.step(clock.now()) === 'freed');
+    while (arena.usedBytes > shareBytes) if (!(compresses && compression.step(clock.now())) && shift?.step(clock.now()) !== 'freed') return;
   };
 }

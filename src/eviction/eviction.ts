@@ -6,10 +6,11 @@ import { select } from '../commands/connection/connection-state.ts';
 import { CommandFlag, type ShardCommand } from '../commands/table/command.ts';
 import { execId, flagsOf, rows } from '../commands/table/table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { Freeing, wholeNode } from './freeing.ts';
+import { Freeing } from './freeing.ts';
+import { IdleCompression } from './idle-compression.ts';
 import type { EvictionHost } from './key-evictor.ts';
 import { type KeeperParts, LimitKeeper } from './limit-keeper.ts';
-import type { Peers } from './ranking.ts';
+import { type Peers, wholeNode } from './ranking.ts';
 
 /** This is 1 for the commands that put a key into a database which an argument names. */
 const namesTarget = Uint8Array.from(rows, (row) => Number((row as ShardCommand).changesOtherDatabases === true));
@@ -95,9 +96,14 @@ export class Eviction {
   };
 
   #freeForNode(): boolean {
-    const { cold } = this.#parts.freeing;
-    if (cold !== undefined && this.#control.settings[Setting.allCold] === 1) cold.moveAll();
+    if (this.#control.settings[Setting.allCold] === 1) this.#makeAllCold();
     return this.#node.free();
+  }
+
+  #makeAllCold(): void {
+    const { control, own, clock, freeing } = this.#parts;
+    if (control.settings[Setting.valueCompression] === 1) new IdleCompression(own, control, clock).walkAll();
+    freeing.cold?.moveAll();
   }
 
   #keeperOf(db: number): LimitKeeper {

@@ -1,7 +1,7 @@
 /**
  * What a shard gives up when memory is wanted of one database or of the whole node. Values that are removed and wait for their memory to be
- * freed go first. For the node, values then go to disk where there is a place for them (cold-shift.ts). Last, keys are evicted.
- * No shard goes on to a later stage while another can still do an earlier one.
+ * freed go first, and next values are compressed (compression-shift.ts). For the node, values then go to disk where there is a place for them
+ * (cold-shift.ts). Last, keys are evicted. No shard goes on to a later stage while another can still do an earlier one.
  *
  * Ranks of different policies cannot be compared. So for the node a database is drawn, among those that can evict and by its bytes, and gives a
  * few keys by its own policy.
@@ -12,11 +12,10 @@ import { type Control, Setting } from '../channel/control.ts';
 import { commonBoard } from '../channel/rank-board.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ColdShift } from './cold-shift.ts';
+import { canCompress, CompressionShift, maySearch } from './compression-shift.ts';
 import { type EvictionHost, KeyEvictor } from './key-evictor.ts';
-import { isStuck, type Outcome, type Peers } from './ranking.ts';
+import { isStuck, type Outcome, type Peers, wholeNode } from './ranking.ts';
 
-/** In the place of a database, this stands for all of them. */
-export const wholeNode = -1;
 /** Blocks freed before the memory in use is added up again. */
 const blocksPerLook = 256;
 /** The mean number of keys that a database gives before another is drawn. */
@@ -33,6 +32,8 @@ export class Freeing {
   readonly #clock: Clock;
   /** By board, as far as they have been needed. Databases without a policy of their own share one. */
   readonly #evictors = new Map<number, KeyEvictor>();
+  /** By database, or `wholeNode`. */
+  readonly #compressions = new Map<number, CompressionShift>();
   #generation = 0;
   #mayEvict = false;
   #nowMs = 0;
@@ -53,6 +54,11 @@ export class Freeing {
     return untilMs !== 0 && untilMs > this.#clock.now();
   }
 
+  /** Whether values are compressed or go to disk, which they do also while keys are kept. */
+  movesValues(): boolean {
+    return this.cold !== undefined || this.#control.settings[Setting.valueCompression] === 1;
+  }
+
   /** Reads the clock and the settings for the calls that follow. Returns the time. */
   begin(): number {
     const { generation } = this.#control.databaseLimits;
@@ -64,6 +70,7 @@ export class Freeing {
 
   /** Whether a shard can give memory back. */
   isPossible(keyspace: Keyspace, db: number): boolean {
+    if (canCompress(this.#control, keyspace, db, this.#nowMs)) return true;
     if (db !== wholeNode) return keyspace.unlinked.hasAnyOf(db) || (this.#mayEvict && canEvict(this.#control.policyOf(db), keyspace, db));
     if (this.#mayEvict ? canFree(this.#control, keyspace) : keyspace.unlinked.hasAny) return true;
     if (keyspace.cold?.takesMore(this.#nowMs) !== true) return false;
@@ -71,13 +78,17 @@ export class Freeing {
     return false;
   }
 
-  /** Frees a part of what was removed, moves a value to disk, or evicts a key. Unless it `insists`, it asks no other shard. */
+  /** Frees a part of what was removed, compresses a value or moves it to disk, or evicts a key. Unless it `insists`, it asks no other shard. */
   step(db: number, insists: boolean): Outcome {
     const { unlinked } = this.#own;
     if (hasUnlinked(this.#own, db)) {
       if (db === wholeNode) unlinked.freeSome(blocksPerLook);
       else unlinked.freeSomeOf(db, blocksPerLook);
       return 'freed';
+    }
+    if (this.#control.settings[Setting.valueCompression] === 1) {
+      if (this.#compressionOf(db).step(this.#nowMs)) return 'freed';
+      if (!insists && this.#mayAnySearch(db)) return 'nothing';
     }
     if (insists && this.#askForLossless(db)) return 'asked';
     const outcome = db === wholeNode && this.cold !== undefined ? this.cold.step(this.#nowMs, insists) : 'nothing';
@@ -91,7 +102,8 @@ export class Freeing {
     const { keyspaces, askToFree } = this.#peers;
     let hasAsked = false;
     for (let shard = 0; shard < keyspaces.length; shard++) {
-      if (shard === this.#own.shard || !hasUnlinked(keyspaces[shard]!, db) || isStuck(this.#control, shard, this.#nowMs)) continue;
+      const mayHave = hasUnlinked(keyspaces[shard]!, db) || maySearch(this.#control, keyspaces[shard]!, db, this.#nowMs);
+      if (shard === this.#own.shard || !mayHave || isStuck(this.#control, shard, this.#nowMs)) continue;
       askToFree(shard);
       hasAsked = true;
     }
@@ -117,6 +129,15 @@ export class Freeing {
       if (bytes > 0 && this.#host.random.float() * sumBytes <= bytes) drawn = db;
     }
     return drawn;
+  }
+
+  #mayAnySearch(db: number): boolean {
+    return this.#peers.keyspaces.some((keyspace) => maySearch(this.#control, keyspace, db, this.#nowMs));
+  }
+
+  #compressionOf(db: number): CompressionShift {
+    if (!this.#compressions.has(db)) this.#compressions.set(db, new CompressionShift(this.#own, this.#control, this.#host.random, db));
+    return this.#compressions.get(db)!;
   }
 
   #evictorOf(db: number): KeyEvictor {

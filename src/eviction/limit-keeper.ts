@@ -12,8 +12,8 @@ import type { Clock } from '../base/clock.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import type { MemoryCeilings } from '../channel/memory-ceilings.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { type Freeing, wholeNode } from './freeing.ts';
-import type { Peers } from './ranking.ts';
+import type { Freeing } from './freeing.ts';
+import { type Peers, wholeNode } from './ranking.ts';
 
 /**
  * One of several shards frees a little more than it must, so that the next writes find room without a look at other shards: at most so many
@@ -62,7 +62,7 @@ export class LimitKeeper {
   /** Frees memory for a moment, if more is in use than allowed; false if there was nothing to do. */
   free(): boolean {
     const freeing = this.#freeing;
-    if (!this.isNeeded() || (freeing.cold === undefined && freeing.keepsKeys())) return false;
+    if (!this.isNeeded() || (!freeing.movesValues() && freeing.keepsKeys())) return false;
     const endMs = freeing.begin() + stepMs(this.#control.settings[Setting.evictionTenacity]!);
     const limitBytes = this.#limitBytes();
     let hasFreed = false;

@@ -1,6 +1,7 @@
 /** What eviction and cold values have in common: how keys are ranked, and what a shard knows of the others. */
 import { type Control, Setting } from '../channel/control.ts';
 import { frequencyOf, idleMinutes, idleSeconds } from '../keyspace/access-clock.ts';
+import { accessClock } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 
 /** An order in which keys go, or their values. */
@@ -30,6 +31,8 @@ export interface Peers {
 /** What has come of a step of freeing. With `asked` there is something to free, and its shards have been asked to. */
 export type Outcome = 'freed' | 'asked' | 'nothing';
 
+/** In the place of a database, this stands for all of them. */
+export const wholeNode = -1;
 /** Memory grows while shards wait for one that is in a slow command, so they do that only for so long. */
 const stuckAfterMs = 100;
 /** More samples at once gain nothing, and would have each write look at many keys. */
@@ -47,6 +50,18 @@ export function rankByLastUse(clock: number, nowMs: number): number {
 /** Of keys that are used equally often, the one that has been idle for longer comes first. */
 export function rankByFrequency(clock: number, nowMs: number, { settings }: Control): number {
   return frequencyOf(clock, nowMs, settings[Setting.lfuDecayMinutes]!) * 65_536 - idleMinutes(clock, nowMs);
+}
+
+/** Where databases have policies of their own, the time of the last use is all that their values share. */
+export function ranksValuesByFrequency(control: Control): boolean {
+  return control.databaseLimits.end === 0 && control.countsUses(0);
+}
+
+/** Returns the rank by which values are compressed, and go to disk. */
+export function rankOfValue(control: Control, { arena, databaseCount }: Keyspace, entry: number, db: number, nowMs: number): number {
+  const clock = accessClock(arena, entry);
+  if (ranksValuesByFrequency(control)) return rankByFrequency(clock, nowMs, control);
+  return control.countsUses(db % databaseCount) ? Math.floor(nowMs / 1000) - idleMinutes(clock, nowMs) * 60 : rankByLastUse(clock, nowMs);
 }
 
 /** Whether another shard is held by a slow command, or perhaps by a joint batch that waits for one. */

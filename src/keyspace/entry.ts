@@ -2,10 +2,10 @@
  * The record of one key in shard memory. It is a keyed record as table.ts wants it.
  *
  *   word 0   bits 0-15 key length (0xffff: long, see below), 16-18 header words, 19-22 type,
- *            23 value is on disk, 24-27 encoding, or the subtype of a module value, 28 has expiry, 29 value lives outside,
+ *            23 value is cold, 24-27 encoding, or the subtype of a module value, 28 has expiry, 29 value lives outside,
  *            30 fields that expire (hashes), 31 the expiry is this node's own affair (ownExpiryFlag)
  *   word 1   length of the inline value in bytes, the address of the value, or the first half of its place on disk
- *   word 2   bits 0-23 access clock (seconds, or LFU minutes and counter), 24 the key is blessed (blessings.ts), 25-31 free
+ *   word 2   bits 0-23 access clock (seconds, or LFU minutes and counter), 24 the key is blessed (blessings.ts), 25 incompressibleFlag, 26-31 free
  *  [word 3,4 expiry, low and high 32 bits of milliseconds since 1970]
  *  [last     key length, when long]
  *   key bytes, then the inline value bytes
@@ -14,6 +14,7 @@
  * other types live outside; what their blocks hold is their kind's affair (value-kind.ts).
  * A 16-byte key with a 3-byte value takes 32 bytes.
  *
+ * A cold value has to come back before it is used. If it also lives outside it is compressed (compressed-values.ts), and else on disk.
  * A value that is on disk (cold-values.ts) leaves its place there, whatever its type is: the second half stands like an inline value.
  *
  *   first half    bits 0-29 offset, 30-31 the lower bits of the segment
@@ -55,6 +56,8 @@ export const fieldExpiryFlag = 1 << 30;
 export const ownExpiryFlag = 1 << 31;
 /** Stands in word 2, which a key keeps when it gets another value: eviction passes over it. */
 export const blessedFlag = 1 << 24;
+/** Stands in word 2 until the value is written: it has not shrunk when it was to be compressed. */
+export const incompressibleFlag = 1 << 25;
 /** The flag that a key gets with an expiry: `ownExpiryFlag` while a thread executes what a client of a replica has sent, otherwise 0. */
 export const expiryOwner = { flag: 0 };
 export const valueHeaderBytes = 8;
@@ -70,7 +73,7 @@ export type NextExpiry = Int64 | 'keep' | 'none';
 /** Returns a copy of an entry that has room for an expiry. The value itself stays where it is if it lives outside. Throws ArenaFullError. */
 export function copyWithExpiryRoom(arena: Arena, entry: number): number {
   const keyBytes = keyLength(arena, entry);
-  const inlineBytes = isCold(arena, entry) ? coldPlaceBytes : (arena.i32[entry * 2]! & outsideFlag) !== 0 ? 0 : arena.i32[entry * 2 + 1]!;
+  const inlineBytes = isOnDisk(arena, entry) ? coldPlaceBytes : (arena.i32[entry * 2]! & outsideFlag) !== 0 ? 0 : arena.i32[entry * 2 + 1]!;
   const fresh = newEntry(arena, keyBytes, inlineBytes, 0);
   const { i32, u8 } = arena;
   i32[fresh * 2] = (i32[fresh * 2]! & sizeBits) | (i32[entry * 2]! & ~sizeBits);
@@ -110,7 +113,7 @@ export function keyOffset(arena: Arena, entry: number): number {
   return entry * 8 + ((arena.i32[entry * 2]! >>> 16) & 7) * 4;
 }
 
-/** Returns the type of a value in memory. For one on disk that is no type at all, so that nobody takes its place for the value. */
+/** Returns the type of a value in use. For a cold one that is no type at all, so that nobody takes its place for the value. */
 export function typeOf(arena: Arena, entry: number): number {
   const bits = arena.i32[entry * 2]! >>> typeShift;
   return (bits & 31) === ValueType.module ? bits & 0x1ff : bits & 31;
@@ -133,6 +136,14 @@ export function subtypeOf(type: number): number {
 
 export function isCold(arena: Arena, entry: number): boolean {
   return (arena.i32[entry * 2]! & coldFlag) !== 0;
+}
+
+export function isOnDisk(arena: Arena, entry: number): boolean {
+  return (arena.i32[entry * 2]! & (coldFlag | outsideFlag)) === coldFlag;
+}
+
+export function isCompressed(arena: Arena, entry: number): boolean {
+  return (arena.i32[entry * 2]! & (coldFlag | outsideFlag)) === (coldFlag | outsideFlag);
 }
 
 export function isBlessed(arena: Arena, entry: number): boolean {

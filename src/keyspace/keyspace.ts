@@ -8,7 +8,7 @@
 import { assert } from '../base/assert.ts';
 import { copyOf } from '../base/copy-bytes.ts';
 import type { Random } from '../base/random.ts';
-import { type ColdFiles, ColdReadError } from '../cold/cold-files.ts';
+import type { ColdFiles } from '../cold/cold-files.ts';
 import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
 import { AddressList } from '../structures/address-list.ts';
 import type { KeyHash } from '../structures/key-hash.ts';
@@ -19,9 +19,10 @@ import { Blessings } from './blessings.ts';
 import { ChangedKeys } from './changed-keys.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
 import { DueTimes } from './due-times.ts';
+import { CompressedValues } from './compressed-values.ts';
 import {
   copyWithExpiryRoom, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCold, keyLength, keyOffset, newEntry, type NextExpiry, outsideFlag,
-  ownExpiryFlag, readColdPlace, typeOf, typeOfKey, typeShift, ValueType, writeExpiry, writeKey,
+  incompressibleFlag, ownExpiryFlag, typeOf, typeOfKey, typeShift, ValueType, writeExpiry, writeKey,
 } from './entry.ts';
 import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
@@ -82,6 +83,7 @@ export class Keyspace {
   readonly ahead: LookAhead;
   /** Where the values are that are not in memory; undefined where all are. */
   readonly cold: ColdFiles | undefined;
+  readonly compressed: CompressedValues;
   /** Called with the key of a value that cannot be read from disk, and the reason. */
   onUnreadable: (key: Uint8Array, reason: string) => void = () => undefined;
   /** Called when a value names a key of another slot, which its commands use. */
@@ -99,6 +101,7 @@ export class Keyspace {
     this.databaseCount = databaseCount;
     this.limits = limits;
     this.cold = cold;
+    this.compressed = new CompressedValues(arena);
     this.strings = new Strings(this);
     this.lists = this.#kinds.add(ValueType.list, new Lists(arena, limits));
     this.sets = this.#kinds.add(ValueType.set, new Sets(arena, hash, limits));
@@ -108,7 +111,7 @@ export class Keyspace {
     this.streams = this.#kinds.add(ValueType.stream, new Streams(arena, limits));
     this.hashes = this.#kinds.add(ValueType.hash, new Hashes(arena, hash, limits));
     this.kept = this.#kinds.add(ValueType.gcra, new KeptValues(arena));
-    this.unlinked = new Unlinked(arena, this.table, this.#kinds, this.#roots, cold);
+    this.unlinked = new Unlinked(arena, this.table, this.#kinds, this.#roots, this);
     this.watches = new Watches(arena);
     this.changedKeys = new ChangedKeys(arena, this.table, hash);
     this.waits = new Waits(arena);
@@ -223,7 +226,7 @@ export class Keyspace {
     } else {
       replacement.replaced = typeOfKey(arena, old) === typeOfKey(arena, fresh) ? Replaced.sameType : Replaced.otherType;
       // How much a key is used does not begin anew with another value, and it stays blessed.
-      arena.i32[fresh * 2 + 2] = arena.i32[old * 2 + 2]!;
+      arena.i32[fresh * 2 + 2] = arena.i32[old * 2 + 2]! & ~incompressibleFlag;
       this.#roots.countFlags(db, slot, fresh, arena.i32[old * 2]!, arena.i32[fresh * 2]!);
       this.table.replace(this.#roots.of(db, slot), hash, old, fresh);
       this.ahead.forget(old);
@@ -327,8 +330,7 @@ export class Keyspace {
     const { arena } = this;
     const ownBytes = arena.capacityBytes(entry);
     const type = typeOf(arena, entry);
-    if (isCold(arena, entry)) return ownBytes;
-    if (type !== ValueType.string) return ownBytes + this.kindOf(entry).usedBytes(entry);
+    if (type !== ValueType.string && !isCold(arena, entry)) return ownBytes + this.kindOf(entry).usedBytes(entry);
     return (arena.i32[entry * 2]! & outsideFlag) === 0 ? ownBytes : ownBytes + arena.capacityBytes(arena.i32[entry * 2 + 1]!);
   }
 
@@ -345,18 +347,6 @@ export class Keyspace {
 
   kindOfType(type: number): ValueKind {
     return this.#kinds.of(type);
-  }
-
-  /** Returns a value that is on disk, as `writeValue` wrote it. It is valid until the next one is read. Throws ColdReadError. */
-  readCold(entry: number): Buffer {
-    const { arena } = this;
-    const [offset, length] = [keyOffset(arena, entry), keyLength(arena, entry)];
-    try {
-      return this.cold!.read(readColdPlace(arena, entry, { segment: 0, offset: 0, length: 0 }), this.#hash.hash(arena.u8, offset, length));
-    } catch (error) {
-      if (error instanceof ColdReadError) this.onUnreadable(copyOf(arena.u8, offset, offset + length), error.message);
-      throw error;
-    }
   }
 
   // Walks.

@@ -11,13 +11,14 @@
 import type { Arena } from '../memory/arena.ts';
 import { type BlockMover, moveEnd } from '../memory/block-mover.ts';
 import { ArenaFullError } from '../memory/arena.ts';
-import { countOf, isPlain, ListChunks, sizeOf } from '../structures/list-chunk.ts';
+import { bytesOf, countEqual, countOf, isCompressed, isPlain, ListChunks, sizeOf } from '../structures/list-chunk.ts';
 import { ListCursor } from '../structures/list-cursor.ts';
 import { EMPTY_LISTPACK_BYTES } from '../structures/listpack-reader.ts';
 import type { ListpackValue } from '../structures/listpack-value.ts';
 import { exceedsListpack, fillOf, fitsListpack } from '../structures/node-fill.ts';
 import { Quicklist } from '../structures/quicklist.ts';
 import { QuicklistChange } from '../structures/quicklist-change.ts';
+import { QuicklistDepth } from '../structures/quicklist-depth.ts';
 import { changeMark } from './change-mark.ts';
 import { encodingOf, setEncoding, setValueAddress, valueAddress } from './entry.ts';
 import type { ValueKind } from './value-kind.ts';
@@ -27,6 +28,8 @@ export const ListEncoding = { listpack: 0, quicklist: 1 } as const;
 
 /** The most elements of a list, as counts and weights are int32. */
 const ELEMENTS_MAX = 2 ** 31 - 1;
+/** An insertion splits or joins chunks up to so many away from its own. */
+const INSERTION_REACH = 3;
 const encodingNames: readonly string[] = ['listpack', 'quicklist'];
 
 export class Lists implements ValueKind {
@@ -37,6 +40,7 @@ export class Lists implements ValueKind {
   readonly #arena: Arena;
   readonly #limits: ValueLimits;
   readonly #change: QuicklistChange;
+  readonly #depth: QuicklistDepth;
 
   constructor(arena: Arena, limits: ValueLimits) {
     this.#arena = arena;
@@ -45,6 +49,7 @@ export class Lists implements ValueKind {
     this.quicklists = new Quicklist(arena, this.chunks);
     this.cursor = new ListCursor(arena, this.quicklists);
     this.#change = new QuicklistChange(arena, this.quicklists);
+    this.#depth = new QuicklistDepth(arena, this.quicklists, limits);
   }
 
   free(entry: number): void {
@@ -72,6 +77,21 @@ export class Lists implements ValueKind {
     const value = valueAddress(this.#arena, entry);
     if (value === 0) return 0;
     return this.#isQuicklist(entry) ? this.quicklists.usedBytes(value) : this.#arena.capacityBytes(value);
+  }
+
+  hasCompressed(entry: number): boolean {
+    return this.#isQuicklist(entry) && this.quicklists.hasCompressed(valueAddress(this.#arena, entry));
+  }
+
+  /** Returns about how much more the list would take without compression. O(chunks). */
+  savedBytes(entry: number): number {
+    if (!this.hasCompressed(entry)) return 0;
+    const arena = this.#arena;
+    let bytes = 0;
+    this.quicklists.each(valueAddress(arena, entry), (chunk) => {
+      if (isCompressed(arena.i32, chunk)) bytes += bytesOf(arena.i32, chunk) - arena.capacityBytes(chunk);
+    });
+    return bytes;
   }
 
   length(entry: number): number {
@@ -117,7 +137,8 @@ export class Lists implements ValueKind {
     changeMark.isSet = true;
     const chunk = valueAddress(this.#arena, entry);
     if (this.#isQuicklist(entry) || !this.#keepsChunk(entry, chunk, value)) {
-      this.quicklists.push(valueAddress(this.#arena, entry), isLeft, value);
+      const list = valueAddress(this.#arena, entry);
+      if (this.quicklists.push(list, isLeft, value)) this.#depth.compressBehindEnd(list, isLeft);
     } else {
       setValueAddress(this.#arena, entry, chunk === 0 ? this.chunks.create(value) : this.#pushInChunk(chunk, isLeft, value));
     }
@@ -144,11 +165,11 @@ export class Lists implements ValueKind {
     changeMark.isSet = true;
     const list = valueAddress(this.#arena, entry);
     if (this.#isQuicklist(entry)) {
-      const removed = this.quicklists.removeEqual(list, value, limit, fromTail);
+      const removed = this.#depth.removeEqual(list, value, limit, fromTail);
       if (this.quicklists.count(list) === 0) this.#clear(entry);
       return removed;
     }
-    const met = this.chunks.countEqual(list, value);
+    const met = countEqual(this.#arena, list, value);
     const taken = Math.min(met, limit);
     if (taken === this.length(entry)) this.#clear(entry);
     else if (taken > 0) setValueAddress(this.#arena, entry, this.chunks.removeEqual(list, value, fromTail ? met - taken : 0, taken));
@@ -160,7 +181,9 @@ export class Lists implements ValueKind {
     changeMark.isSet = true;
     const chunk = valueAddress(this.#arena, entry);
     if (this.#isQuicklist(entry) || !this.#keepsChunk(entry, chunk, value)) {
-      this.#change.insert(valueAddress(this.#arena, entry), index, isAfter, value);
+      const list = valueAddress(this.#arena, entry);
+      this.#change.insert(list, index, isAfter, value);
+      this.#depth.compressAround(list, index, INSERTION_REACH);
     } else {
       setValueAddress(this.#arena, entry, this.chunks.insert(chunk, index + Number(isAfter), value));
     }
@@ -170,8 +193,12 @@ export class Lists implements ValueKind {
   replace(entry: number, index: number, value: ListpackValue): void {
     changeMark.isSet = true;
     const list = valueAddress(this.#arena, entry);
-    if (this.#isQuicklist(entry)) this.#change.replace(list, index, value);
-    else setValueAddress(this.#arena, entry, this.chunks.replace(list, index, value));
+    if (this.#isQuicklist(entry)) {
+      this.#change.replace(list, index, value);
+      this.#depth.compress(list, index - 1, index + 2);
+    } else {
+      setValueAddress(this.#arena, entry, this.chunks.replace(list, index, value));
+    }
   }
 
   /**
@@ -186,7 +213,13 @@ export class Lists implements ValueKind {
     const chunk = this.quicklists.onlyChunk(list);
     if (chunk === 0 || isPlain(i32, chunk)) return;
     if (!fitsListpack(fillOf(this.#limits.listMaxListpackSize), sizeOf(i32, chunk), countOf(i32, chunk), hasShrunk)) return;
-    this.#become(entry, ListEncoding.listpack, this.quicklists.dissolve(list));
+    this.quicklists.locate(list, 0);
+    if (this.quicklists.tryExpand(list)) this.#become(entry, ListEncoding.listpack, this.quicklists.dissolve(list));
+  }
+
+  /** Compresses a list that was put together from chunks. */
+  compress(entry: number): void {
+    if (this.#isQuicklist(entry)) this.#depth.compress(valueAddress(this.#arena, entry), 0, ELEMENTS_MAX);
   }
 
   /** Gives an entry without a value an empty quicklist, for its chunks to be added. */

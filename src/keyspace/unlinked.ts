@@ -17,7 +17,8 @@ import { chargeTo, nobody, payer } from '../memory/payer.ts';
 import { AddressList } from '../structures/address-list.ts';
 import type { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
-import { coldFlag, outsideFlag, readColdPlace, setFreeingPosition, typeOf, ValueType } from './entry.ts';
+import type { CompressedValues } from './compressed-values.ts';
+import { coldFlag, isCompressed, outsideFlag, readColdPlace, setFreeingPosition, typeOf, valueAddress, ValueType } from './entry.ts';
 import type { Kinds } from './kinds.ts';
 import { rootWords, type SlotRoots } from './slot-roots.ts';
 
@@ -34,22 +35,27 @@ export const emptiedAtOnceBytesMax = 8 * 2 ** 20;
 const budgetOfAll = 65_536;
 const elsewhereFlags = outsideFlag | coldFlag;
 
+/** Where cold values are. */
+interface ColdStores {
+  readonly cold: ColdFiles | undefined;
+  readonly compressed: CompressedValues;
+}
+
 export class Unlinked {
   readonly #arena: Arena;
   readonly #table: Table;
   readonly #kinds: Kinds;
   readonly #roots: SlotRoots;
-  /** Where the values are that are not in memory; absent where all are. */
-  readonly #cold: ColdFiles | undefined;
+  readonly #stores: ColdStores;
   readonly #place: ColdPlace = { segment: 0, offset: 0, length: 0 };
   readonly #found = new AddressList();
 
-  constructor(arena: Arena, table: Table, kinds: Kinds, roots: SlotRoots, cold?: ColdFiles) {
+  constructor(arena: Arena, table: Table, kinds: Kinds, roots: SlotRoots, stores: ColdStores) {
     this.#arena = arena;
     this.#table = table;
     this.#kinds = kinds;
     this.#roots = roots;
-    this.#cold = cold;
+    this.#stores = stores;
   }
 
   /** Whether anything waits to be freed. */
@@ -96,7 +102,8 @@ export class Unlinked {
   }
 
   #freeCold(entry: number): true {
-    this.#cold!.release(readColdPlace(this.#arena, entry, this.#place));
+    if (isCompressed(this.#arena, entry)) this.#stores.compressed.free(valueAddress(this.#arena, entry));
+    else this.#stores.cold!.release(readColdPlace(this.#arena, entry, this.#place));
     this.#arena.free(entry, Purpose.entry);
     return true;
   }

@@ -30,6 +30,8 @@ export interface ValueKind {
   length(entry: number): number;
   /** Whether the value must not go to disk, since it is reached in other ways than by its key. */
   staysInMemory?(entry: number): boolean;
+  /** Whether idle values are compressed. They have to come back from RDB format exactly as they were. */
+  readonly isCompressible?: boolean;
   /** Returns the name that OBJECT ENCODING tells. */
   encodingName(entry: number): string;
   /**

@@ -6,6 +6,7 @@ export const valueLimits = {
   hashMaxListpackEntries: { directive: 'hash-max-listpack-entries', usual: 512 },
   hashMaxListpackValue: { directive: 'hash-max-listpack-value', usual: 64 },
   listMaxListpackSize: { directive: 'list-max-listpack-size', usual: -2 },
+  listCompressDepth: { directive: 'list-compress-depth', usual: 0 },
   setMaxIntsetEntries: { directive: 'set-max-intset-entries', usual: 512 },
   setMaxListpackEntries: { directive: 'set-max-listpack-entries', usual: 128 },
   setMaxListpackValue: { directive: 'set-max-listpack-value', usual: 64 },

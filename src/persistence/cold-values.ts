@@ -1,18 +1,21 @@
 /**
- * Moves whole values from a shard's memory to its files on disk and back. The key stays where it is, with its expiry, its type, and how
- * much it is used; nobody is told, since nothing has changed.
+ * Moves whole values from a shard's memory to its files on disk, and brings back those and compressed ones (compress-value.ts). The key stays
+ * where it is, with its expiry, its type, and how much it is used; nobody is told, since nothing has changed.
  */
 import {
-  coldFlag, coldPlaceBytes, expiryOf, expiryOwner, fieldExpiryFlag, isBlessed, isCold, keyLength, keyOffset, encodingOf, newEntry, outsideFlag,
-  ownExpiryFlag, setEncoding, sizeBits, typeOf, valueLength, ValueType, writeColdPlace, writeKey,
+  coldFlag, coldPlaceBytes, expiryOf, expiryOwner, fieldExpiryFlag, isBlessed, isCold, isCompressed, keyLength, keyOffset, encodingOf, newEntry,
+  outsideFlag, ownExpiryFlag, setEncoding, sizeBits, typeOf, typeOfKey, valueLength, ValueType, writeColdPlace, writeKey,
 } from '../keyspace/entry.ts';
 import { chargeTo } from '../keyspace/accounts.ts';
 import { changeMark, replacement } from '../keyspace/change-mark.ts';
+import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { ArenaFullError } from '../memory/arena.ts';
+import { readCold } from '../keyspace/read-cold.ts';
+import { type Arena, ArenaFullError } from '../memory/arena.ts';
 import { activeTimesOf, setActiveTimes, splitColdRecord, writeActiveTimes } from './rdb/active-times.ts';
+import { RdbReader } from './rdb/rdb-reader.ts';
 import { RdbWriter } from './rdb/rdb-writer.ts';
-import { restoreValue, writeValue } from './rdb/value-codec.ts';
+import { type RestoreTarget, restoreValue, writeValue } from './rdb/value-codec.ts';
 
 /** A smaller value frees too little memory, and a larger one keeps others waiting for too long when it comes back. */
 const [leastBytes, mostBytes] = [128, 4 * 2 ** 20];
@@ -29,10 +32,12 @@ let writer = new RdbWriter();
  */
 export function mayGoCold(keyspace: Keyspace, entry: number, fromBytes = leastBytes): boolean {
   const { arena } = keyspace;
+  if (isCompressed(arena, entry)) return !isBlessed(arena, entry);
   if ((arena.i32[entry * 2]! & (coldFlag | fieldExpiryFlag)) !== 0 || isBlessed(arena, entry)) return false;
   if (typeOf(arena, entry) === ValueType.string) return isWorthIt(valueLength(arena, entry), fromBytes);
   const kind = keyspace.kindOf(entry);
-  return kind.staysInMemory?.(entry) !== true && kind.blockCount(entry) <= mostBlocks && isWorthIt(kind.usedBytes(entry), fromBytes);
+  if (kind.staysInMemory?.(entry) === true || kind.blockCount(entry) > mostBlocks) return false;
+  return isWorthIt(expandedBytes(keyspace, entry) - arena.capacityBytes(entry), fromBytes);
 }
 
 function isWorthIt(bytes: number, fromBytes: number): boolean {
@@ -43,40 +48,56 @@ function isWorthIt(bytes: number, fromBytes: number): boolean {
 export function goCold(keyspace: Keyspace, db: number, slot: number, entry: number): boolean {
   const { arena } = keyspace;
   const cold = keyspace.cold!;
-  if (writer.bytes.length > keptBytes) writer = new RdbWriter();
-  writer.length = 0;
-  writeActiveTimes(writer, activeTimesOf(keyspace, entry));
-  writeValue(writer, keyspace, entry);
-  const keyBytes = keyLength(arena, entry);
-  const hash = keyspace.hashOf(arena.u8, keyOffset(arena, entry), keyBytes);
-  if (!cold.store(hash, slot, writer.view())) return false;
+  if (!cold.store(keyspace.hashOfEntry(entry), slot, coldRecordOf(keyspace, entry))) return false;
   let fresh: number;
   try {
-    fresh = unnoticed(db, () => newEntry(arena, keyBytes, coldPlaceBytes, expiryOf(arena, entry)));
+    fresh = unnoticed(db, () => newColdEntry(arena, entry, coldPlaceBytes));
   } catch (error) {
     if (!(error instanceof ArenaFullError)) throw error;
     cold.release(cold.place);
     return false;
   }
-  writeKey(arena, fresh, arena.u8, keyOffset(arena, entry), keyBytes);
-  const { i32 } = arena;
-  i32[fresh * 2] = (i32[fresh * 2]! & sizeBits) | (i32[entry * 2]! & ~(sizeBits | outsideFlag)) | coldFlag;
   writeColdPlace(arena, fresh, cold.place);
   unnoticed(db, () => keyspace.install(db, slot, entry, fresh));
   return true;
 }
 
-/** Brings a value back into memory if it is on disk. Returns its entry. Throws ColdReadError or ArenaFullError; nothing has changed then. */
+/** Returns a value as it is kept while it is cold. That is valid until the next call. */
+export function coldRecordOf(keyspace: Keyspace, entry: number): Buffer {
+  if (writer.bytes.length > keptBytes) writer = new RdbWriter();
+  writer.length = 0;
+  writeActiveTimes(writer, activeTimesOf(keyspace, entry));
+  writeValue(writer, keyspace, entry);
+  return writer.view();
+}
+
+/** Returns a cold entry for the key of another, in no table yet and without a value. Throws ArenaFullError. */
+export function newColdEntry(arena: Arena, entry: number, inlineBytes: number): number {
+  const keyBytes = keyLength(arena, entry);
+  const fresh = newEntry(arena, keyBytes, inlineBytes, expiryOf(arena, entry));
+  writeKey(arena, fresh, arena.u8, keyOffset(arena, entry), keyBytes);
+  const { i32 } = arena;
+  i32[fresh * 2] = (i32[fresh * 2]! & sizeBits) | (i32[entry * 2]! & ~(sizeBits | outsideFlag)) | coldFlag;
+  return fresh;
+}
+
+/** Brings a value back if it is compressed or on disk. Returns its entry. Throws ColdReadError or ArenaFullError; nothing has changed then. */
 export function comeBack(keyspace: Keyspace, db: number, slot: number, entry: number): number {
-  const { arena } = keyspace;
-  if (!isCold(arena, entry)) return entry;
-  const { times, value } = splitColdRecord(keyspace.readCold(entry));
+  return isCold(keyspace.arena, entry) ? bringBack(keyspace, db, slot, entry) : entry;
+}
+
+function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number): number {
+  const { arena, compressed } = keyspace;
+  const { times, value } = splitColdRecord(readCold(keyspace, entry));
+  const restore = isCompressed(arena, entry) && typeOfKey(arena, entry) === ValueType.hash ? restorePackedHash : restoreValue;
+  if (isCompressed(arena, entry)) compressed.addTo('decompressions', 1);
+  compressed.hasGrown = true;
   const encoding = encodingOf(arena, entry);
   const { flag } = expiryOwner;
   expiryOwner.flag = arena.i32[entry * 2]! & ownExpiryFlag;
   try {
     return unnoticed(db, () => {
-      const warm = restoreValue(value, {
+      const warm = restore(value, {
         keyspace, db, slot, key: arena.u8, keyAt: keyOffset(arena, entry), keyBytes: keyLength(arena, entry), expiry: expiryOf(arena, entry), old: entry,
       });
       // A string that was made by APPEND is told from others.
@@ -89,8 +110,21 @@ export function comeBack(keyspace: Keyspace, db: number, slot: number, entry: nu
   }
 }
 
+/** The listpack has never left memory, so it is not checked again. */
+function restorePackedHash(value: Uint8Array, { keyspace, db, slot, key, keyAt, keyBytes, expiry, old }: RestoreTarget): number {
+  const entry = keyspace.prepare(key, keyAt, keyBytes, ValueType.hash, expiry);
+  try {
+    keyspace.hashes.takeBack(entry, new RdbReader(value, 1, value.length - 1).string());
+  } catch (error) {
+    keyspace.discard(entry);
+    throw error;
+  }
+  keyspace.install(db, slot, old, entry);
+  return entry;
+}
+
 /** Does what is no change of a database's data, and leaves no trace of one. */
-function unnoticed<T>(db: number, action: () => T): T {
+export function unnoticed<T>(db: number, action: () => T): T {
   const { isSet } = changeMark;
   const { replaced } = replacement;
   const former = chargeTo(db);

@@ -43,6 +43,12 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
   };
   follow(['maxmemory'], ({ maxmemory }) => limitMemory(node, logger, maxmemory));
   follow(['maxmemory-cold'], (values) => node.setting(Setting.coldBytes, values['maxmemory-cold'] || Infinity));
+  follow(['value-compression', 'value-compression-idle', 'value-compression-dictionary'], (values) => {
+    if (values['value-compression']) node.setting(Setting.mayHaveCold, 1);
+    node.setting(Setting.compressionIdleSeconds, values['value-compression-idle']);
+    node.setting(Setting.compressionDictionary, Number(values['value-compression-dictionary']));
+    node.setting(Setting.valueCompression, Number(values['value-compression']));
+  });
   follow(['maxmemory-policy'], (values) => {
     const policy = values['maxmemory-policy'];
     node.setting(Setting.evictionPolicy, evictionPolicies.findIndex(({ name }) => name === policy));

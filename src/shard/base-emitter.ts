@@ -5,6 +5,7 @@ import type { Effects } from '../effects/effects.ts';
 import { emitEntry } from '../commands/emit-entry.ts';
 import { PartEmitter } from '../commands/part-emitter.ts';
 import { typeOf, ValueType } from '../keyspace/entry.ts';
+import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { commandsOfDefinitions, emitCommands } from '../persistence/rdb/index-definitions.ts';
 import { AddressList } from '../structures/address-list.ts';
@@ -38,7 +39,7 @@ export function emitKeyspace(keyspace: Keyspace, effects: Effects): void {
 /** Emits all that makes a key. */
 export function emitAtOnce(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
   const isString = typeOf(keyspace.arena, entry) === ValueType.string;
-  if (!hasParts(keyspace, entry) || (!isString && keyspace.entryBytes(entry) <= oneEffectBytesMax)) {
+  if (!hasParts(keyspace, entry) || (!isString && expandedBytes(keyspace, entry) <= oneEffectBytesMax)) {
     emitEntry(effects, db, keyspace, entry);
     return;
   }

@@ -7,15 +7,18 @@
  *
  * Effects stay in the logs. The caller has them written to the AOF, once for all commands of its turn.
  */
+import { keySlot } from '../base/crc16.ts';
 import { empty } from '../base/empty.ts';
 import type { Control } from '../channel/control.ts';
-import { contextDb } from '../channel/records.ts';
+import { contextDb, contextFlags, RequestFlag } from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { CommandFlag } from '../commands/table/command.ts';
+import type { KeyList } from '../commands/table/keys.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Request } from '../protocol/request.ts';
 import { mayServeWaiters } from './awaited-keys.ts';
+import { needsDisk } from './cold-work.ts';
 import { DirectCommand } from './direct-command.ts';
 import type { Runner } from './runner.ts';
 import type { ShardParts } from './shard-parts.ts';
@@ -70,6 +73,23 @@ export class DirectExecution {
     }
   }
 
+  /** Whether the keys that a request has in a shard need no read from disk. It is false too if the shard is locked. */
+  areAtHand(request: Request, keys: KeyList, shard: number, db: number): boolean {
+    if (!this.#lock(shard)) return false;
+    const keyspace = this.#shard.keyspaces[shard]!;
+    let areAtHand = true;
+    keyspace.arena.refresh();
+    for (let i = 0; i < keys.length && areAtHand; i++) {
+      const offset = request.offset(keys.at(i));
+      const length = request.length(keys.at(i));
+      const slot = i === 0 ? request.slot : keySlot(request.bytes, offset, length);
+      if (slot % keyspace.shardCount !== shard) continue;
+      areAtHand = !needsDisk(this.#control, keyspace, keyspace.find(db, slot, request.bytes, offset, length));
+    }
+    this.#unlockAll();
+    return areAtHand;
+  }
+
   #executeIfIdle(request: Request, shards: readonly number[], unsaved: readonly number[]): boolean {
     const { command } = this;
     const shard = this.#shard.moveTo(this.#parts[shards[0]!]!);
@@ -81,6 +101,7 @@ export class DirectExecution {
     const loggedCount = this.#locked.length;
     if (!this.#takeOverAll()) return false;
     shard.pointAt(request, shards, command.context);
+    this.bound.cold.isPrefetched = (contextFlags(command.context) & RequestFlag.prefetched) !== 0;
     if (!this.bound.admits(shard.call, shard.saveWork.of(shard.call)) || (writes && !this.#lockWaitersShards(request, shards))) return false;
     command.isLogged = isLogged;
     command.isMarked = isLogged && writes && loggedCount > 1;

@@ -5,6 +5,7 @@
 import { assert, assertsAll } from '../base/assert.ts';
 import { maxRingCommandBytes } from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
+import { Setting } from '../channel/control.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { Call } from '../commands/call/call.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
@@ -65,7 +66,6 @@ export class Executor {
   readonly #reply: ReplyWriter;
   readonly #stream: ReplyStream;
   readonly #accounting: Accounting;
-  readonly #hasCold: boolean;
 
   constructor(shard: ShardParts, parts: ExecutorParts) {
     this.#shard = shard;
@@ -74,7 +74,6 @@ export class Executor {
     this.#reply = parts.reply;
     this.#stream = parts.stream;
     this.#accounting = parts.accounting;
-    this.#hasCold = shard.keyspaces[shard.index]!.cold !== undefined;
   }
 
   /** Begins a run of commands. `isBig`: they are not in the ring, and may be large. */
@@ -160,12 +159,21 @@ export class Executor {
 
   /** Frees memory if that is due, and answers with an error what must not be executed. */
   #isAllowed(flags: number): boolean {
-    // Reads need memory where values come back from disk.
-    if ((flags & CommandFlag.readonly) === 0 || this.#hasCold) this.#parts.eviction().freeBefore(this.#call);
+    if ((flags & CommandFlag.readonly) === 0 || this.#takeGrowth()) this.#parts.eviction().freeBefore(this.#call);
     if (!this.#mayRefuse || (flags & CommandFlag.write) === 0) return true;
     const refusal = this.refusalOf(flags) || (this.#parts.eviction().fullDatabase(this.#call) < 0 ? '' : errors.oom);
     if (refusal !== '') this.#call.fail(refusal);
     return refusal === '';
+  }
+
+  /** Returns whether cold values have come back since the last call, by which reads take memory too. */
+  #takeGrowth(): boolean {
+    const { control: { settings }, keyspaces, index } = this.#shard;
+    if (settings[Setting.mayHaveCold] === 0) return false;
+    const { compressed } = keyspaces[index]!;
+    if (!compressed.hasGrown) return settings[Setting.allCold] === 1;
+    compressed.hasGrown = false;
+    return true;
   }
 
   #countRejected(): void {

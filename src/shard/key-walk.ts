@@ -8,9 +8,11 @@
 import type { EffectLog } from '../effects/effect-log.ts';
 import { endWalk, isWalkOver, PartWord, readWalk, setWalk, type TapOptions, type WalkPlace } from '../effects/tap.ts';
 import { fieldExpiryFlag, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
+import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partsEnd } from '../keyspace/value-parts.ts';
-import { mayGoCold } from '../persistence/cold-values.ts';
+import { ArenaFullError } from '../memory/arena.ts';
+import { comeBack, mayGoCold } from '../persistence/cold-values.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
@@ -107,7 +109,7 @@ export class KeyWalk {
 
   #writePart(): void {
     const { words } = this.#log;
-    const entry = this.#findOnly(words[PartWord.database]!, words[PartWord.slot]!, words[PartWord.hash]! >>> 0);
+    const entry = this.#findAgain(words[PartWord.database]!, words[PartWord.slot]!, words[PartWord.hash]! >>> 0);
     if (entry === 0) {
       this.#log.lose();
       return;
@@ -115,6 +117,17 @@ export class KeyWalk {
     const next = this.#output.writePart(words[PartWord.database]!, entry, words[PartWord.position]! >>> 0);
     words[PartWord.position] = next;
     if (next === partsEnd) words[PartWord.isWithin] = 0;
+  }
+
+  /** Returns the entry that is being written in parts, or 0. Its value may have been compressed since the last part. */
+  #findAgain(db: number, slot: number, hash: number): number {
+    const entry = this.#findOnly(db, slot, hash);
+    try {
+      return entry === 0 ? 0 : comeBack(this.#keyspace, db, slot, entry);
+    } catch (error) {
+      if (!(error instanceof ArenaFullError)) throw error;
+      return 0;
+    }
   }
 
   /** Returns the entry with a hash, or 0 if there is none or more than one. */
@@ -216,5 +229,5 @@ function isLarge(keyspace: Keyspace, entry: number): boolean {
   const kind = keyspace.kindOf(entry);
   // The compact forms are one block.
   const blockCount = kind.blockCount(entry);
-  return blockCount > wholeBlocksMax || (blockCount > 1 && kind.usedBytes(entry) > wholeBytesMax);
+  return blockCount > wholeBlocksMax || (blockCount > 1 && expandedBytes(keyspace, entry) > wholeBytesMax);
 }

@@ -4,6 +4,7 @@ import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
 import { mayWrite, type ShardCommand } from '../commands/table/command.ts';
 import { execId, flagsOf, Place, placeOf, rows } from '../commands/table/table.ts';
 import { expiryFlag, expiryMs, fieldExpiryFlag, isCold, typeOf, ValueType } from '../keyspace/entry.ts';
+import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
 import { keysOf } from './call-keys.ts';
@@ -60,7 +61,7 @@ export class SaveWork {
     if (entry === 0 || !(writes || mayExpire(keyspace, entry, call.nowMs)) || !this.#taps.needsKey(call, i)) return 0;
     if (isCold(keyspace.arena, entry)) return Infinity;
     const isMeasured = typeOf(keyspace.arena, entry) === ValueType.string || keyspace.kindOf(entry).blockCount(entry) <= measuredBlocks;
-    return isMeasured ? keyspace.entryBytes(entry) : Infinity;
+    return isMeasured ? expandedBytes(keyspace, entry) : Infinity;
   }
 }
 

@@ -5,6 +5,7 @@ import { type Control, Setting } from '../channel/control.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
+import { IdleCompression } from '../eviction/idle-compression.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageReturn } from '../memory/page-return.ts';
 import { Compaction, type CompactionParts } from './compaction.ts';
@@ -68,6 +69,7 @@ export class ShardDuties {
   readonly #indexes: IndexUpkeep;
   readonly #pageReturn: PageReturn;
   readonly #compaction: Compaction;
+  readonly #compression: IdleCompression;
   readonly #runner: Runner;
   #mustCompact = false;
   #secondsSinceShrink = 0;
@@ -90,6 +92,7 @@ export class ShardDuties {
     this.#indexes = new IndexUpkeep({ keyspace, control, clock });
     this.taps = new Taps(shards.taps, index, control, shards.streams[index]!);
     this.#orders = new ShardOrders(keyspace, effectLogs[index]!, this.taps, { keyspaces, own: index, stats: this.#stats, control, random: shards.random, flagsOf }, clock);
+    this.#compression = new IdleCompression(keyspace, control, clock);
     this.#runner = new Runner({ control, shardAt, own: index });
     this.#expiry = new ExpiryCycle(this.#shard.call, keyspace, control, this.#stats, clock);
   }
@@ -141,7 +144,8 @@ export class ShardDuties {
   #hasChores(): boolean {
     const { unlinked, waits, cold } = this.#keyspace;
     const { locks } = this.#control;
-    return this.mustTend || this.taps.mayStep || unlinked.hasAny || waits.hasReady || cold !== undefined || this.#shard.eviction.isNeeded() ||
+    if (this.#compression.isDue || (cold !== undefined && cold.fileBytes > cold.aliveBytes)) return true;
+    return this.mustTend || this.taps.mayStep || unlinked.hasAny || waits.hasReady || this.#shard.eviction.isNeeded() ||
       (locks.owners.isSettled && this.#indexes.hasNews) || locks.longCount(this.index, false) > 0 || this.#isCompactionDue();
   }
 
@@ -162,10 +166,11 @@ export class ShardDuties {
     if (this.#isCompactionDue()) this.#compaction.step();
     this.#mustCompact = false;
     const returned = this.#pageReturn.step(fromMs);
+    const compressed = this.#compression.step();
     const tidied = this.#keyspace.cold !== undefined && shard.eviction.tidy();
     const hasToFree = this.#keyspace.unlinked.hasAny;
     if (hasToFree) this.#freeUnlinked(fromMs);
-    return shard.long.goOn() || hasToFree || evicted || walked || returned || tidied || indexed;
+    return shard.long.goOn() || hasToFree || evicted || walked || returned || compressed || tidied || indexed;
   }
 
   #hasRecentCommands(nowMs: number): boolean {

@@ -2,6 +2,8 @@
 import type { Clock } from '../base/clock.ts';
 import { Control, Setting } from '../channel/control.ts';
 import { ShardStats } from '../channel/shard-stats.ts';
+import { Dictionaries } from '../cold/dictionaries.ts';
+import { DictionaryTrainer } from '../cold/dictionary-trainer.ts';
 import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
 import { renameForClients, rows } from '../commands/table/table.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
@@ -27,6 +29,7 @@ export interface ShardMemory {
   readonly stats: readonly SharedArrayBuffer[];
   /** Where values lie that are not in memory; absent where all are. */
   readonly cold: ColdPlaces | undefined;
+  readonly dictionaries: SharedArrayBuffer;
 }
 
 /** All shards, as one thread has attached to them. */
@@ -46,6 +49,8 @@ export function attachShards(memory: ShardMemory, clock: Clock): AttachedShards 
   const keyspaces = memory.arenas.map((arena, shard) =>
     new Keyspace(Arena.attach(arena), hash, { shard, shardCount, databaseCount }, limits, sharedCold(cold, shard, control, clock)));
   for (const keyspace of keyspaces) keyspace.onLinkAcrossSlots = () => { control.settings[Setting.linksCrossSlots] = 1; };
+  const trainer = new DictionaryTrainer(new Dictionaries(memory.dictionaries));
+  for (const { compressed } of keyspaces) compressed.trainer = trainer;
   const stats = memory.stats.map((buffer) => new ShardStats(buffer, rows.length, databaseCount));
   return { control, keyspaces, lanes, stats, effectLogs: EffectLog.attachAll(memory.effectLogs) };
 }

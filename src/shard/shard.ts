@@ -100,7 +100,7 @@ export class Shard {
     const use = new CommandUse(parts, call);
     const accounting = new Accounting(parts, call, use);
     const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, eviction: () => this.eviction });
-    const cold = this.#keyspace.cold === undefined ? undefined : new ColdKeys(call, this.#keyspace, control);
+    const cold = this.#keyspace.cold === undefined ? undefined : new ColdKeys(call, parts);
     const scripts = parts.scripts ?? scriptsOf(parts);
     for (const { watches } of keyspaces) watches.broken = control.brokenWatches;
 
@@ -136,7 +136,7 @@ export class Shard {
 
   /**
    * Makes this the object of another shard, between two parts. Under a light load each part is for another shard, whose own object would have
-   * left the processor's cache. It is not for workers, nor for shards with values on disk: those keep state here.
+   * left the processor's cache. It is not for workers, which keep state here.
    */
   moveTo({ index, lanes, stats, stream }: ShardParts): this {
     const parts = this.#parts;

@@ -25,6 +25,7 @@ const toldMax = 1000;
 
 export function sharedCold(places: ColdPlaces | undefined, shard: number, control: Control, clock: { now(): number }): ColdFiles | undefined {
   if (places === undefined) return undefined;
+  control.settings[Setting.mayHaveCold] = 1;
   const { files, reads } = places.shards[shard]!;
   return new ColdFiles({
     shard, directory: places.directory, buffer: files, ahead: new ReadQueue(reads, () => control.wakeDoor()), clock,

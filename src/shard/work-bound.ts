@@ -4,8 +4,9 @@
  *
  * A row says what its command does with small elements: a few steps for each argument, or as much as its `extent` or `weigh` tells. Two things can
  * make any command long, and are counted here: the bytes of large strings and elements, and fields whose time is over, which go when a command
- * meets their key. A shard knows whether it has either, so keys are looked up only where it does.
+ * meets their key. A shard knows whether it has either, so keys are looked up only where it does. Cold values add their own (cold-work.ts).
  */
+import { Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
 import { bytesPerElement, copiedBytesPerElement, elementsToRead, removedElement } from '../commands/call/extent.ts';
 import { Extent } from '../commands/call/extent-kinds.ts';
@@ -16,6 +17,7 @@ import { execId, extentOf, flagsOf, quickArgcOf, rows, singleKeyOf } from '../co
 import { fieldExpiryFlag, isCold, typeOf, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
+import { ColdWork, hasSlowValues } from './cold-work.ts';
 
 /** The most work that is short. It takes about as long as a thousand quick commands; to wake a worker and be woken by it takes some hundred. */
 const shortElements = 32_768;
@@ -46,10 +48,11 @@ export const isBoundedOf = Uint8Array.from(rows, (_, id) =>
 /** Whether the quick commands of a database take a few steps, whatever their keys are. */
 export function isPlain(keyspace: Keyspace, db: number): boolean {
   keyspace.arena.refresh();
-  return !keyspace.arena.hasLargeValues && keyspace.expiringFieldsCount(db) === 0;
+  return !keyspace.arena.hasLargeValues && keyspace.expiringFieldsCount(db) === 0 && !hasSlowValues(keyspace);
 }
 
 export class WorkBound {
+  readonly cold = new ColdWork();
   readonly #request = new Request();
   readonly #keys = new KeyList();
   #elements = 0;
@@ -60,6 +63,7 @@ export class WorkBound {
   /** Begins commands that are executed together. */
   begin(): void {
     this.#elements = this.#unseenBytes = this.#writtenBytes = 0;
+    this.cold.begin();
   }
 
   /** Adds the command that the call points at, and `further` elements. Returns whether all since `begin` are still short together. */
@@ -81,7 +85,8 @@ export class WorkBound {
     const isQuick = argc <= quickArgcOf[id]!;
     if (!isQuick && isBoundedOf[id] === 0) return Infinity;
     const ofBytes = Math.floor(call.spanBytes / (extentOf[id]! >= Extent.script ? bytesPerElement : argumentBytesPerElement));
-    return ofBytes + (isQuick ? 1 : argc * elementsOfArgument) + this.#ofValues(call, isQuick) + this.#ofNewBytes(call);
+    const ofCold = call.control.settings[Setting.mayHaveCold] === 0 ? 0 : this.cold.of(call);
+    return ofBytes + ofCold + (isQuick ? 1 : argc * elementsOfArgument) + this.#ofValues(call, isQuick) + this.#ofNewBytes(call);
   };
 
   /** Returns the work of copying large values that these commands write: for later ones among them, and for waiting clients. */

@@ -9,6 +9,7 @@
  * The elements are encoded as in a listpack (listpack-encoding.ts). With a header and an end byte, a chunk becomes a listpack,
  * whose size is returned by `sizeOf`. Unlike a listpack, a chunk grows and shrinks at either end without moving its elements. A
  * plain chunk (start 0) has one element unencoded, from byte 12 on. It is for large elements.
+ * Of a compressed chunk (compressed-chunk.ts) only the count and the size can be read here, and it can be copied whole and freed.
  *
  * Methods that change a chunk return its address. That is a new one if the block was too small or became much too large. After an
  * ArenaFullError everything is as before; removing never fails. A value that is written must not refer to bytes of the chunk that
@@ -20,15 +21,23 @@ import { Purpose, type Arena } from '../memory/arena.ts';
 import { backlengthBefore, backlengthBytes, elementBytesAt, elementEquals, encodedBytesOf, writeElement } from './listpack-encoding.ts';
 import type { ListpackValue } from './listpack-value.ts';
 
-const COUNT = 0;
-const BYTES = 1;
-const START = 2;
-const HEADER_BYTES = 12;
+export const COUNT = 0;
+export const BYTES = 1;
+export const START = 2;
+export const HEADER_BYTES = 12;
+/** What a compressed chunk has in the place of its start. */
+export const CompressedStart = { packed: -1, plain: -2 } as const;
 const LEAST_BLOCK_BYTES = 16;
 /** The number of bytes that the header and the end of a listpack take. */
 const LISTPACK_OVERHEAD_BYTES = 7;
 /** The number of bytes up to which a loop is faster than the native call. */
 const LOOP_LIMIT_BYTES = 32;
+
+/** An arena, or the copy of a compressed chunk. */
+export interface ChunkMemory {
+  readonly i32: Int32Array;
+  readonly u8: Uint8Array;
+}
 
 /** The number of elements. */
 export function countOf(i32: Int32Array, chunk: number): number {
@@ -41,7 +50,11 @@ export function bytesOf(i32: Int32Array, chunk: number): number {
 }
 
 export function isPlain(i32: Int32Array, chunk: number): boolean {
-  return i32[chunk * 2 + START] === 0;
+  return i32[chunk * 2 + START] === 0 || i32[chunk * 2 + START] === CompressedStart.plain;
+}
+
+export function isCompressed(i32: Int32Array, chunk: number): boolean {
+  return i32[chunk * 2 + START]! < 0;
 }
 
 /** Returns the size that the elements would have as a listpack, or that of a plain chunk's element. */
@@ -87,6 +100,15 @@ export function plainEquals(i32: Int32Array, u8: Uint8Array, chunk: number, valu
   return Buffer.prototype.compare.call(u8, value.bytes, value.offset, value.offset + value.length, start, start + value.length) === 0;
 }
 
+/** Returns how many elements equal the value, which was given as text. */
+export function countEqual({ i32, u8 }: ChunkMemory, chunk: number, value: ListpackValue): number {
+  if (isPlain(i32, chunk)) return Number(plainEquals(i32, u8, chunk, value));
+  const end = endOf(i32, chunk);
+  let count = 0;
+  for (let at = startOf(i32, chunk); at < end; at += elementBytesAt(u8, at)) if (elementEquals(u8, at, value)) count++;
+  return count;
+}
+
 export class ListChunks {
   readonly #arena: Arena;
 
@@ -119,7 +141,13 @@ export class ListChunks {
   }
 
   /** Copies a chunk of this or of another arena. */
-  copyFrom({ i32, u8 }: Arena, chunk: number): number {
+  copyFrom(from: Arena, chunk: number): number {
+    const { i32, u8 } = from;
+    if (isCompressed(i32, chunk)) {
+      const block = this.#arena.alloc(from.capacityBytes(chunk), Purpose.value);
+      copyBytes(this.#arena.u8, block * 8, u8, chunk * 8, from.capacityBytes(chunk));
+      return block;
+    }
     const copy = this.fromBytes(u8, startOf(i32, chunk), bytesOf(i32, chunk), countOf(i32, chunk));
     if (isPlain(i32, chunk)) this.#arena.i32[copy * 2 + START] = 0;
     return copy;
@@ -171,16 +199,6 @@ export class ListChunks {
     const moved = this.#splice(chunk, offset, bytes, 0);
     this.#arena.i32[moved * 2 + COUNT]! -= n;
     return moved;
-  }
-
-  /** Returns how many elements equal the value, which was given as text. */
-  countEqual(chunk: number, value: ListpackValue): number {
-    const { i32, u8 } = this.#arena;
-    if (isPlain(i32, chunk)) return Number(plainEquals(i32, u8, chunk, value));
-    const end = endOf(i32, chunk);
-    let count = 0;
-    for (let at = startOf(i32, chunk); at < end; at += elementBytesAt(u8, at)) if (elementEquals(u8, at, value)) count++;
-    return count;
   }
 
   /**

@@ -29,6 +29,7 @@ export class QuicklistChange {
     const fill = lists.fill(list);
     const bytes = value.byteLength();
     lists.locate(list, index);
+    lists.expand(list);
     const { chunk, first, size } = lists;
     const position = index - first + Number(isAfter);
     const isAtEdge = position === 0 || position === size;
@@ -47,6 +48,7 @@ export class QuicklistChange {
     const lists = this.#lists;
     const bytes = value.byteLength();
     lists.locate(list, index);
+    lists.expand(list);
     const { chunk, size } = lists;
     const { i32 } = this.#arena;
     const offset = index - lists.first;
@@ -88,8 +90,9 @@ export class QuicklistChange {
     const lists = this.#lists;
     if (index < 0 || index >= lists.count(list)) return false;
     lists.locate(list, index);
+    if (!lists.admits(lists.chunk, lists.fill(list), bytes)) return false;
+    lists.expand(list);
     const { chunks, chunk } = lists;
-    if (!lists.admits(chunk, lists.fill(list), bytes)) return false;
     lists.changeChunk(list, isAfter ? chunks.prepend(chunk, value) : chunks.append(chunk, value));
     return true;
   }
@@ -174,7 +177,11 @@ export class QuicklistChange {
     if (isPlain(i32, first) || isPlain(i32, second)) return;
     const [size, count] = [sizeOf(i32, first) + sizeOf(i32, second), countOf(i32, first) + countOf(i32, second)];
     if (!allowsMerge(lists.fill(list), size, count)) return;
-    const whole = lists.chunks.tryConcat(first, second);
+    lists.locate(list, position);
+    if (!lists.tryExpand(list)) return;
+    const expanded = lists.chunk;
+    lists.locate(list, position - 1);
+    const whole = lists.tryExpand(list) ? lists.chunks.tryConcat(lists.chunk, expanded) : 0;
     if (whole === 0) return;
     lists.changeChunk(list, whole);
     lists.locate(list, lists.first + lists.size);

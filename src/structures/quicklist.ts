@@ -8,6 +8,8 @@
  *     │         │        │        │        │ a weighted sequence's root        │
  *     └─────────┴────────┴────────┴────────┴─────────────────┴─────────────────┘
  *
+ * A last word is 1 once the list has had a compressed chunk (quicklist-depth.ts).
+ *
  * Both ends can be reached directly, so pushing and popping are O(1); an index is found in O(log chunks). A list of one chunk has
  * no tail, and an empty one has no head. No chunk is ever empty. Nodes begin and end in the same places as in Redis
  * (node-fill.ts).
@@ -16,9 +18,10 @@
  * ArenaFullError everything is as before; removing never fails.
  */
 import { assert } from '../base/assert.ts';
-import { Purpose, type Arena } from '../memory/arena.ts';
+import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
 import type { BlockMover } from '../memory/block-mover.ts';
-import { countOf, isPlain, ListChunks, sizeOf } from './list-chunk.ts';
+import { compressChunk, expandChunk, trimChunk } from './compressed-chunk.ts';
+import { countEqual, countOf, isCompressed, isPlain, ListChunks, sizeOf } from './list-chunk.ts';
 import type { ListpackValue } from './listpack-value.ts';
 import { allowsInsert, fillOf, isLarge } from './node-fill.ts';
 import { WeightedSequence } from './weighted-sequence.ts';
@@ -28,7 +31,8 @@ const HEAD = 1;
 const TAIL = 2;
 const FILL = 3;
 const BETWEEN = 4;
-const LIST_BYTES = 24;
+const HAS_COMPRESSED = 6;
+const LIST_BYTES = 28;
 
 export class Quicklist {
   readonly chunks: ListChunks;
@@ -56,6 +60,7 @@ export class Quicklist {
     i32[at + FILL] = fillOf(fill);
     i32[at + BETWEEN] = 0;
     i32[at + BETWEEN + 1] = 0;
+    i32[at + HAS_COMPRESSED] = 0;
     return list;
   }
 
@@ -108,6 +113,11 @@ export class Quicklist {
     return this.#arena.i32[list * 2 + FILL]!;
   }
 
+  /** Whether some chunks may be compressed. */
+  hasCompressed(list: number): boolean {
+    return this.#arena.i32[list * 2 + HAS_COMPRESSED] === 1;
+  }
+
   /** The only chunk, or 0 when there are more or none. */
   onlyChunk(list: number): number {
     return this.#arena.i32[list * 2 + TAIL] === 0 ? this.#arena.i32[list * 2 + HEAD]! : 0;
@@ -151,22 +161,27 @@ export class Quicklist {
     }
   }
 
-  /** Adds an element at an end. */
-  push(list: number, isLeft: boolean, value: ListpackValue): void {
+  /** Adds an element at an end. Returns whether it has begun a chunk. */
+  push(list: number, isLeft: boolean, value: ListpackValue): boolean {
     const { i32 } = this.#arena;
     const at = list * 2;
     const fill = i32[at + FILL]!;
     const bytes = value.length >= 0 ? value.length : value.byteLength();
     const end = isLeft || i32[at + TAIL] === 0 ? HEAD : TAIL;
-    const chunk = i32[at + end]!;
+    let chunk = i32[at + end]!;
     if (chunk === 0 || !this.admits(chunk, fill, bytes)) {
       const fresh = isLarge(fill, bytes) ? this.chunks.createPlain(value) : this.chunks.create(value);
       this.addChunk(list, isLeft ? 0 : this.count(list), fresh);
-      return;
+      return true;
+    }
+    if (isCompressed(i32, chunk)) {
+      this.locate(list, isLeft ? 0 : this.count(list) - 1);
+      chunk = this.expand(list);
     }
     const grown = isLeft ? this.chunks.prepend(chunk, value) : this.chunks.append(chunk, value);
     this.#arena.i32[at + end] = grown;
     this.#arena.i32[at + COUNT]! += 1;
+    return false;
   }
 
   /** Removes `n` elements from `index` on. There must be that many. */
@@ -177,21 +192,22 @@ export class Quicklist {
       const offset = index - this.first;
       const taken = Math.min(left, this.size - offset);
       if (taken === this.size) this.dropChunk(list);
-      else this.changeChunk(list, this.chunks.remove(this.chunk, offset, taken));
+      else if (this.tryExpand(list)) this.changeChunk(list, this.chunks.remove(this.chunk, offset, taken));
+      else this.changeChunk(list, trimChunk(this.#arena, this.chunk, offset, taken));
       left -= taken;
     }
   }
 
   /**
    * Removes at most `limit` elements that equal the value, which was given as text, beginning at the head or at the tail. Returns
-   * how many there were.
+   * how many there were. Compressed chunks are passed over.
    */
   removeEqual(list: number, value: ListpackValue, limit: number, fromTail: boolean): number {
     let removed = 0;
     for (let index = fromTail ? this.count(list) : 0; removed < limit && index < this.count(list) + Number(fromTail) && index >= Number(fromTail);) {
       this.locate(list, fromTail ? index - 1 : index);
       const { chunk, first, size } = this;
-      const met = this.chunks.countEqual(chunk, value);
+      const met = isCompressed(this.#arena.i32, chunk) ? 0 : countEqual(this.#arena, chunk, value);
       const taken = Math.min(met, limit - removed);
       if (taken === size) this.dropChunk(list);
       else if (taken > 0) this.changeChunk(list, this.chunks.removeEqual(chunk, value, fromTail ? met - taken : 0, taken));
@@ -199,6 +215,22 @@ export class Quicklist {
       index = fromTail ? first : first + size - taken;
     }
     return removed;
+  }
+
+  /** Compresses the chunk found, if it shrinks. */
+  compress(list: number): void {
+    if (isCompressed(this.#arena.i32, this.chunk) || !this.#exchange(list, compressChunk(this.#arena, this.chunk))) return;
+    this.#arena.i32[list * 2 + HAS_COMPRESSED] = 1;
+  }
+
+  /** Makes the chunk found one that can be changed, and returns it. Throws ArenaFullError. */
+  expand(list: number): number {
+    if (!this.tryExpand(list)) throw new ArenaFullError(sizeOf(this.#arena.i32, this.chunk));
+    return this.chunk;
+  }
+
+  tryExpand(list: number): boolean {
+    return !isCompressed(this.#arena.i32, this.chunk) || this.#exchange(list, expandChunk(this.#arena, this.chunk));
   }
 
   // These methods are for quicklist-change.ts, which changes lists in the middle.
@@ -218,6 +250,7 @@ export class Quicklist {
     const at = list * 2;
     const [head, tail] = [i32[at + HEAD]!, i32[at + TAIL]!];
     const count = i32[at + COUNT]!;
+    if (isCompressed(i32, chunk)) i32[at + HAS_COMPRESSED] = 1;
     if (head === 0) {
       i32[at + HEAD] = chunk;
     } else if (position === 0) {
@@ -262,6 +295,15 @@ export class Quicklist {
     i32[at + COUNT]! += difference;
     this.chunk = chunk;
     this.size += difference;
+  }
+
+  /** Puts another form of the chunk found in its place; false if that is 0. */
+  #exchange(list: number, fresh: number): boolean {
+    if (fresh === 0) return false;
+    const old = this.chunk;
+    this.changeChunk(list, fresh);
+    this.chunks.free(old);
+    return true;
   }
 
   /** Inserts `moved` between head and tail. If that fails, `fresh` is freed. */

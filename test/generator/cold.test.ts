@@ -1,6 +1,6 @@
 /**
  * Random commands on values that are on disk: all are there before each command, and nobody can tell but by OBJECT ENCODING. A collection that
- * was large once is compact when it comes back.
+ * was large once is compact when it comes back. The same with compressed values and lists, where OBJECT cannot tell either.
  */
 import { expect, test } from 'vitest';
 import { longOnly, sized } from '../support/long-run.ts';
@@ -17,6 +17,17 @@ test.runIf(hasReference()).each([...longOnly(1), 3])(`${commandCount} random com
   const client = await connect(subject);
   expect(await client.call('DEBUG', 'SET-ALL-COLD', 1)).toBe('OK');
   expect(await runCampaign(reference, subject, { seed: SEED + shards, commandCount, ignored: 'OBJECT' })).toBeUndefined();
+  client.close();
+  await Promise.all([reference.stop(), subject.stop()]);
+}, 300_000);
+
+test.runIf(hasReference())(`${commandCount} random commands agree with redis-server while all values are compressed (TEST_SEED=${SEED})`, async () => {
+  const config = { maxmemory: '1gb', 'value-compression': 'yes', 'list-compress-depth': '1' };
+  const [reference, subject] = await Promise.all([startReference(), startTessera({ shards: 3, config })]);
+  const client = await connect(subject);
+  expect(await client.call('DEBUG', 'SET-ALL-COLD', 1)).toBe('OK');
+  expect(await runCampaign(reference, subject, { seed: SEED, commandCount })).toBeUndefined();
+  expect(await client.call('INFO', 'memory')).toMatch(/decompressions:[1-9]/);
   client.close();
   await Promise.all([reference.stop(), subject.stop()]);
 }, 300_000);

@@ -16,6 +16,7 @@ export interface Findings {
 /** The settings that say how data is kept and clients are treated. Others belong to the host, or are secret. */
 const carried = new RegExp(`^(?:${[
   'databases', 'appendonly', 'appendfsync', 'save', 'notify-keyspace-events', 'timeout', 'maxclients', 'proto-max-bulk-len', 'maxmemory-samples', 'lfu-.*',
+  'list-compress-depth',
   '(?:hash|set|zset)-max-(?:listpack|ziplist|intset)-.*', 'stream-node-max-.*', 'slowlog-.*', 'busy-reply-threshold', 'lua-time-limit', 'client-query-buffer-limit',
 ].join('|')})$`);
 /** These differ between versions and builds without anybody having chosen them. */
@@ -28,7 +29,8 @@ export function judgeSettings(settings: ReadonlyMap<string, string>, { missing, 
     if (found === undefined || text === '' || isSensitive(name) || incidental.test(name) || (found.name !== name && settings.has(found.name))) continue;
     const { option } = found;
     const { value, refusal } = parsed(option, text);
-    const reason = refusal === undefined ? option.ignoredReason(value) : undefined;
+    const isDefault = refusal === undefined && option.format(value) === option.format(option.fallback);
+    const reason = refusal === undefined && !isDefault ? option.ignoredReason(value) : undefined;
     if (refusal !== undefined && option.unused !== undefined) missing.push(`${name} ${text}: ${refusal}`);
     if (reason !== undefined) different.push(`${name} ${text} has no effect: ${reason}`);
   }

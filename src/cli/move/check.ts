@@ -90,7 +90,9 @@ function memoryText(source: Side, samples: ReadonlyMap<number, Sample>): string 
   const isWhole = [...source.databases.keys()].every((db) => samples.has(db)) && all.some(({ sampledCount, keyCount }) => sampledCount < keyCount);
   const unseen = isWhole && theirs > 0 ? sumOf(source, 'used_memory_dataset') - 1.5 * theirs - 2 ** 22 : 0;
   const more = unseen > 0 ? ` The source has at least ${formatAmount(unseen)} more than the sample explains, as a few large keys would: add that, or raise --sample.` : '';
-  return `About ${formatAmount(expected)} of data (used_memory), and the process itself beside that: see "Memory beside the data" in docs/operations.md.${more}`;
+  const saved = all.reduce((sum, { savedBytes }) => sum + savedBytes, 0);
+  const less = saved > expected / 20 ? ` With value-compression yes, about ${formatAmount(expected - saved)} once all values are idle.` : '';
+  return `About ${formatAmount(expected)} of data (used_memory), and the process itself beside that: see "Memory beside the data" in docs/operations.md.${less}${more}`;
 }
 
 function sumOf({ nodes }: Side, field: string): number {

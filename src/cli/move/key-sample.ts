@@ -12,6 +12,8 @@ export interface Sample {
   /** What all keys of the database would take here, and what they take in the source, to judge by the sample. */
   readonly expectedBytes: number;
   readonly sourceBytes: number;
+  /** What value-compression would save once all values are idle. */
+  readonly savedBytes: number;
 }
 
 /** A larger value is not fetched, which would hold the source up. It counts with the memory that it takes there. */
@@ -40,7 +42,8 @@ export async function sampleDatabase(source: Side, db: number, sampleSize: numbe
   }
   const sampledCount = types.values().reduce((sum, count) => sum + count, 0);
   const factor = sampledCount === 0 ? 0 : keyCount / sampledCount;
-  return { keyCount, sampledCount, types, expectedBytes: ownBytes * factor + PayloadScale.tableBytes(keyCount), sourceBytes: theirBytes * factor };
+  const expectedBytes = ownBytes * factor + PayloadScale.tableBytes(keyCount);
+  return { keyCount, sampledCount, types, expectedBytes, sourceBytes: theirBytes * factor, savedBytes: scale.savedBytes * factor };
 }
 
 /** Keys come from SCAN in the order of their hashes, so the first ones are as good as any. */

@@ -2,8 +2,9 @@
  * Tells how much of a value a command is going to read, before it does. This decides whether the door may execute it
  * itself.
  */
-import { isCold, typeOf, ValueType } from '../../keyspace/entry.ts';
+import { isCold, isCompressed, typeOf, ValueType } from '../../keyspace/entry.ts';
 import { type ScriptStore, ScriptTrait } from '../../channel/script-store.ts';
+import { expandedBytes } from '../../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
@@ -28,7 +29,11 @@ export const bytesPerElement = 8;
 export const copiedBytesPerElement = 512;
 /** What an element counts as that may be removed. */
 export const removedElement = 8;
-/** What `peekValue` returns for a value that is not in memory. */
+/** What an element of a list counts as that may have to be decompressed. */
+const compressedElement = 8;
+/** The fewest bytes that a field of a hash takes with its value. */
+const fieldBytesMin = 4;
+/** What `peekValue` returns for a value that is cold. */
 export const onDisk = -1;
 /** The number of blocks beyond which a value is not measured, since that takes time itself. */
 const measuredBlocks = 64;
@@ -38,13 +43,18 @@ export function elementsToRead(call: Call, extent: number): number {
   if (extent >= Extent.script) return elementsOfScript(call, extent);
   const keyspace = call.keyspaceOf(1);
   const entry = keyspace.find(call.db, call.slotOf(1), call.bytes, call.offset(1), call.length(1));
-  if (entry !== 0 && isCold(keyspace.arena, entry)) return Infinity;
+  if (entry !== 0 && isCold(keyspace.arena, entry)) return extent === Extent.count ? Infinity : elementsOfCold(keyspace, entry);
   if (extent === Extent.bytes) return entry === 0 ? 0 : elementsOfBytes(keyspace, entry);
   if (entry === 0 || typeOf(keyspace.arena, entry) === ValueType.string) return 0;
   if (extent === Extent.end) return typeOf(keyspace.arena, entry) === ValueType.list ? elementsOfEnds(keyspace, entry) : 0;
   if (extent === Extent.count) return Number.isNaN(call.int(2)) ? Infinity : Math.abs(call.int(2));
   if (extent === Extent.excess) return Math.max(0, keyspace.kindOf(entry).length(entry) - keptEntries(call));
-  return askedElements(call, extent === Extent.range, keyspace.kindOf(entry).length(entry));
+  const weight = typeOf(keyspace.arena, entry) === ValueType.list && keyspace.lists.hasCompressed(entry) ? compressedElement : 1;
+  return weight * askedElements(call, extent === Extent.range, keyspace.kindOf(entry).length(entry));
+}
+
+function elementsOfCold({ arena, compressed }: Keyspace, entry: number): number {
+  return isCompressed(arena, entry) ? compressed.plainBytes(entry) / fieldBytesMin : Infinity;
 }
 
 /** Returns the entry of key argument `i` if it has a value of this type, expired or not; else 0 or `onDisk`. Nothing changes. */
@@ -63,7 +73,7 @@ export function traitsOfScript(scripts: ScriptStore, extent: number, bytes: Uint
 
 function elementsOfBytes(keyspace: Keyspace, entry: number): number {
   const isMeasured = typeOf(keyspace.arena, entry) === ValueType.string || keyspace.kindOf(entry).blockCount(entry) <= measuredBlocks;
-  return isMeasured ? keyspace.entryBytes(entry) / bytesPerElement : Infinity;
+  return isMeasured ? expandedBytes(keyspace, entry) / bytesPerElement : Infinity;
 }
 
 /** Returns the size of the larger of a list's first and last element. */

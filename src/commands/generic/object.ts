@@ -1,7 +1,7 @@
 /** OBJECT and its subcommands. */
 import { Setting } from '../../channel/control.ts';
 import { frequencyOf, idleSeconds } from '../../keyspace/access-clock.ts';
-import { accessClock, encodingOf, keyLength, StringEncoding, typeOf, typeOfKey, valueLength, ValueType } from '../../keyspace/entry.ts';
+import { accessClock, encodingOf, isCompressed, isOnDisk, keyLength, StringEncoding, typeOfKey, valueLength, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
@@ -58,7 +58,8 @@ export function encodingName(keyspace: Keyspace, entry: number): string {
   if (type !== ValueType.string) return keyspace.kindOfType(type).encodingName(entry);
   const encoding = encodingOf(arena, entry);
   // The length of a text on disk is not known here, but only long ones are there.
-  const isLong = typeOf(arena, entry) !== ValueType.string || keyLength(arena, entry) + valueLength(arena, entry) > embeddedBytesMax;
+  const length = isOnDisk(arena, entry) ? Infinity : isCompressed(arena, entry) ? keyspace.compressed.length(entry) : valueLength(arena, entry);
+  const isLong = keyLength(arena, entry) + length > embeddedBytesMax;
   return stringEncodings[encoding === StringEncoding.embstr && isLong ? StringEncoding.raw : encoding]!;
 }
 

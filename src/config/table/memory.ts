@@ -2,11 +2,12 @@
 import { evictionPolicies } from '../../base/eviction-policy.ts';
 import { databaseLimits } from '../database-limits.ts';
 import { int32Max, int32Min, int64Max, integer, memory, oneOf, text, uint64Max, yesNo } from '../kinds.ts';
-import { atStart, awaits, foreign, refuses } from './traits.ts';
+import { atStart, foreign, refuses } from './traits.ts';
 
 const [noEviction, ...evictions] = evictionPolicies.map(({ name }) => name);
 
 const freeing = { ...foreign('large values are always freed in steps'), idle: true };
+const arrayLayout = foreign('arrays have a layout of their own');
 
 export const memoryOptions = {
   databases: integer(16, 1, int32Max, atStart),
@@ -15,6 +16,9 @@ export const memoryOptions = {
   'database-maxmemory': databaseLimits(),
   'cold-directory': text('', atStart),
   'maxmemory-cold': memory(0, 0, uint64Max),
+  'value-compression': yesNo(false),
+  'value-compression-idle': integer(300, 0, 30 * 86_400),
+  'value-compression-dictionary': yesNo(true),
   'maxmemory-samples': integer(5, 1, int32Max),
   'maxmemory-eviction-tenacity': integer(10, 0, 100),
   'lfu-log-factor': integer(10, 0, int32Max),
@@ -42,7 +46,7 @@ export const memoryOptions = {
   'hash-max-listpack-entries': integer(512, 0, int64Max, { aliases: ['hash-max-ziplist-entries'] }),
   'hash-max-listpack-value': memory(64, 0, int64Max, { aliases: ['hash-max-ziplist-value'] }),
   'list-max-listpack-size': integer(-2, int32Min, int32Max, { aliases: ['list-max-ziplist-size'] }),
-  'list-compress-depth': integer(0, 0, int32Max, foreign('lists are not compressed in memory')),
+  'list-compress-depth': integer(0, 0, int32Max),
   'set-max-intset-entries': integer(512, 0, int64Max),
   'set-max-listpack-entries': integer(128, 0, int64Max),
   'set-max-listpack-value': integer(64, 0, int64Max),
@@ -53,8 +57,8 @@ export const memoryOptions = {
   'stream-idmp-duration': integer(100, 1, 86_400),
   'stream-idmp-maxsize': integer(100, 1, 10_000),
   'hll-sparse-max-bytes': memory(3000, 0, int64Max),
-  'array-slice-size': integer(4096, 0, int64Max, awaits('arrays')),
-  'array-sparse-kmin': integer(5, 0, int64Max, awaits('arrays')),
-  'array-sparse-kmax': integer(10, 0, int64Max, awaits('arrays')),
+  'array-slice-size': integer(4096, 0, int64Max, arrayLayout),
+  'array-sparse-kmin': integer(5, 0, int64Max, arrayLayout),
+  'array-sparse-kmax': integer(10, 0, int64Max, arrayLayout),
   'vset-force-single-threaded-execution': yesNo(false, foreign('a search is executed by the thread that has the shard')),
 };

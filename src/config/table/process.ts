@@ -3,7 +3,7 @@ import { int32Max, integer, oneOf, text, yesNo } from '../kinds.ts';
 import { oomScores, shutdownFlags } from '../list-kinds.ts';
 import { isTitleTemplate } from '../title-template.ts';
 import { thisHost, threadCountMax, usualShards } from '../thread-counts.ts';
-import { atStart, foreign, groupWide } from './traits.ts';
+import { always, atStart, foreign, groupWide } from './traits.ts';
 
 const syslog = { ...atStart, ...foreign('logs go to a file or to standard output') };
 
@@ -20,7 +20,7 @@ export const processOptions = {
   logfile: text('', atStart),
   'log-format': oneOf('legacy', ['legacy', 'logfmt'], { ...atStart, ...foreign('logs are readable lines on a terminal and JSON elsewhere') }),
   'log-timestamp-format': oneOf('legacy', ['legacy', 'iso8601', 'milliseconds'], { ...atStart, ...foreign('log times are ISO 8601') }),
-  'hide-user-data-from-log': yesNo(true, foreign('logs never hold data of users')),
+  'hide-user-data-from-log': yesNo(true, always(false, 'logs hold no values, but name keys whose values cannot be read or loaded')),
   'syslog-enabled': yesNo(false, syslog),
   'syslog-ident': text('redis', syslog),
   'syslog-facility': oneOf('local0', ['user', 'local0', 'local1', 'local2', 'local3', 'local4', 'local5', 'local6', 'local7'], syslog),
@@ -40,7 +40,7 @@ export const processOptions = {
 
   'oom-score-adj': oneOf('no', ['no', 'yes', 'relative', 'absolute'], foreign('set it with the service manager'), { relative: 'yes' }),
   'oom-score-adj-values': oomScores([0, 200, 800], foreign('set it with the service manager')),
-  'disable-thp': yesNo(true, { ...atStart, ...foreign('there is no fork that huge pages could slow down') }),
+  'disable-thp': yesNo(true, { ...atStart, ...always(false, 'shards of more than 64 MB use huge pages unless the system has them off') }),
   'server-cpulist': text('', { ...atStart, aliases: ['server_cpulist'], ...foreign('threads are not pinned') }),
   'bio-cpulist': text('', { ...atStart, aliases: ['bio_cpulist'], ...foreign('threads are not pinned') }),
   'aof-rewrite-cpulist': text('', { ...atStart, aliases: ['aof_rewrite_cpulist'], ...foreign('threads are not pinned') }),

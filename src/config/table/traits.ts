@@ -23,6 +23,11 @@ export function foreign(reason: string): { readonly unused: string } {
   return { unused: reason };
 }
 
+/** Like `foreign`, where this server always does what the value `actual` says, which takes more memory or protects less than the default. */
+export function always<const Value>(actual: Value, reason: string): { readonly unused: string; readonly idle: Value; readonly defaultAsks: true } {
+  return { unused: reason, idle: actual, defaultAsks: true };
+}
+
 /**
  * Like `awaits`, for features that protect data or that somebody may rely on. Only the value `idle` is accepted, which asks for
  * nothing. `advice` tells the operator what to do.

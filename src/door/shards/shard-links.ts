@@ -96,10 +96,10 @@ export class ShardLinks {
     const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies, askToFree });
     const shardAt = (index: number): Shard => shards[index] ??= make(index);
     const moving = make(0);
-    const aloneAt = moving.cold === undefined ? (index: number): Shard => moving.moveTo(parts[index]!) : shardAt;
+    const aloneAt = (index: number): Shard => moving.moveTo(parts[index]!);
     this.#runner = new Runner({ control, shardAt, aloneAt, isShort: isShortPart });
     this.#upkeep = new DoorUpkeep(parts, aloneAt, this.#runner, effectBytesMin);
-    if (moving.cold === undefined) this.direct = new DirectExecution(door, parts, make(0), this.#runner, effectBytesMin);
+    this.direct = new DirectExecution(door, parts, make(0), this.#runner, effectBytesMin);
   }
 
   get count(): number {

@@ -5,6 +5,7 @@ import { Control } from '../../channel/control.ts';
 import type { EffectLog } from '../../effects/effect-log.ts';
 import { ringMemory } from '../../channel/ring.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
+import { Dictionaries } from '../../cold/dictionaries.ts';
 import { rows } from '../../commands/table/table.ts';
 import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
 import { Keyspace, slotsOfShard } from '../../keyspace/keyspace.ts';
@@ -56,6 +57,7 @@ export class ShardPool {
       effectLogs: effectLogs.map((log) => log.handle),
       stats: effectLogs.map((_, shard) => ShardStats.create(rows.length, databaseCount, slotsOfShard(shard, shardCount)).buffer),
       cold: coldDirectory === undefined ? undefined : makeColdPlaces(coldDirectory, shardCount),
+      dictionaries: Dictionaries.memory(),
     };
     const shards = { ...attachShards(this.memory, new Clock()), effectLogs };
     ({ control: this.control, keyspaces: this.keyspaces, stats: this.stats } = shards);

@@ -1,5 +1,7 @@
 /** Tells whether a part of a batch is short (shard/work-bound.ts), so that a door executes it itself. */
 import { commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../../channel/records.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { unseenArgumentsMax } from '../../shard/cold-work.ts';
 import type { Shard } from '../../shard/shard.ts';
 import { isPlain, plainArgcOf, WorkBound } from '../../shard/work-bound.ts';
 
@@ -11,15 +13,14 @@ const bound = new WorkBound();
 export function isShortPart(shard: Shard): boolean {
   const { traits } = shard.queue.first;
   if ((traits & (Trait.order | Trait.long | Trait.routed)) !== 0 || !shard.hasRoomForEffects(effectBytesMin)) return false;
-  const hasCold = shard.cold?.hasValues === true;
-  if (hasCold && (traits & Trait.joint) !== 0) return false;
-  return (!hasCold && isAllPlain(shard)) || isLight(shard, hasCold);
+  return isAllPlain(shard) || isLight(shard);
 }
 
 /** Whether each command of the part takes a few steps, whatever its keys hold. Nothing is looked up for that. */
 function isAllPlain(shard: Shard): boolean {
   const part = shard.queue.first;
   const { i32 } = part;
+  let argumentCount = 0;
   for (let runs = part.word(requestWord.runs), run = part.firstRun, plainDb = -1; runs > 0; runs--, run += i32[run + runWord.words]!) {
     const db = contextDb(i32[run + runWord.context]!);
     if ((contextFlags(i32[run + runWord.context]!) & RequestFlag.big) !== 0) return false;
@@ -28,10 +29,15 @@ function isAllPlain(shard: Shard): boolean {
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--) {
       const argc = commandArgc(i32[at]!);
       if (argc > plainArgcOf[commandId(i32[at]!)]!) return false;
+      argumentCount += argc - 1;
       at += 2 + argc * 2;
     }
   }
-  return true;
+  return argumentCount <= unseenArgumentsMax || shard.keyspaces.every(hasNoneCompressed);
+}
+
+function hasNoneCompressed({ compressed }: Keyspace): boolean {
+  return compressed.count === 0;
 }
 
 /** Whether a database is plain in all shards that the part may use, and no snapshot wants their keys. */
@@ -47,8 +53,8 @@ function isPlainIn(shard: Shard, index: number, db: number): boolean {
 }
 
 /** Whether the commands of the part do little work in all, and read nothing from disk. */
-function isLight(shard: Shard, hasCold: boolean): boolean {
-  const { call, cold, queue: { first: part } } = shard;
+function isLight(shard: Shard): boolean {
+  const { call, queue: { first: part } } = shard;
   const { i32, u8, bytesOffset } = part;
   let isShort = true;
   shard.readClock();
@@ -58,12 +64,12 @@ function isLight(shard: Shard, hasCold: boolean): boolean {
     if ((contextFlags(context) & RequestFlag.big) !== 0) isShort = false;
     if ((contextFlags(context) & RequestFlag.fetch) !== 0) continue;
     call.db = contextDb(context);
+    bound.cold.isPrefetched = (contextFlags(context) & RequestFlag.prefetched) !== 0;
     call.hold(i32, run + runWord.shards, i32[run + runWord.shardCount]!);
     for (const { arena } of call.heldKeyspaces()) arena.refresh();
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0 && isShort; left--) {
       at = call.load(i32, at, u8, bytesOffset + i32[run + runWord.base]!);
-      const ofCold = hasCold ? cold!.weigh((contextFlags(context) & RequestFlag.prefetched) !== 0) : 0;
-      isShort = bound.admits(call, ofCold + shard.saveWork.of(call));
+      isShort = bound.admits(call, shard.saveWork.of(call));
     }
   }
   call.hold(i32, 0, 0);

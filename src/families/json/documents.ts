@@ -34,6 +34,7 @@ const bytesPerBlock = 128;
 const movedBytesMax = 64 * 1024;
 
 export class Documents implements FamilyKind {
+  readonly isCompressible = true;
   readonly values: Values;
   readonly store: Store;
   readonly editor: Editor;

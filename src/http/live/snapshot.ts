@@ -30,7 +30,7 @@ export interface Snapshot {
   readonly databases: readonly { readonly db: number; readonly keys: number }[];
   /** The databases that have a limit, hold data or have been read. Their counts are those since the start. */
   readonly databaseUse: readonly DatabaseFigures[];
-  readonly memory: { readonly maxBytes: number; readonly processBytes: number; readonly evictedPerSecond: number };
+  readonly memory: { readonly maxBytes: number; readonly processBytes: number; readonly evictedPerSecond: number; readonly savedBytes: number };
   readonly clients: { readonly blocked: number; readonly subscribed: number };
   readonly threads: readonly { readonly name: string; readonly busyPercent: number }[];
   readonly shards: readonly { readonly keys: number; readonly usedBytes: number }[];
@@ -60,7 +60,10 @@ export function snapshotOf(now: Reading, before: Reading): Snapshot {
     expiring: sumOfDatabases(fields, 'expires'),
     databases: namesAfter(fields, 'db').map((db) => ({ db: Number(db), keys: Number(pairsOf(text(`db${db}`)).get('keys')) })),
     databaseUse: namesAfter(fields, 'database_').map((db) => databaseFiguresOf(Number(db), pairsOf(text(`database_${db}`)))),
-    memory: { maxBytes: number('maxmemory'), processBytes: number('used_memory_rss'), evictedPerSecond: rateOf(now, before, 'evicted_keys') },
+    memory: {
+      maxBytes: number('maxmemory'), processBytes: number('used_memory_rss'), evictedPerSecond: rateOf(now, before, 'evicted_keys'),
+      savedBytes: number('compression_saved_bytes') || 0,
+    },
     clients: { blocked: number('blocked_clients'), subscribed: number('pubsub_clients') },
     threads: threadsOf(fields),
     shards: rowsNamed(fields, /^shard\d+$/).map((row) => ({ keys: Number(row.get('keys')), usedBytes: Number(row.get('used_bytes')) })),

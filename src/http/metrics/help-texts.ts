@@ -285,6 +285,12 @@ const tessera = textsOf('tessera_', `
   pattern_without_expiry_bytes Memory of the keys of a pattern that never expire.
   pattern_idle_bytes Memory of the keys of a pattern that have not been used for an hour.
   cold_keys Keys whose values are on disk.
+  compressed_keys Keys whose values are compressed.
+  compressed_bytes Memory that compressed values take.
+  compression_saved_bytes Memory that compressed values would take more without compression.
+  compressions_total Values that were compressed.
+  compressions_without_gain_total Values that were left as they are, since they did not shrink.
+  decompressions_total Compressed values that came back into use.
   group_member_primary 1 for the member that serves as the primary.
   group_member_reachable 1 if a member answers this one.
   group_member_in_sync 1 if a member has every acknowledged write. Witnesses are left out.

@@ -90,6 +90,11 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
   [/^moved_clients()$/, (metrics, _, value) => metrics.add('counter', 'tessera_moved_clients_total', numberOf(value))],
   [/^mem_process_(.+)/, (metrics, part, value) => metrics.add('gauge', 'tessera_process_memory_bytes', numberOf(value), { part })],
   [/^(cold_keys|disk_stalled)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],
+  [/^(compressed_keys|compressed_bytes|compression_saved_bytes)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],
+  [
+    /^(compressions|compressions_without_gain|decompressions)$/,
+    (metrics, name, value) => metrics.add('counter', `tessera_${name}_total`, numberOf(value)),
+  ],
   [/^throttled_(connections|commands)$/, (metrics, name, value) => metrics.add('counter', `tessera_throttled_${name}_total`, numberOf(value))],
 ];
 

@@ -26,7 +26,8 @@ const tiles = [
   },
   {
     title: 'Memory', value: (point) => point.usedBytes, format: size,
-    remark: ({ figures: { point, memory } }) => (memory.maxBytes === 0 ? 'no maxmemory' : `${percent(point.usedBytes / memory.maxBytes)} of ${size(memory.maxBytes)}`),
+    remark: ({ figures: { point, memory } }) => (memory.maxBytes === 0 ? 'no maxmemory' : `${percent(point.usedBytes / memory.maxBytes)} of ${size(memory.maxBytes)}`) +
+      (memory.savedBytes > 0 ? `, ${size(memory.savedBytes)} saved by compression` : ''),
   },
   {
     title: 'Keys', value: (point) => point.keys, format: count, axis: brief,

@@ -37,6 +37,8 @@ export interface ShardColdValues {
   readonly errno: number;
 }
 
+export type CompressionFigure = 'bytes' | 'savedBytes' | 'compressions' | 'failures' | 'decompressions';
+
 export interface ShardKeys {
   readonly arena: ShardMemory;
   readonly databaseCount: number;
@@ -48,6 +50,7 @@ export interface ShardKeys {
   readonly blessings: { count(db: number): number };
   /** Undefined where all values are in memory. */
   readonly cold?: ShardColdValues | undefined;
+  readonly compressed?: { readonly count: number; readonly dictionaryCount: number; figure(name: CompressionFigure): number };
   keyCount(db: number): number;
   volatileCount(db: number): number;
   /** The number of keys that the node removes by itself though it is a replica. */

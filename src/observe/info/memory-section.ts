@@ -9,6 +9,7 @@ import { publishHeap } from '../../channel/gc-watch.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { memoryFigures, replicationMemory } from '../memory-figures.ts';
 import { coldFields } from './cold-fields.ts';
+import { compressionFields } from './compression-fields.ts';
 import { policyOf } from './databases-section.ts';
 import { counted } from './info-source.ts';
 import { hundredths, nothingOf, type Field, type InfoContext } from './section.ts';
@@ -37,6 +38,7 @@ export function memoryFields(context: InfoContext): readonly Field[] {
     ...scriptFields(source),
     ...withHuman('maxmemory', values.maxmemory),
     ['maxmemory_policy', policyOf(context, context.db)],
+    ...compressionFields(context),
     ...coldFields(context),
     ['allocator_frag_ratio', hundredths(reservedBytes / usedBytes)],
     ['allocator_frag_bytes', reservedBytes - usedBytes],

@@ -6,7 +6,8 @@
 import { encodingOf, valueAddress, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ListEncoding, type Lists } from '../../keyspace/lists.ts';
-import { bytesOf, countOf, isPlain, sizeOf, startOf } from '../../structures/list-chunk.ts';
+import { COPIED, readChunk } from '../../structures/compressed-chunk.ts';
+import { bytesOf, type ChunkMemory, countOf, isCompressed, isPlain, sizeOf, startOf } from '../../structures/list-chunk.ts';
 import { LISTPACK_END } from '../../structures/listpack-encoding.ts';
 import { EMPTY_LISTPACK_BYTES, LISTPACK_HEADER_BYTES, UNKNOWN_COUNT } from '../../structures/listpack-reader.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
@@ -42,6 +43,7 @@ export const listCodec: TypeCodec = {
     }
     value.clear();
     lists.settle(entry, false);
+    lists.compress(entry);
   },
 };
 
@@ -53,7 +55,12 @@ function chunksOf({ arena, lists }: Keyspace, entry: number): number[] {
   return chunks;
 }
 
-export function writeChunk(writer: RdbWriter, { arena: { i32, u8 } }: Keyspace, chunk: number): void {
+export function writeChunk(writer: RdbWriter, { arena }: Keyspace, chunk: number): void {
+  if (isCompressed(arena.i32, chunk)) writeElements(writer, readChunk(arena, chunk), COPIED);
+  else writeElements(writer, arena, chunk);
+}
+
+function writeElements(writer: RdbWriter, { i32, u8 }: ChunkMemory, chunk: number): void {
   const bytes = bytesOf(i32, chunk);
   if (isPlain(i32, chunk)) {
     writer.count(PLAIN);

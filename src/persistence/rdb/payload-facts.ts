@@ -1,8 +1,11 @@
 /** What the commands that move data in learn from a reply to DUMP, without a server. */
 import { createHash } from 'node:crypto';
+import { Dictionaries } from '../../cold/dictionaries.ts';
+import { DictionaryTrainer } from '../../cold/dictionary-trainer.ts';
 import { Keyspace, slotCount } from '../../keyspace/keyspace.ts';
 import { Arena } from '../../memory/arena.ts';
 import { KeyHash } from '../../structures/key-hash.ts';
+import { compressValue, mayCompress } from '../compress-value.ts';
 import { BadFormatError } from './bad-format.ts';
 import { doubleMark, stringMark } from './module-data.ts';
 import { RdbReader } from './rdb-reader.ts';
@@ -16,10 +19,13 @@ const [slotBytes, bytesPerKey] = [64, 11];
 
 /** Weighs values by storing them in a keyspace of its own. */
 export class PayloadScale {
+  /** What value-compression would save of all that was weighed. */
+  savedBytes = 0;
   readonly #keyspace = new Keyspace(Arena.create({ initialBytes: 2 ** 20, maxBytes: 2 ** 30 }), new KeyHash(1, 2), { shard: 0, shardCount: 1, databaseCount: 1 });
 
   constructor() {
     this.#keyspace.format();
+    this.#keyspace.compressed.trainer = new DictionaryTrainer(new Dictionaries());
   }
 
   /** Returns about what the tables of a database with so many keys take. */
@@ -35,7 +41,9 @@ export class PayloadScale {
       const entry = restorePayload(payload, 0, payload.length, { keyspace, db: 0, slot: 0, key, keyAt: 0, keyBytes: key.length, expiry: expires ? 1 : 'none', old: 0 });
       if (entry === 0) return 0;
       const bytes = keyspace.entryBytes(entry);
-      keyspace.remove(0, 0, entry);
+      if (mayCompress(keyspace, entry)) compressValue(keyspace, 0, 0, entry, { usesDictionary: true });
+      this.savedBytes += keyspace.compressed.figure('savedBytes');
+      keyspace.remove(0, 0, keyspace.find(0, 0, key, 0, key.length));
       keyspace.unlinked.freeAll();
       return bytes;
     } catch (error) {

@@ -8,9 +8,10 @@
  * that only newer versions know.
  */
 import { freshBuffer } from '../../base/system-memory.ts';
-import { isCold, type NextExpiry, typeOf, valueLength, valueOffset, ValueType } from '../../keyspace/entry.ts';
+import { isCold, isCompressed, type NextExpiry, typeOf, valueLength, valueOffset, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { NewString } from '../../keyspace/new-string.ts';
+import { readCold } from '../../keyspace/read-cold.ts';
 import { encodingOfBytes } from '../../keyspace/string-encoding.ts';
 import { BadFormatError, expectFormat } from './bad-format.ts';
 import { Crc64 } from './crc64.ts';
@@ -75,13 +76,27 @@ export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect
 /** Writes the RDB type and the value of an entry. Throws ColdReadError. */
 export function writeValue(writer: RdbWriter, keyspace: Keyspace, entry: number): void {
   const { arena } = keyspace;
-  if (isCold(arena, entry)) return writeCold(writer, splitColdRecord(keyspace.readCold(entry)).value);
+  if (isCompressed(arena, entry)) return writeCompressed(writer, readCold(keyspace, entry));
+  if (isCold(arena, entry)) return writeCold(writer, splitColdRecord(readCold(keyspace, entry)).value);
   if (typeOf(arena, entry) !== ValueType.string) {
     writers.get(typeOf(arena, entry))!.write(writer, keyspace, entry);
     return;
   }
   writer.byte(RdbType.string);
   writer.string(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
+}
+
+/** Such a value is one string, which a snapshot may compress in its own way. That of a JSON document stands behind a module's id and a mark. */
+function writeCompressed(writer: RdbWriter, value: Buffer): void {
+  const reader = new RdbReader(value, 0, value.length, true);
+  writer.byte(reader.byte());
+  if (value[0] === RdbType.module) {
+    writer.count64(reader.count64());
+    writer.count(reader.count());
+  }
+  const text = reader.string();
+  writer.string(text, 0, text.length);
+  writer.raw(value, reader.pos, value.length - reader.pos);
 }
 
 /** Writes a value that is on disk as it is there. Strings are told apart, since a snapshot compresses them. */

@@ -13,7 +13,9 @@ import { CommandFlag } from '../../commands/table/row-facts.ts';
 import { flagsOf, fullNames } from '../../commands/table/table.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { DoorAudit } from '../../door/door-audit.ts';
+import { canCompress } from '../../eviction/compression-shift.ts';
 import { canFree } from '../../eviction/freeing.ts';
+import { wholeNode } from '../../eviction/ranking.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Message } from '../../messages/message.ts';
 import { NewsDesk } from '../../messages/news-desk.ts';
@@ -241,7 +243,8 @@ export function isOutOfMemory({ control, keyspaces }: { control: Control; keyspa
   const { settings, ceilings } = control;
   const limitBytes = settings[Setting.maxmemory]!;
   if (limitBytes === 0 || ceilings.areWithin(limitBytes) || keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0) <= limitBytes) return false;
-  return !keyspaces.some((keyspace) => canFree(control, keyspace) || keyspace.cold?.takesMore(clock.now()));
+  return !keyspaces.some((keyspace) =>
+    canFree(control, keyspace) || canCompress(control, keyspace, wholeNode, clock.now()) || keyspace.cold?.takesMore(clock.now()));
 }
 
 /** Logs that a defect of ours has ended a command with an error. The command has changed nothing. */

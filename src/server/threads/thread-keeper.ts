@@ -59,9 +59,9 @@ export class ThreadKeeper {
   async open(): Promise<void> {
     const { config } = this.#host;
     const follow = async (): Promise<void> => {
-      const { 'io-threads-always-active': wantsAll, 'cold-directory': coldDirectory } = config.values;
+      const { 'io-threads-always-active': wantsAll } = config.values;
       await Promise.all([
-        wantsAll || coldDirectory !== '' ? this.#workers.settle() : this.#workers.grow(0),
+        wantsAll ? this.#workers.settle() : this.#workers.grow(0),
         this.#changes.use(() => this.#doors.use(wantsAll ? Infinity : Math.max(1, this.#doors.active.length))),
       ]);
     };

@@ -1,5 +1,5 @@
 /** One step of counting values by length and by memory, for INFO keysizes. Redis counts with every write; here whoever asks pays. */
-import { isCold, typeOfKey, valueLength, ValueType } from '../../keyspace/entry.ts';
+import { isCold, isCompressed, typeOfKey, valueLength, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { type WalkCursor, walkEntries } from './entry-walk.ts';
 
@@ -33,7 +33,7 @@ export function countSizes(keyspace: Keyspace, cursor: WalkCursor, countsMemory:
 /** Returns undefined for a value on disk, whose length is not known here. */
 function lengthOf(keyspace: Keyspace, entry: number): number | undefined {
   const { arena } = keyspace;
-  if (isCold(arena, entry)) return undefined;
+  if (isCold(arena, entry)) return isCompressed(arena, entry) ? keyspace.compressed.length(entry) : undefined;
   return typeOfKey(arena, entry) === ValueType.string ? valueLength(arena, entry) : keyspace.kindOf(entry).length(entry);
 }
 

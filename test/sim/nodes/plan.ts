@@ -76,10 +76,13 @@ export const features = {
   subscribers: (plan) => plan.subscriberCount > 0,
   caches: (plan) => plan.cachingCount > 0,
   monitors: (plan) => plan.isMonitored,
+  compression: (plan) => 'value-compression' in plan.directives,
   forwarding: (plan) => plan.forwards || plan.topology === 'group',
 } satisfies Record<string, (plan: Plan) => boolean>;
 
 const [kilobyte, megabyte] = [2 ** 10, 2 ** 20];
+const onDisk = { 'cold-directory': 'cold' };
+const compressed = { 'value-compression': 'yes', 'value-compression-idle': 0, 'list-compress-depth': 1 };
 
 export function drawPlan(scheduler: Scheduler, wanted: Mode | undefined): Plan {
   if (wanted === 'steady') return drawSteadyPlan(scheduler);
@@ -116,7 +119,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Mode | undefined): Plan {
     'disk-timeout': 1500,
     ...(hasKeyEvents ? { 'notify-keyspace-events': 'KEA' } : {}),
     ...(forwards ? { 'cluster-forward': 'yes' } : {}),
-    ...(isCold ? { 'cold-directory': 'cold', maxmemory: '1gb' } : {}),
+    ...(isCold ? { maxmemory: '1gb', ...pick<Directives>(onDisk, compressed, { ...onDisk, ...compressed }) } : {}),
     ...(isCluster ? { 'cluster-enabled': 'yes', 'cluster-node-timeout': timeoutMs, 'cluster-allow-replica-migration': 'no' } : {}),
     ...(topology === 'sync-cluster' ? { 'sync-replication': 'yes', 'group-timeout': pick(500, 1000) } : {}),
     ...(topology === 'group' ? { 'group-timeout': timeoutMs, 'min-sync-replicas': pick(0, 0, 1) } : {}),

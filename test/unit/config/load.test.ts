@@ -153,7 +153,21 @@ describe('directives without effect', () => {
   });
 
   it('need no attention while they have their defaults, as in the file that comes with Redis', () => {
-    expect(loadText('hz 10\ndynamic-hz yes\noom-score-adj no\noom-score-adj-values 0 200 800\ndisable-thp yes\nlist-compress-depth 0\n').warnings).toEqual([]);
+    expect(loadText('hz 10\ndynamic-hz yes\noom-score-adj no\noom-score-adj-values 0 200 800\n').warnings).toEqual([]);
+  });
+
+  it.each([
+    ['disable-thp', 'yes', 'no'], ['repl-diskless-load', 'disabled', 'swapdb'], ['hide-user-data-from-log', 'yes', 'no'],
+    ['replica-ignore-maxmemory', 'no', 'yes'], ['propagation-error-behavior', 'panic', 'ignore'], ['oom-score-adj', 'yes', 'no'],
+  ])('are warned of where they would save memory or protect data, as %s %s', async (name, asking, actual) => {
+    const warning = expect.stringContaining(`'${name}' is accepted without effect`);
+    const { config, warnings } = loadText(`${name} ${asking}\n`);
+    expect([warnings, loadText(`${name} ${actual}\n`).warnings]).toEqual([[warning], []]);
+    if (name === 'disable-thp') return;
+    const logged: string[] = [];
+    config.onIgnored = (text) => logged.push(text);
+    await config.configSet([[name, asking]], { isLocal: true, isLoading: false });
+    expect(logged).toEqual([warning]);
   });
 
   it('include a directive of a module that only tunes and has a bad value', () => {

@@ -79,6 +79,7 @@ export class RigNode {
     control.settings[Setting.maxBulkBytes] = defaultRequestLimits().maxBulkBytes;
     this.control = control;
     this.#clock = clock;
+    if (cold !== undefined) this.control.settings[Setting.mayHaveCold] = 1;
     this.keyspaces = shards.map((shard) =>
       new Keyspace(Arena.create({ initialBytes: 1 << 20, maxBytes: 2 ** 30 }), new KeyHash(1, 2), { shard, shardCount, databaseCount: 16 }, undefined, cold?.[shard]));
     for (const keyspace of this.keyspaces) keyspace.format();

@@ -1,9 +1,10 @@
 /** DEBUG DIGEST and DIGEST-VALUE: the same data gives the same digits here and in redis-server. */
 import { copyOf } from '../../../base/copy-bytes.ts';
 import { DatasetDigest, Sha1Digest } from '../../../base/sha1-digest.ts';
-import { isCold, keyLength, keyOffset } from '../../../keyspace/entry.ts';
+import { isCompressed, isOnDisk, keyLength, keyOffset } from '../../../keyspace/entry.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { comeBack, goCold } from '../../../persistence/cold-values.ts';
+import { compressValue } from '../../../persistence/compress-value.ts';
 import { AddressList } from '../../../structures/address-list.ts';
 import { scanEnd } from '../../../structures/scan-end.ts';
 import { withValue } from '../../call/with-value.ts';
@@ -43,12 +44,14 @@ function eachEntry(keyspace: Keyspace, db: number, visit: (entry: number) => voi
   }
 }
 
-/** Shows `visit` an entry with its value, which goes back to disk if it was there. */
+/** Shows `visit` an entry with its value, which is then as cold as it was. */
 function visitValue(keyspace: Keyspace, { db, slot, entry }: { db: number; slot: number; entry: number }, visit: (entry: number) => void): void {
-  const wasCold = isCold(keyspace.arena, entry);
+  const [wasOnDisk, wasCompressed] = [isOnDisk(keyspace.arena, entry), isCompressed(keyspace.arena, entry)];
+  const usesDictionary = wasCompressed && keyspace.compressed.hasDictionary(entry);
   const warm = comeBack(keyspace, db, slot, entry);
   visit(warm);
-  if (wasCold) goCold(keyspace, db, slot, warm);
+  if (wasOnDisk) goCold(keyspace, db, slot, warm);
+  if (wasCompressed) compressValue(keyspace, db, slot, warm, { usesDictionary });
 }
 
 function keyBytes({ arena }: Keyspace, entry: number): Uint8Array {

@@ -57,7 +57,7 @@ export const debugHelp: readonly string[] = [
   '    accessed (otherwise the Redis behavior). Setting it to 1 reenables back the',
   '    default.',
   'SET-ALL-COLD <0|1>',
-  '    Have all values go to cold-directory before each command, for tests of that.',
+  '    Apply value-compression and cold-directory to all values before each command, for tests.',
   'SLEEP <seconds> [SHARD <index>]',
   '    Keep every shard, or one of them, busy for <seconds>. Decimals allowed. The',
   '    front door goes on.',

@@ -1,0 +1,91 @@
+/**
+ * Keeps the chunks of quicklists compressed that have at least `depth` others on either side, as list-compress-depth does in Redis. With 0
+ * nothing is compressed. A compressed chunk that comes near an end stays so until it is changed.
+ */
+import type { Arena } from '../memory/arena.ts';
+import { COPIED, readChunk } from './compressed-chunk.ts';
+import { countEqual, isCompressed } from './list-chunk.ts';
+import type { ListpackValue } from './listpack-value.ts';
+import type { Quicklist } from './quicklist.ts';
+
+export class QuicklistDepth {
+  readonly #arena: Arena;
+  readonly #lists: Quicklist;
+  readonly #limits: { readonly listCompressDepth: number };
+
+  constructor(arena: Arena, lists: Quicklist, limits: { readonly listCompressDepth: number }) {
+    this.#arena = arena;
+    this.#lists = lists;
+    this.#limits = limits;
+  }
+
+  /** Compresses the chunk that a new one at an end has pushed inwards. */
+  compressBehindEnd(list: number, isLeft: boolean): void {
+    const depth = this.#limits.listCompressDepth;
+    if (depth === 0) return;
+    const index = isLeft ? this.#forward(list, 0, depth) : this.#back(list, this.#lists.count(list), depth) - 1;
+    this.compress(list, index, index + 1);
+  }
+
+  /** Compresses the chunk of an element, and `reach` more on either side. */
+  compressAround(list: number, index: number, reach: number): void {
+    if (this.#limits.listCompressDepth !== 0) this.compress(list, this.#back(list, index + 1, reach + 1), this.#forward(list, index, reach + 1));
+  }
+
+  /** Compresses the chunks with the elements from `from` to before `to`, as far as they are deep enough. */
+  compress(list: number, from: number, to: number): void {
+    const lists = this.#lists;
+    const depth = this.#limits.listCompressDepth;
+    if (depth === 0) return;
+    const end = Math.min(to, this.#back(list, lists.count(list), depth));
+    for (let index = Math.max(from, this.#forward(list, 0, depth)); index < end; index = lists.first + lists.size) {
+      lists.locate(list, index);
+      lists.compress(list);
+    }
+  }
+
+  /** Does what Quicklist.removeEqual does. The chunks that change are expanded first, so nothing is removed if it throws ArenaFullError. */
+  removeEqual(list: number, value: ListpackValue, limit: number, fromTail: boolean): number {
+    const lists = this.#lists;
+    if (!lists.hasCompressed(list)) return lists.removeEqual(list, value, limit, fromTail);
+    const count = lists.count(list);
+    let [from, to] = [count, 0];
+    for (let passed = 0, met = 0; passed < count && met < limit; passed += lists.size) {
+      lists.locate(list, fromTail ? count - 1 - passed : passed);
+      const equal = this.#countEqual(lists.chunk, value);
+      if (equal === 0) continue;
+      met += equal;
+      lists.expand(list);
+      [from, to] = [Math.min(from, lists.first), Math.max(to, lists.first + lists.size)];
+    }
+    const removed = lists.removeEqual(list, value, limit, fromTail);
+    this.compress(list, from, to - removed);
+    return removed;
+  }
+
+  #countEqual(chunk: number, value: ListpackValue): number {
+    const arena = this.#arena;
+    return isCompressed(arena.i32, chunk) ? countEqual(readChunk(arena, chunk), COPIED, value) : countEqual(arena, chunk, value);
+  }
+
+  /** Returns the index behind so many chunks, of which the first has the element at `index`. */
+  #forward(list: number, index: number, chunkCount: number): number {
+    const lists = this.#lists;
+    let at = index;
+    for (let left = chunkCount; left > 0 && at < lists.count(list); left--) {
+      lists.locate(list, at);
+      at = lists.first + lists.size;
+    }
+    return at;
+  }
+
+  /** Returns the index at which so many chunks begin, of which the last has the element before `end`. */
+  #back(list: number, end: number, chunkCount: number): number {
+    let at = end;
+    for (let left = chunkCount; left > 0 && at > 0; left--) {
+      this.#lists.locate(list, at - 1);
+      at = this.#lists.first;
+    }
+    return at;
+  }
+}

@@ -1,0 +1,119 @@
+/** Twice the data in the same memory, and values in use that stay on the direct path beside cold ones. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, beforeEach, expect, test } from 'vitest';
+import { Random } from '../../../src/base/random.ts';
+import { claimPort } from '../../support/free-port.ts';
+import { ask } from '../../support/http-request.ts';
+import type { RespClient } from '../../support/resp-client.ts';
+import type { Server } from '../../support/server.ts';
+import { pass } from '../../support/server-time.ts';
+import { connect, startTessera } from '../../support/start-server.ts';
+import { until } from '../../support/until.ts';
+import { jsonValue, webValue } from '../../support/web-values.ts';
+
+const memory = 4 * 2 ** 20;
+const random = new Random(1);
+const values = Array.from({ length: 100 }, () => webValue(random, 8000));
+const keyCount = 1000;
+const patienceMs = 30_000;
+const testMs = 120_000;
+
+let server: Server;
+let client: RespClient;
+
+beforeAll(async () => {
+  server = await startTessera({ shards: 3, config: { appendonly: 'no', save: '' } });
+  client = await connect(server);
+}, testMs);
+
+beforeEach(async () => {
+  await client.call('FLUSHALL');
+  await client.call('CONFIG', 'RESETSTAT');
+  await client.call('CONFIG', 'SET', 'value-compression', 'yes', 'maxmemory', 0, 'database-maxmemory', '');
+});
+
+async function figure(name: string, asked = client): Promise<number> {
+  return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await asked.call('INFO', 'everything')))![1]);
+}
+
+async function batchCount(asked: RespClient): Promise<number> {
+  return [...String(await asked.call('INFO', 'shards')).matchAll(/batches=(\d+)/g)].map((match) => Number(match[1])).reduce((a, b) => a + b);
+}
+
+/** Returns the number of writes that were refused. */
+async function fill(count: number, asked = client, prefix = ''): Promise<number> {
+  let refused = 0;
+  for (let first = 0; first < count; first += values.length) {
+    const replies = await asked.pipelineRaw(values.map((value, i) => ['SET', `${prefix}${first + i}`, value]));
+    refused += replies.filter((reply) => String(reply) !== '+OK\r\n').length;
+  }
+  return refused;
+}
+
+async function expectAll(count: number, asked = client, prefix = ''): Promise<void> {
+  for (let first = 0; first < count; first += values.length) {
+    const replies = await asked.pipelineRaw(values.map((_, i) => ['GET', `${prefix}${first + i}`]));
+    expect(values.filter((value, i) => String(replies[i]) !== `$${value.length}\r\n${value}\r\n`).length).toBe(0);
+  }
+}
+
+test('idle values are compressed, and a snapshot cannot tell', async () => {
+  await client.call('SET', '{a}string', values[0]!);
+  await client.call('HSET', '{a}hash', ...Array.from({ length: 80 }, (_, i) => `a field or its value ${i}`));
+  await client.call('JSON.SET', '{a}json', '$', jsonValue(random, 4000));
+  const savedKeys = async (): Promise<string> => {
+    await client.call('SAVE');
+    const file = readFileSync(join(server.dir, 'dump.rdb'), 'latin1');
+    return file.slice(file.indexOf('{a}'), -8);
+  };
+  const [keys, digest] = [await savedKeys(), await client.call('DEBUG', 'DIGEST')];
+  expect(await figure('compressed_keys')).toBe(0);
+  await pass(client, 300_000);
+  await until('all are compressed', async () => await figure('compressed_keys') === 3, patienceMs);
+  expect(await client.call('MEMORY', 'USAGE', '{a}string')).toBeLessThan(4000);
+  expect([await savedKeys(), await client.call('DEBUG', 'DIGEST'), await figure('compressed_keys')]).toEqual([keys, digest, 3]);
+  const port = await claimPort();
+  await client.call('CONFIG', 'SET', 'value-compression', 'no', 'http-port', port);
+  expect((await ask(port, '/metrics')).body).toContain(`\ntessera_compression_saved_bytes ${await figure('compression_saved_bytes')}\n`);
+  expect([await client.call('GET', '{a}string'), await figure('compressed_keys')]).toEqual([values[0], 2]);
+}, testMs);
+
+test.each([
+  ['allkeys-lru', '', ['maxmemory', memory, 'maxmemory-policy', 'allkeys-lru']],
+  ['allkeys-lfu in one shard', '{tag}', ['maxmemory', memory, 'maxmemory-policy', 'allkeys-lfu']],
+  ['the limit of a database', '', ['database-maxmemory', `0 ${memory} allkeys-lru`]],
+])('twice the limit is written and read without a loss under %s, and more is evicted', async (_, prefix, settings) => {
+  expect(await client.call('CONFIG', 'SET', ...settings)).toBe('OK');
+  expect(await fill(keyCount, client, prefix)).toBe(0);
+  await expectAll(keyCount, client, prefix);
+  await until('the limit is kept', async () => await figure('used_memory') < memory * 1.15, patienceMs);
+  expect(await client.call('DBSIZE')).toBe(keyCount);
+  await fill(keyCount, client, `${prefix}more`);
+  await until('keys are evicted', async () => await figure('evicted_keys') > 0, patienceMs);
+  expect(await client.call('DBSIZE')).toBeGreaterThan(keyCount);
+}, testMs);
+
+test('without eviction writes are refused only once compression is done, and a load compresses as it goes', async () => {
+  await client.call('CONFIG', 'SET', 'maxmemory', memory, 'maxmemory-policy', 'noeviction');
+  expect(await fill(keyCount)).toBe(0);
+  const [, info] = await client.pipelineRaw([['DEBUG', 'RELOAD'], ['INFO', 'memory']]);
+  expect(Number(/compressed_keys:(\d+)/.exec(String(info))![1])).toBeGreaterThan(keyCount / 2);
+  await expectAll(keyCount);
+  expect(await fill(keyCount, client, 'more')).toBeGreaterThan(0);
+}, testMs);
+
+test('compressed values go on to disk, while values in use are executed directly and not all workers run', async () => {
+  const config = {
+    appendonly: 'no', maxmemory: String(memory / 2), 'cold-directory': 'cold', 'value-compression': 'yes', 'io-threads-always-active': 'no',
+  };
+  const own = await connect(await startTessera({ shards: 8, config }));
+  expect(await figure('running_workers', own)).toBeLessThan(8);
+  expect(await fill(keyCount, own)).toBe(0);
+  await expectAll(keyCount, own);
+  await own.call('CONFIG', 'SET', 'maxmemory', memory);
+  expect(Math.min(await figure('cold_keys', own), await figure('compressed_keys', own))).toBeGreaterThan(100);
+  const before = await batchCount(own);
+  for (let i = 0; i < 100; i++) expect([await own.call('GET', 1), await own.call('MGET', 2, 3)]).toEqual([values[1], values.slice(2, 4)]);
+  expect(await batchCount(own) - before).toBeLessThan(150);
+}, testMs);

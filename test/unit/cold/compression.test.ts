@@ -1,0 +1,140 @@
+/** Which values are compressed and when, and that commands cannot tell. */
+import { describe, expect, it } from 'vitest';
+import { linuxFfi } from '../../../src/base/ffi.ts';
+import { Random } from '../../../src/base/random.ts';
+import { portableZstd, zstd } from '../../../src/base/zstd.ts';
+import { Setting } from '../../../src/channel/control.ts';
+import { Dictionaries } from '../../../src/cold/dictionaries.ts';
+import { DictionaryTrainer } from '../../../src/cold/dictionary-trainer.ts';
+import { EffectLog } from '../../../src/effects/effect-log.ts';
+import { LogControl } from '../../../src/effects/log-control.ts';
+import { IdleCompression } from '../../../src/eviction/idle-compression.ts';
+import { valueLength } from '../../../src/keyspace/entry.ts';
+import { PayloadScale } from '../../../src/persistence/rdb/payload-facts.ts';
+import { KeyWalk } from '../../../src/shard/key-walk.ts';
+import { jsonValue, randomValue, webValue } from '../../support/web-values.ts';
+import { CommandBench } from '../commands/command-bench.ts';
+import { StrictArena } from '../memory/strict-arena.ts';
+
+const fields = Array.from({ length: 60 }, (_, i) => `a field or its value ${i}`);
+
+function setUp(usesDictionary = true) {
+  const bench = new CommandBench({ makeArena: (size) => new StrictArena(size) });
+  const keyspace = bench.keyspaces[0]!;
+  keyspace.compressed.trainer = new DictionaryTrainer(new Dictionaries());
+  bench.control.settings[Setting.valueCompression] = 1;
+  bench.control.settings[Setting.compressionIdleSeconds] = 60;
+  bench.control.settings[Setting.compressionDictionary] = Number(usesDictionary);
+  let uptimeMs = 0;
+  /** Each step is taken by a new object, as by another worker. */
+  const idle = (seconds: number): void => {
+    bench.nowMs += seconds * 1000;
+    while (new IdleCompression(keyspace, bench.control, { now: () => bench.nowMs, uptimeMs: () => uptimeMs += 0.2 }).step());
+  };
+  return { bench, keyspace, compressed: keyspace.compressed, idle, random: new Random(1) };
+}
+
+describe('compression', () => {
+  it('takes the values that have been idle, and counts what it saves', () => {
+    const { bench, keyspace: { arena }, compressed, idle, random } = setUp();
+    for (let i = 0; i < 50; i++) bench.run(['SET', `{${i % 2}}${i}`, webValue(random, 3000)]);
+    const before = arena.usedBytes;
+    idle(59);
+    expect(compressed.count).toBe(0);
+    bench.run('GET {0}0');
+    bench.takeEffects();
+    idle(10);
+    expect([compressed.count, compressed.figure('savedBytes'), bench.effects()]).toEqual([49, before - arena.usedBytes, []]);
+    expect(compressed.figure('savedBytes')).toBeGreaterThan(49 * 1500);
+    for (const line of ['EXISTS {1}1', 'TYPE {1}1', 'EXPIRE {1}1 1000', 'MEMORY USAGE {1}1', 'SET {0}2 x', 'DEL {1}3', 'GET {0}4']) bench.run(line);
+    expect([compressed.count, compressed.figure('decompressions')]).toEqual([46, 1]);
+    bench.checkAndFlush();
+    expect([compressed.count, compressed.figure('savedBytes'), compressed.figure('bytes')]).toEqual([0, 0, 0]);
+  });
+
+  it.each([
+    ['a string', ['SET', 'k', webValue(new Random(1), 500), 'EX', '9999'], 'GET k'],
+    ['a large string', ['APPEND', 'k', webValue(new Random(1), 1000).repeat(300)], 'GET k'],
+    ['a hash', ['HSET', 'k', ...fields], 'HGETALL k'],
+    ['a JSON document', ['JSON.SET', 'k', '$', `[1.0,1e300,-0.0,"\\u00e9",${jsonValue(new Random(1), 5000)}]`], 'JSON.GET k'],
+  ])('leaves %s as it was', (_, making, reading) => {
+    const { bench, keyspace, compressed, idle } = setUp();
+    bench.run(making);
+    Object.assign(keyspace.limits, { hashMaxListpackEntries: 1 });
+    const lines = ['OBJECT ENCODING k', 'DUMP k', reading, 'OBJECT ENCODING k', 'PEXPIRETIME k'];
+    const before = lines.map((line) => bench.run(line));
+    idle(60);
+    expect([compressed.count, bench.run('OBJECT IDLETIME k')]).toEqual([1, ':60\r\n']);
+    expect(lines.map((line) => bench.run(line))).toEqual(before);
+    expect(compressed.count).toBe(0);
+    bench.checkAndFlush();
+  });
+
+  it('may come between two parts of a string in a snapshot', () => {
+    const { bench, keyspace, compressed, idle } = setUp();
+    bench.run(['SET', 'k', 'x'.repeat(1e6)]);
+    const lengths: number[] = [];
+    const all = new Uint8Array(16_384).fill(1);
+    const walk = new KeyWalk(keyspace, EffectLog.create(2 ** 16, LogControl.create('no')), { slots: all, databases: all }, {
+      position: 0, write: () => undefined, end: () => undefined, writePart: (_, entry) => lengths.push(valueLength(keyspace.arena, entry)),
+    });
+    for (let i = 0; i < 3; i++) {
+      walk.step();
+      idle(60);
+    }
+    expect([lengths, compressed.figure('compressions')]).toEqual([[1e6, 1e6], 3]);
+  });
+
+  it('tries what does not shrink only once, until it is written', () => {
+    const { bench, compressed, idle, random } = setUp();
+    for (let i = 0; i < 200; i++) bench.run(['SET', `k${i}`, randomValue(random, 1000)]);
+    idle(60);
+    bench.run('GET k0');
+    bench.run(['SET', 'k1', 'x'.repeat(1000)]);
+    bench.run(['APPEND', 'k2', 'x'.repeat(5000)]);
+    idle(60);
+    expect([compressed.figure('failures'), compressed.count, compressed.dictionaryCount]).toEqual([200, 2, 0]);
+  });
+
+  it('saves more of small values with a dictionary, as tessera check foresees', () => {
+    const scale = new PayloadScale();
+    const [withIt, without] = [true, false].map((usesDictionary) => {
+      const { bench, compressed, idle, random } = setUp(usesDictionary);
+      const values = Array.from({ length: 500 }, () => webValue(random, 400));
+      for (const [i, value] of values.entries()) bench.run(['SET', `k${i}`, value]);
+      idle(60);
+      const figures = { bytes: compressed.figure('bytes'), savedBytes: compressed.figure('savedBytes') };
+      for (const [i, value] of values.entries()) {
+        const dump = bench.runBytes(`DUMP k${i}`);
+        if (usesDictionary) scale.bytesOf(Buffer.from(`k${i}`), dump.subarray(dump.indexOf('\n') + 1, -2), false);
+        expect(bench.read(`GET k${i}`)).toBe(value);
+      }
+      return figures;
+    });
+    expect(withIt!.bytes).toBeLessThan(without!.bytes * 0.85);
+    expect(scale.savedBytes / withIt!.savedBytes).toBeCloseTo(1, 1);
+  });
+
+  it('makes a further dictionary only when the data has changed', () => {
+    const trainer = new DictionaryTrainer(new Dictionaries());
+    const random = new Random(1);
+    const values = Array.from({ length: 499 }, () => Buffer.from(webValue(random, 400)));
+    const counts = [values, values, values.map((value) => value.toReversed())].map((some) => {
+      for (let i = 0; i < 20_100; i++) trainer.note(some[i % some.length]!);
+      return trainer.dictionaries.newest;
+    });
+    expect(counts).toEqual([1, 1, 2]);
+  });
+
+  it.runIf(linuxFfi() !== undefined)('calls zstd directly, with frames that node:zlib reads and makes too', () => {
+    const [content, plain] = [1, 2].map((seed) => Buffer.from(jsonValue(new Random(seed), 2000))) as [Buffer, Buffer];
+    const dictionary = { content, digest: zstd().digest(content) };
+    expect(zstd()).not.toBe(portableZstd);
+    for (const [from, to] of [[zstd(), portableZstd], [portableZstd, zstd()]] as const) {
+      const target = Buffer.alloc(plain.length);
+      to.decompress(from.compress(plain, plain.length, dictionary)!, target, dictionary);
+      expect([target.equals(plain), from.compress(plain, 100)]).toEqual([true, undefined]);
+    }
+    zstd().release(dictionary.digest);
+  });
+});
