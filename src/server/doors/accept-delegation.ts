@@ -6,6 +6,7 @@
  * the clients and all stocks together reach it.
  */
 import type { Logger } from '../../base/logger.ts';
+import type { ClientLabel } from '../../door/clients/label.ts';
 import type { WireListeners } from '../../socket/wire/wire-listeners.ts';
 import type { Host } from '../host.ts';
 import { ClientLog, type ClientRecord, unreadClientsMax } from './client-log.ts';
@@ -122,15 +123,17 @@ export class AcceptDelegation {
     logger.verbose('Front doors accept for themselves');
   }
 
-  #take(delegate: Delegate, { kind, client, id, address }: ClientRecord): void {
+  #take(delegate: Delegate, { kind, client, id, text }: ClientRecord): void {
     const { host, clients } = this.#parts;
     if (kind === 'stopped') {
       this.#hasDoorStopped = true;
     } else if (kind === 'accepted') {
-      clients.noteAccepted(delegate.link, client, id, address);
+      clients.noteAccepted(delegate.link, client, id, text);
       delegate.missingCount++;
       host.connectionsReceived++;
       this.#acceptedCount++;
+    } else if (kind === 'named') {
+      clients.noteName(client, id, JSON.parse(text) as ClientLabel);
     } else {
       clients.read({ kind, client });
     }

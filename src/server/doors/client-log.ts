@@ -1,20 +1,23 @@
 /**
  * A ring in which a door that accepts for itself notes who comes and goes. It wakes nobody: the main thread reads it before it looks at its clients.
  *
- *   record word  1  the kind   2  the client's position   3  the length of its address   4, 5  its id   6…  its address
+ *   record word  1  the kind   2  the client's position   3  the length of the text   4, 5  the client's id   6…  the text
  */
 import { assert } from '../../base/assert.ts';
 import type { MemoryRange } from '../../base/system-memory.ts';
 import { Ring } from '../../channel/ring.ts';
 
-/** `closed` and `free` mean what those letters do. With `stopped` the door says that it accepts no more. */
-const kinds = ['accepted', 'closed', 'free', 'stopped'] as const;
+/**
+ * The text of `accepted` is the address, and that of `named` a ClientLabel as JSON. `closed` and `free` mean what those letters do. With
+ * `stopped` the door says that it accepts no more.
+ */
+const kinds = ['accepted', 'named', 'closed', 'free', 'stopped'] as const;
 
 export interface ClientRecord {
   readonly kind: (typeof kinds)[number];
   readonly client: number;
   readonly id: number;
-  readonly address: string;
+  readonly text: string;
 }
 
 /** The most `accepted` records that may be unread. Half of the ring is kept for them. */
@@ -39,16 +42,16 @@ export class ClientLog {
     return this.#ring.memory;
   }
 
-  /** Whether there is room for a record about a client that has gone. */
-  get hasRoom(): boolean {
-    return this.#ring.filledBytes < this.#ring.capacityBytes / 2;
+  /** Whether there is room for a record that could be sent another way. */
+  hasRoom(text = ''): boolean {
+    return this.#ring.filledBytes < this.#ring.capacityBytes / 2 && headBytes + Buffer.byteLength(text) <= recordBytesMax;
   }
 
-  write(kind: ClientRecord['kind'], client = 0, id = 0, address = ''): void {
+  write(kind: ClientRecord['kind'], client = 0, id = 0, text = ''): void {
     const ring = this.#ring;
     const at = ring.reserve(recordBytesMax);
     assert(at >= 0, 'the log has room for each client that a door may accept');
-    const length = address === '' ? 0 : this.#bytes.write(address, at * 4 + headBytes, recordBytesMax - headBytes);
+    const length = text === '' ? 0 : this.#bytes.write(text, at * 4 + headBytes, recordBytesMax - headBytes);
     ring.i32[at + 1] = kinds.indexOf(kind);
     ring.i32[at + 2] = client;
     ring.i32[at + 3] = length;
@@ -61,9 +64,9 @@ export class ClientLog {
     const ring = this.#ring;
     for (let at = ring.next(); at >= 0; at = ring.next()) {
       const start = at * 4 + headBytes;
-      const address = this.#bytes.toString('utf8', start, start + ring.i32[at + 3]!);
+      const text = this.#bytes.toString('utf8', start, start + ring.i32[at + 3]!);
       ring.advance(at);
-      take({ kind: kinds[ring.i32[at + 1]!]!, client: ring.i32[at + 2]!, id: ring.f64[at / 2 + 2]!, address });
+      take({ kind: kinds[ring.i32[at + 1]!]!, client: ring.i32[at + 2]!, id: ring.f64[at / 2 + 2]!, text });
     }
     ring.release();
   }

@@ -120,7 +120,9 @@ export class DoorThread {
     const services = this.#services = new ThreadServices(node, {
       door: task.door, soon, main,
       report: (report) => task.reports.postMessage(report),
-      onName: (position, name) => task.names.postMessage([position, door.sessions.at(position)?.id, name]),
+      onName: ({ index, id }, label, isFirst) => {
+        if (!isFirst || acceptor?.noteLabel(index, id, label) !== true) task.names.postMessage([index, id, label]);
+      },
       onOverdue: () => mailbox.post({ kind: 'overdue' }),
     });
     const arrivals = acceptor && {

@@ -14,8 +14,8 @@ import type { MainCalls } from './main-calls.ts';
 
 export interface ThreadServicesParts extends Pick<DutyParts, 'door' | 'soon' | 'report'> {
   readonly main: MainCalls;
-  /** Tells the main thread who the client at a position has become, for the slow log. */
-  readonly onName: (position: number, label: ClientLabel) => void;
+  /** Tells the main thread who a client has become, for the slow log. */
+  readonly onName: (session: Session, label: ClientLabel, isFirst: boolean) => void;
   /** Has the main thread do its overdue tick, and send a view. */
   readonly onOverdue: () => void;
 }
@@ -82,7 +82,7 @@ export class ThreadServices extends DoorDuties implements DoorServices {
     if (name === (told?.name ?? '') && user === (told?.user ?? 'default') && (!relayed?.address || relayed.address === told?.address)) return;
     const label = labelOf(session);
     this.#labels.set(session, label);
-    this.#parts.onName(session.index, label);
+    this.#parts.onName(session, label, told === undefined);
   }
 
   endpointOf({ connection: { kind, isIpv6 } }: Session, slot: number, answer: number): string {
