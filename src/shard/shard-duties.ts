@@ -17,6 +17,7 @@ import { type NumberedOrder, ShardOrders } from './shard-orders.ts';
 import type { Shard } from './shard.ts';
 import { Taps } from './taps.ts';
 import type { ThreadShards } from './thread-shards.ts';
+import type { WalkPause } from './walk-pause.ts';
 
 /** A turn of active expiry that took longer than the latency monitor's threshold. */
 export interface SlowCycle {
@@ -31,16 +32,12 @@ export interface DutiesParts {
   /** The worker executes on other shards too, in joint batches. */
   readonly shardAt: (index: number) => Shard;
   readonly clock: Clock;
+  readonly walkPause: WalkPause;
   readonly compactionRest: CompactionParts['rest'];
   /** Sends the main thread an answer or a report. */
   readonly post: (message: unknown) => void;
 }
 
-/**
- * While clients send commands, the worker pauses so long after each walk through keys for a snapshot: otherwise it and the thread of
- * the snapshot take the processors from the front door. The latter wakes it earlier if it has nothing to do.
- */
-const pauseMs = 1;
 /** The time after a command in which more are expected. */
 const recentMs = 10;
 /** The shortest time for which a shard frees what is unlinked before it looks at its queue again. */
@@ -73,8 +70,8 @@ export class ShardDuties {
   readonly #runner: Runner;
   #mustCompact = false;
   #secondsSinceShrink = 0;
-  /** The shard's place in the sequence at the last pause, and when commands were last seen to have come behind it. */
-  #seenPlace = 0;
+  /** For how long commands had held the shard at the last walk, and when that was last seen to have grown. */
+  #seenHeldUs = 0;
   #commandsMs = 0;
 
   constructor(index: number, parts: DutiesParts) {
@@ -110,14 +107,12 @@ export class ShardDuties {
   /** Executes what is queued, and does a step of the other work. Returns after how many milliseconds there is more of that. */
   step(): number {
     const fromMs = this.#clock.now();
-    if (!this.hasWork()) return this.#compaction.restMs;
+    if (!this.hasWork()) return this.#restMs();
     if (!this.#runner.acquire(this.index)) return Infinity;
     const hasToExpire = this.#expiry.isDue(expiryRestMs) && !this.#expire(fromMs);
     this.mustTend = this.#tend(fromMs) || hasToExpire;
-    const pauses = this.taps.isSaving && !this.#keyspace.unlinked.hasAny;
     this.#runner.release(this.index);
-    if (!this.mustTend) return this.#compaction.restMs;
-    return pauses && this.#hasRecentCommands(fromMs) ? pauseMs : 0;
+    return this.mustTend ? 0 : this.#restMs();
   }
 
   executeOrder(order: NumberedOrder): void {
@@ -145,8 +140,16 @@ export class ShardDuties {
     const { unlinked, waits, cold } = this.#keyspace;
     const { locks } = this.#control;
     if (this.#compression.isDue || (cold !== undefined && cold.fileBytes > cold.aliveBytes)) return true;
-    return this.mustTend || this.taps.mayStep || unlinked.hasAny || waits.hasReady || this.#shard.eviction.isNeeded() ||
+    return this.mustTend || this.#walkRestMs() === 0 || unlinked.hasAny || waits.hasReady || this.#shard.eviction.isNeeded() ||
       (locks.owners.isSettled && this.#indexes.hasNews) || locks.longCount(this.index, false) > 0 || this.#isCompactionDue();
+  }
+
+  #restMs(): number {
+    return Math.min(this.#compaction.restMs, this.#walkRestMs());
+  }
+
+  #walkRestMs(): number {
+    return this.taps.mayStep ? this.#parts.walkPause.restMs : Infinity;
   }
 
   #isCompactionDue(): boolean {
@@ -162,7 +165,8 @@ export class ShardDuties {
     if (evicted) shard.publishEffects();
     // Those who wait have to know of keys whose time was over, or that were evicted.
     shard.serveWaiters();
-    const walked = this.taps.step(this.#clock, fromMs);
+    const hasSaved = this.#walkRestMs() === 0 && this.taps.step(this.#clock, fromMs);
+    if (hasSaved && this.#hasRecentCommands(fromMs)) this.#parts.walkPause.begin(this.taps);
     if (this.#isCompactionDue()) this.#compaction.step();
     this.#mustCompact = false;
     const returned = this.#pageReturn.step(fromMs);
@@ -170,13 +174,13 @@ export class ShardDuties {
     const tidied = this.#keyspace.cold !== undefined && shard.eviction.tidy();
     const hasToFree = this.#keyspace.unlinked.hasAny;
     if (hasToFree) this.#freeUnlinked(fromMs);
-    return shard.long.goOn() || hasToFree || evicted || walked || returned || compressed || tidied || indexed;
+    return shard.long.goOn() || hasToFree || evicted || returned || compressed || tidied || indexed;
   }
 
   #hasRecentCommands(nowMs: number): boolean {
-    const place = this.#control.sequence.placeBetween(this.index);
-    if (place !== this.#seenPlace) this.#commandsMs = nowMs;
-    this.#seenPlace = place;
+    const heldUs = this.#stats.get(Counter.heldUs);
+    if (heldUs !== this.#seenHeldUs) this.#commandsMs = nowMs;
+    this.#seenHeldUs = heldUs;
     return nowMs - this.#commandsMs < recentMs;
   }
 

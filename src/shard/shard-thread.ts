@@ -21,6 +21,7 @@ import { attachShards, type ShardMemory } from './shard-memory.ts';
 import type { NumberedOrder } from './shard-orders.ts';
 import { Shard } from './shard.ts';
 import { ThreadShards } from './thread-shards.ts';
+import { WalkPause } from './walk-pause.ts';
 import { channelBetween, WorkerMail } from './worker-mail.ts';
 
 /** Everything a worker needs; plain data and shared memory. */
@@ -77,7 +78,7 @@ export class ShardThread implements Loop {
     this.#control = control;
     this.#owners = control.locks.owners;
     this.#stats = attached.stats[task.index]!;
-    this.#parts = { attached, shards, shardAt, clock, post, compactionRest: { untilMs: 0 } };
+    this.#parts = { attached, shards, shardAt, clock, post, walkPause: new WalkPause(clock), compactionRest: { untilMs: 0 } };
     this.#duties = task.arenas.map(() => undefined);
     this.#dueMs = new Float64Array(task.shardCount).fill(Infinity);
     this.#isKept = new Uint8Array(task.shardCount);

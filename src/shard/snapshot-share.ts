@@ -13,7 +13,7 @@ import { EffectWriter } from '../effects/effect-writer.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
 import { type EffectReader, isToldBefore } from '../effects/shared-effects.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, type SnapshotReader, SnapshotWord, type UseNotes } from '../effects/snapshot-logs.ts';
-import { hasPassed, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
+import { hasPassed, isTapEmpty, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { PieceWriter } from '../persistence/rdb/piece-writer.ts';
@@ -85,6 +85,10 @@ export class SnapshotShare implements EffectReader {
 
   get mayStep(): boolean {
     return this.#walk.mayStep && Atomics.load(this.#log.words, SnapshotWord.isHeld) === 0;
+  }
+
+  get isRead(): boolean {
+    return isTapEmpty(this.#log);
   }
 
   get isComplete(): boolean {

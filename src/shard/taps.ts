@@ -17,8 +17,6 @@ const walkMsMax = 4;
 export class Taps {
   /** What replicas are sent. */
   readonly stream: StreamOutput;
-  /** Whether the last step went through keys for a snapshot. */
-  isSaving = false;
   readonly #thread: ThreadTaps;
   readonly #shard: number;
   readonly #control: Control;
@@ -41,6 +39,11 @@ export class Taps {
     return this.areOpen && this.#shares.values().some((share) => share.mayStep);
   }
 
+  /** Whether the threads of snapshots have taken all that was written for them. */
+  get areRead(): boolean {
+    return this.#shares.values().every((share) => share instanceof TapShare || share.isRead);
+  }
+
   open(handle: TapHandle): void {
     const share = this.#thread.open(this.#shard, handle);
     this.#shares.set(handle.id, share);
@@ -55,16 +58,13 @@ export class Taps {
     this.#thread.close(this.#shard, id);
   }
 
-  /** Has each walk go on a little, after a batch of commands that began at `fromMs`. False if none has anything to do, or room for it. */
+  /** Has each walk go on a little, after a batch of commands that began at `fromMs`. Returns whether that of a snapshot has. */
   step(clock: Clock, fromMs: number): boolean {
-    this.isSaving = false;
-    if (!this.areOpen) return false;
-    let hasWorked = false;
-    for (const share of this.#shares.values()) if (share instanceof TapShare && share.step()) hasWorked = true;
-    this.isSaving = this.#save(clock, fromMs);
+    for (const share of this.#shares.values()) if (share instanceof TapShare) share.step();
+    const hasSaved = this.#save(clock, fromMs);
     // A snapshot that has all keys of the shard costs its commands nothing more.
     for (const [id, share] of this.#shares) if (share instanceof SnapshotShare && share.isComplete) this.close(id);
-    return hasWorked || this.isSaving;
+    return hasSaved;
   }
 
   /** Tells readers that all databases have changed, of which no command has told. */
