@@ -200,3 +200,28 @@ tests:
       - expr: count by (alertname, instance, member) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples: []
+
+  - name: requests are slow, and a certificate is about to expire
+    interval: 30s
+    input_series:
+      - { series: 'tessera_slow_requests_total{job="shop",instance="many"}', values: '0+2000x20' }
+      - { series: 'tessera_request_duration_seconds_count{job="shop",instance="many"}', values: '0+100000x20' }
+      - { series: 'tessera_request_duration_seconds_sum{job="shop",instance="many"}', values: '0+500x20' }
+      - { series: 'tessera_slow_request_wait_seconds_total{job="shop",instance="many",cause="replicas"}', values: '0+120x20' }
+      - { series: 'tessera_slow_requests_total{job="shop",instance="stalls"}', values: '0+500x20' }
+      - { series: 'tessera_request_duration_seconds_count{job="shop",instance="stalls"}', values: '0+100000x20' }
+      - { series: 'tessera_request_duration_seconds_sum{job="shop",instance="stalls"}', values: '0+500x20' }
+      - { series: 'tessera_slow_request_wait_seconds_total{job="shop",instance="stalls",cause="replicas"}', values: '0+400x20' }
+      - { series: 'tessera_slow_requests_total{job="shop",instance="well"}', values: '0+50x20' }
+      - { series: 'tessera_request_duration_seconds_count{job="shop",instance="well"}', values: '0+100000x20' }
+      - { series: 'tessera_request_duration_seconds_sum{job="shop",instance="well"}', values: '0+500x20' }
+      - { series: 'tessera_slow_request_wait_seconds_total{job="shop",instance="well",cause="replicas"}', values: '0+5x20' }
+      - { series: 'tessera_certificate_expires_in_seconds{job="shop",instance="many",kind="server"}', values: '86400x20' }
+      - { series: 'tessera_certificate_expires_in_seconds{job="shop",instance="well",kind="server"}', values: '8640000x20' }
+    promql_expr_test:
+      - expr: count by (alertname, instance, member) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="TesseraSlowRequests",instance="many"}', value: 1 }
+          - { labels: '{alertname="TesseraSlowRequests",instance="stalls"}', value: 1 }
+          - { labels: '{alertname="TesseraCertificateExpiring",instance="many"}', value: 1 }

@@ -51,6 +51,20 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: 'The replica {{ $labels.instance }} is not connected to its primary.' }
+      - alert: TesseraSlowRequests
+        expr: |
+          increase(tessera_slow_requests_total[2m]) > 10 and (
+            rate(tessera_slow_requests_total[2m]) > 0.01 * rate(tessera_request_duration_seconds_count[2m])
+            or sum without (cause) (rate(tessera_slow_request_wait_seconds_total[2m])) > 0.5 * rate(tessera_request_duration_seconds_sum[2m])
+          )
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'Requests to {{ $labels.instance }} take longer than latency-target. `tessera doctor` says why.' }
+      - alert: TesseraCertificateExpiring
+        expr: tessera_certificate_expires_in_seconds < 14 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'The {{ $labels.kind }} certificate of {{ $labels.instance }} has less than 14 days left.' }
   - name: tessera-group
     rules:
       - alert: TesseraNoPrimary

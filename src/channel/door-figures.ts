@@ -27,6 +27,9 @@ export const Figure = {
   busyMs: 15,
   /** 1 while the door has a thread. */
   isRunning: 16,
+  /** The age of the oldest unanswered request among those that are timed, and the Cause that it waits for. */
+  oldestRequestUs: 17,
+  oldestRequestCause: 18,
 } as const;
 export type Figure = (typeof Figure)[keyof typeof Figure];
 

@@ -6,6 +6,7 @@
  */
 import { Random } from '../base/random.ts';
 import { Cause } from '../base/wait-causes.ts';
+import { Figure } from '../channel/door-figures.ts';
 import type { Durations } from '../channel/durations.ts';
 import type { Session } from './clients/session.ts';
 import type { CommonParts } from './common-parts.ts';
@@ -78,9 +79,23 @@ export class RequestTimer {
   /** Has to be called ten times a second. */
   tick(): void {
     for (const batch of this.#parts.links.batches.queued) if (batch.place > this.#overduePlace) this.#timeIfOverdue(batch);
+    this.#publishOldest();
     this.#ratio = Math.max(1, Math.round(this.#readCount / samplesPerTick));
     this.#sampleCount = this.#readCount = 0;
     this.#draw();
+  }
+
+  /** A request that hangs is in no histogram until it ends. */
+  #publishOldest(): void {
+    const figures = this.#parts.control.figures.ofDoors[this.#parts.links.door]!;
+    let oldest: TimedRequest | undefined;
+    this.look();
+    for (const request of this.#timed) {
+      this.#charge(request);
+      if (request.ageUs > (oldest?.ageUs ?? 0)) oldest = request;
+    }
+    figures[Figure.oldestRequestCause] = oldest?.cause ?? Cause.door;
+    figures[Figure.oldestRequestUs] = oldest?.ageUs ?? 0;
   }
 
   /** The distribution is geometric, so each read has the same chance whenever the countdown begins anew. */
@@ -142,8 +157,7 @@ export class RequestTimer {
   #count(request: TimedRequest): void {
     const { spentUs, weight } = request;
     this.#charge(request);
-    let us = 0;
-    for (let cause = 0; cause < spentUs.length; cause++) us += spentUs[cause]!;
+    const us = request.ageUs;
     const targetMs = this.#parts.services.node.config.values['latency-target'];
     const isSlow = targetMs > 0 && us >= targetMs * 1000;
     this.#whole.add(us, weight, isSlow);

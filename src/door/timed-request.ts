@@ -10,6 +10,9 @@ import { Wait } from './clients/wait.ts';
 import type { Batch } from './shards/batch.ts';
 import { Verdict } from './shards/reply-verdict.ts';
 
+/** A member reads no further replies for a client that is so far behind (forward/group/relay.ts). */
+const unreadBytesMax = 1024 * 1024;
+
 export class TimedRequest {
   /** Undefined while the object is free. */
   session: Session | undefined;
@@ -43,20 +46,27 @@ export class TimedRequest {
     this.#ownEnd = -1;
   }
 
+  /** The sum of `spentUs`. */
+  get ageUs(): number {
+    let us = 0;
+    for (let cause = 0; cause < this.spentUs.length; cause++) us += this.spentUs[cause]!;
+    return us;
+  }
+
   /** Whether its time says nothing about the server: it blocks, is an operator's, or its client does not read or has gone. */
   get isVoid(): boolean {
     const { wait, replies, connection, lastCommand } = this.session!;
     const flags = lastCommand < 0 ? 0 : flagsOf[lastCommand]!;
     if (connection.isClosed || (flags & CommandFlag.admin) !== 0) return true;
     if (wait.reason === Wait.keys || wait.reason === Wait.remote || wait.isPatient || replies.isBlocked || replies.isPaced) return true;
-    if (replies.forwarded !== undefined) return (flags & CommandFlag.blocking) !== 0;
+    if (replies.forwarded !== undefined) return (flags & CommandFlag.blocking) !== 0 || connection.output.pendingBytes >= unreadBytesMax;
     return wait.reason === Wait.command && (flags & (CommandFlag.readonly | CommandFlag.write)) === 0;
   }
 
   /** Whether only a part of its first command has come. */
   get isIncomplete(): boolean {
-    const { connection, parser } = this.session!;
-    return !this.#isParsed() && connection.input.length < parser.neededBytes;
+    const { replies, wait, isTouched } = this.session!;
+    return !this.#isParsed() && replies.isSettled && wait.reason === Wait.nothing && !isTouched;
   }
 
   /** Brings `isAnswered` up to date, and returns what the request waits for now. `queued` are the door's batches. */

@@ -8,6 +8,8 @@ export interface NodeActivity {
   /** The uptime of its process. */
   readonly atMs: number;
   readonly info?: string;
+  /** For how long its threads have run, and waited for a core. */
+  readonly cpu?: { readonly ranMs: number; readonly waitedMs: number } | undefined;
   /** The newest entries of these two command logs, the newest first. */
   readonly slow?: readonly LoggedCommand[];
   readonly largeReplies?: readonly LoggedCommand[];

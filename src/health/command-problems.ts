@@ -1,6 +1,7 @@
 /** Finds the commands that have held others up while a node was watched. The statistics tell how much, and the command logs who has sent them. */
 import { formatBytesHuman } from '../base/memory-size.ts';
 import { nameText } from '../base/name-text.ts';
+import type { LoggedCommand } from './activity.ts';
 import type { Problem } from './problem.ts';
 import type { Watch } from './watch.ts';
 import { callerText, percentText, timeText } from './wording.ts';
@@ -13,6 +14,8 @@ interface CommandUse {
 
 /** A command is costly if its calls take so long on average, or are in the slow log, and this share of the time together. */
 const [costlyUs, costlyShare] = [1000, 0.05];
+/** A call of this length is long on any host. */
+const surelyLongUs = 500_000;
 /** KEYS and replies of a megabyte are reported from so many calls on, whatever they have cost so far. */
 const repeatsMin = 3;
 const scripts = /^(eval|fcall)/;
@@ -32,20 +35,17 @@ export function commandProblems(watch: Watch): Problem[] {
 function problemOf({ name, calls, us }: CommandUse, watch: Watch): Problem | undefined {
   const [slow = [], large = []] = (['slow', 'largeReplies'] as const).map((log) => watch.logged(log).filter(({ command }) => command === name));
   const watchedUs = watch.seconds * 1e6;
-  // A few long calls may hide among many short ones. A command that is always short gets into the log when its thread is preempted.
-  const longCalls = slow.filter(({ figure }) => figure >= (scripts.test(name) ? 0 : 100 * costlyUs));
-  const longUs = us / calls >= costlyUs ? us : longCalls.reduce((sum, { figure }) => sum + figure, 0);
-  const isCostly = longUs >= costlyShare * watchedUs;
+  const isCostly = longUsOf({ name, calls, us }, slow, watch.coreShare) >= costlyShare * watchedUs;
   if (!isCostly && (name === 'keys' ? calls : large.length) < repeatsMin) return undefined;
 
   const shown = name.replace('|', ' ').toUpperCase();
   const example = large[0] ?? slow[0];
-  const sender = example?.client ?? watch.last.clients?.notable.find(({ command }) => command === name);
+  const sender = example?.client ?? watch.callers.find(({ command }) => command === name);
   const evidence = [
     `${shown} ran ${calls === 1 ? 'once' : `${calls} times`}, for ${timeText(us / calls)} on average and ${percentText(us / watchedUs)} of the time.`,
     slow[0] && `The longest took ${timeText(slow[0].figure)}: ${nameText(slow[0].words.slice(0, 4).join(' '))}.`,
     large[0] && `The largest reply had ${formatBytesHuman(large[0].figure)}.`,
-    sender && `It came from ${callerText(sender)}.`,
+    sender && `A client that sends it is ${callerText(sender)}.`,
   ].filter((sentence) => sentence !== undefined).join(' ');
   const found = (code: string, summary: string, detail: string): Problem =>
     ({ code, level: isCostly ? 'slow' : 'advice', scope: 'node', summary, evidence, detail });
@@ -62,4 +62,13 @@ function problemOf({ name, calls, us }: CommandUse, watch: Watch): Problem | und
   const key = example === undefined ? watch.last.hot?.find(({ trafficShare }) => trafficShare >= 0.5)?.name : example.key;
   return found('large-read', `${key === undefined ? 'a large key' : `the large key ${nameText(key)}`} is read whole`,
     'Read it in pieces, as with HSCAN, SSCAN, ZSCAN or a range, or split it over several keys.');
+}
+
+/** Returns the time of a command's long calls. Time without a core is taken off, since it makes any command look long. */
+function longUsOf({ name, calls, us }: CommandUse, slow: readonly LoggedCommand[], coreShare: number): number {
+  const ofAll = (us * coreShare) / calls >= costlyUs ? us * coreShare : 0;
+  // A few long calls may hide among many short ones, above all with scripts, which share their command.
+  const loggedUsMin = (scripts.test(name) ? 10 : 100) * costlyUs;
+  const logged = slow.map(({ figure }) => (figure >= surelyLongUs ? figure : figure * coreShare)).filter((each) => each >= loggedUsMin);
+  return Math.max(ofAll, logged.reduce((sum, each) => sum + each, 0));
 }

@@ -8,7 +8,7 @@ import { commandProblems } from './command-problems.ts';
 import { groupProblems } from './group-problems.ts';
 import { groupStateOf } from './group-state.ts';
 import { type Fields, fieldsOf } from './info-fields.ts';
-import { loadProblems } from './load-problems.ts';
+import { loadProblems, starvationProblems } from './load-problems.ts';
 import { nodeProblems } from './node-problems.ts';
 import { levels, needsRepair, type Problem } from './problem.ts';
 import { latencyProblems, requestLatencyOf } from './request-latency.ts';
@@ -34,8 +34,8 @@ export interface Health {
 
 export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'archive', 'audit', 'tls', 'requests', 'incidents', 'shards'] as const;
 
-/** Problems that have another one as their cause, and so come behind the others of their level. */
-const symptoms = new Set(['slow-requests', 'slow-forwarding', 'doors-busy', 'shards-busy', 'main-thread-busy', 'not-examined']);
+/** Problems that may have another one as their cause. They come behind the others of their level, in this order. */
+const symptoms = ['slow-command', 'cpu-starved', 'slow-requests', 'slow-forwarding', 'doors-busy', 'shards-busy', 'main-thread-busy', 'not-examined'];
 /** What in the load may explain slow requests. */
 const burdens = new Set(['keys-command', 'large-read', 'connection-storm', 'evicting', 'hot-key']);
 
@@ -66,16 +66,13 @@ export function findLag(facts: HealthFacts): Problem | undefined {
 }
 
 export function worstFirst<Found extends Problem>(problems: readonly Found[]): Found[] {
-  return problems.toSorted((a, b) => rankOf(a) - rankOf(b));
-}
-
-function rankOf({ level, code }: Problem): number {
-  return 2 * levels.indexOf(level) + Number(symptoms.has(code));
+  return problems.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level) || symptoms.indexOf(a.code) - symptoms.indexOf(b.code));
 }
 
 function speedProblems(info: Fields, watch: Watch | undefined): Problem[] {
   const ofLatency = latencyProblems(requestLatencyOf(info, watch?.before));
-  const ofLoad = watch === undefined ? [] : [...commandProblems(watch), ...loadProblems(watch)];
-  const lacksCause = ofLatency.some(({ code }) => code === 'slow-requests');
+  if (watch === undefined) return ofLatency;
+  const ofLoad = [...commandProblems(watch), ...loadProblems(watch), ...(ofLatency.length > 0 ? starvationProblems(watch) : [])];
+  const lacksCause = ofLatency.some(({ code }) => symptoms.includes(code));
   return [...ofLoad.map((problem): Problem => (lacksCause && burdens.has(problem.code) ? { ...problem, level: 'slow' } : problem)), ...ofLatency];
 }

@@ -9,6 +9,7 @@ import { callerText, percentText } from './wording.ts';
 type Finding = Omit<Problem, 'scope'> | false;
 
 const unreadBytesMin = 256 * 1024;
+const coreShareMin = 0.5;
 const stormPerSecond = 100;
 /** A key is hot with this share of both time and traffic, on a node that executes so many commands a second. */
 const [hotShare, hotPerSecond] = [0.3, 1000];
@@ -16,6 +17,15 @@ const [hotShare, hotPerSecond] = [0.3, 1000];
 export function loadProblems(watch: Watch): Problem[] {
   return [unreadOutput, slowSyncs, connectionStorm, eviction, hotKey, growth].map((find) => find(watch))
     .flatMap((found) => (found === false ? [] : { ...found, scope: 'node' as const }));
+}
+
+/** For a node whose requests are slow. */
+export function starvationProblems({ coreShare }: Watch): Problem[] {
+  return coreShare > coreShareMin ? [] : [{
+    code: 'cpu-starved', level: 'slow', scope: 'node', summary: 'the server gets too little CPU time',
+    evidence: `Its threads waited for a core for ${percentText(1 - coreShare)} of the time in which they had work.`,
+    detail: "Move other programs off its host, or raise its container's CPU limit.",
+  }];
 }
 
 function unreadOutput(watch: Watch): Finding {

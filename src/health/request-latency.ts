@@ -14,6 +14,8 @@ export interface Waits {
 
 export interface RequestLatency {
   readonly targetUs: number;
+  /** The oldest request that is not answered yet. */
+  readonly oldest: { readonly us: number; readonly cause: WaitCause };
   readonly total: Waits;
   readonly causes: readonly (Waits & { readonly cause: WaitCause })[];
   readonly replicas: readonly (Waits & { readonly address: string })[];
@@ -30,7 +32,7 @@ const phrases: Readonly<Record<WaitCause, string>> = {
   door: 'in a front door', shard: 'waiting for a shard', execution: 'in execution',
   disk: 'waiting for the disk', replicas: 'waiting for replicas', forwarding: 'waiting for another node',
 };
-const findCommands = 'SLOWLOG GET shows the commands that take long. If there are none, the host lacks CPU time.';
+const findCommands = 'SLOWLOG GET shows long commands and scripts once they have ended. If there are none, look for a lack of CPU time.';
 const remedies: Readonly<Record<WaitCause, string>> = {
   door: 'Look for CLIENT PAUSE, rate limits (INFO throttling) and a lack of CPU time. If the doors are busy, raise io-threads.',
   shard: findCommands,
@@ -46,36 +48,49 @@ export function requestLatencyOf(info: Fields, before?: Fields): RequestLatency 
   const named = (name: string): Waits => waitsOf(pairsOf(info.get(`${prefix}_${name}`) ?? ''), pairsOf(before?.get(`${prefix}_${name}`) ?? ''));
   const replicasOf = (fields: Fields = new Map()): Map<string, Fields> =>
     new Map(rowsNamed(fields, new RegExp(`^${prefix}_replica\\d+$`)).map((row) => [row.get('address')!, row]));
+  const oldest = pairsOf(info.get('oldest_request') ?? '');
   return {
     targetUs: 1000 * Number(info.get('latency_target_ms') ?? 0),
+    oldest: { us: Number(oldest.get('usec') ?? 0), cause: waitCauses.find((cause) => cause === oldest.get('cause')) ?? 'door' },
     total: named('total'),
     causes: waitCauses.map((cause) => ({ cause, ...named(cause) })),
     replicas: Array.from(replicasOf(info), ([address, row]) => ({ address, ...waitsOf(row, replicasOf(before).get(address)) })),
   };
 }
 
-export function latencyProblems({ targetUs, total, causes, replicas }: RequestLatency): Problem[] {
+export function latencyProblems(latency: RequestLatency): Problem[] {
+  const { targetUs, oldest: { us, cause } } = latency;
+  if (targetUs === 0) return [];
+  const found = problemsOfAnswered(latency);
+  if (found.length > 0 || us < Math.max(targetUs, slowUsMin)) return found;
+  return [problemOf(cause, `A request has had no reply for ${timeText(us)}, and is still ${phrases[cause]}.`)];
+}
+
+function problemsOfAnswered({ targetUs, total, causes, replicas }: RequestLatency): Problem[] {
   const isSteady = ({ count, us }: Waits): boolean => count >= steadyCountMin && us / count >= steadyShare * targetUs;
   const hasSlow = hasManySlow(total);
   const timeOf = ({ us, slowUs }: Waits): number => (hasSlow ? slowUs : us);
   const worst = causes.toSorted((a, b) => timeOf(b) - timeOf(a))[0]!;
   const { cause } = worst;
-  if (targetUs === 0 || !(hasSlow || ((cause === 'disk' || cause === 'replicas') && isSteady(worst)))) return [];
+  if (!(hasSlow || ((cause === 'disk' || cause === 'replicas') && isSteady(worst)))) return [];
 
   const extent = hasSlow ? `${slowText(total, 'requests', targetUs)}.` : `Requests took ${timeText(total.us / total.count)} on average.`;
   const evidence = `${extent} They spent ${percentText(timeOf(worst) / timeOf(total))} of that time ${phrases[cause]}.`;
-  const problem = { level: 'slow', scope: 'node', evidence, detail: remedies[cause] } as const;
-  if (cause === 'disk') return [{ ...problem, code: 'slow-disk', summary: 'replies wait for a slow disk' }];
+  const problem = problemOf(cause, evidence);
   const longestUs = Math.max(...replicas.map(({ us }) => us));
   const culprits = cause === 'replicas' ? replicas.filter((each) => each.us >= longestUs / 2 && (hasManySlow(each) || isSteady(each))) : [];
-  if (culprits.length === 0) {
-    return [{ ...problem, code: cause === 'forwarding' ? 'slow-forwarding' : 'slow-requests', summary: `requests are slow ${phrases[cause]}` }];
-  }
+  if (culprits.length === 0) return [problem];
   return culprits.toSorted((a, b) => b.us - a.us).map((replica) => ({
     ...problem, code: 'slow-replica', summary: `writes wait for the slow replica ${replica.address}`,
     evidence: `${evidence} ${confirmationsText(replica, targetUs)}.`,
     detail: "Look at that replica's CPU time, disk and network. With sync-eligible no on it, writes do not wait for it, and it cannot be elected.",
   }));
+}
+
+function problemOf(cause: WaitCause, evidence: string): Problem {
+  const problem = { level: 'slow', scope: 'node', evidence, detail: remedies[cause] } as const;
+  if (cause === 'disk') return { ...problem, code: 'slow-disk', summary: 'replies wait for a slow disk' };
+  return { ...problem, code: cause === 'forwarding' ? 'slow-forwarding' : 'slow-requests', summary: `requests spend too long ${phrases[cause]}` };
 }
 
 function waitsOf(row: Fields, before: Fields | undefined): Waits {

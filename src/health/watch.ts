@@ -1,5 +1,5 @@
 /** What has happened on a node between two readings of its activity, some seconds apart. */
-import type { LoggedCommand, NodeActivity } from './activity.ts';
+import type { ClientActivity, LoggedCommand, NodeActivity } from './activity.ts';
 import { type Fields, fieldsOf, pairsOf } from './info-fields.ts';
 
 export interface Growth {
@@ -16,10 +16,13 @@ export class Watch {
   readonly before: Fields;
   readonly info: Fields;
   readonly seconds: number;
+  /** The notable clients of the whole group, since a command may have come through any member. */
+  readonly callers: readonly ClientActivity[];
   /** The prefix of the keys of `growth`, once somebody has found it. */
   prefix: { readonly pattern: string; readonly persistentBytes: number } | undefined;
 
-  constructor(first: NodeActivity, last: NodeActivity) {
+  constructor(first: NodeActivity, last: NodeActivity, members: readonly NodeActivity[] = [last]) {
+    this.callers = members.flatMap(({ clients }) => clients?.notable ?? []);
     this.first = first;
     this.last = last;
     this.before = fieldsOf(first.info ?? '');
@@ -35,6 +38,14 @@ export class Watch {
 
   perSecond(name: string): number {
     return Math.round(this.increase(name) / this.seconds);
+  }
+
+  /** The share of the time in which the node's threads had a core when they wanted one; 1 if that is not known. */
+  get coreShare(): number {
+    const [before, now] = [this.first.cpu, this.last.cpu];
+    if (before === undefined || now === undefined || now.ranMs <= before.ranMs) return 1;
+    const ranMs = now.ranMs - before.ranMs;
+    return ranMs / (ranMs + Math.max(0, now.waitedMs - before.waitedMs));
   }
 
   /** Returns the entries that a log has gained, the worst first. */

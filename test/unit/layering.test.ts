@@ -45,7 +45,7 @@ const mayImport: Record<string, readonly string[]> = {
   forward: ['door', 'cluster', 'commands', 'messages', 'structures', 'protocol', 'base'],
   http: ['health', 'socket', 'protocol', 'config', 'base'],
   server: [
-    'archive', 'forward', 'http', 'acl', 'door', 'shard', 'eviction', 'messages', 'socket', 'cluster', 'group', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
+    'archive', 'forward', 'http', 'health', 'acl', 'door', 'shard', 'eviction', 'messages', 'socket', 'cluster', 'group', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
     'audit', 'channel', 'config', 'family-facts', 'base',
   ],
   cli: ['archive', 'observe', 'commands', 'family-facts', 'structures', 'persistence', 'health', 'config', 'protocol', 'base'],
@@ -63,7 +63,6 @@ const mayKnow: Record<string, readonly string[]> = {
   shard: ['observe'],
   http: ['acl', 'door', 'observe'],
   observe: ['commands'],
-  server: ['health'],
   testing: ['health'],
 };
 

@@ -29,21 +29,25 @@ interface Examined {
   readonly problems: readonly LocatedProblem[];
 }
 
-/** A member waits 5 seconds for another. */
-const silenceMsMax = 10_000;
+/** The node that is asked may be the slow one, and a member waits 5 seconds for another. */
+const silenceMsMax = 15_000;
 const rightsByPart = { slow: 'SLOWLOG GET', largeReplies: 'COMMANDLOG GET', hot: 'HOTKEYS GET', clients: 'CLIENT LIST' };
 
 /** Throws CommandError if the server that was named cannot be asked. */
 export async function examine(named: Server, seconds: number): Promise<Diagnosis> {
-  const others = await withClient(named.address, named.access, (client) => otherNodes(client, named)).catch((error: unknown) => {
+  const others = await ask(named, (client) => otherNodes(client, named)).catch((error: unknown) => {
     throw new CommandError(`${named.name} cannot be asked: ${firstContactReason(error, named.access.tls !== undefined)}`);
   });
   const results = await Promise.all([named, ...others].map((server) =>
-    withClient(server.address, { ...server.access, silenceMsMax }, (client) => examineAt(client, server, seconds))
+    ask(server, (client) => examineAt(client, server, seconds))
       .catch((error: unknown): Examined => ({ nodes: [], problems: [unexamined(server.name, `It cannot be asked: ${reasonOf(error)}.`)] }))));
   const problems = joinProblems(results.flatMap((result) => result.problems))
     .map(({ evidence = '', detail, ...problem }) => ({ ...problem, evidence, remedy: detail }));
   return { isOk: problems.length === 0, seconds, nodes: results.flatMap(({ nodes }) => nodes), problems };
+}
+
+function ask<Result>({ address, access }: Server, use: (client: Client) => Promise<Result>): Promise<Result> {
+  return withClient(address, { ...access, silenceMsMax }, use);
 }
 
 async function otherNodes(client: Client, { access }: Server): Promise<Server[]> {

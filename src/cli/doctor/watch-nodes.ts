@@ -5,7 +5,7 @@ import { Watch } from '../../health/watch.ts';
 import { type Client, isErrorReply } from '../connect.ts';
 
 /** A node counts hot keys only while it is asked again and again. */
-const periodMs = 3000;
+const periodMs = 2500;
 
 /** The server's own watch comes first. `refusal` is its error if it has no ACTIVITY for this user, as a Redis has none: then only INFO is read. */
 export async function watchNodes(client: Client, seconds: number): Promise<{ watches: Watch[]; refusal: string | undefined }> {
@@ -19,15 +19,13 @@ export async function watchNodes(client: Client, seconds: number): Promise<{ wat
     }
     return [{ address: '', info: await client.text('INFO', 'all'), atMs: performance.now() }];
   };
-  const first = await read();
-  let last = first;
-  for (let leftMs = seconds * 1000; leftMs > 0; leftMs -= periodMs) {
-    await delay(Math.min(leftMs, periodMs));
-    last = await read();
+  const readings = await read();
+  for (const endMs = performance.now() + seconds * 1000; performance.now() < endMs;) {
+    await delay(Math.min(endMs - performance.now() + 1, periodMs));
+    readings.push(...await read());
   }
-  const watches = last.flatMap((node, i) => {
-    const before = i === 0 ? first[0] : first.find(({ address, atMs }) => address === node.address && atMs < node.atMs);
-    return before === undefined ? [] : new Watch(before, node);
-  });
-  return { watches, refusal };
+  // A slow member may be missing from some answers.
+  const byNode = [...Map.groupBy(readings, ({ address }) => address).values()].filter(({ length }, i) => i === 0 || length > 1);
+  const lasts = byNode.map((ofNode) => ofNode.at(-1)!);
+  return { watches: byNode.map(([first], i) => new Watch(first!, lasts[i]!, lasts)), refusal };
 }

@@ -2,6 +2,8 @@
  * Writes the sections `requests` and `requeststats` of INFO: latency as clients have it, of the last seconds and since the start.
  * health/request-latency.ts reads them.
  */
+import { waitCauses } from '../../base/wait-causes.ts';
+import { Figure } from '../../channel/door-figures.ts';
 import type { Durations } from '../../channel/durations.ts';
 import { bucketUpperUs, Counter } from '../../channel/shard-stats.ts';
 import { percentileUs } from '../command-statistics.ts';
@@ -13,9 +15,13 @@ import type { Field, InfoContext } from './section.ts';
 const shownBuckets = Array.from({ length: 20 }, (_, i) => 4 * (i + 4));
 
 export function requestFields({ source, requests }: InfoContext): readonly Field[] {
+  const { figures } = source.doors;
+  const running = figures.ofDoors.filter((_, door) => figures.isRunning(door));
+  const oldest = running.toSorted((a, b) => b[Figure.oldestRequestUs]! - a[Figure.oldestRequestUs]!)[0]!;
   return [
     ['total_forwarded_commands', counted(source, Counter.forwardedCommands)],
     ['latency_target_ms', source.config.values['latency-target']],
+    ['oldest_request', `usec=${Math.round(oldest[Figure.oldestRequestUs]!)},cause=${waitCauses[oldest[Figure.oldestRequestCause]!]}`],
     ...rowsOf('request', requests.all(), ({ name, recent }) => {
       const percentile = (percent: number): number =>
         (recent.count === 0 ? 0 : Math.round(percentileUs({ name, total: recent.count, buckets: recent.buckets }, percent)));

@@ -5,9 +5,11 @@
 import { fullNames, singleKeyOf } from '../../commands/table/table.ts';
 import { contentOf, isError } from '../../forward/replies.ts';
 import type { LoggedCommand, NodeActivity } from '../../health/activity.ts';
+import { healthSections } from '../../health/health.ts';
 import type { CommandLogEntry } from '../../observe/command-log.ts';
 import { notableOf } from '../doors/notable-clients.ts';
 import type { Host } from '../host.ts';
+import { readCpuWaits } from './cpu-waits.ts';
 import type { HotKeyHost } from './hot-keys.ts';
 import { RecentHotKeys } from './recent-hot-keys.ts';
 import { type Rights, visibleActivity } from './visible-activity.ts';
@@ -16,10 +18,7 @@ type Surroundings = HotKeyHost & Pick<Host, 'clock' | 'commandLogs' | 'config' |
   readonly access: Rights;
 };
 
-const sections = [
-  'server', 'clients', 'memory', 'persistence', 'stats', 'replication', 'group', 'archive', 'tls', 'commandstats', 'requests', 'requeststats',
-  'keyspace', 'incidents', 'shards',
-];
+const sections = ['server', 'stats', 'commandstats', 'requeststats', 'keyspace', ...healthSections];
 const entriesMax = 32;
 const wordBytesMax = 60;
 /** This is longer than the wait for a member that does not answer. */
@@ -66,7 +65,7 @@ export class Activity {
     const { clock, doors, observer } = this.#host;
     const ofDoors = await doors.ask('notableClients');
     const clients = { count: ofDoors.reduce((sum, { count }) => sum + count, 0), notable: notableOf(ofDoors.flatMap(({ notable }) => notable)) };
-    return { info: await observer.infoInSlices(sections, clock), clients, ...this.atHand() };
+    return { info: await observer.infoInSlices(sections, clock), cpu: readCpuWaits(), clients, ...this.atHand() };
   }
 
   #countHotKeys(): void {

@@ -7,7 +7,7 @@ import type { LoggedCommand, NodeActivity } from '../../health/activity.ts';
 export type Rights = Pick<AccessControl, 'find' | 'judgeCall'>;
 
 export function visibleActivity(node: NodeActivity, access: Rights, userName: string): NodeActivity {
-  const { address, atMs, info = '', slow = [], largeReplies = [], hot = [], clients } = node;
+  const { address, atMs, info = '', cpu, slow = [], largeReplies = [], hot = [], clients } = node;
   const user = access.find(userName);
   if (user === undefined) return { address, atMs };
   if (!user.isRestricted) return node;
@@ -23,7 +23,7 @@ export function visibleActivity(node: NodeActivity, access: Rights, userName: st
   };
   return {
     address, atMs,
-    ...(may('info') && { info }),
+    ...(may('info') && { info, cpu }),
     ...(may('slowlog|get') && { slow: slow.map(shown) }),
     ...(may('commandlog|get') && { largeReplies: largeReplies.map(shown) }),
     ...(may('hotkeys|get') && { hot: hot.filter(({ name }) => reads(name)) }),

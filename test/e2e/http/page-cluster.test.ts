@@ -10,7 +10,7 @@ let [here, other, third]: TestServer[] = [];
 let otherId: string;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ primaries: 3, 'cluster-forward': true });
+  cluster = await TestCluster.start({ primaries: 3, 'cluster-forward': true, 'latency-target': 0 });
   [here, other, third] = await Promise.all(['b', 'c', 'a'].map((key) => cluster.primaryOf(key)));
   otherId = String(await other!.command('CLUSTER', 'MYID'));
   await other!.command('SET', 'c', 'there');

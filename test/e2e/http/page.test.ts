@@ -13,7 +13,7 @@ const order = '{"id":1234567890123456789,"2":1.50}';
 let server: TestServer;
 
 beforeAll(async () => {
-  server = await TestServer.start({ shards: 2, 'busy-reply-threshold': 10 });
+  server = await TestServer.start({ shards: 2, 'busy-reply-threshold': 10, 'latency-target': 0 });
   await server.command('HSET', markup, markup, markup);
   await server.command('SET', 'text', order);
 });
