@@ -3,7 +3,7 @@
  * sample is spread evenly over all keys, so that of a few keys none is missed. Of many keys it takes some that lie together:
  * keys are where their hashes put them, so neighbours are as good a choice as others, and cost less.
  *
- * A survey adds up how many keys each slot has. It is good for half as many draws as there are such slots, or keys where there
+ * A survey adds up how many keys each slot has. It is good for as many draws as there are such slots, or half the keys where there
  * are many, or until a sample finds all of its slots empty. Hidden slots are left out. Keys on their way to another node are
  * drawn only where there are no others: each would have to be deleted there as well, and the hand-over waits for the last change.
  * Where few keys may go, because they alone have an expiry or most others are blessed, those are searched for. Else a sample may hold
@@ -16,6 +16,7 @@ import { expiryFlag, isBlessed } from '../keyspace/entry.ts';
 import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
 import { SlotRoots } from '../keyspace/slot-roots.ts';
 import { AddressList } from '../structures/address-list.ts';
+import { BUCKETS } from '../structures/segments.ts';
 import { touchRecords } from '../structures/touch-records.ts';
 
 /** Draws among all keys of a slot before one that may go is searched for. */
@@ -50,6 +51,7 @@ export class EvictionDraw {
   /** The hash position at which the last search ended. */
   #position = 0;
   readonly #found = new AddressList();
+  readonly #drawnPlaces = new AddressList();
   readonly #entries = new AddressList();
 
   /** Keys are drawn from `databases`, by default from all that clients see. */
@@ -67,21 +69,39 @@ export class EvictionDraw {
     if (this.#length === 0) return false;
     this.#drawsLeft -= count;
     if (this.#takesNeighbours) return this.#sampleNeighbours(count, take);
+    const { i32 } = this.#keyspace.arena;
+    const places = this.#drawnPlaces;
+    const entries = this.#entries;
+    this.#drawSlots(count);
+    if (places.length === 0) this.#drawsLeft = 0;
+    // Tables are read together, and then keys, so that their cache misses overlap.
+    entries.clear();
+    for (let i = 0; i < places.length; i++) entries.push(i32[this.#rootOf(places.at(i)) + BUCKETS]!);
+    touchRecords(i32, entries);
+    entries.clear();
+    for (let i = 0; i < places.length; i++) {
+      const root = this.#rootOf(places.at(i));
+      entries.push(this.#searches ? this.#drawFew(root) : this.#drawAny(root));
+    }
+    touchRecords(i32, entries);
+    for (let i = 0; i < places.length; i++) if (entries.at(i) !== 0) take(dbOf(places.at(i)), slotOf(places.at(i)), entries.at(i));
+    return true;
+  }
+
+  /** Fills `#drawnPlaces` with the slots of evenly spaced keys. */
+  #drawSlots(count: number): void {
     const keyCount = this.#sums[this.#length - 1]!;
     const step = keyCount / count;
-    let isOutdated = true;
+    this.#drawnPlaces.clear();
     for (let rank = this.#random.float() * step; rank < keyCount; rank += Math.max(1, step)) {
-      const place = this.#places[this.#slotOfRank(Math.floor(rank))]!;
-      const db = Math.floor(place / slotCount);
-      const slot = place % slotCount;
-      if (this.#countOf(db, slot) === 0 || (this.#marks[slot]! & SlotMark.hidden) !== 0) continue;
-      isOutdated = false;
-      const root = this.#roots.of(db, slot);
-      const entry = this.#searches ? this.#drawFew(root) : this.#drawAny(root);
-      if (entry !== 0) take(db, slot, entry);
+      const place = this.#places[this.#slotOfRank(rank | 0)]!;
+      const isHidden = (this.#marks[slotOf(place)]! & SlotMark.hidden) !== 0;
+      if (!isHidden && this.#countOf(dbOf(place), slotOf(place)) > 0) this.#drawnPlaces.push(place);
     }
-    if (isOutdated) this.#drawsLeft = 0;
-    return true;
+  }
+
+  #rootOf(place: number): number {
+    return this.#roots.of(dbOf(place), slotOf(place));
   }
 
   /** Takes whole buckets, each as likely as any other, until there are about as many keys as wanted: most have five or six. */
@@ -91,8 +111,8 @@ export class EvictionDraw {
     let taken = 0;
     for (let tries = count * triesPerKey; tries > 0 && taken * 2 < count; tries--) {
       const place = this.#places[this.#slotOfRank(this.#random.below(this.#sums[this.#length - 1]!))]!;
-      const db = Math.floor(place / slotCount);
-      const slot = place % slotCount;
+      const db = dbOf(place);
+      const slot = slotOf(place);
       if (this.#countOf(db, slot) === 0 || this.#marks[slot] !== this.#mark) continue;
       entries.clear();
       table.recordsBeside(table.drawPlace(this.#roots.of(db, slot), this.#random) >>> 0, entries);
@@ -112,7 +132,7 @@ export class EvictionDraw {
     this.#takesNeighbours = !this.#searches && keyCount >= manyKeys;
     this.#add(0);
     if (this.#length === 0) this.#add(SlotMark.leaving);
-    this.#drawsLeft = this.#takesNeighbours ? keyCount / 2 : Math.max(leastDraws, this.#length / 2);
+    this.#drawsLeft = this.#takesNeighbours ? keyCount / 2 : Math.max(leastDraws, this.#length);
   }
 
   /** Adds the slots with this mark. */
@@ -153,10 +173,9 @@ export class EvictionDraw {
   /** Returns the place of the slot that has the key of this rank. */
   #slotOfRank(rank: number): number {
     let low = 0;
-    for (let high = this.#length - 1; low < high;) {
-      const middle = (low + high) >>> 1;
-      if (this.#sums[middle]! > rank) high = middle;
-      else low = middle + 1;
+    for (let left = this.#length; left > 1; left -= left >> 1) {
+      // A mask takes the place of a branch, which the processor could not predict.
+      low += (left >> 1) & ~((rank - this.#sums[low + (left >> 1) - 1]!) >> 31);
     }
     return low;
   }
@@ -165,10 +184,10 @@ export class EvictionDraw {
   #drawAny(root: number): number {
     const { table } = this.#keyspace;
     if (table.drawnBuckets(root) > 1) return table.random(root, this.#random);
-    const entries = this.#entries;
-    entries.clear();
-    table.recordsBeside(table.drawPlace(root, this.#random) >>> 0, entries);
-    return entries.at(entries.length === 1 ? 0 : this.#random.below(entries.length));
+    const found = this.#found;
+    found.clear();
+    table.recordsBeside(this.#keyspace.arena.i32[root + BUCKETS]! * 2, found);
+    return found.at(found.length === 1 ? 0 : this.#random.below(found.length));
   }
 
   /** A key that may go, of a slot that has some; 0 if they are few, and none was met. */
@@ -196,4 +215,12 @@ export class EvictionDraw {
     const { arena } = this.#keyspace;
     return !isBlessed(arena, entry) && (!this.#onlyVolatile || (arena.i32[entry * 2]! & expiryFlag) !== 0);
   }
+}
+
+function dbOf(place: number): number {
+  return (place / slotCount) | 0;
+}
+
+function slotOf(place: number): number {
+  return place & (slotCount - 1);
 }

@@ -48,20 +48,20 @@ export class Eviction {
   }
 
   /** Frees memory for a moment wherever more is in use than allowed; false if there was nothing to do. */
-  free(): boolean {
+  free(isBeforeCommand = false): boolean {
     let hasFreed = false;
-    for (let db = 0; db < this.#control.databaseLimits.end; db++) if (this.#keeperOf(db).free()) hasFreed = true;
-    return this.#freeForNode() || hasFreed;
+    for (let db = 0; db < this.#control.databaseLimits.end; db++) if (this.#keeperOf(db).free(isBeforeCommand)) hasFreed = true;
+    return this.#freeForNode(isBeforeCommand) || hasFreed;
   }
 
   /** Does so before a command. Only scripts, transactions and the like concern other databases than their client's. */
   freeBefore({ id, db }: Call): void {
     if ((flagsOf[id]! & (CommandFlag.write | CommandFlag.readonly)) === 0 || namesTarget[id] === 1) {
-      this.free();
+      this.free(true);
       return;
     }
-    if (db < this.#control.databaseLimits.end) this.#keeperOf(db).free();
-    this.#freeForNode();
+    if (db < this.#control.databaseLimits.end) this.#keeperOf(db).free(true);
+    this.#freeForNode(true);
   }
 
   /** Whether more memory is in use anywhere than allowed, or nearly so. */
@@ -95,9 +95,9 @@ export class Eviction {
     return 0;
   };
 
-  #freeForNode(): boolean {
+  #freeForNode(isBeforeCommand: boolean): boolean {
     if (this.#control.settings[Setting.allCold] === 1) this.#makeAllCold();
-    return this.#node.free();
+    return this.#node.free(isBeforeCommand);
   }
 
   #makeAllCold(): void {

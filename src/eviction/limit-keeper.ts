@@ -20,6 +20,8 @@ import { type Peers, wholeNode } from './ranking.ts';
  * keys, so many bytes, and this share of the limit.
  */
 const [spareKeysMax, spareBytesMax, spareShare] = [16, 64 * 1024, 1 / 512];
+/** For so long after a shard has asked others, its commands do not look for keys again, unless the limit is exceeded by this share. */
+const [patienceMs, patienceShare] = [1, 1 / 128];
 
 export interface KeeperParts {
   readonly control: Control;
@@ -38,6 +40,7 @@ export class LimitKeeper {
   readonly #freeing: Freeing;
   readonly #db: number = 0;
   readonly #ceilings: MemoryCeilings;
+  #askedAtMs = 0;
 
   /** `db` may be `wholeNode`. */
   constructor({ control, peers, own, clock, freeing }: KeeperParts, db: number) {
@@ -60,24 +63,29 @@ export class LimitKeeper {
   }
 
   /** Frees memory for a moment, if more is in use than allowed; false if there was nothing to do. */
-  free(): boolean {
+  free(isBeforeCommand = false): boolean {
     const freeing = this.#freeing;
     if (!this.isNeeded() || (!freeing.movesValues() && freeing.keepsKeys())) return false;
-    const endMs = freeing.begin() + stepMs(this.#control.settings[Setting.evictionTenacity]!);
+    const startMs = freeing.begin();
+    const endMs = startMs + stepMs(this.#control.settings[Setting.evictionTenacity]!);
     const limitBytes = this.#limitBytes();
-    let hasFreed = false;
-    while (freeing.step(this.#db, true) === 'freed') {
-      hasFreed = true;
+    if (isBeforeCommand && Math.abs(startMs - this.#askedAtMs) < patienceMs && this.#ceilings.areWithin(limitBytes * (1 + patienceShare))) {
+      this.#askToFree(this.#own.shard);
+      return false;
+    }
+    for (let hasFreed = false; ; hasFreed = true) {
+      const outcome = freeing.step(this.#db, true);
+      if (outcome === 'asked') this.#askedAtMs = startMs;
+      if (outcome !== 'freed') return hasFreed;
       if (!this.#isStillNeeded(limitBytes)) {
         if (this.#keyspaces.length > 1 && this.#ceilings.areKnown) this.#freeSpare(limitBytes);
-        break;
+        return true;
       }
       if (this.#clock.now() >= endMs) {
         this.#askToFree(this.#own.shard);
-        break;
+        return true;
       }
     }
-    return hasFreed;
   }
 
   /** Whether more memory is in use than allowed, or nearly so. */

@@ -3,7 +3,7 @@
  * earliest (structures/min-tree.ts). A large slot gets a tree of its own when it is first due, with such a time for each range of hashes
  * that has about ten keys.
  *
- * The times are lower bounds. A write lowers them and allocates nothing; to delete a key or to extend its life costs nothing. Only active
+ * The times are lower bounds. A write lowers them; to delete a key or to extend its life costs nothing. Only active
  * expiry raises a time, once it has looked at the keys. No entry's address is kept.
  *
  * Behind a database's slot directory (slot-roots.ts) stand:
@@ -14,6 +14,7 @@
  */
 import { uint32Range } from '../base/uint32-range.ts';
 import { type Arena, Purpose } from '../memory/arena.ts';
+import type { BlockMover } from '../memory/block-mover.ts';
 import { formatTree, leafCountOf, leafValue, lowerLeaf, lowestLeaf, lowestOf, setLeaf, treeFloats } from '../structures/min-tree.ts';
 import { expiryFlag, expiryMs, fieldExpiryFlag } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
@@ -21,6 +22,8 @@ import type { SlotRoots } from './slot-roots.ts';
 
 /** The keys of a range in a new tree, and the numbers beyond which that is given up. */
 const [rangeKeys, rangeKeysMin, rangeKeysMax] = [10, 4, 24];
+/** A slot with so many keys gets its tree as it is written, since the first key that is due would wait for a walk through all. */
+const hugeSlotKeys = 16_384;
 
 /** One of `count` equal ranges of a slot's hashes. */
 export class DueRange {
@@ -78,10 +81,11 @@ export class DueTimes {
     return (flags & fieldExpiryFlag) === 0 ? keyMs : Math.min(keyMs, this.#keyspace.expiringKindOf(entry).earliestExpiry(entry));
   }
 
-  /** Has to be called for a key that may expire earlier than before, or whose fields may. */
+  /** Has to be called for a key that may expire earlier than before, or whose fields may. It may allocate, and never fails. */
   note(db: number, slot: number, entry: number): void {
-    const { i32, f64 } = this.#arena;
-    if ((i32[entry * 2]! & (expiryFlag | fieldExpiryFlag)) === 0) return;
+    if ((this.#arena.i32[entry * 2]! & (expiryFlag | fieldExpiryFlag)) === 0) return;
+    if (this.#keyspace.slotKeyCount(db, slot) >= hugeSlotKeys) this.#divide(db, slot);
+    const { f64 } = this.#arena;
     const head = this.#roots.dueTimes(db);
     const tree = this.#treeOf(head, slot);
     const atMs = this.timeOf(entry);
@@ -115,6 +119,12 @@ export class DueTimes {
     }
   }
 
+  /** Offers the tree of a slot to compaction. */
+  moveTree(db: number, slot: number, mover: BlockMover): void {
+    const head = this.#roots.dueTimes(db);
+    if (this.#treeOf(head, slot) !== 0) mover.moveAt(this.#arena.i32[head * 2]! * 2 + this.#indexOf(slot));
+  }
+
   /** Whether active expiry will come to an entry in time. This is for checks. */
   covers(db: number, slot: number, entry: number): boolean {
     const { f64 } = this.#arena;
@@ -139,8 +149,7 @@ export class DueTimes {
   /** Fills in the range with the earliest time of the first slot. That is the whole slot if it is small, or if there is no memory for a tree. */
   firstRange(db: number, slot: number, range: DueRange): void {
     const head = this.#roots.dueTimes(db);
-    const keyCount = this.#keyspace.slotKeyCount(db, slot);
-    if (keyCount > this.#rangeCount(head, slot) * rangeKeysMax) this.#makeTree(head, slot, Math.ceil(keyCount / rangeKeys));
+    this.#divide(db, slot);
     range.db = db;
     range.slot = slot;
     range.count = this.#rangeCount(head, slot);
@@ -169,6 +178,13 @@ export class DueTimes {
   #rangeCount(head: number, slot: number): number {
     const tree = this.#treeOf(head, slot);
     return tree === 0 ? 1 : leafCountOf(this.#arena.f64, tree);
+  }
+
+  /** Gives a slot a new tree if its ranges have too many keys. */
+  #divide(db: number, slot: number): void {
+    const head = this.#roots.dueTimes(db);
+    const keyCount = this.#keyspace.slotKeyCount(db, slot);
+    if (keyCount > this.#rangeCount(head, slot) * rangeKeysMax) this.#makeTree(head, slot, Math.ceil(keyCount / rangeKeys));
   }
 
   /** All ranges begin with the time of the slot. */

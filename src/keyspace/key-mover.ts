@@ -73,6 +73,7 @@ export class KeyMover {
       }
       if (slot !== place[Place.slot]) this.#goTo(db, slot);
       chargeTo(db);
+      if (place[Place.hash] === 0) keyspace.dueTimes.moveTree(db, slot, this.#mover);
       this.#moveBucket(keyspace.ahead.rootOf(db, slot));
       if (place[Place.hash] === scanEnd) this.#goTo(db, slot + 1);
     }

@@ -186,8 +186,9 @@ export class ExpiryCycle {
   #drawKeys(db: number): AddressList {
     const { random } = this.#call;
     const keyspace = this.#keyspace;
+    const bucketCount = Math.min(sampledBuckets, keyspace.volatileCount(db) + keyspace.expiringFieldsCount(db));
     this.#found.clear();
-    for (let buckets = 0, slot = random.below(slotCount); buckets < sampledBuckets; buckets++, slot++) {
+    for (let buckets = 0, slot = random.below(slotCount); buckets < bucketCount; buckets++, slot++) {
       slot = keyspace.nextVolatileSlot(db, slot);
       if (slot < 0) slot = keyspace.nextVolatileSlot(db, 0);
       keyspace.scanSlot(db, slot, random.below(scanEnd), this.#found);

@@ -97,6 +97,17 @@ describe('ExpiryCycle', () => {
     expect(Math.max(...scanCounts.slice(1))).toBeLessThan(6);
   });
 
+  it('does not walk through a huge slot for its first key that is due', () => {
+    const { rig, clock, cycle } = open();
+    fill(rig, 17_000, far + 86_400_000, 0, '{tag}');
+    rig.request([`PEXPIREAT {tag}7 ${far}`]);
+    rig.drain();
+    clock.ms = far;
+    const scans = vi.spyOn(rig.keyspace.table, 'scan');
+    expect([cycle.run(budgetMs), rig.keyspace.keyCount(0)]).toEqual([true, 16_999]);
+    expect(scans.mock.calls.length).toBeLessThan(30);
+  });
+
   it('misses nothing while slots grow and shrink, and keys, fields and databases change', () => {
     const { rig, clock, cycle } = open();
     const { keyspace } = rig;
