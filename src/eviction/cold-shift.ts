@@ -32,6 +32,7 @@ export class ColdShift implements Ranking {
   readonly #keyspace: Keyspace;
   readonly #cold: ColdFiles;
   readonly #control: Control;
+  readonly #peers: Peers | undefined;
   readonly #candidates: Candidates;
   readonly #found = new AddressList();
   readonly #place: ColdPlace = { segment: 0, offset: 0, length: 0 };
@@ -47,6 +48,7 @@ export class ColdShift implements Ranking {
     this.#keyspace = keyspace;
     this.#cold = cold;
     this.#control = control;
+    this.#peers = peers;
     // Hidden databases are those in which a data set arrives.
     const draw = new EvictionDraw(keyspace, { slotMarks: noMarks }, random, Array.from({ length: 2 * keyspace.databaseCount }, (_, db) => db));
     this.#candidates = new Candidates({ own: keyspace, control, random, peers }, this, draw);
@@ -80,9 +82,9 @@ export class ColdShift implements Ranking {
       const entry = candidates.take(nowMs, insists);
       if (entry > 0 && this.#store(entry)) return 'freed';
       if (entry <= 0 && candidates.isExhausted && this.countIn(this.#keyspace) > 0) cold.restsUntilMs = nowMs + searchAgainMs;
-      if (entry <= 0) return entry === elsewhere ? 'asked' : 'nothing';
+      if (entry <= 0) return entry === elsewhere ? 'asked' : this.#askTheRest(insists);
     }
-    return candidates.askOthers(nowMs, insists) ? 'asked' : 'nothing';
+    return candidates.askOthers(nowMs, insists) ? 'asked' : this.#askTheRest(insists);
   }
 
   /** Moves all values to disk, even small ones, so that tests find out who forgets that they may be there. */
@@ -103,6 +105,18 @@ export class ColdShift implements Ranking {
   tidy(mayWait = false): boolean {
     const { compaction } = this.#cold;
     return compaction.hasGaps && compaction.nextPart(this.#owners, mayWait);
+  }
+
+  /** A plan leaves out shards that are slow, or have had no values lately. No key is evicted before those have looked too. */
+  #askTheRest(insists: boolean): Outcome {
+    if (this.#peers === undefined) return 'nothing';
+    let outcome: Outcome = 'nothing';
+    for (const keyspace of this.#peers.keyspaces) {
+      if (keyspace === this.#keyspace || this.countIn(keyspace) === 0) continue;
+      if (insists) this.#peers.askToFree(keyspace.shard);
+      outcome = 'asked';
+    }
+    return outcome;
   }
 
   #store(entry: number): boolean {

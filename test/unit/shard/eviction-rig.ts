@@ -7,7 +7,7 @@ import { Setting } from '../../../src/channel/control.ts';
 import { Counter, ShardStats } from '../../../src/channel/shard-stats.ts';
 import { setAccessClock } from '../../../src/keyspace/entry.ts';
 import { Eviction } from '../../../src/eviction/eviction.ts';
-import { CommandBench } from '../commands/command-bench.ts';
+import { type BenchOptions, CommandBench } from '../commands/command-bench.ts';
 import { effectText, RecordedEffects } from '../commands/recorded-effects.ts';
 
 export class EvictionRig {
@@ -20,8 +20,8 @@ export class EvictionRig {
   readonly asked = new Set<number>();
   readonly #effects = new RecordedEffects();
 
-  constructor(policy: string, shards = 1) {
-    this.bench = new CommandBench({ shards });
+  constructor(policy: string, shards = 1, options: BenchOptions = {}) {
+    this.bench = new CommandBench({ ...options, shards });
     const { bench, stats } = this;
     const { keyspaces, control } = bench;
     control.settings[Setting.evictionPolicy] = evictionPolicies.findIndex(({ name }) => name === policy);

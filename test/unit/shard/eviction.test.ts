@@ -3,6 +3,7 @@ import { keySlot } from '../../../src/base/crc16.ts';
 import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Setting, SlotMark } from '../../../src/channel/control.ts';
 import { clockOfFrequency, clockOfSecond } from '../../../src/keyspace/access-clock.ts';
+import { makeColdFiles } from '../cold/cold-fixture.ts';
 import { EvictionRig } from './eviction-rig.ts';
 
 const keyNames = Array.from({ length: 20 }, (_, i) => `key:${i}`);
@@ -228,6 +229,17 @@ describe('eviction from several shards', () => {
     expect([rig.evictions[0]!.free(), rig.asked.has(2)]).toEqual([false, true]);
     rig.bench.nowMs += 200;
     expect(rig.evictions[0]!.free()).toBe(true);
+  });
+
+  it('takes no key while a slow shard has values that could go to disk', () => {
+    const rig = new EvictionRig('allkeys-lru', 2, { coldFilesOf: () => makeColdFiles().files });
+    const { locks } = rig.bench.control;
+    for (let i = 0; i < 200; i++) rig.bench.run(`SET key:${i} ${'x'.repeat(slotOf(`key:${i}`) % 2 === 0 ? 1 : 1000)}`);
+    rig.limitBytes = rig.usedBytes - 5000;
+    locks.tryLock(1);
+    locks.setBusySince(1, rig.bench.nowMs - 200);
+    rig.free(0);
+    expect([rig.evictedCount, rig.evictions[0]!.isNeeded()]).toEqual([0, false]);
   });
 
   it('takes no key while another shard has a removed value to free', () => {
