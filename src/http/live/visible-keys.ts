@@ -5,8 +5,7 @@ import { valueOf } from '../replies.ts';
 
 /** Takes a reply to SCAN, and returns it without the other keys. */
 export function withVisibleKeys(reply: Buffer, user: User | undefined, db: number): Buffer {
-  const selectors = user?.selectors.filter(({ databases }) => databases?.has(db) !== false) ?? [];
-  const value = selectors.some(({ hasAllKeys }) => hasAllKeys) ? undefined : valueOf(reply);
+  const value = user?.isRestricted === false ? undefined : valueOf(reply);
   if (!Array.isArray(value)) return reply;
   const [cursor, names] = value as [Buffer, Buffer[]];
   const visible = names.filter((name) => isVisibleKey(user, db, name.toString('latin1')));

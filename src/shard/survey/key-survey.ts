@@ -3,7 +3,7 @@
  * chance goes with its size, so one huge key among millions of small ones is never missed, as it would be by drawing keys at random.
  */
 import { idleMinutes, idleSeconds } from '../../keyspace/access-clock.ts';
-import { accessClock, expiryMs, keyLength, keyOffset } from '../../keyspace/entry.ts';
+import { accessClock, expiryFlag, keyLength, keyOffset } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { SampledKey, Usage } from '../../observe/prefixes/report.ts';
 import { Glob } from '../../structures/glob.ts';
@@ -56,12 +56,16 @@ class Survey {
   readonly #visible: readonly Glob[] | undefined;
   /** The chances of the keys so far. A key is sampled each time they add up to 1, which is fair because keys come in hash order. */
   #chances = 0.5;
+  readonly #chancePerByte: number = 0.5;
+  readonly #leastChance: number = 0.5;
 
   constructor(keyspace: Keyspace, wish: SurveyWish, moment: SurveyMoment) {
     this.#keyspace = keyspace;
     this.#wish = wish;
     this.#moment = moment;
     this.#chances = moment.chance;
+    this.#chancePerByte = 1 / wish.bytesPerSample;
+    this.#leastChance = 1 / wish.keysPerSample;
     this.#globs = wish.patterns.map((pattern) => (pattern === '*' ? undefined : globOf(pattern)));
     this.#visible = wish.visible?.map(globOf);
     this.usages = wish.patterns.map(() => ({ keyCount: 0, bytes: 0, persistentKeyCount: 0, persistentBytes: 0, idleBytes: 0 }));
@@ -80,21 +84,25 @@ class Survey {
   #add(usage: Usage, entry: number): number {
     const { arena } = this.#keyspace;
     const bytes = this.#keyspace.entryBytes(entry);
-    const isPersistent = expiryMs(arena, entry) < 0;
+    const isPersistent = (arena.i32[entry * 2]! & expiryFlag) === 0;
     const isIdle = this.#idleSecondsOf(accessClock(arena, entry)) >= this.#wish.idleSeconds;
     usage.keyCount++;
     usage.bytes += bytes;
     if (isPersistent) usage.persistentKeyCount++;
     if (isPersistent) usage.persistentBytes += bytes;
     if (isIdle) usage.idleBytes += bytes;
-    const chance = Math.min(1, Math.max(bytes / this.#wish.bytesPerSample, 1 / this.#wish.keysPerSample));
+    const chance = Math.min(1, Math.max(bytes * this.#chancePerByte, this.#leastChance));
     this.#chances += chance;
-    if (this.#chances < 1) return bytes;
+    if (this.#chances >= 1) this.#sample(entry, { weight: 1 / chance, bytes, isPersistent, isIdle });
+    return bytes;
+  }
+
+  #sample(entry: number, { weight, bytes, isPersistent, isIdle }: Omit<SampledKey, 'name' | 'isCut'>): void {
+    const { arena } = this.#keyspace;
     this.#chances--;
     const length = keyLength(arena, entry);
     const name = Buffer.from(arena.u8.buffer, keyOffset(arena, entry), Math.min(length, nameBytesMax)).toString('latin1');
-    this.samples.push({ name, isCut: length > nameBytesMax, weight: 1 / chance, bytes, isPersistent, isIdle });
-    return bytes;
+    this.samples.push({ name, isCut: length > nameBytesMax, weight, bytes, isPersistent, isIdle });
   }
 
   #idleSecondsOf(clock: number): number {
