@@ -177,9 +177,7 @@ export class Keyspace {
 
   /** Throws ArenaFullError unless about `bytes` more can be stored, so that a command over many keys fails before it begins. */
   assureRoom(bytes: number): void {
-    const { arena } = this;
-    if (arena.reservedBytes + bytes <= arena.maxBytes) return;
-    arena.free(arena.alloc(bytes, Purpose.value), Purpose.value);
+    if (!this.arena.hasRoom(bytes)) throw new ArenaFullError(bytes);
   }
 
   // Values of all types but string are stored in three steps: an entry is prepared, its kind gives it a value, then it is

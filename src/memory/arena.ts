@@ -31,6 +31,8 @@ const PURPOSE_COUNT = 8;
 /** A large block of class n has up to 2^n pages, and one of the last class any number. */
 const RUN_CLASSES = 16;
 const LEAST_FALLBACK_BYTES = 2 ** 30;
+/** Room for a slab of every class. */
+const SPARE_BYTES = 2 ** 24;
 const MOST_BYTES = 2 ** 34;
 
 /** The arena cannot grow to hold a block. Nothing has changed. */
@@ -88,6 +90,11 @@ export class Arena extends SharedPages {
     }
     this.count(-granules, purpose);
     this.#giveBlock(slab, addr);
+  }
+
+  /** Whether blocks of about `bytes` in all can be allocated. Each of their classes may need a new slab. */
+  hasRoom(bytes: number): boolean {
+    return this.reservedBytes + bytes + Math.min(SPARE_BYTES, this.maxBytes / 16) <= this.maxBytes;
   }
 
   /** Whether less than `denseShare` of a block's slab is in use, and its class is filling another. */

@@ -134,7 +134,7 @@ function assureRoom(call: Call, read: GroupRead, keyAt: number): void {
   const { head, group } = read.found;
   const claimed = Number.isNaN(read.options.minIdleMs) ? 0 : streams.groups.pendingCount(group);
   let bytes = (Math.min(lengthOf(arena, head), read.options.limit) + claimed) * PENDING_ROOM_BYTES;
-  if (arena.reservedBytes + read.roomBytes + bytes > arena.maxBytes) {
+  if (!arena.hasRoom(read.roomBytes + bytes)) {
     read.start.load(arena.i32, group * 2 + GroupWord.lastId);
     read.start.increment();
     bytes = (streams.countRange(head, read.start, end, read.options.limit) + claimed) * PENDING_ROOM_BYTES;

@@ -229,7 +229,7 @@ export class Upkeep {
 
   #hasRoom(): boolean {
     const { arena } = this.#parts.keyspace;
-    return arena.reservedBytes + spareBytes <= arena.maxBytes;
+    return arena.hasRoom(spareBytes);
   }
 
   /** A key that changes meanwhile is applied like any other, so the scan passes over those that the index has. */
