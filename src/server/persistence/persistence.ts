@@ -472,7 +472,7 @@ export class Persistence {
       loggerPort: this.#logger.portFor('log'),
     };
     this.#logPool = new Piscina({
-      filename: threadEntry('log'), minThreads: 1, maxThreads: 1, atomics: 'disabled', resourceLimits: threadLimits(),
+      filename: threadEntry('log'), minThreads: 1, maxThreads: 1, atomics: 'disabled', resourceLimits: threadLimits('snapshot'),
     });
     const transferList: object = [task.loggerPort];
     this.#logThread = this.#guard(this.#logPool.run(task, { transferList }));

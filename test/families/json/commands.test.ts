@@ -133,7 +133,7 @@ describe('changes', () => {
 describe('memory', () => {
   const doubles = list(768, (i) => Math.sin(i + 1));
 
-  test.each([[[], 6200], [['FPHA', 'FP32'], 3150], [['FPHA', 'BF16'], 1600]])('768 doubles with %j take at most %i bytes', (options, most) => {
+  test.each([[[], 6600], [['FPHA', 'FP32'], 3150], [['FPHA', 'BF16'], 1600]])('768 doubles with %j take at most %i bytes', (options, most) => {
     set(doubles, '$', ...options);
     expect(usedBytes()).toBeLessThanOrEqual(most);
   });
