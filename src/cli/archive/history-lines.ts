@@ -16,7 +16,7 @@ export function historyLines(place: Place, { key, db }: HistoryQuestion, { spans
     '',
     ...(rows.length === 0 ? ['It has not changed in that time.'] : tableLines(columns, rows, Infinity, (_, text) => text)),
     ...(omittedCount === 0 ? [] : [`  and ${plural(omittedCount, 'earlier line')}, which a higher --limit shows`]),
-    ...(otherDatabases.length === 0 ? [] : ['', `Database ${otherDatabases.join(', ')} has had such a key too (--db). A restore brings it back in all.`]),
+    ...(otherDatabases.length === 0 ? [] : ['', `Database ${otherDatabases.join(', ')} has had such a key too (--db). A restore covers all.`]),
     ...[...undone].flatMap((change) => ['', `As it was before the ${change.command} of ${change.time}:`, `  ${restoreCommand(place, key, change)}`]),
   ];
 }
