@@ -89,6 +89,11 @@ export class ShardLocks {
     return this.#busySince[shard * 2]!;
   }
 
+  /** Whether a worker executes commands, in a step that has begun before an uptime. */
+  isStuck(worker: number, beforeMs: number): boolean {
+    return (this.owners.sinceMs(worker) || Infinity) < beforeMs && this.busySinceMs(this.owners.shardOf(worker)) !== 0;
+  }
+
   /** Whether the worker executes a part that may be slow, or has one in its queue. */
   mayBeSlow(shard: number): boolean {
     return this.#busySince[shard * 2 + 1] === 1 || this.#slowCounts[shard] !== 0;

@@ -5,7 +5,7 @@
  * and whoever has sent it a message or a batch over all shards, until that is taken. Any worker takes a shard without an owner. So one that is
  * busy with a slow command keeps no other shard from being served.
  *
- *   line 0            [0] the number of workers that take shards   [1] 1 once each shard is held for a worker of its own
+ *   line 0            [0] the number of workers that take shards   [1] 1 once each shard is held for a worker of its own   [2] the number of indexers
  *   a line a worker   [0] signal   [1] 1 while it sleeps   [2] the shard of its step   float64 [2] since when that lasts, or 0   [3] the time of all its steps
  *   for each shard    float64 the time of all steps; then 1 if it has called for a worker; then its owner, plus `oneHold` for each hold
  *
@@ -14,7 +14,7 @@
 import { floatsOver, type Layout } from './layout.ts';
 
 const lineWords = 16;
-const [countWord, settledWord] = [0, 1];
+const [countWord, settledWord, indexersWord] = [0, 1, 2];
 const Word = { signal: 0, sleeping: 1, shard: 2 } as const;
 const [sinceFloat, busyFloat] = [2, 3];
 const oneHold = 256;
@@ -43,6 +43,20 @@ export class ShardOwners {
 
   set count(count: number) {
     Atomics.store(this.#i32, countWord, count);
+  }
+
+  /** The workers from 0 up to this number see to indexes. Each of them has to load and compile the code of search. */
+  get indexerCount(): number {
+    return Math.min(this.count, Math.max(1, Atomics.load(this.#i32, indexersWord)));
+  }
+
+  set indexerCount(count: number) {
+    Atomics.store(this.#i32, indexersWord, count);
+  }
+
+  /** Returns the worker that sees to a shard's indexes, unless another keeps the shard. */
+  indexerOf(shard: number): number {
+    return this.isSettled ? this.ownerOf(shard) : shard % this.indexerCount;
   }
 
   get isSettled(): boolean {
@@ -116,6 +130,11 @@ export class ShardOwners {
   /** Returns the time at which a worker has begun its step; 0 between two. */
   sinceMs(worker: number): number {
     return this.#f64[lineOf(worker) / 2 + sinceFloat]!;
+  }
+
+  /** Returns the shard of a worker's step, or of its last. */
+  shardOf(worker: number): number {
+    return this.#i32[lineOf(worker) + Word.shard]!;
   }
 
   /** Returns how long all steps of a worker have taken. */

@@ -34,6 +34,10 @@ export class ChangedKeys {
     return this.#arena.i32[this.#root + RootWord.first]!;
   }
 
+  get hasAny(): boolean {
+    return this.first !== 0 || this.#arena.i32[this.#root + RootWord.all] === 1;
+  }
+
   /** Each record gets the next ticket. They wrap around. */
   get lastTicket(): number {
     return this.#arena.i32[this.#root + RootWord.ticket]!;

@@ -1,8 +1,10 @@
 /** What the family that has indexes gets from the main thread (commands/call/indexes.ts). */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { MessagePort } from 'node:worker_threads';
 import type { Clock } from '../base/clock.ts';
 import { Incidents } from '../base/incidents.ts';
 import { type Control, Setting } from '../channel/control.ts';
+import { noOwner } from '../channel/shard-owners.ts';
 import type { IndexCode, Indexes } from '../commands/call/indexes.ts';
 import { loadIndexCode } from '../keyspace/family-types.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
@@ -15,6 +17,11 @@ import { startThread } from './threads/start-thread.ts';
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'clock' | 'cluster' | 'config' | 'door' | 'logger' | 'noteDefect' | 'pool' | 'workers'>;
 
+/** The longest that questions wait for shards to get to their indexers: while earlier questions are being answered, and after that. */
+const [drainMsMax, releaseMsMax] = [100, 3];
+/** The time until they wait again: if that has helped, and if not. */
+const [pauseMs, longPauseMs] = [1000, 10_000];
+
 export class NodeIndexes implements Indexes {
   readonly control: Control;
   readonly clock: Clock;
@@ -22,6 +29,9 @@ export class NodeIndexes implements Indexes {
   readonly cutResults: Incidents;
   readonly #host: Surroundings;
   #isBusy = false;
+  #askedCount = 0;
+  #draining: Promise<void> | undefined;
+  #nextDrainMs = 0;
 
   constructor(host: Surroundings) {
     this.control = host.pool.control;
@@ -32,9 +42,16 @@ export class NodeIndexes implements Indexes {
     setInterval(() => void this.#everySecond(), 1000).unref();
   }
 
-  async ask(shard: number, question: unknown): Promise<unknown> {
-    if (!this.control.locks.owners.isSettled) await this.#host.workers.settle();
-    return (await this.#host.workers.orderOne(shard, { order: 'ask-indexes', question })).result;
+  async ask(shards: readonly number[], question: unknown): Promise<unknown[]> {
+    if (this.clock.uptimeMs() >= this.#nextDrainMs && this.#isAnyAway(shards)) this.#draining ??= this.#drain(shards);
+    // All wait alike, so that a question is not overtaken by its cancellation.
+    await this.#draining;
+    this.#askedCount++;
+    try {
+      return await this.#host.workers.askIndexes(shards, question, this.clock.uptimeMs());
+    } finally {
+      this.#askedCount--;
+    }
   }
 
   async execute(commands: readonly (readonly string[])[]): Promise<void> {
@@ -56,6 +73,23 @@ export class NodeIndexes implements Indexes {
     } catch (error) {
       if (!this.#host.workers.startFailures.take(error)) this.#host.noteDefect('the search thread', error);
     }
+  }
+
+  /** A question goes to the worker that holds a shard. So as long as questions overlap, the shard would never get to another indexer. */
+  async #drain(shards: readonly number[]): Promise<void> {
+    const endMs = this.clock.uptimeMs() + drainMsMax;
+    let idleMs = 0;
+    do {
+      await delay(1);
+      if (this.#askedCount === 0) idleMs++;
+    } while (this.#isAnyAway(shards) && idleMs < releaseMsMax && this.clock.uptimeMs() < endMs);
+    this.#nextDrainMs = this.clock.uptimeMs() + (this.#isAnyAway(shards) ? longPauseMs : pauseMs);
+    this.#draining = undefined;
+  }
+
+  #isAnyAway(shards: readonly number[]): boolean {
+    const { owners } = this.control.locks;
+    return shards.some((shard) => owners.ownerOf(shard) !== noOwner && owners.ownerOf(shard) !== owners.indexerOf(shard));
   }
 
   async #everySecond(): Promise<void> {

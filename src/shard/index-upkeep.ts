@@ -1,38 +1,72 @@
-/** The indexes of a worker's shard. Their code is loaded when the first one is defined. */
-import type { IndexCode, ShardIndexes, ShardIndexesParts } from '../commands/call/indexes.ts';
+/**
+ * The indexes of a shard, as one worker sees to them. Their code is loaded when it first does so. While they are at rest all their state is in
+ * the arena, and any worker can go on with them.
+ */
+import type { Clock } from '../base/clock.ts';
+import type { IndexCode, IndexVisits, ShardIndexes, ShardIndexesParts, VisitedShard } from '../commands/call/indexes.ts';
 import { chargeTo, nobody } from '../keyspace/accounts.ts';
 import { loadIndexCode } from '../keyspace/family-types.ts';
+import type { ShardQueue } from './shard-queue.ts';
+
+/** Indexes get a step this often in any case, since documents expire and graphs are saved. */
+const periodMs = 1000;
+
+export function openVisits(shardCount: number, clock: Clock): IndexVisits {
+  return loadIndexCode<IndexCode>().openWorker(shardCount, clock);
+}
 
 export class IndexUpkeep {
   readonly #parts: ShardIndexesParts;
+  readonly #queue: ShardQueue;
+  /** What waits until the shard has executed all parts up to a place. */
+  readonly #waiting: { readonly place: number; readonly use: (indexes: ShardIndexes) => void }[] = [];
   #indexes: ShardIndexes | undefined;
   #generation = 0;
-  #isAsked = false;
+  #hasMore = false;
+  #dueMs = 0;
 
-  constructor(parts: ShardIndexesParts) {
+  constructor(parts: ShardIndexesParts, queue: ShardQueue) {
     this.#parts = parts;
+    this.#queue = queue;
   }
 
-  /** Whether something has come since the last step. This can be asked without the lock. */
-  get hasNews(): boolean {
-    return this.#isAsked || this.#parts.keyspace.changedKeys.first !== 0 || this.#generation !== this.#parts.control.definitions.generation;
+  /** Whether no other worker could go on with the indexes. */
+  get hasState(): boolean {
+    return this.#waiting.length > 0 || this.#indexes?.hasState === true;
   }
 
-  ask(question: unknown, answer: (result: unknown) => void): void {
-    chargeTo(nobody);
-    this.#open().ask(question, answer);
-    this.#isAsked = true;
+  /** Whether a step may find something to do. This can be asked without the lock. */
+  get hasWork(): boolean {
+    if (this.#waiting.length > 0) return true;
+    return this.#parts.control.definitions.generation !== 0 && (this.#hasNews() || this.#parts.clock.uptimeMs() >= this.#dueMs);
+  }
+
+  /** Returns the shard for a question that comes behind the commands up to `place`. `wake` has the worker do a step. */
+  visit(place: number, wake: () => void): VisitedShard {
+    return {
+      index: this.#parts.keyspace.shard,
+      isEmpty: (name) => this.#queue.isEmpty && !this.#hasNews() && this.#indexes!.isEmpty(name),
+      enter: (use) => {
+        this.#waiting.push({ place, use });
+        wake();
+      },
+    };
   }
 
   /** Returns whether there is more to do. */
   step(): boolean {
+    const [queue, waiting] = [this.#queue, this.#waiting];
+    const indexes = this.#indexes ??= loadIndexCode<IndexCode>().openShard(this.#parts);
     this.#generation = this.#parts.control.definitions.generation;
-    this.#isAsked = false;
+    this.#dueMs = this.#parts.clock.uptimeMs() + periodMs;
     chargeTo(nobody);
-    return (this.#generation !== 0 || this.#indexes !== undefined) && this.#open().step();
+    while (waiting.length > 0 && !(queue.peek() && queue.first.place <= waiting[0]!.place)) waiting.shift()!.use(indexes);
+    this.#hasMore = indexes.step();
+    return this.#hasMore || waiting.length > 0;
   }
 
-  #open(): ShardIndexes {
-    return this.#indexes ??= loadIndexCode<IndexCode>().openShard(this.#parts);
+  #hasNews(): boolean {
+    const { keyspace: { changedKeys }, control: { definitions } } = this.#parts;
+    return this.#hasMore || this.#indexes?.isCurrent !== true || changedKeys.hasAny || this.#generation !== definitions.generation;
   }
 }

@@ -27,6 +27,8 @@ export interface SlowCycle {
 }
 
 export interface DutiesParts {
+  /** The worker's number. */
+  readonly worker: number;
   readonly attached: AttachedShards;
   readonly shards: ThreadShards;
   /** The worker executes on other shards too, in joint batches. */
@@ -51,6 +53,7 @@ const usualRingBytes = 1024 * 1024;
 export class ShardDuties {
   readonly index: number;
   readonly taps: Taps;
+  readonly indexes: IndexUpkeep;
   /** Whether work is left from the last step, or it is time for the worker to look at everything. */
   mustTend = true;
   /** Whether libraries that keep state have run here. They stay in this thread. */
@@ -63,7 +66,6 @@ export class ShardDuties {
   readonly #stats: ShardStats;
   readonly #expiry: ExpiryCycle;
   readonly #orders: ShardOrders;
-  readonly #indexes: IndexUpkeep;
   readonly #pageReturn: PageReturn;
   readonly #compaction: Compaction;
   readonly #compression: IdleCompression;
@@ -86,7 +88,7 @@ export class ShardDuties {
     this.#stats = stats[index]!;
     this.#pageReturn = new PageReturn(keyspace.arena);
     this.#compaction = new Compaction(keyspace, { keyspaces, control, stats: this.#stats, clock, rest: parts.compactionRest });
-    this.#indexes = new IndexUpkeep({ keyspace, control, clock });
+    this.indexes = new IndexUpkeep({ keyspace, control, clock }, this.#shard.queue);
     this.taps = new Taps(shards.taps, index, control, shards.streams[index]!);
     this.#orders = new ShardOrders(keyspace, effectLogs[index]!, this.taps, { keyspaces, own: index, stats: this.#stats, control, random: shards.random, flagsOf }, clock);
     this.#compression = new IdleCompression(keyspace, control, clock);
@@ -94,8 +96,14 @@ export class ShardDuties {
     this.#expiry = new ExpiryCycle(this.#shard.call, keyspace, control, this.#stats, clock);
   }
 
+  /** Whether the worker keeps the shard between steps. An indexer does while it has work, or another would be woken for the lock that it waits for. */
+  get isKept(): boolean {
+    return this.#hasState() || this.#hasIndexWork();
+  }
+
   /** Whether no other worker could go on with the shard. */
-  get hasState(): boolean {
+  #hasState(): boolean {
+    if (this.indexes.hasState) return true;
     return this.keepsLibraries || this.#orders.isLoading || this.taps.areOpen || this.#shard.isMidway || this.#control.locks.longCount(this.index, false) > 0;
   }
 
@@ -116,9 +124,7 @@ export class ShardDuties {
   }
 
   executeOrder(order: NumberedOrder): void {
-    const { post } = this.#parts;
-    if (order.order === 'ask-indexes') this.#indexes.ask(order.question, (result) => post({ kind: 'order', number: order.number, shard: this.index, result }));
-    else post({ ...this.#orders.execute(order), shard: this.index });
+    this.#parts.post({ ...this.#orders.execute(order), shard: this.index });
   }
 
   /** Called ten times a second. */
@@ -126,7 +132,7 @@ export class ShardDuties {
     this.#mustCompact = this.#compaction.isNeeded;
   }
 
-  /** A shard without indexes, and without memory to give back, is looked at only when its rings are due. */
+  /** A shard without memory to give back is looked at only when its rings are due. */
   everySecond(): void {
     const hasSpareMemory = this.#keyspace.arena.heldFreePages > 0 || this.#stats.get(Counter.ringBytes) > usualRingBytes;
     if (++this.#secondsSinceShrink < ringShrinkSeconds && !hasSpareMemory && !this.#control.locks.owners.isSettled) return;
@@ -141,7 +147,7 @@ export class ShardDuties {
     const { locks } = this.#control;
     if (this.#compression.isDue || (cold !== undefined && cold.fileBytes > cold.aliveBytes)) return true;
     return this.mustTend || this.#walkRestMs() === 0 || unlinked.hasAny || waits.hasReady || this.#shard.eviction.isNeeded() ||
-      (locks.owners.isSettled && this.#indexes.hasNews) || locks.longCount(this.index, false) > 0 || this.#isCompactionDue();
+      this.#hasIndexWork() || locks.longCount(this.index, false) > 0 || this.#isCompactionDue();
   }
 
   #restMs(): number {
@@ -156,11 +162,15 @@ export class ShardDuties {
     return this.#mustCompact || this.#compaction.restMs === 0;
   }
 
+  #hasIndexWork(): boolean {
+    return this.indexes.hasWork && (this.#control.locks.owners.indexerOf(this.index) === this.#parts.worker || this.#hasState());
+  }
+
   /** Does a step of all that is the worker's beside commands, after those that began at `fromMs`. Returns whether there is more. */
   #tend(fromMs: number): boolean {
     const shard = this.#shard;
     if (this.#secondsSinceShrink >= ringShrinkSeconds) this.#shrinkRings();
-    const indexed = this.#control.locks.owners.isSettled && this.#indexes.step();
+    const indexed = this.#hasIndexWork() && this.indexes.step();
     const evicted = shard.eviction.free();
     if (evicted) shard.publishEffects();
     // Those who wait have to know of keys whose time was over, or that were evicted.

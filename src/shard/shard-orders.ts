@@ -49,10 +49,9 @@ const blocksPerMeasurement = 2048;
 
 type Handlers = ShardOrders['handlers'];
 
-/** The name of a handler with what that takes, or a question to the shard's indexes, which answer when they are done (index-upkeep.ts). */
+/** The name of a handler with what that takes. */
 export type ShardOrder =
-  | { [Name in keyof Handlers]: { readonly order: Name } & (Parameters<Handlers[Name]> extends [infer Taken] ? Readonly<Taken> : unknown) }[keyof Handlers]
-  | { readonly order: 'ask-indexes'; readonly question: unknown };
+  { [Name in keyof Handlers]: { readonly order: Name } & (Parameters<Handlers[Name]> extends [infer Taken] ? Readonly<Taken> : unknown) }[keyof Handlers];
 
 /** An order with a number, which the answer has too. */
 export type NumberedOrder = ShardOrder & { readonly number: number };
@@ -178,7 +177,7 @@ export class ShardOrders {
     'turn-key-window': ({ wish }: { wish: KeyWindowWish }) => this.#call.control.keyAccessesOf(this.#keyspace.shard).turn(wish, this.#clock.now()),
   };
 
-  execute(order: Exclude<NumberedOrder, { order: 'ask-indexes' }>): OrderAnswer {
+  execute(order: NumberedOrder): OrderAnswer {
     this.#call.setTime(0, this.#clock.now());
     const answer = { kind: 'order', number: order.number, result: undefined, failure: undefined } as const;
     try {

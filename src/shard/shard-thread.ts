@@ -1,6 +1,6 @@
 /**
  * What a worker does from start to end: takes the shards that call for one, a step at a time (channel/shard-owners.ts), and sleeps when there are
- * none. Ten times a second it looks at the shards whose number, modulo the number of workers, is its own.
+ * none. Ten times a second it looks at the shards whose number, modulo the number of workers, is its own, and at those whose indexer it is.
  *
  * The loop gives the thread's event loop a turn once a second, for the garbage collector's statistics.
  */
@@ -15,14 +15,16 @@ import { publishHeap, watchGarbageCollection } from '../channel/gc-watch.ts';
 import type { BigRequest } from '../channel/records.ts';
 import { noOwner, type ShardOwners } from '../channel/shard-owners.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
+import type { IndexVisits } from '../commands/call/indexes.ts';
 import { nextTickMs, periodMs } from './expiry-cycle.ts';
 import { type DutiesParts, ShardDuties } from './shard-duties.ts';
+import { openVisits } from './index-upkeep.ts';
 import { attachShards, type ShardMemory } from './shard-memory.ts';
 import type { NumberedOrder } from './shard-orders.ts';
 import { Shard } from './shard.ts';
 import { ThreadShards } from './thread-shards.ts';
 import { WalkPause } from './walk-pause.ts';
-import { channelBetween, WorkerMail } from './worker-mail.ts';
+import { channelBetween, type IndexQuestion, WorkerMail } from './worker-mail.ts';
 
 /** Everything a worker needs; plain data and shared memory. */
 export interface ShardTask extends ShardMemory {
@@ -52,6 +54,9 @@ export class ShardThread implements Loop {
   readonly #isKept: Uint8Array;
   /** Those of the shard in the current step, or in the last. */
   #current: ShardDuties | undefined;
+  /** Questions that have come. Mail may be read in the middle of a command, so they wait for the next step. */
+  readonly #questions: IndexQuestion[] = [];
+  #visits: IndexVisits | undefined;
   #tickMs = 0;
   #statisticsDueMs = Infinity;
   #isLeaving = false;
@@ -78,13 +83,14 @@ export class ShardThread implements Loop {
     this.#control = control;
     this.#owners = control.locks.owners;
     this.#stats = attached.stats[task.index]!;
-    this.#parts = { attached, shards, shardAt, clock, post, walkPause: new WalkPause(clock), compactionRest: { untilMs: 0 } };
+    this.#parts = { worker: task.index, attached, shards, shardAt, clock, post, walkPause: new WalkPause(clock), compactionRest: { untilMs: 0 } };
     this.#duties = task.arenas.map(() => undefined);
     this.#dueMs = new Float64Array(task.shardCount).fill(Infinity);
     this.#isKept = new Uint8Array(task.shardCount);
     this.#mail = new WorkerMail(this.#owners, ports, (letter) => {
       if (letter.kind === 'stream') shards.prepareStream(letter.stream);
       else if (letter.kind === 'snapshots') shards.taps.follow(letter.snapshots);
+      else if (letter.kind === 'indexes') this.#questions.push(letter);
       else this.#isLeaving = true;
     });
   }
@@ -106,6 +112,7 @@ export class ShardThread implements Loop {
     const nowMs = this.#clock.uptimeMs();
     if (this.#isDone() || nowMs >= this.#statisticsDueMs) return loopEnd;
     if (nowMs >= this.#tickMs) this.#tick(nowMs);
+    while (this.#questions.length > 0) this.#visit(this.#questions.shift()!);
     const dueMs = this.#dueMs;
     let nextMs = this.#tickMs;
     for (let i = 1; i <= dueMs.length; i++) {
@@ -134,14 +141,26 @@ export class ShardThread implements Loop {
     this.#mail.read(0);
     const restMs = duties.step();
     const nowMs = this.#clock.uptimeMs();
-    this.#dueMs[shard] = nowMs + restMs;
+    this.#dueMs[shard] = Math.min(this.#dueMs[shard]!, nowMs + restMs);
     owners.endStep(this.#index, shard, nowMs);
     const wasKept = this.#isKept[shard] === 1;
-    this.#isKept[shard] = Number(duties.hasState);
+    this.#isKept[shard] = Number(duties.isKept);
     if (wasKept) owners.drop(shard);
     if (this.#isKept[shard] === 0) owners.drop(shard);
     if (!this.#mayTake(shard) && owners.isCalling(shard)) owners.call(shard);
     return 0;
+  }
+
+  #visit({ number, shards, place, question }: IndexQuestion): void {
+    const visited = shards.map((shard) => this.#dutiesOf(shard).indexes.visit(place, () => { this.#dueMs[shard] = 0; }));
+    this.#visits ??= openVisits(this.#dueMs.length, this.#clock);
+    this.#visits.ask(visited, question, (result) => {
+      for (const shard of shards) {
+        this.#owners.drop(shard);
+        if (this.#owners.isCalling(shard)) this.#owners.call(shard);
+      }
+      this.#parts.post({ kind: 'order', number, shard: shards[0], result });
+    });
   }
 
   #tick(nowMs: number): void {
@@ -153,6 +172,10 @@ export class ShardThread implements Loop {
       if (!this.#tends(shard, nowMs)) continue;
       this.#duties[shard]?.tick();
       if (this.#duties[shard]?.hasWork() !== false) this.#dueMs[shard] = 0;
+    }
+    if (this.#control.definitions.generation === 0) return;
+    for (let shard = 0; shard < this.#dueMs.length; shard++) {
+      if (this.#owners.indexerOf(shard) === this.#index && this.#dutiesOf(shard).indexes.hasWork) this.#dueMs[shard] = 0;
     }
   }
 

@@ -6,7 +6,17 @@ import type { SnapshotHandle } from '../effects/snapshot-logs.ts';
 import type { ShardMemory } from './shard-memory.ts';
 import type { StreamHandle } from './stream-output.ts';
 
+/** A question to the indexes of some shards, which comes behind the commands up to `place`. The shards are held for the worker until it answers. */
+export interface IndexQuestion {
+  readonly kind: 'indexes';
+  readonly number: number;
+  readonly shards: readonly number[];
+  readonly place: number;
+  readonly question: unknown;
+}
+
 export type ToWorker =
+  | IndexQuestion
   | { readonly kind: 'mail'; readonly shard: number; readonly content: unknown }
   | { readonly kind: 'stream'; readonly stream: StreamHandle }
   | { readonly kind: 'snapshots'; readonly snapshots: readonly SnapshotHandle[] }

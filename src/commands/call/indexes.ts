@@ -15,8 +15,8 @@ export interface Indexes {
   readonly cutResults: Incidents;
   /** Returns the fields of INFO's section. */
   infoFields(): [name: string, value: string | number][];
-  /** Hands plain data to a shard's `ShardIndexes`, behind all commands so far. Resolves with the answer. */
-  ask(shard: number, question: unknown): Promise<unknown>;
+  /** Hands plain data to the workers of these shards, behind all commands so far. Resolves with an answer of each worker. */
+  ask(shards: readonly number[], question: unknown): Promise<unknown[]>;
   /** Executes commands as the node itself. A character is a byte. Rejects with the text of the first error reply. */
   execute(commands: readonly (readonly string[])[]): Promise<void>;
   /** Starts a thread that calls `serveQueries` with the port. Resolves when that thread has failed, which is logged. */
@@ -29,17 +29,38 @@ export interface ShardIndexesParts {
   readonly clock: Clock;
 }
 
-/** The indexes of one shard. Only its worker uses them. */
+/** The indexes of one shard, as one worker has them. */
 export interface ShardIndexes {
-  /** Takes a question, which a later `step` answers. */
-  ask(question: unknown, answer: (result: unknown) => void): void;
+  /** Whether work is half done, so that the shard has to stay with this worker. */
+  readonly hasState: boolean;
+  /** Whether this worker has done the last step. */
+  readonly isCurrent: boolean;
+  /** Whether an index was complete and without documents after that step. */
+  isEmpty(name: string): boolean;
+  /** Takes a question, which a later `step` answers. `spent` adds up the time that the worker's shards take for it. */
+  ask(question: unknown, answer: (result: unknown) => void, spent: { ms: number }): void;
   /** Works for about a millisecond, with the shard's lock. Returns whether there is more to do. */
   step(): boolean;
+}
+
+/** One of the shards that a question is for. */
+export interface VisitedShard {
+  readonly index: number;
+  /** Whether it is certain that an index has no document here. */
+  readonly isEmpty: (name: string) => boolean;
+  /** Has `use` called with the shard's lock, behind the commands that came before the question. */
+  readonly enter: (use: (indexes: ShardIndexes) => void) => void;
+}
+
+/** Takes the questions that come to one worker. */
+export interface IndexVisits {
+  ask(shards: readonly VisitedShard[], question: unknown, answer: (result: unknown) => void): void;
 }
 
 /** The part of a family's code that the server and the shards call. persistence/rdb/index-definitions.ts has the rest. */
 export interface IndexCode {
   openShard(parts: ShardIndexesParts): ShardIndexes;
+  openWorker(shardCount: number, clock: Clock): IndexVisits;
   serveQueries(control: Control, clock: Clock, port: MessagePort): void;
   /** Returns the fields of INFO's section. */
   infoFields(control: Control): [name: string, value: string | number][];

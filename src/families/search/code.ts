@@ -9,11 +9,11 @@ import { search } from './family.ts';
 import { definitionEffects } from './index-rows.ts';
 import { infoHandlers } from './info.ts';
 import { queryHandlers } from './query-handlers.ts';
-import { fromBytes, toBytes } from './questions.ts';
 import { type Definition, indexesIn, isDictionary } from './schema.ts';
 import { commandOf } from './search-call.ts';
 import { SearchError } from './search-error.ts';
 import { Scheduler } from './shard/scheduler.ts';
+import { Visits } from './shard/visits.ts';
 import { suggestionHandlers } from './suggestions/commands.ts';
 import { SuggestionKind } from './suggestions/suggestion-kind.ts';
 import { serveQueries } from './threads/search-thread.ts';
@@ -29,10 +29,8 @@ export const code: FamilyCode = {
   doorHandlers: Object.fromEntries(Object.entries(doorHandlers).map(([name, handler]) => [name, guarded(handler)])),
   kinds: { trietype0: ({ arena }) => new SuggestionKind(arena) },
   indexes: {
-    openShard(parts) {
-      const scheduler = new Scheduler(parts);
-      return { ask: (question, answer) => scheduler.ask(fromBytes(question), (result) => answer(toBytes(result))), step: () => scheduler.step() };
-    },
+    openShard: (parts) => new Scheduler(parts),
+    openWorker: (shardCount, clock) => new Visits(shardCount, clock),
     serveQueries,
     everySecond: maintainDefinitions,
     infoFields,

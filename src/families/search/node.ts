@@ -1,7 +1,7 @@
-/** The indexes of this node, as commands use them. Each shard's worker answers for its own keys (shard/scheduler.ts). */
+/** The indexes of this node, as commands use them. Each worker answers for its shards (shard/visits.ts). */
 import { noVersion, parseVersion, type Version } from './definitions/version.ts';
 import type { HitPage, HitSource, SearchRequest, Statistics } from './query-tree.ts';
-import { type Answer, fromBytes, type Questions, type Time, toBytes } from './questions.ts';
+import { type Answer, fromBytes, type Questions, type ShardAnswers, type Time, toBytes } from './questions.ts';
 import { definitionNamed, type Dictionary, type IndexDefinition, indexesIn, isDictionary } from './schema.ts';
 import { noSuchIndex } from './search-error.ts';
 import { mergeStatistics, needsStatistics } from './statistics.ts';
@@ -23,10 +23,12 @@ export interface Use {
 /** The uses of each node's indexes, by their ids. */
 const uses = new WeakMap<SearchNode['indexes'], Map<number, Use>>();
 const noLimit: Time = { timeoutMs: Infinity, waitMs: Infinity, isLenient: false };
+const noHits: Answer = { value: { total: 0, hits: [], isLast: true } satisfies HitPage };
 let searchCount = 0;
 let questionCount = 0;
 
-const askShard = onMain('ask', ({ indexes }, shard: number, question: Uint8Array) => indexes.ask(shard, question) as Promise<Uint8Array>);
+const askWorkers = onMain('ask', ({ indexes }, shard: number | undefined, question: Uint8Array) =>
+  indexes.ask(shard === undefined ? Array.from({ length: indexes.control.shardCount }, (_, each) => each) : [shard], question));
 
 const noteUse = noteOnMain('use', (node, id: number) => {
   const use = useOf(node, { id });
@@ -76,27 +78,46 @@ export async function survey(node: SearchNode, request: SearchRequest, { time = 
 
 /** Starts a search on all shards. Returns a source for each. */
 export function openHits(node: SearchNode, request: SearchRequest, options: HitOptions = {}): HitSource[] {
-  const { shardCount } = node.indexes.control;
-  const { time = noLimit } = options;
-  const waitsUntilMs = node.indexes.clock.now() + time.waitMs;
   const search = numbered(node, ++searchCount);
-  const isSurveyed = options.statistics === undefined && shardCount > 1 && needsStatistics(request);
-  const surveyed = isSurveyed ? survey(node, request, options) : Promise.resolve(options.statistics);
-  return Array.from({ length: shardCount }, (_, shard) =>
-    new ShardHits(node, shard, search, surveyed.then((statistics) => ask(node, shard, 'search', { search, request, statistics, ...time, waitMs: waitsUntilMs - node.indexes.clock.now() }))));
+  const answers = firstPages(node, search, request, options).then((ofWorkers) => new Map(ofWorkers.flat()));
+  return Array.from({ length: node.indexes.control.shardCount }, (_, shard) =>
+    new ShardHits(node, shard, search, answers.then((all) => valueFor(node, all.get(shard) ?? noHits) as HitPage)));
 }
 
-export function askAll<Kind extends keyof Questions>(node: SearchNode, kind: Kind, question: Questions[Kind][0]): Promise<Questions[Kind][1][]> {
-  return Promise.all(Array.from({ length: node.indexes.control.shardCount }, (_, shard) => ask(node, shard, kind, question)));
+export async function askAll<Kind extends keyof Questions>(node: SearchNode, kind: Kind, question: Questions[Kind][0]): Promise<Questions[Kind][1][]> {
+  return valuesFor(node, await visit(node, undefined, kind, question));
+}
+
+async function firstPages(node: SearchNode, search: number, request: SearchRequest, options: HitOptions): Promise<ShardAnswers[]> {
+  const { statistics, time = noLimit } = options;
+  const waitsUntilMs = node.indexes.clock.now() + time.waitMs;
+  const lacksStatistics = statistics === undefined && needsStatistics(request);
+  const answers = await visit(node, undefined, 'search', { search, request, statistics, lacksStatistics, ...time });
+  if (!lacksStatistics || answers.length === 1) return answers;
+  const merged = mergeStatistics(valuesFor(node, answers), request);
+  return await visit(node, undefined, 'search', { search, request, statistics: merged, ...time, waitMs: waitsUntilMs - node.indexes.clock.now() });
 }
 
 async function ask<Kind extends keyof Questions>(node: SearchNode, shard: number, kind: Kind, question: Questions[Kind][0]): Promise<Questions[Kind][1]> {
+  return valuesFor<Questions[Kind][1]>(node, await visit(node, shard, kind, question))[0];
+}
+
+/** Asks one shard, or all. Resolves with the answers of each worker. */
+async function visit<Kind extends keyof Questions>(node: SearchNode, shard: number | undefined, kind: Kind, question: Questions[Kind][0]) {
   const { indexes, signal } = node;
   const id = numbered(node, ++questionCount);
-  const cancel = (): void => void askShard({ indexes }, shard, toBytes({ kind: 'cancel', id })).catch(() => undefined);
-  const answer = fromBytes(await cancelledBy(signal, askShard({ indexes }, shard, toBytes({ kind, id, ...question })), cancel)) as Answer;
+  const cancel = (): void => void askWorkers({ indexes }, shard, toBytes({ kind: 'cancel', id })).catch(() => undefined);
+  return (await cancelledBy(signal, askWorkers({ indexes }, shard, toBytes({ kind, id, ...question })), cancel)).map(fromBytes) as ShardAnswers[];
+}
+
+/** Returns the values in the order of the shards. */
+function valuesFor<Value>(node: SearchNode, answers: readonly ShardAnswers[]): Value[] {
+  return answers.flat().toSorted(([one], [other]) => one - other).map(([, answer]) => valueFor(node, answer) as Value);
+}
+
+function valueFor({ signal }: SearchNode, answer: Answer): unknown {
   if (!('value' in answer)) signal?.throwIfAborted();
-  return valueOf(answer) as Questions[Kind][1];
+  return valueOf(answer);
 }
 
 /** Each thread counts for itself. */

@@ -32,15 +32,23 @@ export interface Failures {
   readonly key: string;
 }
 
-/** `timeoutMs` limits the shard's work on the question, and `waitMs` its wait for the index. Infinity stands for no limit. */
+/** `timeoutMs` limits a worker's work on the question, and `waitMs` its wait for the index. Infinity stands for no limit. */
 export interface Time extends Pick<TimeLimit, 'timeoutMs' | 'isLenient'> {
   readonly waitMs: number;
 }
 
+interface Search extends Time {
+  /** A number under which the further pages are asked for. */
+  readonly search: number;
+  readonly request: SearchRequest;
+  readonly statistics: Statistics | undefined;
+  /** Those of all shards are needed. A worker that has only some shards answers as to `survey`. */
+  readonly lacksStatistics?: boolean;
+}
+
 export interface Questions {
   survey: [question: { readonly request: SearchRequest } & Time, answer: Statistics];
-  /** `search` is a number under which the further pages are asked for. */
-  search: [question: { readonly search: number; readonly request: SearchRequest; readonly statistics: Statistics | undefined } & Time, answer: HitPage];
+  search: [question: Search, answer: HitPage];
   page: [question: { readonly search: number }, answer: HitPage];
   close: [question: { readonly search: number }, answer: undefined];
   /** Has the question of the same id refused, unless it has been answered. */
@@ -55,6 +63,9 @@ export type Question = { [Kind in keyof Questions]: { readonly kind: Kind; reado
 
 /** `refusal` is the message of a SearchError, and `defect` any other error. */
 export type Answer = { readonly value: unknown } | { readonly refusal: string } | { readonly defect: unknown };
+
+/** What one worker answers. A shard without documents may be missing from a survey or a search. */
+export type ShardAnswers = readonly (readonly [shard: number, answer: Answer])[];
 
 export function toBytes(value: unknown): Uint8Array {
   return v8().serialize(value);

@@ -81,13 +81,14 @@ export class ThreadKeeper {
     const before = this.movedCount;
     await this.#workers.grow(workerCount);
     await this.#workers.shrink(workerCount);
+    this.#host.pool.control.locks.owners.indexerCount = workerCount;
     await this.#changes.use(() => this.#change(doorCount, Array.from({ length: doorCount }, (_, from) => ({ from, to: (from + 1) % doorCount, share: 0.5 })), Infinity));
     return this.movedCount - before;
   }
 
   /** Has to be called each `samplePeriodMs`. */
   tick(): void {
-    const { config: { values }, pool: { control: { definitions } }, door, onFault } = this.#host;
+    const { config: { values }, pool: { control: { locks } }, door, onFault } = this.#host;
     const { startFailures } = this.#workers;
     const load = this.#measure();
     const isSecond = ++this.#sampleCount % samplesPerSecond === 0;
@@ -96,10 +97,11 @@ export class ThreadKeeper {
     // A node that has begun without a worker tries again to get its first.
     if (load.workers.length === 0 && startFailures.count > 0) this.#workers.grow(1).catch(onFault);
     if (load.workers.length === 0) return;
-    let { doors, workers, moves } = this.#rule.decide(load);
+    const decision = this.#rule.decide(load);
+    let { doors, workers, moves } = decision;
+    locks.owners.indexerCount = decision.indexers;
     if (!hasFilesForThreads(values, this.#filesMax, door.sessions.count, door.leadsGroup)) [doors, workers, moves] = [load.doors.length, load.workers.length, []];
-    if (!definitions.isEmpty) this.#workers.settle().catch(onFault);
-    else if (workers !== load.workers.length) (workers > load.workers.length ? this.#workers.grow(workers) : this.#workers.shrink(workers)).catch(onFault);
+    if (workers !== load.workers.length) (workers > load.workers.length ? this.#workers.grow(workers) : this.#workers.shrink(workers)).catch(onFault);
     const hasWork = doors !== load.doors.length || moves.length > 0 || (isSecond && this.#doors.retiring.length > 0);
     if (!hasWork || this.#isChanging || values['io-threads-always-active']) return;
     this.#isChanging = true;
@@ -108,7 +110,7 @@ export class ThreadKeeper {
 
   #measure(): Load {
     const { pool } = this.#host;
-    const { owners } = pool.control.locks;
+    const { locks, definitions } = pool.control;
     const before = this.#sample;
     const now = this.#sample = this.#times();
     const workers = sharesOf(before, now, 'workers').slice(0, this.#workers.count);
@@ -116,8 +118,10 @@ export class ThreadKeeper {
     for (const [i, link] of this.#doors.active.entries()) link.busyShare = doors[i]!;
     return {
       doors, workers, usedBytes: pool.usedBytes, commands: Math.max(0, now.commands - before.commands),
-      // No client waits for a worker while data is loaded.
-      stuckCount: this.#host.door.loading ? 0 : workers.filter((_, worker) => (owners.sinceMs(worker) || Infinity) < before.atMs).length,
+      stuckCount: workers.filter((_, worker) => locks.isStuck(worker, before.atMs)).length,
+      indexes: definitions.isEmpty ? undefined : {
+        usedBytes: pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedByPurpose().index, 0), workerCount: locks.owners.indexerCount,
+      },
       freeCores: () => this.#freeCores.measure(now.atMs),
     };
   }

@@ -19,14 +19,18 @@ const calmSamples = 150;
 const bytesPerWorker = 256 * 2 ** 20;
 /** The same for files while they are loaded. To start a worker takes about as long as to load half of that. */
 const loadedBytesPerWorker = 64 * 2 ** 20;
+/** The size of indexes for which there is an indexer, so that a search of a large one uses several cores. */
+const bytesPerIndexer = 16 * 2 ** 20;
 
 export interface Load {
   /** The share of the last period for which each door, and each worker, was busy. */
   readonly doors: readonly number[];
   readonly workers: readonly number[];
-  /** The number of workers that have been at one step for the whole period. */
+  /** The number of workers that have been at one command for the whole period. */
   readonly stuckCount: number;
   readonly usedBytes: number;
+  /** The size of the indexes, and how many of the first workers see to them. Absent without indexes. */
+  readonly indexes?: { readonly usedBytes: number; readonly workerCount: number } | undefined;
   /** The number of commands in the last period. */
   readonly commands: number;
   /** Asked only while threads are busy. */
@@ -43,6 +47,7 @@ export interface Move {
 export interface Decision {
   readonly doors: number;
   readonly workers: number;
+  readonly indexers: number;
   readonly moves: readonly Move[];
 }
 
@@ -58,20 +63,24 @@ export function workersAtRest(shardCount: number): number {
 export class ThreadRule {
   readonly #doors: Demand;
   readonly #workers: Demand;
+  readonly #indexers: Demand;
   readonly #gain = new DoorGain();
 
   constructor(doorsMax: number, shardCount: number) {
     this.#doors = new Demand(doorsMax);
     this.#workers = new Demand(shardCount);
+    this.#indexers = new Demand(shardCount);
   }
 
-  decide({ doors, workers, stuckCount, usedBytes, commands, freeCores }: Load): Decision {
+  decide({ doors, workers, stuckCount, usedBytes, indexes, commands, freeCores }: Load): Decision {
+    const indexers = indexes === undefined ? 1
+      : this.#indexers.next(workers.slice(0, indexes.workerCount), Math.ceil(indexes.usedBytes / bytesPerIndexer) || 1, freeCores);
     // During a slot migration workers execute what doors do otherwise, so there are as many.
-    const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, Math.ceil(usedBytes / bytesPerWorker));
+    const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, indexers, Math.ceil(usedBytes / bytesPerWorker));
     const wanted = this.#doors.next(doors, 1, freeCores);
     const usedCores = this.#doors.shares.reduce((sum, share) => sum + share, 0);
     const helpful = this.#gain.next({ count: doors.length, usedCores, areBusy: usedCores >= doors.length * busyShare, commands, freeCores });
-    return { doors: Math.min(wanted, helpful), workers: this.#workers.next(workers, workersMin, freeCores), moves: this.#balance() };
+    return { doors: Math.min(wanted, helpful), workers: this.#workers.next(workers, workersMin, freeCores), indexers, moves: this.#balance() };
   }
 
   /** Pairs the busiest doors with the least busy. */

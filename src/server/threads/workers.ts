@@ -50,6 +50,8 @@ interface Worker {
 
 /** A node that begins without a worker starts one at the latest when clients have been served for this time. */
 const threadlessMsMax = 1000;
+/** An indexer is given no further shards once it has been at a command for this time. */
+const stuckMs = 50;
 
 export class Workers {
   readonly #parts: WorkersParts;
@@ -112,7 +114,7 @@ export class Workers {
     });
   }
 
-  /** Gives each shard a worker of its own, for good. Indexes and values on disk need that, since much of their state is in a worker's heap. */
+  /** Gives each shard a worker of its own, for good. */
   async settle(): Promise<void> {
     const { control } = this.#parts.pool;
     await this.grow(control.shardCount);
@@ -173,6 +175,29 @@ export class Workers {
   /** Makes one shard carry out an order, behind all commands so far. */
   orderOne(shard: number, order: ShardOrder): Promise<OrderAnswer> {
     return this.#send(Object.assign([], { [shard]: order }))[shard]!;
+  }
+
+  /** Puts a question to the indexes of some shards, behind all commands so far, in one message for each of their workers. */
+  async askIndexes(asked: readonly number[], question: unknown, uptimeMs: number): Promise<unknown[]> {
+    const { links, pool: { control: { locks, sequence } } } = this.#parts;
+    const owners = this.#owners;
+    links.enqueue();
+    const [number, place] = [++this.#orderCount, sequence.lastPlace];
+    sequence.awaitQueued();
+    const shardsOf = Map.groupBy(asked, (shard) => {
+      const indexer = owners.indexerOf(shard);
+      return locks.isStuck(indexer, uptimeMs - stuckMs) ? owners.hold(shard) : owners.holdFor(shard, indexer);
+    });
+    const answers: PromiseWithResolvers<OrderAnswer>[] = [];
+    this.#pending.set(number, answers);
+    for (const [worker, shards] of shardsOf) {
+      answers[shards[0]!] = Promise.withResolvers();
+      this.#open(worker).port.postMessage({ kind: 'indexes', number, shards, place, question } satisfies ToWorker);
+      owners.call(shards[0]!);
+    }
+    const all = await Promise.all(answers.flatMap(({ promise }) => promise));
+    this.#pending.delete(number);
+    return all.map(({ result }) => result);
   }
 
   /** Takes in what workers have reported so far. One reports a slow command before it replies. */

@@ -16,25 +16,38 @@ const savedChangesMin = 256;
 /** A graph is saved when this share of it has changed, or a smaller one and it has been at rest for a moment. */
 const [busyShare, restingShare, restMs] = [1 / 4, 1 / 100, 1000];
 
+/** Plain data. */
+export interface GraphState {
+  /** Whether the file has been looked for. */
+  isRestored: boolean;
+  /** The changes that a save has failed for. They do not bring about the next one. */
+  failedCount: number;
+  changedAtMs: number;
+}
+
 export class GraphKeeper {
+  readonly state: GraphState;
   readonly fileName: string;
   readonly #vectors: VectorIndex;
   readonly #parts: ShardIndexesParts;
   #fileWork: Steps | undefined;
-  /** The changes that a save has failed for. They do not bring about the next one. */
-  #failedCount = 0;
-  #changedAtMs = 0;
 
-  constructor(vectors: VectorIndex, parts: ShardIndexesParts) {
+  constructor(vectors: VectorIndex, parts: ShardIndexesParts, state: GraphState = { isRestored: false, failedCount: 0, changedAtMs: 0 }) {
     this.fileName = `${crc32(vectors.identity).toString(16)}${suffixOf(parts)}`;
     this.#vectors = vectors;
     this.#parts = parts;
-    this.#fileWork = restoreGraph(diskFiles, `${folder}/${this.fileName}`, vectors);
+    this.state = state;
+  }
+
+  get isAtFile(): boolean {
+    return this.#fileWork !== undefined;
   }
 
   /** Does a small piece of work. Returns false if there is none. */
   work(): boolean {
     const vectors = this.#vectors;
+    if (!this.state.isRestored) this.#fileWork = restoreGraph(diskFiles, `${folder}/${this.fileName}`, vectors);
+    this.state.isRestored = true;
     if (this.#fileWork === undefined && this.#isSaveDue()) this.#fileWork = this.#save();
     if (this.#fileWork !== undefined) {
       if (ignoringFileErrors(() => this.#fileWork!.next().done) !== false) this.#fileWork = undefined;
@@ -42,7 +55,7 @@ export class GraphKeeper {
     }
     if (!vectors.hasChores) return false;
     vectors.doChore();
-    this.#changedAtMs = this.#parts.clock.uptimeMs();
+    this.state.changedAtMs = this.#parts.clock.uptimeMs();
     return true;
   }
 
@@ -52,18 +65,18 @@ export class GraphKeeper {
 
   #isSaveDue(): boolean {
     const { unsavedCount, linkedCount, hasChores } = this.#vectors;
-    const isResting = !hasChores && this.#parts.clock.uptimeMs() - this.#changedAtMs > restMs;
-    return this.#parts.control.settings[Setting.indexesKeepFiles] === 1 && unsavedCount - this.#failedCount >= Math.max(savedChangesMin, linkedCount * (isResting ? restingShare : busyShare));
+    const isResting = !hasChores && this.#parts.clock.uptimeMs() - this.state.changedAtMs > restMs;
+    return this.#parts.control.settings[Setting.indexesKeepFiles] === 1 && unsavedCount - this.state.failedCount >= Math.max(savedChangesMin, linkedCount * (isResting ? restingShare : busyShare));
   }
 
   *#save(): Steps {
     const path = `${folder}/${this.fileName}`;
-    this.#failedCount = this.#vectors.unsavedCount;
+    this.state.failedCount = this.#vectors.unsavedCount;
     diskFiles.makeDirectory(folder);
     try {
       yield* saveGraph(diskFiles, `${path}.tmp`, this.#vectors);
       diskFiles.rename(`${path}.tmp`, path);
-      this.#vectors.unsavedCount = this.#failedCount = 0;
+      this.#vectors.unsavedCount = this.state.failedCount = 0;
     } finally {
       diskFiles.remove(`${path}.tmp`);
     }

@@ -29,6 +29,7 @@ interface Asked {
   /** The last ticket of the changed keys, and the time, when the question came. */
   readonly ticket: number;
   readonly askedMs: number;
+  readonly spent: { ms: number };
 }
 
 type Query = Extract<Question, { kind: 'survey' | 'search' | 'tags' }>;
@@ -38,6 +39,9 @@ interface Reading {
   readonly answer: Asked['answer'];
   readonly steps: Steps<unknown>;
   readonly budget: Budget;
+  /** The time of all the worker's shards for the question, and how much of it has been taken from the budget. */
+  readonly spent: Asked['spent'];
+  chargedMs: number;
   /** Is there as long as the index is read. */
   view?: { readonly index: ShardIndex; readonly reader: Reader } | undefined;
   isCancelled?: true;
@@ -50,7 +54,7 @@ const figuresWaitMs = 250;
 const piecesPerReading = 4;
 /** So many vectors take a few milliseconds to compare one by one. */
 const fewVectors = 1000;
-const cancelled = 'The search has been cancelled';
+export const cancelled = 'The search has been cancelled';
 
 export class Scheduler implements ShardIndexes {
   readonly #parts: ShardIndexesParts;
@@ -68,12 +72,25 @@ export class Scheduler implements ShardIndexes {
     this.#upkeep = new Upkeep(parts, this.#source);
   }
 
-  ask(question: unknown, answer: (result: unknown) => void): void {
+  get hasState(): boolean {
+    return this.#waiting.length + this.#readings.length + this.#results.size > 0 || this.#upkeep.hasState;
+  }
+
+  get isCurrent(): boolean {
+    return this.#upkeep.handover.isCurrent;
+  }
+
+  isEmpty(name: string): boolean {
+    const index = this.#upkeep.indexNamed(name);
+    return index?.scannedShare === 1 && index.documentCount === 0;
+  }
+
+  ask(question: unknown, answer: (result: unknown) => void, spent = { ms: 0 }): void {
     const { keyspace, clock } = this.#parts;
     const { kind, id } = question as Question;
     if (kind === 'cancel') return answer({ value: this.#cancel(id) });
     if (kind === 'forget') return answer({ value: this.#forget() });
-    this.#waiting.push({ question: question as Asked['question'], answer, ticket: keyspace.changedKeys.lastTicket, askedMs: clock.now() });
+    this.#waiting.push({ question: question as Asked['question'], answer, spent, ticket: keyspace.changedKeys.lastTicket, askedMs: clock.now() });
   }
 
   step(): boolean {
@@ -88,6 +105,7 @@ export class Scheduler implements ShardIndexes {
     const hadReadings = this.#readings.length > 0;
     this.#read();
     const isUntidy = this.#repeat(hadReadings || isBusy ? 0 : tidyingMs, 1, () => upkeep.tidy(isBusy));
+    upkeep.leave();
     return isBusy || isUntidy || this.#readings.length > 0 || this.#waiting.length > 0 || this.#parts.keyspace.changedKeys.first !== 0;
   }
 
@@ -129,15 +147,19 @@ export class Scheduler implements ShardIndexes {
   #repeat(mostMs: number, stride: number, piece: () => boolean): boolean {
     const { clock } = this.#parts;
     if (!piece()) return false;
+    this.#upkeep.hasState = true;
     for (let done = 1, endMs = clock.uptimeMs() + mostMs; done % stride !== 0 || clock.uptimeMs() < endMs; done++) if (!piece()) return false;
     return true;
   }
 
   /** Begins to answer a question, unless it has to wait. */
-  #admit({ question, answer, ticket, askedMs }: Asked): boolean {
+  #admit(asked: Asked): boolean {
+    const { question, answer, ticket, askedMs, spent } = asked;
     const { timeoutMs = Infinity, waitMs = Infinity, isLenient = false } = question as Partial<Time>;
     const budget = { leftMs: timeoutMs, isLenient, isShort: false, isEarly: false };
-    if (question.kind === 'page') return this.#readings.push({ id: question.id, answer, budget, steps: this.#page(question.search) }) > 0;
+    if (question.kind === 'page') {
+      return this.#readings.push({ id: question.id, answer, budget, spent, chargedMs: 0, steps: this.#page(question.search) }) > 0;
+    }
     if (question.kind === 'close') {
       this.#results.delete(question.search);
       answer({ value: undefined });
@@ -155,11 +177,11 @@ export class Scheduler implements ShardIndexes {
     if (index === undefined) answer({ refusal: noSuchIndex(name).message });
     else if (question.kind === 'figures') answer({ value: { ...index.figures, ...(budget.isEarly && { addedAtMs: upkeep.nowMs }) } });
     else if (budget.isEarly && !isLenient) answer({ refusal: timeoutReached });
-    else this.#begin(question, answer, index, budget);
+    else this.#begin(question, asked, index, budget);
     return true;
   }
 
-  #begin(question: Query, answer: Asked['answer'], index: ShardIndex, budget: Budget): void {
+  #begin(question: Query, { answer, spent }: Asked, index: ShardIndex, budget: Budget): void {
     const { control, clock } = this.#parts;
     // Only a query's own TIMEOUT counts what it loses to an index that is not complete.
     if ('request' in question && question.waitMs === Infinity && lacksGraph(index, question.request)) budget.leftMs = Infinity;
@@ -169,7 +191,7 @@ export class Scheduler implements ShardIndexes {
       index.readers.close(reader);
       reading.view = undefined;
     });
-    const reading: Reading = { id: question.id, answer, budget, steps, view: { index, reader } };
+    const reading: Reading = { id: question.id, answer, budget, spent, chargedMs: 0, steps, view: { index, reader } };
     // The first yield is within the block that closes the reader.
     steps.next();
     this.#readings.push(reading);
@@ -212,7 +234,9 @@ export class Scheduler implements ShardIndexes {
       const answer = isPaused ? undefined : goOn(reading);
       const fromMs = nowMs;
       nowMs = clock.uptimeMs();
-      if (codeLoads.count === loadCount) reading.budget.leftMs -= nowMs - fromMs;
+      if (codeLoads.count === loadCount) reading.spent.ms += nowMs - fromMs;
+      reading.budget.leftMs -= reading.spent.ms - reading.chargedMs;
+      reading.chargedMs = reading.spent.ms;
       if (answer === undefined) this.#readings.push(reading);
       else reading.answer(answer);
     }

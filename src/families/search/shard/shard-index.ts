@@ -1,6 +1,6 @@
 /**
  * One index over the keys of one shard. All that grows with the keys is in the arena; this object has the addresses and some counts,
- * and belongs to the shard's worker. A search in many steps sees one state of it (readers.ts).
+ * which go from worker to worker (handover.ts). A search in many steps sees one state of it (readers.ts).
  * A large document is indexed in many steps too, during which searches of the index pause and there is no other update.
  */
 import { InvariantError } from '../../../base/assert.ts';
@@ -21,7 +21,7 @@ import { Cursor, listRootWords, SortedLists } from './sorted-lists.ts';
 import { Place, type Source } from './source.ts';
 import { inSteps, sortInSteps, type Steps } from './steps.ts';
 import { Terms, termsRootWords, TermWord } from './terms.ts';
-import { VectorIndex, vectorRootWords, type VectorTools } from './vector-index.ts';
+import { VectorIndex, vectorRootWords, type VectorState, type VectorTools } from './vector-index.ts';
 
 export interface IndexParts {
   readonly keyspace: Keyspace;
@@ -46,6 +46,15 @@ export interface Column {
   /** The root of its list of numbers; 0 if it has none. */
   readonly list: number;
   readonly vectors: VectorIndex | undefined;
+}
+
+/** All of an index at rest that is not in the arena. Plain data. */
+export interface IndexState {
+  readonly root: number;
+  readonly counts: readonly [number, number, number, number, number, number, number];
+  readonly failures: readonly Failures[];
+  /** One for each column. */
+  readonly vectors: readonly (VectorState | null)[];
 }
 
 const RootWord = { table: 0, all: 4, expiring: 4 + listRootWords, terms: 4 + 2 * listRootWords, columns: 4 + 2 * listRootWords + termsRootWords } as const;
@@ -82,12 +91,12 @@ export class ShardIndex {
   #usedBytes = 0;
 
   /** Throws ArenaFullError. */
-  constructor(definition: IndexDefinition, { keyspace, control, source, vectorTools }: IndexParts) {
+  constructor(definition: IndexDefinition, { keyspace, control, source, vectorTools }: IndexParts, state?: IndexState) {
     const { arena } = keyspace;
     const columnFields = [...definition.fields.entries()].filter(([, { type }]) => type !== 'TEXT' && type !== 'TAG');
     const rootWords = RootWord.columns + columnFields.length * vectorRootWords;
-    const root = arena.alloc(rootWords * 4, Purpose.index) * 2;
-    arena.i32.fill(0, root, root + rootWords);
+    const root = state?.root ?? arena.alloc(rootWords * 4, Purpose.index) * 2;
+    if (state === undefined) arena.i32.fill(0, root, root + rootWords);
     this.definition = definition;
     this.documents = new Documents(arena, columnFields.length);
     this.terms = new Terms(keyspace, root + RootWord.terms, this.readers);
@@ -103,6 +112,24 @@ export class ShardIndex {
     this.#extractor = new Extractor(definition, source);
     this.#lists = new SortedLists(arena, 1);
     this.#root = root;
+    if (state === undefined) return;
+    [this.indexingMs, this.scannedShare, this.totalLength, this.#addedCount, this.#addedAtMs, this.#recordCount, this.#usedBytes] = state.counts;
+    for (const failures of state.failures) this.#failures.set(failures.field, failures);
+    for (const { vectors, number } of this.columns) if (vectors !== undefined) vectors.state = state.vectors[number]!;
+  }
+
+  get state(): IndexState {
+    return {
+      root: this.#root,
+      counts: [this.indexingMs, this.scannedShare, this.totalLength, this.#addedCount, this.#addedAtMs, this.#recordCount, this.#usedBytes],
+      failures: [...this.#failures.values()],
+      vectors: this.columns.map(({ vectors }) => vectors?.state ?? null),
+    };
+  }
+
+  /** Whether documents or terms have stayed for searches. */
+  get hasLeftovers(): boolean {
+    return this.readers.removed.size + this.readers.emptiedTerms.size > 0;
   }
 
   get documentCount(): number {
@@ -170,7 +197,7 @@ export class ShardIndex {
   /** Returns the work of removing some of what has stayed for searches that have ended, if there is any. */
   purge(): Steps | undefined {
     const { readers } = this;
-    if (readers.removed.size + readers.emptiedTerms.size === 0) return undefined;
+    if (!this.hasLeftovers) return undefined;
     const [documents, terms] = [readers.seenByAll(readers.removed, purgedAtOnce), readers.seenByAll(readers.emptiedTerms, purgedAtOnce)];
     return documents.length + terms.length === 0 ? undefined : this.#change(this.#purge(documents, terms));
   }

@@ -7,22 +7,36 @@ import { copyOf } from '../../../base/copy-bytes.ts';
 import type { ShardIndexesParts } from '../../../commands/call/indexes.ts';
 import { keyLength, keyOffset } from '../../../keyspace/entry.ts';
 import { slotCount } from '../../../keyspace/keyspace.ts';
+import { latin1 } from '../../../protocol/ascii.ts';
 import { AddressList } from '../../../structures/address-list.ts';
 import { keyLengthOf, keyOffsetOf } from '../../../structures/keyed-record.ts';
 import { scanEnd } from '../../../structures/scan-end.ts';
 import { type IndexDefinition, indexesIn } from '../schema.ts';
 import { DocumentWord, Fact } from './document.ts';
-import { GraphKeeper, removeUnusedFiles } from './graph-keeper.ts';
-import { type Key, ShardIndex, spareBytes } from './shard-index.ts';
+import { GraphKeeper, type GraphState, removeUnusedFiles } from './graph-keeper.ts';
+import { Handover } from './handover.ts';
+import { type IndexState, type Key, ShardIndex, spareBytes } from './shard-index.ts';
 import type { Source } from './source.ts';
 import type { Steps } from './steps.ts';
 import { VectorTools } from './vector-index.ts';
 
+/** How far the scan for the keys that an index lacks has got. `keys` are those before `position` that are left; a character is a byte. */
+interface Scan {
+  slot: number;
+  position: number;
+  readonly keys: string[];
+}
+
+interface KeptState {
+  readonly index: IndexState;
+  readonly graphs: readonly GraphState[];
+  readonly scan: Scan;
+}
+
 interface Kept {
   readonly index: ShardIndex;
   readonly graphs: readonly GraphKeeper[];
-  /** Gives the keys that the index lacks, and undefined in between. */
-  readonly scan: Iterator<Key | undefined, void>;
+  readonly scan: Scan;
   /** The changed key up to which the index covers none, or 0. */
   passed: number;
 }
@@ -35,6 +49,10 @@ const patienceMs = 10;
 export class Upkeep {
   /** The time of the step in hand. */
   nowMs = 0;
+  /** Whether something has changed that `leave` has not put into the arena. */
+  hasState = false;
+  readonly handover: Handover<KeptState>;
+  readonly #entries = new AddressList();
   readonly #parts: ShardIndexesParts;
   readonly #source: Source;
   readonly #vectorTools: VectorTools;
@@ -54,6 +72,7 @@ export class Upkeep {
   constructor(parts: ShardIndexesParts, source: Source) {
     this.#parts = parts;
     this.#source = source;
+    this.handover = new Handover(parts.keyspace.arena);
     this.#vectorTools = new VectorTools(parts.keyspace.arena);
   }
 
@@ -103,15 +122,17 @@ export class Upkeep {
     return document !== 0 && index.documents.fact(document, Fact.serial) === serial && index.documents.fact(document, Fact.expiresMs) > this.nowMs;
   }
 
-  /** Returns an empty index, which whoever asks for it has to keep up and to free. Throws ArenaFullError. */
-  newIndex(definition: IndexDefinition): ShardIndex {
-    return new ShardIndex(definition, { keyspace: this.#parts.keyspace, control: this.#parts.control, source: this.#source, vectorTools: this.#vectorTools });
+  /** Returns an index, empty without `state`, which whoever asks for it has to keep up and to free. Throws ArenaFullError. */
+  newIndex(definition: IndexDefinition, state?: IndexState): ShardIndex {
+    const { keyspace, control } = this.#parts;
+    return new ShardIndex(definition, { keyspace, control, source: this.#source, vectorTools: this.#vectorTools }, state);
   }
 
   /** Makes and drops indexes as the definitions say, and begins them anew if any key may have changed. */
   follow(): void {
     const { keyspace, control, clock } = this.#parts;
     const stored = control.definitions.all;
+    if (!this.handover.isCurrent) this.#takeOver();
     this.#turn++;
     const isOutdated = keyspace.changedKeys.takeAll();
     if (clock.uptimeMs() > this.#tidyAtMs) {
@@ -133,9 +154,19 @@ export class Upkeep {
       index.isKept = false;
       this.#dropped.push({ index, freeing: index.free() });
     }
+    this.hasState = true;
     this.#stored = stored;
     this.#definitions = definitions;
     this.#tidyAtMs = clock.uptimeMs() + unusedFilesMs;
+  }
+
+  /** Lets other workers go on with the indexes, unless some work is half done. */
+  leave(): void {
+    const kept = this.#kept;
+    if (!this.hasState || this.isUpdating || this.#dropped.length > 0) return;
+    if (kept.some(({ index, graphs }) => index.hasLeftovers || graphs.some(({ isAtFile }) => isAtFile))) return;
+    const states = kept.map(({ index, graphs, scan }) => ({ index: index.state, graphs: graphs.map(({ state }) => state), scan }));
+    this.hasState = !this.handover.leave(kept.map(({ index }) => index.definition), states);
   }
 
   /** Goes on with the key that is being indexed. Returns false if there is none. */
@@ -185,7 +216,7 @@ export class Upkeep {
     for (let i = 0; i < this.#kept.length; i++) {
       const { index, scan } = this.#kept[(this.#turn + i) % this.#kept.length]!;
       if (index.scannedShare === 1) continue;
-      const key = scan.next().value;
+      const key = this.#nextLacking(index, scan);
       return key === undefined || this.#begin([index], key, 0);
     }
     return false;
@@ -221,10 +252,23 @@ export class Upkeep {
   /** Returns no index if the arena is full. It is tried again in the next step. */
   #make(definition: IndexDefinition, skipsScan: boolean): Kept[] {
     if (!this.#hasRoom()) return [];
-    const index = this.newIndex(definition);
-    const graphs = index.columns.flatMap(({ vectors }) => (vectors !== undefined && vectors.field.algorithm !== 'FLAT' ? new GraphKeeper(vectors, this.#parts) : []));
-    if (skipsScan) index.scannedShare = 1;
-    return [{ index, graphs, scan: this.#scan(index), passed: 0 }];
+    const kept = this.#keep(definition);
+    if (skipsScan) kept.index.scannedShare = 1;
+    return [kept];
+  }
+
+  /** Goes on from where another worker has left the indexes. */
+  #takeOver(): void {
+    for (const { index } of this.#kept) index.isKept = false;
+    this.#kept = this.handover.take().map(([definition, state]) => this.#keep(definition, state));
+    this.#stored = undefined;
+  }
+
+  #keep(definition: IndexDefinition, state?: KeptState): Kept {
+    const index = this.newIndex(definition, state?.index);
+    const graphs = index.columns.flatMap(({ vectors }) => (vectors !== undefined && vectors.field.algorithm !== 'FLAT' ? vectors : []))
+      .map((vectors, i) => new GraphKeeper(vectors, this.#parts, state?.graphs[i]));
+    return { index, graphs, scan: state?.scan ?? { slot: -1, position: scanEnd, keys: [] }, passed: 0 };
   }
 
   #hasRoom(): boolean {
@@ -232,26 +276,27 @@ export class Upkeep {
     return arena.hasRoom(spareBytes);
   }
 
-  /** A key that changes meanwhile is applied like any other, so the scan passes over those that the index has. */
-  *#scan(index: ShardIndex): Generator<Key | undefined, void> {
+  /** Goes on with a scan, and may return a key. One that changes meanwhile is applied like any other, so those that the index has are passed over. */
+  #nextLacking(index: ShardIndex, scan: Scan): Key | undefined {
     const { keyspace } = this.#parts;
-    const { arena } = keyspace;
-    const entries = new AddressList();
-    for (let slot = keyspace.nextUsedSlot(0, 0); slot >= 0; slot = keyspace.nextUsedSlot(0, slot + 1)) {
-      index.scannedShare = slot / slotCount;
-      for (let position = 0; position < scanEnd;) {
-        entries.clear();
-        position = keyspace.scanSlot(0, slot, position, entries);
-        const keys: Key[] = [];
-        for (let i = 0; i < entries.length; i++) {
-          const key = { slot, bytes: arena.u8, offset: keyOffset(arena, entries.at(i)), length: keyLength(arena, entries.at(i)) };
-          if (index.covers(key)) keys.push(detached(key));
-        }
-        yield;
-        for (const key of keys) if (index.find(key.bytes, 0, key.length) === 0) yield key;
-      }
+    if (scan.keys.length > 0) {
+      const bytes = Buffer.from(scan.keys.shift()!, 'latin1');
+      return index.find(bytes, 0, bytes.length) === 0 ? { slot: scan.slot, bytes, offset: 0, length: bytes.length } : undefined;
     }
-    index.scannedShare = 1;
+    if (scan.position >= scanEnd) {
+      scan.slot = keyspace.nextUsedSlot(0, scan.slot + 1);
+      scan.position = 0;
+      index.scannedShare = scan.slot < 0 ? 1 : scan.slot / slotCount;
+      if (scan.slot < 0) return undefined;
+    }
+    const [entries, { arena }] = [this.#entries, keyspace];
+    entries.clear();
+    scan.position = keyspace.scanSlot(0, scan.slot, scan.position, entries);
+    for (let i = 0; i < entries.length; i++) {
+      const key = { slot: scan.slot, bytes: arena.u8, offset: keyOffset(arena, entries.at(i)), length: keyLength(arena, entries.at(i)) };
+      if (index.covers(key)) scan.keys.push(latin1(key.bytes, key.offset, key.length));
+    }
+    return undefined;
   }
 }
 

@@ -63,6 +63,8 @@ export class VectorTools {
   }
 }
 
+export type VectorState = readonly [usedBytes: number, restoredCount: number, unsavedCount: number, firstRemoved: number];
+
 export class VectorIndex {
   readonly tools: VectorTools;
   readonly field: VectorField;
@@ -82,7 +84,7 @@ export class VectorIndex {
   readonly #linked: number = 0;
   #firstRemoved = 0;
 
-  /** `root` is the Int32 index of `vectorRootWords` words that are 0. */
+  /** `root` is the Int32 index of `vectorRootWords` words, which are 0 at first. */
   constructor(tools: VectorTools, indexName: string, field: VectorField, root: number) {
     const { arena } = tools;
     this.tools = tools;
@@ -98,6 +100,15 @@ export class VectorIndex {
     this.#linked = root + RootWord.linked;
     arena.i32[this.graphRoot + GraphWord.degree] = this.degree;
     arena.i32[this.graphRoot + GraphWord.vectors] = (field.dimension << 2) | this.graphForm;
+  }
+
+  /** All that is not in the arena. */
+  get state(): VectorState {
+    return [this.usedBytes, this.restoredCount, this.unsavedCount, this.#firstRemoved];
+  }
+
+  set state(state: VectorState) {
+    [this.usedBytes, this.restoredCount, this.unsavedCount, this.#firstRemoved] = state;
   }
 
   get unlinkedCount(): number {
