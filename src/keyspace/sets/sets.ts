@@ -318,6 +318,10 @@ export class Sets implements ExpiringKind {
     this.#give(entry, this.#intset.fromBytes(bytes, offset, length), SetEncoding.intset);
   }
 
+  takeListpack(entry: number, bytes: Uint8Array): void {
+    this.#give(entry, this.#listpack.fromBytes(bytes, 0, bytes.length), SetEncoding.listpack);
+  }
+
   get intsetEntriesMax(): number {
     return Math.min(this.#limits.setMaxIntsetEntries, INTSET_ENTRIES_MAX);
   }

@@ -13,6 +13,7 @@ import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import { encodingOf } from '../../keyspace/entry.ts';
 import { intsetAt, validateIntset } from '../../structures/intset-reader.ts';
 import { firstOf, nextOf, readAt } from '../../structures/listpack-reader.ts';
+import { hasRepeats } from '../../structures/listpack-repeats.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import { expectFormat } from './bad-format.ts';
 import type { RdbReader } from './rdb-reader.ts';
@@ -137,8 +138,21 @@ function readIntset(reader: RdbReader, keyspace: Keyspace, entry: number): void 
   }
 }
 
+/** Whether a listpack is within the limits, has a member that is no integer, has none twice, and has no integer as text. */
+function staysListpack(bytes: Uint8Array, count: number, { limits }: Keyspace): boolean {
+  if (count > limits.setMaxListpackEntries) return false;
+  let hasText = false;
+  for (let p = firstOf(bytes, 0); p !== 0; p = nextOf(bytes, 0, p)) {
+    readAt(bytes, 0, p, given);
+    if (given.byteLength() > limits.setMaxListpackValue || (!given.isInteger && given.setText(bytes, given.offset, given.length))) return false;
+    hasText ||= !given.isInteger;
+  }
+  return hasText && !hasRepeats(bytes, count, 1);
+}
+
 function readListpack(reader: RdbReader, keyspace: Keyspace, entry: number): void {
   const bytes = reader.listpack();
+  if (staysListpack(bytes, reader.elementCount, keyspace)) return keyspace.sets.takeListpack(entry, bytes);
   const member = new ListpackValue();
   for (let p = firstOf(bytes, 0); p !== 0; p = nextOf(bytes, 0, p)) {
     readAt(bytes, 0, p, member);
