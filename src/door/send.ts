@@ -22,7 +22,7 @@ import { CommandFlag } from '../commands/table/command.ts';
 import { execId, extentOf, flagsOf, quickArgcOf } from '../commands/table/table.ts';
 import { nextPart, partWord, PlanMode, planWord, replyId } from '../commands/transactions/plan.ts';
 import { Request } from '../protocol/request.ts';
-import { isBoundedOf } from '../shard/work-bound.ts';
+import { sharesBatchOf } from '../shard/work-bound.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import { DirectCommands } from './direct-commands.ts';
@@ -219,7 +219,7 @@ export class Send {
     const { id } = request;
     if (request.argc <= quickArgcOf[id]!) return writesOf[id]!;
     const extent = extentOf[id]!;
-    const isWeighed = extent < Extent.script ? isBoundedOf[id] === 1 && request.argc <= sharedArgcMax
+    const isWeighed = extent < Extent.script ? sharesBatchOf[id] === 1 && request.argc <= sharedArgcMax
       : (traitsOfScript(this.#scripts, extent, request.bytes, request.offset(1), request.length(1)) & ScriptTrait.isQuick) !== 0;
     return writesOf[id]! | (isWeighed ? Trait.weighed : Trait.slow);
   }

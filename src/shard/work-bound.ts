@@ -8,9 +8,10 @@
  */
 import { Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
-import { bytesPerElement, copiedBytesPerElement, elementsToRead, removedElement } from '../commands/call/extent.ts';
+import { bytesPerElement, copiedBytesPerElement, elementsToRead, measuredBlocks, removedElement } from '../commands/call/extent.ts';
 import { Extent } from '../commands/call/extent-kinds.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
+import { countAsked, elementsOfValue, handledElement } from '../commands/call/weights.ts';
 import { CommandFlag, type CommandRow, type ShardCommand, usualQuickArgc } from '../commands/table/command.ts';
 import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { execId, extentOf, flagsOf, quickArgcOf, rows, singleKeyOf } from '../commands/table/table.ts';
@@ -31,8 +32,6 @@ const unseenBytesMax = 16 * 2 ** 20;
 const commandsOfScript = 30;
 /** Fields that expire within this time may be over when the command is executed. */
 const soonMs = 100;
-/** The number of blocks up to which a collection is measured. */
-const measuredBlocks = 64;
 const never = 0xffff;
 
 const weighOf = rows.map((row) => ('weigh' in row ? row.weigh : undefined));
@@ -42,8 +41,11 @@ const copiesFromArgcOf = Uint16Array.from(rows, copiesFromArgc);
 export const plainArgcOf: Uint8Array = quickArgcOf.map((argc, id) => (weighOf[id] === undefined && id !== execId ? argc : 0));
 
 /** Holds 1 for each command whose work can be bounded whatever its arguments are. */
-export const isBoundedOf = Uint8Array.from(rows, (_, id) =>
+const isBoundedOf = Uint8Array.from(rows, (_, id) =>
   Number(quickArgcOf[id]! >= usualQuickArgc || weighOf[id] !== undefined || extentOf[id] !== Extent.unknown));
+
+/** Holds 1 for those of them that may share a batch with other clients. Commands on whole values are long too often, and may hold several shards. */
+export const sharesBatchOf: Uint8Array = isBoundedOf.map((isBounded, id) => (extentOf[id] === Extent.all ? 0 : isBounded));
 
 /** Whether the quick commands of a database take a few steps, whatever their keys are. */
 export function isPlain(keyspace: Keyspace, db: number): boolean {
@@ -106,11 +108,21 @@ export class WorkBound {
     const weigh = weighOf[id];
     if (weigh !== undefined) return weigh(call);
     if (extent === Extent.unknown || isQuick) return this.#ofKeys(call, Math.max(1, call.argc - 2));
+    if (extent === Extent.all || extent === Extent.counted) return this.#ofEachValue(call, extent === Extent.all ? Infinity : countAsked(call));
     const elements = elementsToRead(call, extent);
     const removes = (flagsOf[id]! & CommandFlag.write) !== 0 && extent !== Extent.bytes;
     const returnsElements = extent === Extent.value || extent === Extent.range || extent === Extent.count;
     const copies = extent >= Extent.script ? commandsOfScript + elements : returnsElements ? elements : 0;
     return elements === Infinity ? Infinity : elements * (removes ? removedElement : 1) + this.#ofKeys(call, copies);
+  }
+
+  /** Returns the work on `count` elements of the values of a command's keys. */
+  #ofEachValue(call: Call, count: number): number {
+    call.showRequest(this.#request);
+    if (!findKeys(this.#request, this.#keys)) return Infinity;
+    let elements = count === Infinity ? 0 : count * handledElement;
+    for (let i = 0; i < this.#keys.length && elements <= shortElements; i++) elements += elementsOfValue(call, this.#keys.at(i), count);
+    return elements > shortElements ? Infinity : elements + this.#ofKeys(call, Math.ceil(elements / handledElement));
   }
 
   /** Returns what the values of a command's keys add to its work, if it reads up to `count` strings or elements. */

@@ -7,13 +7,14 @@ import type { Call } from '../call/call.ts';
 import { WordChoice } from '../call/word-choice.ts';
 import { allKeys, oneKey } from '../table/key-specs.ts';
 import { logSet, stringUnder } from '../string/write-string.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { shardRow } from './family.ts';
 
 const operations = new WordChoice('and', 'or', 'xor', 'not', 'diff', 'diff1', 'andor', 'one');
 const firstSource = 3;
 
 export const bitop = shardRow('bitop', {
-  arity: -4, flags: ['write', 'denyoom'], keys: [...oneKey('OW update', 2), ...allKeys('RO access', 1, firstSource)],
+  arity: -4, flags: ['write', 'denyoom'], keys: [...oneKey('OW update', 2), ...allKeys('RO access', 1, firstSource)], extent: Extent.all,
   since: '2.6.0', summary: 'Stores the result of a bitwise operation over string values.',
   syntax: 'BITOP <AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]', complexity: 'O(N)',
   execute(call) {

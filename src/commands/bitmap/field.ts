@@ -14,7 +14,8 @@ import { CommandOptions } from '../call/options.ts';
 import { WordChoice } from '../call/word-choice.ts';
 import { replyInt64Words } from '../call/int64-reply.ts';
 import { growString } from '../string/grow-string.ts';
-import { readBitPosition } from './bit-position.ts';
+import { elementsOfGrowth } from '../call/weights.ts';
+import { fieldsEnd, readBitPosition } from './bit-position.ts';
 import { shardRow } from './family.ts';
 
 type Overflow = 'wrap' | 'sat' | 'fail';
@@ -81,6 +82,7 @@ const result = new Int64Words();
 
 export const bitfield = shardRow('bitfield', {
   arity: -2, flags: ['write', 'denyoom'], keys: 'RW access update variable_flags',
+  weigh: (call) => elementsOfGrowth(call, fieldsEnd(call)),
   keyUses: [{ options: ['set', 'incrby'], flags: ['RW', 'access', 'update'] }, { flags: ['RO', 'access'] }],
   since: '3.2.0', summary: 'Reads, sets and counts with integers of any width within a string value.',
   syntax: 'BITFIELD key [GET encoding offset | [OVERFLOW WRAP | SAT | FAIL] <SET encoding offset value | INCRBY encoding offset increment> ' +

@@ -36,7 +36,7 @@ const fieldBytesMin = 4;
 /** What `peekValue` returns for a value that is cold. */
 export const onDisk = -1;
 /** The number of blocks beyond which a value is not measured, since that takes time itself. */
-const measuredBlocks = 64;
+export const measuredBlocks = 64;
 
 /** Returns how many elements the call is going to deal with at most. Nothing changes yet. */
 export function elementsToRead(call: Call, extent: number): number {
@@ -47,6 +47,7 @@ export function elementsToRead(call: Call, extent: number): number {
   if (extent === Extent.bytes) return entry === 0 ? 0 : elementsOfBytes(keyspace, entry);
   if (entry === 0 || typeOf(keyspace.arena, entry) === ValueType.string) return 0;
   if (extent === Extent.end) return typeOf(keyspace.arena, entry) === ValueType.list ? elementsOfEnds(keyspace, entry) : 0;
+  if (extent === Extent.count && call.argc === 2) return 1;
   if (extent === Extent.count) return Number.isNaN(call.int(2)) ? Infinity : Math.abs(call.int(2));
   if (extent === Extent.excess) return Math.max(0, keyspace.kindOf(entry).length(entry) - keptEntries(call));
   const weight = typeOf(keyspace.arena, entry) === ValueType.list && keyspace.lists.hasCompressed(entry) ? compressedElement : 1;

@@ -40,7 +40,7 @@ export const object = containerRow('object', {
 
 function row(name: string, since: string, summary: string, answer: (call: Call, entry: number) => void): ShardCommand {
   return shardRow(name, {
-    arity: 3, flags: ['readonly'], keys: oneKey('RO', 2),
+    arity: 3, flags: ['readonly'], keys: oneKey('RO', 2), quickArgc: 3,
     since, summary, syntax: `OBJECT ${name.toUpperCase()} key`,
     tips: ['nondeterministic_output'],
     leavesValues: true,

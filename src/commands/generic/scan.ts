@@ -6,10 +6,12 @@
  * there throughout, whatever is added, removed or resized in between. 0 is the beginning and the end.
  */
 import { slotCount, type Keyspace } from '../../keyspace/keyspace.ts';
+import { wordBytes } from '../../protocol/ascii.ts';
 import { scanOneSlot, scanWholeSlots, scanWithType } from '../../protocol/private-options.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { acceptsPattern, isStar, readCursor, ScanOptions } from '../call/scan-arguments.ts';
+import { countAsked, elementsOfPass, handledElement } from '../call/weights.ts';
 import { FoundKeys, matches, replyKey } from './found-keys.ts';
 import { shardRow } from './family.ts';
 import { scanSlots } from './slot-scan.ts';
@@ -19,9 +21,11 @@ const type = options.valued('type');
 const withType = options.flag(scanWithType);
 const wholeSlots = options.flag(scanWholeSlots);
 const oneSlot = options.flag(scanOneSlot);
+const [wholeSlotsWord, oneSlotWord] = [wordBytes(scanWholeSlots), wordBytes(scanOneSlot)];
 
 export const scan = shardRow('scan', {
   arity: -2, flags: ['readonly'],
+  weigh: weighScan,
   since: '2.8.0', summary: 'Walks through the keys of the database.', syntax: 'SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]',
   complexity: 'O(N) with N keys to look at in this call',
   tips: ['nondeterministic_output', 'request_policy:special', 'response_policy:special'], place: 'every-shard',
@@ -64,6 +68,12 @@ export const keys = shardRow('keys', {
     call.reply.closeArray(deferred, count);
   },
 });
+
+/** Our own options may ask for whole slots, whatever the count. */
+function weighScan(call: Call): number {
+  for (let i = 2; i < call.argc; i++) if (call.is(i, wholeSlotsWord) || call.is(i, oneSlotWord)) return Infinity;
+  return elementsOfPass + countAsked(call) * handledElement;
+}
 
 /** Collects keys from a cursor on. */
 export class KeyWalk {

@@ -5,6 +5,7 @@ import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import { readDrawCount, refusesDraws } from '../call/draw-count.ts';
 import { replyElement } from '../call/element.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { findHash } from './key.ts';
 import { shardRow } from './family.ts';
 
@@ -13,7 +14,7 @@ const withValuesWord = wordBytes('withvalues');
 const sparseFactor = 3;
 
 export const hrandfield = shardRow('hrandfield', {
-  arity: -2, flags: ['readonly'], keys: 'RO access',
+  arity: -2, flags: ['readonly'], keys: 'RO access', extent: Extent.count,
   since: '6.2.0', summary: 'Returns fields of a hash by chance.', syntax: 'HRANDFIELD key [count [WITHVALUES]]',
   complexity: 'O(N) with N fields to return',
   tips: ['nondeterministic_output'],

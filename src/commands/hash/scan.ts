@@ -9,6 +9,7 @@ import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import { elementText, replyElement } from '../call/element.ts';
 import { matchesPattern, readCursor, ScanOptions } from '../call/scan-arguments.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { findHash } from './key.ts';
 import { shardRow } from './family.ts';
 
@@ -33,7 +34,7 @@ const inHand = new HashScanOptions();
 const found = new AddressList();
 
 export const hscan = shardRow('hscan', {
-  arity: -3, flags: ['readonly'], keys: 'RO access',
+  arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.counted,
   since: '2.8.0', summary: 'Walks through the fields of a hash.', syntax: 'HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES]',
   complexity: 'O(N) with N fields to look at in this call',
   tips: ['nondeterministic_output'],

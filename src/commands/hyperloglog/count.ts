@@ -14,6 +14,7 @@ import { logVerbatim } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
 import { replyInt64Words } from '../call/int64-reply.ts';
 import { allKeys } from '../table/key-specs.ts';
+import { elementsOfPass } from '../call/weights.ts';
 import { holdsHyperLogLog } from './stored.ts';
 import { shardRow } from './family.ts';
 
@@ -22,6 +23,7 @@ const count = new Int64Words();
 
 export const pfcount = shardRow('pfcount', {
   arity: -2, flags: ['readonly', 'may_replicate'], keys: allKeys('RW access'),
+  weigh: (call) => (call.argc - 1) * elementsOfPass,
   since: '2.8.9', summary: 'Estimates how many different elements have been added to one or more HyperLogLogs.',
   syntax: 'PFCOUNT key [key ...]',
   complexity: 'O(N) with N keys; for one key O(1), and little more than a look-up while nothing has been added.',

@@ -7,6 +7,7 @@ import { Encoding, encodingAt } from '../../structures/hyperloglog-format.ts';
 import { mergeInto, packRegisters, Registers } from '../../structures/hyperloglog-registers.ts';
 import type { Call } from '../call/call.ts';
 import { allKeys, oneKey } from '../table/key-specs.ts';
+import { elementsOfPass } from '../call/weights.ts';
 import { draft, holdsHyperLogLog, loadDraft, logDraft, storeDraft } from './stored.ts';
 import { shardRow } from './family.ts';
 
@@ -14,6 +15,7 @@ const registers = new Registers();
 
 export const pfmerge = shardRow('pfmerge', {
   arity: -2, flags: ['write', 'denyoom'], keys: [...oneKey('RW access insert'), ...allKeys('RO access', 1, 2)],
+  weigh: (call) => 4 * call.argc * elementsOfPass,
   since: '2.8.9', summary: 'Merges HyperLogLogs into one, which may hold elements already.',
   syntax: 'PFMERGE destkey [sourcekey [sourcekey ...]]', complexity: 'O(N) with N HyperLogLogs, whose registers are all looked at.',
   execute(call) {

@@ -89,7 +89,7 @@ export const brpoplpush = shardRow('brpoplpush', {
 });
 
 export const lmovem = shardRow('lmovem', {
-  arity: -5, flags: ['write', 'denyoom'], keys,
+  arity: -5, flags: ['write', 'denyoom'], keys, extent: Extent.counted,
   since: '8.10.0', summary: 'Takes elements from an end of a list and adds them at an end of another, so many at most or exactly.',
   syntax: 'LMOVEM source destination <LEFT | RIGHT> <LEFT | RIGHT> [<COUNT count | EXACTLY exactly> <OBO | BULK>]',
   complexity: 'O(N) with N elements moved',
@@ -97,7 +97,7 @@ export const lmovem = shardRow('lmovem', {
 });
 
 export const blmovem = shardRow('blmovem', {
-  arity: -6, flags: ['write', 'denyoom', 'blocking'], keys,
+  arity: -6, flags: ['write', 'denyoom', 'blocking'], keys, extent: Extent.counted,
   since: '8.10.0', summary: 'Takes elements from an end of a list, waiting for them if need be, and adds them at an end of another.',
   syntax: 'BLMOVEM source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout [<COUNT count | EXACTLY exactly> <OBO | BULK>]',
   complexity: 'O(N) with N elements moved',

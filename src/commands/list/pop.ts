@@ -13,7 +13,7 @@ export const lpop = row('lpop', 'Takes elements from the head of a list and retu
 export const rpop = row('rpop', 'Takes elements from the tail of a list and returns them.', (call) => pop(call, false));
 
 export const lmpop = shardRow('lmpop', {
-  arity: -4, flags: ['write', 'movablekeys'], keys: countedKeys('RW access delete'),
+  arity: -4, flags: ['write', 'movablekeys'], keys: countedKeys('RW access delete'), extent: Extent.counted,
   since: '7.0.0', summary: 'Takes elements from an end of the first list that there is among several keys.',
   syntax: 'LMPOP numkeys key [key ...] <LEFT | RIGHT> [COUNT count]', complexity: 'O(N+M) with N keys and M elements returned',
   execute(call) {

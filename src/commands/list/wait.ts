@@ -6,6 +6,7 @@ import { readPopCount } from '../call/pop-count.ts';
 import { popOrWait } from '../call/pop-or-wait.ts';
 import { type ShardCommand, usualQuickArgc } from '../table/command.ts';
 import { countedKeys, keysBeforeTimeout } from '../table/key-specs.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { findList, readSide } from './elements.ts';
 import { popOne, popWithKey } from './pop.ts';
 import { shardRow } from './family.ts';
@@ -16,7 +17,7 @@ export const blpop = row('blpop', 'Takes the first element of the first list tha
 export const brpop = row('brpop', 'Takes the last element of the first list that there is, waiting for one if need be.', false);
 
 export const blmpop = shardRow('blmpop', {
-  arity: -5, flags: ['write', 'blocking', 'movablekeys'], keys: countedKeys('RW access delete', 2),
+  arity: -5, flags: ['write', 'blocking', 'movablekeys'], keys: countedKeys('RW access delete', 2), extent: Extent.counted,
   since: '7.0.0', summary: 'Takes elements from an end of the first list that there is among several keys, waiting for one if need be.',
   syntax: 'BLMPOP timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count]', complexity: 'O(N+M) with N keys and M elements returned',
   mayWait: () => true,

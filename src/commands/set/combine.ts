@@ -10,6 +10,7 @@ import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import type { CommandText, ShardCommand } from '../table/command.ts';
 import { allKeys, countedKeys, oneKey } from '../table/key-specs.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { replyMember } from './members.ts';
 import { each, eachCommon, eachOfAny, eachOnlyInFirst, isFirstSmall, readOperands, type Operand } from './operands.ts';
 import { replyAll } from './read.ts';
@@ -64,7 +65,7 @@ export const sdiffcard = cardRow(
 
 function readRow(name: string, summary: string, complexity: string, execute: (call: Call) => void): ShardCommand {
   return shardRow(name, {
-    arity: -2, flags: ['readonly'], keys: allKeys('RO access'),
+    arity: -2, flags: ['readonly'], keys: allKeys('RO access'), extent: Extent.all,
     since: '1.0.0', summary, syntax: `${name.toUpperCase()} key [key ...]`, complexity,
     tips: ['nondeterministic_output_order'],
     execute,
@@ -73,7 +74,7 @@ function readRow(name: string, summary: string, complexity: string, execute: (ca
 
 function storeRow(name: string, summary: string, complexity: string, event: KeyEvent, fill: Fill): ShardCommand {
   return shardRow(name, {
-    arity: -3, flags: ['write', 'denyoom'], keys: [...oneKey('OW update'), ...allKeys('RO access', 1, 2)],
+    arity: -3, flags: ['write', 'denyoom'], keys: [...oneKey('OW update'), ...allKeys('RO access', 1, 2)], extent: Extent.all,
     since: '1.0.0', summary, syntax: `${name.toUpperCase()} destination key [key ...]`, complexity,
     execute(call) {
       const operands = readOperands(call, 2, call.argc);
@@ -86,7 +87,7 @@ function cardRow(
   name: string, text: Pick<CommandText, 'since' | 'summary' | 'complexity'>, eachOf: typeof eachCommon, mayApproximate = false,
 ): ShardCommand {
   return shardRow(name, {
-    arity: -3, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'),
+    arity: -3, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'), extent: Extent.all,
     ...text, syntax: `${name.toUpperCase()} numkeys key [key ...]${mayApproximate ? ' [APPROX]' : ''} [LIMIT limit]`,
     execute(call) {
       const end = readKeyCount(call);

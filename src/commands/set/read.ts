@@ -61,7 +61,7 @@ export const smembers = shardRow('smembers', {
 });
 
 export const sscan = shardRow('sscan', {
-  arity: -3, flags: ['readonly'], keys: 'RO access',
+  arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.counted,
   since: '2.8.0', summary: 'Walks through the members of a set.', syntax: 'SSCAN key cursor [MATCH pattern] [COUNT count]',
   complexity: 'O(N) with N members to look at in this call',
   tips: ['nondeterministic_output'],

@@ -8,6 +8,7 @@ import { CommandOptions } from '../call/options.ts';
 import { WordChoice } from '../call/word-choice.ts';
 import type { ShardCommand } from '../table/command.ts';
 import { countedKeys, oneKey } from '../table/key-specs.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { type Aggregate, countCommon, intersect, subtract, unite } from './combination.ts';
 import { findOperands, type Operand } from './operand.ts';
 import { beginMembers, replyMember } from './reply-members.ts';
@@ -56,7 +57,7 @@ export const zinterstore = storeRow('zinterstore', '2.0.0', 'Stores the intersec
 export const zdiffstore = storeRow('zdiffstore', '6.2.0', 'Stores the members of the first sorted set that the others do not have.', 'diff', '');
 
 export const zintercard = shardRow('zintercard', {
-  arity: -3, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'),
+  arity: -3, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'), extent: Extent.all,
   since: '7.0.0', summary: 'Counts the members that all of the sorted sets have.', syntax: 'ZINTERCARD numkeys key [key ...] [LIMIT limit]',
   complexity: 'O(N*K) with N members of the smallest of K inputs',
   execute: (call) => combine(call, 1, 'zintercard', { operation: 'inter', form: 'count', options: countOptions }),
@@ -65,7 +66,7 @@ export const zintercard = shardRow('zintercard', {
 function readRow(name: string, summary: string, operation: Operation, optionSyntax: string): ShardCommand {
   const options = scoringOptions(operation).on('withscores', 0, (request) => { request.hasScores = true; });
   return shardRow(name, {
-    arity: -3, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'),
+    arity: -3, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'), extent: Extent.all,
     since: '6.2.0', summary, syntax: `${name.toUpperCase()} numkeys key [key ...]${optionSyntax} [WITHSCORES]`,
     complexity: complexities[operation],
     execute: (call) => combine(call, 1, name, { operation, form: 'reply', options }),
@@ -76,6 +77,7 @@ function storeRow(name: string, since: string, summary: string, operation: Opera
   const options = scoringOptions(operation);
   return shardRow(name, {
     arity: -4, flags: ['write', 'denyoom', 'movablekeys'], keys: [...oneKey('OW update'), ...countedKeys('RO access', 2)],
+    extent: Extent.all,
     since, summary, syntax: `${name.toUpperCase()} destination numkeys key [key ...]${optionSyntax}`, complexity: complexities[operation],
     execute: (call) => combine(call, 2, name, { operation, form: 'store', options }),
   });

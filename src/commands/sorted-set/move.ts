@@ -14,6 +14,7 @@ import { CommandOptions } from '../call/options.ts';
 import { readTimeout } from '../call/timeout.ts';
 import { WordChoice } from '../call/word-choice.ts';
 import { oneKey } from '../table/key-specs.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { Bounds } from './bounds.ts';
 import { shardRow } from './family.ts';
 import { findTarget, moveMembers, type MovedMember, replyMoved } from './moved-members.ts';
@@ -25,7 +26,7 @@ const selections = new WordChoice('min', 'max', 'byscore');
 const bounds = new Bounds();
 
 export const zmove = shardRow('zmove', {
-  arity: -4, flags: ['write', 'denyoom'], keys,
+  arity: -4, flags: ['write', 'denyoom'], keys, extent: Extent.all,
   since: '8.12.0', summary: 'Moves members from one end or of a range of scores to another sorted set.',
   syntax: 'ZMOVE source destination <MIN | MAX | BYSCORE score-min score-max> [COUNT count]',
   complexity: 'O(log(N) + K*(log(N)+log(M))) with K moved members, N members of the source and M of the destination',
@@ -47,7 +48,7 @@ export const zmove = shardRow('zmove', {
 });
 
 export const bzmove = shardRow('bzmove', {
-  arity: -5, flags: ['write', 'denyoom', 'blocking'], keys,
+  arity: -5, flags: ['write', 'denyoom', 'blocking'], keys, extent: Extent.counted,
   since: '8.12.0', summary: 'Moves members from one end to another sorted set, waiting for one if need be.',
   syntax: 'BZMOVE source destination <MIN | MAX> timeout [COUNT count]',
   complexity: 'O(K*(log(N)+log(M))) with K moved members, N members of the source and M of the destination',
@@ -81,7 +82,7 @@ options.on('members', 1, (request, call, i) => {
 });
 
 export const zmovemember = shardRow('zmovemember', {
-  arity: -6, flags: ['write', 'denyoom'], keys,
+  arity: -6, flags: ['write', 'denyoom'], keys, extent: Extent.all,
   since: '8.12.0', summary: 'Moves the members that are named to another sorted set, all or those that it has or has not.',
   syntax: 'ZMOVEMEMBER source destination [NX | XX] MEMBERS num-members member [member ...]',
   complexity: 'O(K*(log(N)+log(M))) with K given members, N members of the source and M of the destination',

@@ -22,7 +22,7 @@ export const zpopmin = popRow('zpopmin', 'Removes and returns the members with t
 export const zpopmax = popRow('zpopmax', 'Removes and returns the members with the highest scores.', true);
 
 export const zmpop = shardRow('zmpop', {
-  arity: -4, flags: ['write', 'movablekeys'], keys: countedKeys('RW access delete'),
+  arity: -4, flags: ['write', 'movablekeys'], keys: countedKeys('RW access delete'), extent: Extent.counted,
   since: '7.0.0', summary: 'Removes and returns members from one end of the first sorted set that is not empty.',
   syntax: 'ZMPOP numkeys key [key ...] <MIN | MAX> [COUNT count]',
   complexity: 'O(K) + O(M*log(N)) with K keys, N members of the sorted set, M of them popped',

@@ -4,13 +4,14 @@ import { wordBytes } from '../../protocol/ascii.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { readDrawCount, refusesDraws } from '../call/draw-count.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { beginMembers, replyMember } from './reply-members.ts';
 import { shardRow } from './family.ts';
 
 const withScores = wordBytes('withscores');
 
 export const zrandmember = shardRow('zrandmember', {
-  arity: -2, flags: ['readonly'], keys: 'RO access',
+  arity: -2, flags: ['readonly'], keys: 'RO access', extent: Extent.count,
   since: '6.2.0', summary: 'Returns members of a sorted set at random.', syntax: 'ZRANDMEMBER key [count [WITHSCORES]]',
   complexity: 'O(N) with N members returned',
   tips: ['nondeterministic_output'],

@@ -5,6 +5,7 @@ import { NewMember } from '../../keyspace/sorted-sets/new-member.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { keyRange, oneKey } from '../table/key-specs.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { RangeRequest, storedRange } from './range-request.ts';
 import { makeDraft, storeDraft } from './store.ts';
 import { shardRow } from './family.ts';
@@ -14,7 +15,7 @@ const copied = new NewMember();
 const source = 2;
 
 export const zrangestore = shardRow('zrangestore', {
-  arity: -5, flags: ['write', 'denyoom'], keys: [...oneKey('OW update'), ...keyRange('RO access', source, source)],
+  arity: -5, flags: ['write', 'denyoom'], keys: [...oneKey('OW update'), ...keyRange('RO access', source, source)], extent: Extent.all,
   since: '6.2.0', summary: 'Stores the members of a range of ranks, scores or names.',
   syntax: 'ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]',
   complexity: 'O(log(N)+M) with N members of the sorted set, M of them stored',

@@ -8,13 +8,14 @@ import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { matchesPattern, readCursor, ScanOptions } from '../call/scan-arguments.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { shardRow } from './family.ts';
 
 const options = new ScanOptions();
 const records = new AddressList();
 
 export const zscan = shardRow('zscan', {
-  arity: -3, flags: ['readonly'], keys: 'RO access',
+  arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.counted,
   since: '2.8.0', summary: 'Walks through the members of a sorted set and their scores.',
   syntax: 'ZSCAN key cursor [MATCH pattern] [COUNT count]', complexity: 'O(N) with N members to look at in this call',
   tips: ['nondeterministic_output'],

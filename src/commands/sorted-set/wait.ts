@@ -9,6 +9,7 @@ import { readPopCount } from '../call/pop-count.ts';
 import { popOrWait } from '../call/pop-or-wait.ts';
 import type { ShardCommand } from '../table/command.ts';
 import { countedKeys, keysBeforeTimeout } from '../table/key-specs.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { pop, PopFlag, popWithKey } from './pop.ts';
 import { shardRow } from './family.ts';
 
@@ -21,7 +22,7 @@ export const bzpopmin = popRow('bzpopmin', 'Removes and returns the member with 
 export const bzpopmax = popRow('bzpopmax', 'Removes and returns the member with the highest score, waiting for one if need be.', true);
 
 export const bzmpop = shardRow('bzmpop', {
-  arity: -5, flags: ['write', 'blocking', 'movablekeys'], keys: countedKeys('RW access delete', 2),
+  arity: -5, flags: ['write', 'blocking', 'movablekeys'], keys: countedKeys('RW access delete', 2), extent: Extent.counted,
   since: '7.0.0', summary: 'Removes and returns members from one end of the first sorted set that there is, waiting for one if need be.',
   syntax: 'BZMPOP timeout numkeys key [key ...] <MIN | MAX> [COUNT count]',
   complexity: 'O(K) + O(M*log(N)) with K keys, N members of the sorted set, M of them popped',

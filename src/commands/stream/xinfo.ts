@@ -9,6 +9,7 @@ import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import type { ShardCommand } from '../table/command.ts';
 import { oneKey } from '../table/key-specs.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { replyProgress } from './group-progress.ts';
 import { xinfoHelp } from './stream-help.ts';
 import { replyStream } from './xinfo-stream.ts';
@@ -31,7 +32,7 @@ function row(
   name: string, arity: number, summary: string, syntax: string, answer: (call: Call, streams: Streams, head: number) => void,
 ): ShardCommand {
   return shardRow(name, {
-    arity, flags: ['readonly'], keys: oneKey('RO access', KEY_AT),
+    arity, flags: ['readonly'], keys: oneKey('RO access', KEY_AT), extent: Extent.all,
     since: '5.0.0', summary, syntax: `XINFO ${name.toUpperCase()} ${syntax}`, complexity: 'O(N) with N nodes, groups or consumers',
     execute(call) {
       const entry = findCollection(call, KEY_AT, ValueType.stream);

@@ -7,6 +7,7 @@ import * as streamErrors from '../../protocol/stream-errors.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
 import type { Call } from '../call/call.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { findConsumer, findGroup, FoundGroup } from './group-lookup.ts';
 import { readEnd, readStart } from './stream-ids.ts';
 import { replyDeliveries, replyIdAt } from './stream-replies.ts';
@@ -32,7 +33,7 @@ interface Range {
 const inHand = new FoundGroup();
 
 export const xpending = shardRow('xpending', {
-  arity: -3, flags: ['readonly'], keys: 'RO access',
+  arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
   since: '5.0.0', summary: 'Tells what is pending for a group of consumers.',
   syntax: 'XPENDING key group [[IDLE min-idle-time] start end count [consumer]]',
   complexity: 'O(N) with N entries returned, or looked at with IDLE; O(1) for the summary of a group with few consumers',

@@ -7,6 +7,7 @@ import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { logVerbatim } from '../log-change.ts';
+import { elementsOfGrowth } from '../call/weights.ts';
 import { growString, isTooLong } from './grow-string.ts';
 import { argumentUnder, writeString } from './write-string.ts';
 import { shardRow } from './family.ts';
@@ -19,7 +20,7 @@ export const getrange = shardRow('getrange', {
 });
 
 export const substr = shardRow('substr', {
-  arity: 4, flags: ['readonly'], keys: 'RO access',
+  arity: 4, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
   since: '1.0.0', summary: 'Returns a part of a string value: the old name of GETRANGE.', syntax: 'SUBSTR key start end',
   complexity: 'O(N) where N is the length of the returned string.',
   execute: replyRange,
@@ -27,6 +28,7 @@ export const substr = shardRow('substr', {
 
 export const setrange = shardRow('setrange', {
   arity: 4, flags: ['write', 'denyoom'], keys: 'RW update',
+  weigh: (call) => elementsOfGrowth(call, call.int(2) + call.length(3)),
   since: '2.2.0', summary: 'Overwrites a part of a string value, which grows as needed; creates the key if need be.',
   syntax: 'SETRANGE key offset value',
   complexity: 'O(1) for a small value argument, else O(M) with M its length; a value that has to move is copied.',

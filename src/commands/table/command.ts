@@ -56,7 +56,7 @@ export interface ShardCommand extends RowBase {
    * `extent` does not tell all. It changes nothing, and the arguments may be wrong.
    */
   readonly weigh?: (call: Call) => number;
-  /** How much the command reads or removes of its one key's value, if its time goes with that. */
+  /** How much the command reads or removes of its keys' values, if its time goes with that. */
   readonly extent?: Extent;
   /** Whether the arguments are those of the client's queued commands (transactions/plan.ts). */
   readonly carriesCommands?: true;

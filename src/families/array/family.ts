@@ -1,5 +1,6 @@
 /** The facts about arrays. */
 import type { Family, FamilyRow } from '../family.ts';
+import { Extent } from '../../commands/call/extent-kinds.ts';
 
 const rows: Record<string, FamilyRow> = {
   arcount: {
@@ -34,7 +35,7 @@ const rows: Record<string, FamilyRow> = {
     complexity: 'O(N) with N elements in the range',
   },
   arinfo: {
-    arity: -2, flags: ['readonly'], keys: 'RO access',
+    arity: -2, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
     since: '8.8.0', summary: 'Tells how an array is stored.', syntax: 'ARINFO key [FULL]', complexity: 'O(1)',
   },
   arinsert: {
@@ -76,7 +77,7 @@ const rows: Record<string, FamilyRow> = {
     syntax: 'ARRING key size value [value ...]', complexity: 'O(N) with N values, or with N elements when the size changes',
   },
   arscan: {
-    arity: -4, flags: ['readonly'], keys: 'RO access',
+    arity: -4, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
     since: '8.8.0', summary: 'Returns the elements of an array in a range with their indexes.', syntax: 'ARSCAN key start end [LIMIT limit]',
     complexity: 'O(N) with N elements in the range',
   },

@@ -1,9 +1,10 @@
 /** The facts about path hashes. */
 import type { Family, FamilyRow } from '../family.ts';
+import { Extent } from '../../commands/call/extent-kinds.ts';
 
 const rows: Record<string, FamilyRow> = {
   phdel: {
-    arity: -3, flags: ['write'], keys: 'RW access delete',
+    arity: -3, flags: ['write'], keys: 'RW access delete', extent: Extent.all,
     since: '9.2.0', summary: 'Removes fields of a path in a path hash, or all of them; with the last path goes the key.',
     syntax: 'PHDEL key path [field [field ...]]', complexity: 'O(L + N) with a path of L bytes and N fields to remove',
   },
@@ -13,7 +14,7 @@ const rows: Record<string, FamilyRow> = {
     complexity: 'O(L + N) with a path of L bytes and N fields asked for',
   },
   phgetall: {
-    arity: 3, flags: ['readonly'], keys: 'RO access',
+    arity: 3, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
     since: '9.2.0', summary: 'Returns all fields of a path in a path hash with their values.', syntax: 'PHGETALL key path',
     complexity: 'O(L + N) with a path of L bytes and N fields', tips: ['nondeterministic_output_order'],
   },
@@ -30,12 +31,12 @@ const rows: Record<string, FamilyRow> = {
     complexity: 'O(L + N) with L bytes of paths and N fields',
   },
   phpathcount: {
-    arity: -2, flags: ['readonly'], keys: 'RO access',
+    arity: -2, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
     since: '9.2.0', summary: 'Tells how many paths a path hash has, or how many that begin alike.', syntax: 'PHPATHCOUNT key [PREFIX prefix]',
     complexity: 'O(1) for all paths, otherwise O(L + N) with a prefix of L bytes and N paths',
   },
   phpathdel: {
-    arity: -3, flags: ['write'], keys: 'RW delete',
+    arity: -3, flags: ['write'], keys: 'RW delete', extent: Extent.all,
     since: '9.2.0', summary: 'Removes a path from a path hash, or all that begin with it; with the last path goes the key.',
     syntax: 'PHPATHDEL key path [WITHSUBPATHS]', complexity: 'O(L + N) with a path of L bytes, and N paths and fields to remove',
   },
@@ -49,7 +50,7 @@ const rows: Record<string, FamilyRow> = {
     syntax: 'PHPATHSCAN key cursor [PREFIX prefix] [COUNT count]', complexity: 'O(L + N) with a cursor of L bytes and N paths returned',
   },
   phprefixes: {
-    arity: -3, flags: ['readonly'], keys: 'RO access',
+    arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
     since: '9.2.0', summary: 'Returns the paths of a path hash that a path begins with, the longest first.',
     syntax: 'PHPREFIXES key query [LENGTHS] [WITHVALUES | FIELDS numfields field [field ...]] [COUNT count] [MAXPATHLEN max-path-bytes] ' +
       '[EXCLUDESELF]',

@@ -1,6 +1,7 @@
 /** The rows of the sketches' commands. */
 import { countedKeys, oneKey } from '../../commands/table/key-specs.ts';
 import type { FamilyRow } from '../family.ts';
+import { Extent } from '../../commands/call/extent-kinds.ts';
 
 type Rows = Readonly<Record<string, FamilyRow>>;
 
@@ -51,6 +52,7 @@ export const bloomRows: Rows = {
   },
   'bf.info': {
     ...looksUp, quickArgc: 0, arity: -2, since: '1.0.0', summary: 'Returns the capacity, size and counts of a Bloom filter.',
+    extent: Extent.all,
     syntax: 'BF.INFO key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]', complexity: 'O(L) with L layers',
   },
   'bf.debug': {
@@ -101,7 +103,7 @@ export const cuckooRows: Rows = {
     syntax: 'CF.COUNT key item', complexity: 'O(L) with L layers',
   },
   'cf.del': {
-    ...removes, arity: 3, since: '1.0.0', summary: 'Removes an item from a Cuckoo filter once.',
+    ...removes, arity: 3, since: '1.0.0', summary: 'Removes an item from a Cuckoo filter once.', extent: Extent.all,
     syntax: 'CF.DEL key item', complexity: 'O(L) with L layers, and O(B) with B bytes when it compacts the filter',
   },
   'cf.compact': {
@@ -109,7 +111,7 @@ export const cuckooRows: Rows = {
     syntax: 'CF.COMPACT key', complexity: 'O(B) with B bytes',
   },
   'cf.info': {
-    ...looksUp, quickArgc: 0, arity: 2, since: '1.0.0', summary: 'Returns the size and counts of a Cuckoo filter.',
+    ...looksUp, quickArgc: 0, arity: 2, since: '1.0.0', summary: 'Returns the size and counts of a Cuckoo filter.', extent: Extent.all,
     syntax: 'CF.INFO key', complexity: 'O(L) with L layers',
   },
   'cf.debug': {
@@ -160,6 +162,7 @@ export const topKRows: Rows = {
   },
   'topk.add': {
     ...writes, arity: -3, since: '2.0.0', summary: 'Counts items in a top-k sketch, and returns those that leave its list.',
+    extent: Extent.all,
     syntax: 'TOPK.ADD key item [item ...]', complexity: 'O(N × (K + D)) with N items, K listed items and depth D',
   },
   'topk.incrby': {
@@ -167,15 +170,15 @@ export const topKRows: Rows = {
     syntax: 'TOPK.INCRBY key item increment [item increment ...]', complexity: 'O(N × (K + D)) with N items, K listed items and depth D',
   },
   'topk.query': {
-    ...estimates, arity: -3, since: '2.0.0', summary: 'Tells for each item whether a top-k sketch lists it.',
+    ...estimates, arity: -3, since: '2.0.0', summary: 'Tells for each item whether a top-k sketch lists it.', extent: Extent.all,
     syntax: 'TOPK.QUERY key item [item ...]', complexity: 'O(N × K) with N items and K listed items',
   },
   'topk.count': {
-    ...estimates, arity: -3, since: '2.0.0', summary: 'Estimates the counts of items in a top-k sketch.',
+    ...estimates, arity: -3, since: '2.0.0', summary: 'Estimates the counts of items in a top-k sketch.', extent: Extent.all,
     syntax: 'TOPK.COUNT key item [item ...]', complexity: 'O(N × (K + D)) with N items, K listed items and depth D',
   },
   'topk.list': {
-    ...estimates, arity: -2, since: '2.0.0', summary: 'Returns the list of a top-k sketch, the highest count first.',
+    ...estimates, arity: -2, since: '2.0.0', summary: 'Returns the list of a top-k sketch, the highest count first.', extent: Extent.all,
     syntax: 'TOPK.LIST key [WITHCOUNT]', complexity: 'O(K × log(K)) with K listed items',
   },
   'topk.info': {
@@ -212,30 +215,32 @@ export const tDigestRows: Rows = {
   },
   'tdigest.quantile': {
     ...estimates, arity: -3, since: '2.4.0', summary: 'Estimates the values below which fractions of the observations lie.',
+    extent: Extent.all,
     syntax: 'TDIGEST.QUANTILE key quantile [quantile ...]', complexity: 'O(N × C) with N arguments and compression C',
   },
   'tdigest.cdf': {
     ...estimates, arity: -3, since: '2.4.0', summary: 'Estimates the fractions of the observations that lie below values.',
+    extent: Extent.all,
     syntax: 'TDIGEST.CDF key value [value ...]', complexity: 'O(N × C) with N arguments and compression C',
   },
   'tdigest.rank': {
-    ...estimates, arity: -3, since: '2.4.0', summary: 'Estimates the ranks of values, from the least observation.',
+    ...estimates, arity: -3, since: '2.4.0', summary: 'Estimates the ranks of values, from the least observation.', extent: Extent.all,
     syntax: 'TDIGEST.RANK key value [value ...]', complexity: 'O(N × C) with N arguments and compression C',
   },
   'tdigest.revrank': {
-    ...estimates, arity: -3, since: '2.4.0', summary: 'Estimates the ranks of values, from the greatest observation.',
+    ...estimates, arity: -3, since: '2.4.0', summary: 'Estimates the ranks of values, from the greatest observation.', extent: Extent.all,
     syntax: 'TDIGEST.REVRANK key value [value ...]', complexity: 'O(N × C) with N arguments and compression C',
   },
   'tdigest.byrank': {
-    ...estimates, arity: -3, since: '2.4.0', summary: 'Estimates the observations with ranks, from the least.',
+    ...estimates, arity: -3, since: '2.4.0', summary: 'Estimates the observations with ranks, from the least.', extent: Extent.all,
     syntax: 'TDIGEST.BYRANK key rank [rank ...]', complexity: 'O(N × C) with N arguments and compression C',
   },
   'tdigest.byrevrank': {
-    ...estimates, arity: -3, since: '2.4.0', summary: 'Estimates the observations with ranks, from the greatest.',
+    ...estimates, arity: -3, since: '2.4.0', summary: 'Estimates the observations with ranks, from the greatest.', extent: Extent.all,
     syntax: 'TDIGEST.BYREVRANK key rank [rank ...]', complexity: 'O(N × C) with N arguments and compression C',
   },
   'tdigest.trimmed_mean': {
-    ...estimates, arity: 4, since: '2.4.0', summary: 'Estimates the mean of the observations between two quantiles.',
+    ...estimates, arity: 4, since: '2.4.0', summary: 'Estimates the mean of the observations between two quantiles.', extent: Extent.all,
     syntax: 'TDIGEST.TRIMMED_MEAN key low_cut_quantile high_cut_quantile', complexity: 'O(C) with compression C',
   },
   'tdigest.info': {

@@ -144,6 +144,15 @@ describe('the bound on work', () => {
       ['XREAD COUNT 1 COUNT 0 STREAMS k 0', 'XRANGE k - +', 'XREADGROUP GROUP g c STREAMS k 0', 'XREADGROUP GROUP g c STREAMS k >']],
     ['counts and sizes', [`SADD s ${fields}`, `RPUSH l ${ten}`, 'SETRANGE k 2000000 x'],
       ['SPOP s 100', 'LINDEX l 3', 'LPOP l 5', 'APPEND small x', 'BITCOUNT small'], ['SRANDMEMBER s -100000', 'BITCOUNT k', 'APPEND k x']],
+    ['scans and pops', [`SADD s ${fields}`, `RPUSH l ${fields}`, 'HSET h a 1'],
+      ['SCAN 0 COUNT 1000', 'DBSIZE', 'SSCAN s 0 MATCH f*', 'HSCAN h 0', 'LMPOP 2 none l LEFT COUNT 9', 'HRANDFIELD h'],
+      ['SCAN 0 COUNT 1 COUNT 100000', 'SSCAN s 0 COUNT 5000', 'LMPOP 1 l LEFT COUNT 4000', 'HRANDFIELD h -50000']],
+    ['whole values', [`SADD s ${fields}`, `SADD a ${ten}`, 'PFADD p x'],
+      ['SINTER a a', 'ZUNIONSTORE z 1 a', 'COPY a b', 'RENAME b c', 'PFCOUNT p'],
+      ['SUNION a s', 'ZUNIONSTORE z 2 a s', 'COPY s t']],
+    ['strings that grow', ['SETRANGE k 2000000 x'],
+      ['SETBIT k 15000000 1', 'SETBIT new 999 1', 'SETRANGE k 5 x', 'BITFIELD f SET u32 #10 4000000000'],
+      ['SETBIT k 17000000 1', 'SETRANGE new 900000 x', 'BITFIELD f GET u8 0 SET i64 #100000 1', 'BITOP NOT n k']],
     ['a large string', ['SETRANGE k 20000000 x', 'SET small 1', `SADD s ${fields}`],
       ['GET small', 'MGET small small', 'SRANDMEMBER s', 'STRLEN k', 'GETBIT k 5', 'EXPIRE k 100'], ['DIGEST k', 'DELEX k IFDEQ 0000000000000000']],
     ['large elements', [`HSET k ${times(600, (i) => `f${i} ${i}`).join(' ')}`, ...times(2, (i) => `HSET k f${i} ${large}`), 'HSET small a 1'],
@@ -194,7 +203,8 @@ describe('the bound on work', () => {
       bzpopmax bzpopmin cf.debug cms.info decr decrby del delex delifeq digest exists expire expireat expiretime geoadd geodist geohash geopos
       get getbit getdel getex getset hdel hexists hexpire hexpireat hexpiretime hget hgetdel hgetex hincrby hincrbyfloat hlen hmget hmset
       hpersist hpexpire hpexpireat hpexpiretime hpttl hset hsetex hsetnx hstrlen httl incr incrby incrbyfloat increx llen lpop lpush lpushx mget
-      mset msetex msetnx persist pexpire pexpireat pexpiretime pfadd phget phmget phmset phpathexists phset psetex pttl publish rpop rpush rpushx
+      mset msetex msetnx object|encoding object|freq object|idletime object|refcount
+      persist pexpire pexpireat pexpiretime pfadd phget phmget phmset phpathexists phset psetex pttl publish rpop rpush rpushx
       sadd saddex scard set setex setnx sexpire sexpireat sexpiretime sismember smismember smove spersist spexpire spexpireat spexpiretime spop
       spttl spublish srandmember srem strlen sttl tdigest.info tdigest.max tdigest.min topk.info touch ts.get ttl type unlink vcard vdim vgetattr
       vinfo vismember vsetattr watch xack xclaim xdel xidmprecord xlen xnack xsetid zadd zcard zcount zincrby zlexcount zmscore zpopmax zpopmin

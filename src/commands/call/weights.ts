@@ -1,0 +1,46 @@
+/** Bounds on work, in elements (shard/work-bound.ts), that commands of several types share. Nothing changes, and the arguments may be wrong. */
+import { isCold, typeOf, valueLength, ValueType } from '../../keyspace/entry.ts';
+import { wordBytes } from '../../protocol/ascii.ts';
+import type { Call } from './call.ts';
+import { bytesPerElement, measuredBlocks, onDisk, peekValue } from './extent.ts';
+
+const [countWord, exactlyWord] = [wordBytes('count'), wordBytes('exactly')];
+const usualCount = 10;
+/** What an element counts as that is looked up, matched, sorted or stored. */
+export const handledElement = 16;
+/** What it counts as to go through the registers of a HyperLogLog, or through all slots. */
+export const elementsOfPass = 1024;
+/** A string that is long enough may be gone by the time of the command. That is rare, so its bytes count for little. */
+const presentBytesPerElement = 8192;
+
+/** Returns the largest COUNT among the arguments, and at least that of a scan without one. */
+export function countAsked(call: Call): number {
+  let count = usualCount;
+  for (let i = 2; i < call.argc - 1; i++) if ((call.is(i, countWord) || call.is(i, exactlyWord)) && call.int(i + 1) > count) count = call.int(i + 1);
+  return count;
+}
+
+/** Bounds the work on `count` elements of the value of key argument `i`; with Infinity on all. A value of one block is always read whole. */
+export function elementsOfValue(call: Call, i: number, count: number): number {
+  const keyspace = call.keyspaceOf(i);
+  const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
+  if (entry === 0) return 0;
+  if (isCold(keyspace.arena, entry)) return Infinity;
+  const type = typeOf(keyspace.arena, entry);
+  if (type === ValueType.string) return Math.ceil(keyspace.entryBytes(entry) / bytesPerElement);
+  const kind = keyspace.kindOf(entry);
+  const blockCount = kind.blockCount(entry);
+  if (count !== Infinity && blockCount > 1) return 0;
+  const ofElements = kind.length(entry) * handledElement;
+  // The length of these types says little about their size.
+  if (blockCount > measuredBlocks) return type === ValueType.module || type === ValueType.stream ? Infinity : ofElements;
+  return ofElements + Math.ceil(keyspace.entryBytes(entry) / bytesPerElement) * (type === ValueType.module ? call.argc : 1);
+}
+
+/** Bounds a write into the first `bytes` bytes of the first argument's string, which is moved and filled with zeros if it is shorter. */
+export function elementsOfGrowth(call: Call, bytes: number): number {
+  const entry = peekValue(call, 1, ValueType.string);
+  if (entry === onDisk || !(bytes >= 0)) return Infinity;
+  const isLongEnough = entry !== 0 && valueLength(call.keyspaceOf(1).arena, entry) >= bytes;
+  return Math.ceil(bytes / (isLongEnough ? presentBytesPerElement : bytesPerElement));
+}
