@@ -18,7 +18,7 @@ import { refreshDocs, resultsDir, saveResult } from '../support/results.ts';
 import { optionTable, partsOf, usualParts } from './parts.ts';
 
 /** A part of the default run that takes this long has hung, and is ended so that the others get their time. */
-const hungAfterMs = (name: string): number => (name === 'applications' ? 15 : 4) * 60_000;
+const hungAfterMs = (name: string): number => (name === 'applications' || name === 'shards' ? 15 : 4) * 60_000;
 
 const { values } = toolOptions(import.meta.filename, { options: optionTable });
 const parts = partsOf(values);

@@ -34,6 +34,9 @@ import { measureScripts } from './scripts.ts';
 import { measureNearest, measureSearch } from './search.ts';
 import { measureCorpus } from './search-corpus.ts';
 import { measureSetups } from './setups.ts';
+import { measureLoading, measureSmallIndex } from './shards.ts';
+import { measureEachCommand } from './shards-commands.ts';
+import { measureJobs } from './shards-jobs.ts';
 import { measureSnapshots } from './snapshots.ts';
 import { measureStorm } from './storm.ts';
 import { measureLogged, measureThroughput } from './throughput.ts';
@@ -45,7 +48,7 @@ import { measureWholeValues } from './whole-values.ts';
 /** The parts of a default run. Those that README quotes come first. */
 export const usualParts = [
   'applications', 'memory', 'snapshots', 'cores', 'group', 'throughput', 'queues', 'logged',
-  'failover', 'replication', 'json', 'scripts', 'types', 'hits', 'messages', 'readiness',
+  'failover', 'replication', 'json', 'scripts', 'types', 'hits', 'messages', 'readiness', 'shards',
 ];
 
 const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
@@ -92,6 +95,11 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
     hits: (report) => measureHitRate(withPeers(subject(1)), effort(3), report),
     messages: (report) => measureMessages(withPeers(subject(1)), effort(3), report),
     readiness: (report) => measureReadiness(withPeers(subject()), rounds(7), report),
+    shards: async (report) => {
+      const contestants = [tessera(1, 1), ...withRedis(tesseraFor(Number(values.cores ?? 16)))];
+      await measureLoading(contestants, size(10_000_000, values.keys), effort(1), report);
+      await measureSmallIndex(contestants, effort(1), report);
+    },
 
     busy: (report) => measureBusyShards(tessera(2), 3, report),
     cold: (report) => measureCold(subject(1), size(200_000, values.requests), report),
@@ -119,6 +127,8 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
     replay: (report) => measureReplay(withRedis(subject()), size(5_000_000, values.keys), report),
     rights: (report) => measureRights(withRedis(subject(1)), rounds(7), size(1_000_000, values.requests), report),
     search: (report) => measureSearch(subject(1), [...new Set([100_000, Math.max(100_000, size(1_000_000, values.keys))])], report),
+    'shards-commands': (report) => measureEachCommand([tessera(1, 1), tesseraFor(16), tesseraFor(64)], effort(3), report),
+    'shards-jobs': (report) => measureJobs([tessera(1, 1), tesseraFor(16), tesseraFor(64)], size(500_000, values.keys), report),
     storm: (report) => measureStorm(withRedis(subject()), size(10_000), rounds(3), report),
     vectors: (report) => measureVectors(withRedis(subject(1)), size(100_000, values.vectors), report),
     waiting: (report) => measureWaiting(withRedis(subject(1)), hurry, report),
