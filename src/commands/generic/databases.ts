@@ -11,6 +11,7 @@ import * as errors from '../../protocol/errors.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
 import type { RequestArguments } from '../table/command.ts';
+import { elementsOfPass } from '../call/weights.ts';
 import { shardRow } from './family.ts';
 
 const asyncWord = wordBytes('async');
@@ -22,6 +23,7 @@ const expiredDrawsMax = 100;
 
 export const dbsize = shardRow('dbsize', {
   arity: 1, flags: ['readonly', 'fast'],
+  weigh: () => elementsOfPass,
   group: 'server', since: '1.0.0', summary: 'Counts the keys of the database.', syntax: 'DBSIZE',
   tips: ['request_policy:all_shards', 'response_policy:agg_sum'], place: 'every-shard',
   execute: (call) => call.reply.integer(countKeys(call) - countHiddenKeys(call)),
@@ -93,6 +95,7 @@ export const swapdb = shardRow('swapdb', {
 
 export const randomkey = shardRow('randomkey', {
   arity: 1, flags: ['readonly'],
+  weigh: () => 16 * elementsOfPass,
   since: '1.0.0', summary: 'Draws a key at random.', syntax: 'RANDOMKEY',
   tips: ['request_policy:all_shards', 'response_policy:special', 'nondeterministic_output'], place: 'every-shard',
   execute(call) {

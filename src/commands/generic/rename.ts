@@ -9,11 +9,12 @@ import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { oneKey } from '../table/key-specs.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { duplicate, needsTransaction, relocateValue } from './duplicate.ts';
 import { shardRow } from './family.ts';
 
 export const rename = shardRow('rename', {
-  arity: 3, flags: ['write'], keys: [...oneKey('RW access delete'), ...oneKey('OW update', 2)],
+  arity: 3, flags: ['write'], keys: [...oneKey('RW access delete'), ...oneKey('OW update', 2)], extent: Extent.all,
   since: '1.0.0', summary: 'Gives a value another key, in place of what was there.', syntax: 'RENAME key newkey',
   complexity: 'O(N) with N bytes of the value',
   linkedKeys: 'renames',
@@ -21,7 +22,7 @@ export const rename = shardRow('rename', {
 });
 
 export const renamenx = shardRow('renamenx', {
-  arity: 3, flags: ['write', 'fast'], keys: [...oneKey('RW access delete'), ...oneKey('OW insert', 2)],
+  arity: 3, flags: ['write', 'fast'], keys: [...oneKey('RW access delete'), ...oneKey('OW insert', 2)], extent: Extent.all,
   since: '1.0.0', summary: 'Gives a value another key unless that is taken.', syntax: 'RENAMENX key newkey',
   complexity: 'O(N) with N bytes of the value',
   quickArgc: 0, linkedKeys: 'renames',
@@ -30,6 +31,7 @@ export const renamenx = shardRow('renamenx', {
 
 export const copy = shardRow('copy', {
   arity: -3, flags: ['write', 'denyoom'], keys: [...oneKey('RO access'), ...oneKey('OW update', 2)], databases: { option: 'db' },
+  extent: Extent.all,
   since: '6.2.0', summary: 'Copies a value to another key.', syntax: 'COPY source destination [DB destination-db] [REPLACE]',
   complexity: 'O(N) with N bytes or elements of the value',
   changesOtherDatabases: true,
@@ -37,7 +39,7 @@ export const copy = shardRow('copy', {
 });
 
 export const move = shardRow('move', {
-  arity: 3, flags: ['write', 'fast'], keys: 'RW access update', databases: [2],
+  arity: 3, flags: ['write', 'fast'], keys: 'RW access update', databases: [2], extent: Extent.all,
   since: '1.0.0', summary: 'Moves a key to another database.', syntax: 'MOVE key db', complexity: 'O(N) with N bytes of the value',
   quickArgc: 0, changesOtherDatabases: true,
   execute: moveKey,
