@@ -37,6 +37,7 @@ import { measureSetups } from './setups.ts';
 import { measureLoading, measureSmallIndex } from './shards.ts';
 import { measureEachCommand } from './shards-commands.ts';
 import { measureJobs } from './shards-jobs.ts';
+import { measureWrites } from './shards-writes.ts';
 import { measureSnapshots } from './snapshots.ts';
 import { measureStorm } from './storm.ts';
 import { measureLogged, measureThroughput } from './throughput.ts';
@@ -97,6 +98,7 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
     readiness: (report) => measureReadiness(withPeers(subject()), rounds(7), report),
     shards: async (report) => {
       const contestants = [tessera(1, 1), ...withRedis(tesseraFor(Number(values.cores ?? 16)))];
+      await measureWrites(contestants, effort(5), report);
       await measureLoading(contestants, size(10_000_000, values.keys), effort(1), report);
       await measureSmallIndex(contestants, effort(1), report);
     },
