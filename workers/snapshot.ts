@@ -1,10 +1,13 @@
 /** Runs the threads that take in snapshots, and that do the work on files around them. */
 import { setPriority } from 'node:os';
+import { Clock } from '../src/base/clock.ts';
 import { nameThread } from '../src/base/thread-name.ts';
 import { checksumOfFile } from '../src/persistence/checksums.ts';
+import { ChunkReading, type ReadOutcome } from '../src/persistence/chunk-reading.ts';
 import { addIncrement, adoptBase, type LogPlace, type NextParts } from '../src/persistence/compaction.ts';
-import { readableError } from '../src/persistence/file-error.ts';
+import { type Failure, failureOf, readableError } from '../src/persistence/file-error.ts';
 import { diskFiles } from '../src/persistence/files.ts';
+import type { DumpPlan } from '../src/persistence/load-dump.ts';
 import { runSnapshotThread, type SnapshotResult, type SnapshotTask } from '../src/persistence/snapshot/snapshot-thread.ts';
 
 /** The priority that these threads get. They then have a third of the share of processor time of the threads that serve clients. */
@@ -40,6 +43,19 @@ export async function endCompaction({ place, parts, foldedId }: {
 
 export async function checksum({ path }: { readonly path: string }): Promise<string> {
   return await readably(() => checksumOfFile(diskFiles, path));
+}
+
+let reading: ChunkReading | undefined;
+
+/** Fills the next chunk from a snapshot that is being loaded. The thread is there for that file alone, which is closed when it ends. */
+export function readChunk({ dump, shardCount, memory }: { dump: DumpPlan; shardCount: number; memory: SharedArrayBuffer }): ReadOutcome | Failure {
+  try {
+    return (reading ??= new ChunkReading({ dump }, shardCount, () => 0)).read(memory, new Clock(), Infinity);
+  } catch (error) {
+    const failure = failureOf(error);
+    if (failure === undefined) throw error;
+    return failure;
+  }
 }
 
 /** Makes the error of `action` readable, since only its text gets to the other thread. */

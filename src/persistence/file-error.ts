@@ -2,7 +2,20 @@
 import { ColdReadError } from '../cold/cold-files.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { errnoText } from './errno-text.ts';
-import { PersistenceError } from './persistence-error.ts';
+import { DamageError, PersistenceError } from './persistence-error.ts';
+
+/** A PersistenceError as plain data for another thread. */
+export interface Failure {
+  readonly failure: string;
+  readonly damage?: Pick<DamageError, 'finding' | 'remedy'>;
+}
+
+/** Returns undefined for a defect of ours. */
+export function failureOf(error: unknown): Failure | undefined {
+  if (error instanceof DamageError) return { failure: error.message, damage: { finding: error.finding, remedy: error.remedy } };
+  const readable = readableError(error);
+  return readable instanceof PersistenceError ? { failure: readable.message } : undefined;
+}
 
 /**
  * Makes a PersistenceError of an error of the file system or a lack of memory, with the name of the file if it is known. Other

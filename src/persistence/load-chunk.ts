@@ -1,5 +1,5 @@
 /**
- * Some megabytes of a file that is being loaded, in shared memory. One worker writes the chunk's records, and chains those of each shard.
+ * Some megabytes of a file that is being loaded, in shared memory. One thread writes the chunk's records, and chains those of each shard.
  * Then all shards store theirs side by side.
  *
  *   record   int32 [0] the next record of its shard, or 0   [1] Kind   [2] the database

@@ -19,12 +19,13 @@ import { payer } from '../keyspace/accounts.ts';
 import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
 import { cutIncomplete } from '../persistence/batch-cut.ts';
 import { type BatchSurvey, surveyShard } from '../persistence/batch-survey.ts';
-import { readableError } from '../persistence/file-error.ts';
+import { ChunkReading, type LoadSource } from '../persistence/chunk-reading.ts';
+import { failureOf } from '../persistence/file-error.ts';
 import { diskFiles } from '../persistence/files.ts';
 import { createShardLog, type LogTarget } from '../persistence/generation.ts';
 import { ChunkReader } from '../persistence/load-chunk.ts';
 import { expectDatabase, type StorePlan } from '../persistence/load-dump.ts';
-import { DamageError, PersistenceError } from '../persistence/persistence-error.ts';
+import { type DamageError, PersistenceError } from '../persistence/persistence-error.ts';
 import type { OwnPlan } from '../persistence/recovery-plan.ts';
 import { checkShard, type Effect, loadShard, type LogReport, repairLog, type ReplayTarget, storePlanOf } from '../persistence/recovery.ts';
 import { latin1 } from '../protocol/ascii.ts';
@@ -33,7 +34,6 @@ import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
 import { reliefWhileLoading } from '../eviction/cold-shift.ts';
 import { measureSlots, type SlotMeasurement } from './slot-memory.ts';
-import { ChunkReading, type LoadSource } from './chunk-reading.ts';
 import { type KeyCounts, KeyIntake } from './key-intake.ts';
 import { scanKeySizes, type SizeCursor } from './key-sizes.ts';
 import { scriptsOf } from './shard-scripts.ts';
@@ -183,9 +183,8 @@ export class ShardOrders {
     try {
       return { ...answer, result: this.handlers[order.order](order as never) };
     } catch (error) {
-      if (error instanceof DamageError) return { ...answer, failure: error.message, damage: { finding: error.finding, remedy: error.remedy } };
-      const readable = readableError(error);
-      if (readable instanceof PersistenceError) return { ...answer, failure: readable.message };
+      const failure = failureOf(error);
+      if (failure !== undefined) return { ...answer, ...failure };
       if (looks.has(order.order)) return { ...answer, defect: error };
       throw error;
     }

@@ -12,8 +12,12 @@ export async function carryOut(server: Surroundings, make: (shard: number) => Sh
 }
 
 /** Throws PersistenceError if the order has failed. */
-export function resultOf({ failure, damage, result }: OrderAnswer): OrderAnswer['result'] {
+export function resultOf(answer: OrderAnswer): OrderAnswer['result'] {
+  throwFailure(answer);
+  return answer.result;
+}
+
+export function throwFailure({ failure, damage }: Pick<OrderAnswer, 'failure' | 'damage'>): void {
   if (damage !== undefined) throw new DamageError(damage.finding, damage.remedy);
   if (failure !== undefined) throw new PersistenceError(failure);
-  return result;
 }

@@ -1,5 +1,5 @@
 /**
- * Loads a file that has keys of all shards. One shard's worker reads and checks it, once, and fills chunks in shared memory
+ * Loads a file that has keys of all shards. One thread reads and checks it, once, and fills chunks in shared memory
  * (persistence/load-chunk.ts). While it reads on, each shard stores its records of the chunks before, on whichever worker is free.
  * The main thread only passes the orders on.
  */
@@ -8,13 +8,13 @@ import type { DumpReport, StorePlan } from '../../persistence/load-dump.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import type { LogReport } from '../../persistence/recovery.ts';
 import { encodeWords } from '../../protocol/encode-request.ts';
-import type { LoadSource, ReadOutcome } from '../../shard/chunk-reading.ts';
+import type { LoadSource, ReadOutcome } from '../../persistence/chunk-reading.ts';
 import type { KeyCounts } from '../../shard/key-intake.ts';
 import type { ShardOrder, StoreOutcome } from '../../shard/shard-orders.ts';
 import { InternalClient } from '../doors/internal-client.ts';
 import type { Host } from '../host.ts';
-import { insist } from '../insist.ts';
 import { resultOf } from './carry-out.ts';
+import { openSource } from './chunk-sources.ts';
 
 /** What is needed of the node. */
 export type LoadHost = Pick<Host, 'door' | 'noteDefect' | 'pool' | 'workers'>;
@@ -46,22 +46,22 @@ export class ParallelLoad {
   }
 
   /**
-   * Has shard `reader` read the source. `beforeRead` may wait for more of it, or throw. Throws PersistenceError, but only once no shard
+   * `reader` is the shard that may read the source. `beforeRead` may wait for more of it, or throw. Throws PersistenceError, but only once no shard
    * stores any more.
    */
   async run<Report extends DumpReport | LogReport>(source: LoadSource, reader = 0, beforeRead?: (at: number) => Promise<void>): Promise<Report> {
     const bytes = Math.min(chunkBytesMax, (this.#stored.length + 1) * shareBytes) + slackBytes;
     const buffers: { readonly memory: SharedArrayBuffer; free?: Promise<unknown> }[] = [];
     let outcome: ReadOutcome = { chunk: undefined, readBytes: 0, report: undefined };
+    const chunks = await openSource(this.#host, source, reader);
     try {
-      await this.#order(reader, { order: 'begin-read', source });
       for (let turn = 0; outcome.report === undefined && this.#failure === undefined; turn++) {
         const buffer = buffers[turn % chunkCount] ??= { memory: new SharedArrayBuffer(bytes) };
         const fromBytes = outcome.readBytes;
         await buffer.free;
         do {
           await beforeRead?.(outcome.readBytes);
-          outcome = await this.#order(reader, { order: 'read-chunk', memory: buffer.memory, forMs: this.#forMs }) as ReadOutcome;
+          outcome = await chunks.read(buffer.memory, this.#forMs);
         } while (outcome.chunk === undefined);
         const { memory } = outcome.chunk;
         buffer.free = this.#store(outcome.chunk, outcome.readBytes - fromBytes);
@@ -71,7 +71,7 @@ export class ParallelLoad {
       }
     } finally {
       await Promise.all(this.#stored);
-      await insist(this.#host, 'the end of a load', () => this.#order(reader, { order: 'end-read' }));
+      await chunks.close();
       for (const { memory } of buffers) releaseChunk(memory);
     }
     if (this.#failure !== undefined) throw this.#failure.error;
@@ -92,7 +92,8 @@ export class ParallelLoad {
 
   async #storeShare(shard: number, from: number, { memory, recordCount }: Chunk, fileBytes: number): Promise<void> {
     for (let first = from; first !== 0 && this.#failure === undefined;) {
-      const outcome = await this.#order(shard, { order: 'store-chunk', plan: this.#plan, memory, first, forMs: this.#forMs }) as StoreOutcome;
+      const order: ShardOrder = { order: 'store-chunk', plan: this.#plan, memory, first, forMs: this.#forMs };
+      const outcome = resultOf(await this.#host.workers.orderOne(shard, order)) as StoreOutcome;
       for (const name of ['keyCount', 'replacedCount', 'damagedCount'] as const) this.counts[name] += outcome[name];
       this.loadedBytes += (fileBytes * outcome.recordCount) / recordCount;
       first = outcome.next;
@@ -109,9 +110,5 @@ export class ParallelLoad {
     } finally {
       client.close();
     }
-  }
-
-  async #order(shard: number, order: ShardOrder): Promise<unknown> {
-    return resultOf(await this.#host.workers.orderOne(shard, order));
   }
 }

@@ -1,5 +1,5 @@
 /** A file is read once, however many shards store its keys. */
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { RespClient } from '../../support/resp-client.ts';
@@ -20,6 +20,19 @@ const readBytesOf = ({ pid }: Server): number => Number(/rchar: (\d+)/.exec(read
 const hasInfo = async (client: RespClient, line: string): Promise<boolean> => String(await client.call('INFO')).includes(`\n${line}\r`);
 
 afterAll(() => Promise.all(servers.map((server) => server.kill())));
+
+test('a large snapshot, which a thread of its own reads, brings its indexes and values of modules, or is refused if it is cut', async () => {
+  const dir = makeTempDir('large-load');
+  const [server, client] = await start(dir, 1);
+  const lines = ['DEBUG POPULATE 700 key 100000', 'JSON.SET note $ {"n":1}', 'FT.CREATE notes ON JSON SCHEMA $.n NUMERIC', 'SAVE'];
+  await client.pipelineRaw(lines.map((line) => line.split(' ')));
+  await server.kill();
+  const [next, other] = await start(dir, 1);
+  expect([await other.call('DBSIZE'), await other.call('FT.SEARCH', 'notes', '*', 'NOCONTENT')]).toEqual([701, [1, 'note']]);
+  await next.kill();
+  truncateSync(join(dir, 'dump.rdb'), 69_000_000);
+  await expect(start(dir, 1)).rejects.toThrow('it ends too early. The file is damaged');
+});
 
 describe.runIf(process.platform === 'linux')('with many shards', () => {
   const dir = makeTempDir('parallel-load');

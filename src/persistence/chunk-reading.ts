@@ -1,11 +1,11 @@
 /** Reads a snapshot or a log into chunks for all shards, a few milliseconds at a time (server/persistence/parallel-load.ts). */
 import type { Clock } from '../base/clock.ts';
-import { Arrival, filesWith } from '../persistence/arrival.ts';
-import { diskFiles } from '../persistence/files.ts';
-import { type Chunk, ChunkWriter } from '../persistence/load-chunk.ts';
-import { DumpLoad, type DumpPlan, type DumpReport } from '../persistence/load-dump.ts';
-import type { OwnPlan } from '../persistence/recovery-plan.ts';
-import { type KeyArgument, LogLoad, type LogReport } from '../persistence/recovery.ts';
+import { Arrival, filesWith } from './arrival.ts';
+import { diskFiles } from './files.ts';
+import { type Chunk, ChunkWriter } from './load-chunk.ts';
+import { DumpLoad, type DumpPlan, type DumpReport } from './load-dump.ts';
+import type { OwnPlan } from './recovery-plan.ts';
+import { type KeyArgument, LogLoad, type LogReport } from './recovery.ts';
 
 /** Plain data. `arrival` is the memory of an Arrival, for a file that may still be coming. */
 export type LoadSource = { readonly dump: DumpPlan; readonly arrival?: SharedArrayBuffer } | { readonly plan: OwnPlan; readonly log: number };
