@@ -101,7 +101,7 @@ export const Setting = {
   evictionSamples: 30,
   evictionTenacity: 31,
   /** 1 while there is an audit log. */
-  audits: 19,
+  audits: 61,
   /** The values of lfu-log-factor and lfu-decay-time. */
   lfuLogFactor: 32,
   lfuDecayMinutes: 33,
