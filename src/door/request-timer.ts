@@ -116,7 +116,7 @@ export class RequestTimer {
   }
 
   #timeIfOverdue(batch: Batch): void {
-    const { sessions, clock, links } = this.#parts;
+    const { sessions, clock, links, attempt } = this.#parts;
     let session: Session | undefined;
     for (let client = 0; client < batch.clientCount; client++) session ??= sessions.at(batch.positionOf(client));
     const ageMs = session?.replies.batch === batch ? clock.now() - session.lastInteractionMs : 0;
@@ -124,10 +124,13 @@ export class RequestTimer {
     this.#overduePlace = batch.place;
     const sampled = this.#timed.filter((request) => request.batch === batch);
     for (const request of sampled) request.weight = Math.ceil(batch.clientsLeft / sampled.length);
-    const added = sampled.length === 0 ? this.#start(session!, -1, batch.clientsLeft) : undefined;
-    if (added === undefined) return;
-    added.sinceMs -= Math.min(ageMs, overdueMsMax);
-    added.cause = added.findCause(links.batches.queued);
+    if (sampled.length > 0) return;
+    attempt(session!, (waiting) => {
+      const added = this.#start(waiting, -1, batch.clientsLeft);
+      if (added === undefined) return;
+      added.sinceMs -= Math.min(ageMs, overdueMsMax);
+      added.cause = added.findCause(links.batches.queued);
+    });
   }
 
   /** The clock is read only when something has changed for the request. */

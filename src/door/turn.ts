@@ -102,10 +102,7 @@ export class Turn {
       this.#figures[Figure.receivedBytes]! += end - start;
     }
     if (session.reader !== undefined) return session.reader(bytes.subarray(start, end));
-    const { timer } = this.#parts;
-    const timed = --timer.countdown === 0 ? timer.begin(session, end - start) : undefined;
     this.receive(session, bytes, start, end);
-    if (timed !== undefined) timer.noteTaken(timed);
     return this.#publishSoon();
   }
 
@@ -116,8 +113,11 @@ export class Turn {
     // This comes first, so that a direct command with messages for this door does not have the kernel wake it.
     this.plan();
     try {
+      const { timer } = this.#parts;
+      const timed = --timer.countdown <= 0 ? timer.begin(session, end - start) : undefined;
       this.#intake.take(session, bytes, start, end);
       this.#settle(session);
+      if (timed !== undefined) timer.noteTaken(timed);
     } catch (error) {
       this.#parts.defects.ofRequest(session, error);
     }
