@@ -5,6 +5,7 @@
  *
  *   beginGeneration    door         the layout names it as `preparing`; an old set stays in force
  *   createShardLog     each shard   base, first increment, manifest
+ *   syncGeneration     door         all of these go to the disk (sync-generation.ts)
  *   commitGeneration   door         the layout names it as the generation in force; the old set goes
  *
  * A crash before the last step leaves the old set as it was, one after it leaves the new set.

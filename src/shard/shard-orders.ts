@@ -28,6 +28,7 @@ import { expectDatabase, type StorePlan } from '../persistence/load-dump.ts';
 import { type DamageError, PersistenceError } from '../persistence/persistence-error.ts';
 import type { OwnPlan } from '../persistence/recovery-plan.ts';
 import { checkShard, type Effect, loadShard, type LogReport, repairLog, type ReplayTarget, storePlanOf } from '../persistence/recovery.ts';
+import { unsyncedFiles } from '../persistence/sync-generation.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -149,10 +150,10 @@ export class ShardOrders {
     'end-load': ({ isWanted }: { isWanted: boolean }) => this.#endLoad(isWanted),
     /** Makes the shard's log, which it has loaded, ready to be continued. */
     'repair-log': ({ plan, report }: { plan: OwnPlan; report: LogReport }) => repairLog(diskFiles, plan, report),
-    /** Writes the shard's whole content as the base of a new log, and logs to it from here on. */
+    /** Writes the shard's whole content as the base of a new log, and logs to it from here on. The caller syncs the files. */
     'begin-log': (place: { root: string; appendFilename: string; generation: number; foldedId: number }) => {
       const { shard } = this.#keyspace;
-      const target = createShardLog(diskFiles, { ...place, shard }, place.foldedId, (effects) => {
+      const target = createShardLog(unsyncedFiles, { ...place, shard }, place.foldedId, (effects) => {
         if (shard === 0) emitNodeWide(this.#call.control, effects);
         emitKeyspace(this.#keyspace, effects);
       });

@@ -33,6 +33,7 @@ import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { type ForeignPlan, type OwnPlan, planRecovery, type RecoveryPlan } from '../../persistence/recovery-plan.ts';
 import { LeftOut } from '../../persistence/rdb/left-out.ts';
 import { keepsCount, openForeign } from '../../persistence/recovery.ts';
+import { syncGeneration } from '../../persistence/sync-generation.ts';
 import type { OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import { Backup } from './backup.ts';
 import { carryOut } from './carry-out.ts';
@@ -396,6 +397,7 @@ export class Persistence {
     try {
       const generation = beginGeneration(diskFiles, root);
       await this.#order(() => ({ order: 'begin-log', root, appendFilename, generation, foldedId: this.newestTransactionId }));
+      await syncGeneration(root, generation, effectLogs.length);
       commitGeneration(diskFiles, root, generation, this.#server.pool.links.length, obsolete);
       this.generation = generation;
       this.logLengths = this.#lastLengths = new LogLengths(effectLogs, { generation, lengths: effectLogs.map(() => 0), lostBaseBytes: 0 });
