@@ -1,7 +1,7 @@
 /**
  * Measures value-compression: the memory of the process once all values are idle, and the CPU time of a Zipf load beside a server without it.
  *
- * What compression costs depends on how many commands there are for each key within value-compression-idle. So the load has a fiftieth of the
+ * What compression costs depends on how many commands there are for each key within value-compression-idle. So the load has few
  * keys, and moves the servers' clocks on as if a million keys had the rate that is named.
  */
 import { once } from 'node:events';
@@ -24,32 +24,41 @@ const [leastBytes, mostBytes] = [300, 20_000];
 const valueCountMax = 8192;
 const idleSeconds = 300;
 const ratesPerSecond = [50_000, 5000];
-const stepsPerIdleTime = 10;
+const stepsPerIdleTime = 8;
 const clientCount = 32;
-const loadShare = 1 / 50;
 /** A prime, by which popular keys lie anywhere among the others. */
 const stride = 7919;
 
 /** Values as the last argument of a command. */
 type Values = readonly Buffer[];
 
-export async function measureCompression(subject: Contestant, peer: Contestant | undefined, keyCount: number, report: Report): Promise<void> {
-  const kinds = [['JSON and HTML', valuesOf(keyCount, webValue)], ['random bytes', valuesOf(keyCount, randomValue)]] as const;
-  const [memoryRows, loadRows] = [[] as string[][], [] as string[][]];
-  for (const [name, values] of kinds) {
-    const [plain, compressed] = await processBytes(subject, values, keyCount);
+const kinds = [['JSON and HTML', webValue], ['random bytes', randomValue]] as const;
+
+/** `only` chooses among the kinds of values. */
+export async function measureCompressedMemory([subject, peer]: readonly Contestant[], keyCount: number, only: string, report: Report): Promise<void> {
+  const memoryRows: string[][] = [];
+  for (const [name, make] of kinds.filter(([each]) => each.includes(only))) {
+    const values = valuesOf(keyCount, make);
+    const [plain, compressed] = await processBytes(subject!, values, keyCount);
     const [theirs] = peer === undefined ? [Number.NaN] : await processBytes(peer, values, keyCount);
     const megabytes = [theirs, plain, compressed].map((bytes) => grouped(bytes / 2 ** 20));
+    report.figure(`${name}, beside Valkey`, round(compressed / theirs));
     memoryRows.push([name, ...megabytes, times(compressed / theirs), times(compressed / plain)]);
-    loadRows.push(...(await measureLoads(subject, values, Math.ceil(keyCount * loadShare))).map((row) => [name, ...row]));
   }
   report.section(`Compression: the whole process with ${grouped(keyCount)} idle values of 0.3 to 20 KB, in MB`);
   report.table(['values', peer?.name ?? 'Valkey', 'off', 'on', 'beside Valkey', 'beside off'], memoryRows);
   report.remark('Sizes are spread evenly on a logarithmic scale. `test/support/web-values.ts` makes the values.');
+}
+
+export async function measureCompressionCost(subject: Contestant, keyCount: number, only: string, report: Report): Promise<void> {
+  const loadRows: string[][] = [];
+  for (const [name, make] of kinds.filter(([each]) => each.includes(only))) {
+    for (const row of await measureLoads(subject, valuesOf(keyCount, make), keyCount)) loadRows.push([name, ...row]);
+  }
   report.section(`Compression: CPU time of GET and 10% SET from ${clientCount} clients without pipelines, Zipf exponent 0.99`);
   const headings = ['values', 'commands a second for a million keys', 'µs, off', 'µs, on', 'ratio', 'commands that decompress', 'data saved'];
   report.table(headings, loadRows);
-  report.remark(`The load has ${grouped(keyCount * loadShare)} keys, and moves the clock on so that each is used as often as at that rate.`);
+  report.remark(`The load has ${grouped(keyCount)} keys, and moves the clock on so that each is used as often as at that rate.`);
 }
 
 function valuesOf(keyCount: number, make: (random: Random, bytes: number) => string | Buffer): Values {
@@ -95,7 +104,7 @@ async function measureLoads(subject: Contestant, values: Values, keyCount: numbe
     const run = async (count: number): Promise<number[]> => {
       const before = servers.map(({ pid }) => wholeProcessSeconds(pid));
       for (let step = 0; step < stepsPerIdleTime; step++) {
-        await pass(client, (idleSeconds * 1000) / stepsPerIdleTime);
+        for (const server of servers) await withClient(server, (each) => pass(each, (idleSeconds * 1000) / stepsPerIdleTime));
         for (const i of [1, 0]) await send(servers[i]!, Math.ceil(count / stepsPerIdleTime), 1, loads[i]!);
       }
       return servers.map(({ pid }, i) => ((wholeProcessSeconds(pid) - before[i]!) * 1e6) / count);

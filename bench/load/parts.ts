@@ -7,7 +7,7 @@ import type { Effort } from '../support/workloads.ts';
 import { measureBusyShards } from './busy-shards.ts';
 import { measureCold } from './cold.ts';
 import { measureComplexity } from './complexity.ts';
-import { measureCompression } from './compression.ts';
+import { measureCompressedMemory, measureCompressionCost } from './compression.ts';
 import { measureCores } from './cores.ts';
 import { measureDatabases } from './databases.ts';
 import { measureDisturbances } from './disturbances.ts';
@@ -105,7 +105,9 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
 
     busy: (report) => measureBusyShards(tessera(2), 3, report),
     cold: (report) => measureCold(subject(1), size(200_000, values.requests), report),
-    compression: (report) => measureCompression(subject(16), peers(['valkey'])[0], size(1_000_000, values.keys), report),
+    compression: (report) =>
+      measureCompressedMemory([subject(16), ...peers(['valkey'])], size(1_000_000, values.keys), values.only ?? '', report),
+    'compression-cost': (report) => measureCompressionCost(subject(16), size(20_000, values.keys), values.only ?? '', report),
     complexity: async (report) => {
       const commands = values.whole?.split(',') ?? [];
       if (commands.length === 0) await measureComplexity(withRedis(subject()), [1000, 100_000, 1_000_000].map((count) => size(count)), report);

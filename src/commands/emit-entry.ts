@@ -6,9 +6,12 @@
  * cut into pieces, which are pushed onto a list under the key, and RESTORE with JOIN makes the value of them. Only Tessera knows that option.
  */
 import type { Effects } from '../effects/effects.ts';
-import { expiryOf, fieldExpiryFlag, isBlessed, keyLength, keyOffset, typeOf, valueLength, valueOffset, ValueType } from '../keyspace/entry.ts';
+import {
+  expiryOf, fieldExpiryFlag, isBlessed, isCompressed, keyLength, keyOffset, typeOf, typeOfKey, valueLength, valueOffset, ValueType,
+} from '../keyspace/entry.ts';
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { RdbReader } from '../persistence/rdb/rdb-reader.ts';
 import { dumpValue } from '../persistence/rdb/value-codec.ts';
 import { emitBlessing } from './emit-blessing.ts';
 import { PartEmitter } from './part-emitter.ts';
@@ -43,7 +46,7 @@ export function emitValueAtomically(effects: Effects, db: number, keyspace: Keys
 
 /** Leaves the effects that give a key its value and expiry. It stays blessed if it was. */
 export function emitValue(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
-  const type = typeOf(keyspace.arena, entry);
+  const type = isCompressed(keyspace.arena, entry) ? typeOfKey(keyspace.arena, entry) : typeOf(keyspace.arena, entry);
   if (type === ValueType.string) return emitString(effects, db, keyspace, entry);
   if (needsParts(keyspace, entry)) new PartEmitter(keyspace, effects).emitAll(db, entry);
   else emitPayload(effects, db, keyspace, entry);
@@ -60,11 +63,16 @@ function hasExpiringElements({ arena }: Keyspace, entry: number): boolean {
   return (arena.i32[entry * 2]! & fieldExpiryFlag) !== 0;
 }
 
-function emitString(effects: Effects, db: number, { arena }: Keyspace, entry: number): void {
+function emitString(effects: Effects, db: number, { arena, compressed }: Keyspace, entry: number): void {
   const expiry = expiryOf(arena, entry);
   effects.command(db, 'SET', expiry === 'none' ? 2 : 4);
   effects.bytes(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
-  effects.bytes(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
+  if (isCompressed(arena, entry)) {
+    const text = new RdbReader(compressed.read(entry), 1, compressed.plainBytes(entry) - 1).string();
+    effects.bytes(text, 0, text.length);
+  } else {
+    effects.bytes(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
+  }
   if (expiry === 'none') return;
   effects.text('PXAT');
   effects.text(String(expiry));

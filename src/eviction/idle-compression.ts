@@ -13,8 +13,8 @@ import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
 
 const stepMs = 0.5;
-/** The pause is a tenth of the idle time, at least a second, and so long for each key of the node that walks take about 1% of a core. */
-const [pauseShare, pauseMsMin, pauseMsPerKey] = [0.1, 1000, 0.01];
+/** The pause is a quarter of the idle time, at least a second, and so long for each key of the node that walks take about 1% of a core. */
+const [pauseShare, pauseMsMin, pauseMsPerKey] = [0.25, 1000, 0.01];
 
 export function compressionModeOf({ settings }: Control): CompressionMode {
   return { usesDictionary: settings[Setting.compressionDictionary] === 1, isForced: settings[Setting.allCold] === 1 };

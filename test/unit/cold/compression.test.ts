@@ -2,10 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { linuxFfi } from '../../../src/base/ffi.ts';
 import { Random } from '../../../src/base/random.ts';
+import { slotOfKey } from '../../../src/base/slot-of-key.ts';
 import { portableZstd, zstd } from '../../../src/base/zstd.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { Dictionaries } from '../../../src/cold/dictionaries.ts';
 import { DictionaryTrainer } from '../../../src/cold/dictionary-trainer.ts';
+import { emitEntry } from '../../../src/commands/emit-entry.ts';
 import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { IdleCompression } from '../../../src/eviction/idle-compression.ts';
@@ -14,6 +16,7 @@ import { PayloadScale } from '../../../src/persistence/rdb/payload-facts.ts';
 import { KeyWalk } from '../../../src/shard/key-walk.ts';
 import { jsonValue, randomValue, webValue } from '../../support/web-values.ts';
 import { CommandBench } from '../commands/command-bench.ts';
+import { effectText, RecordedEffects } from '../commands/recorded-effects.ts';
 import { StrictArena } from '../memory/strict-arena.ts';
 
 const fields = Array.from({ length: 60 }, (_, i) => `a field or its value ${i}`);
@@ -43,7 +46,7 @@ describe('compression', () => {
     expect(compressed.count).toBe(0);
     bench.run('GET {0}0');
     bench.takeEffects();
-    idle(10);
+    idle(15);
     expect([compressed.count, compressed.figure('savedBytes'), bench.effects()]).toEqual([49, before - arena.usedBytes, []]);
     expect(compressed.figure('savedBytes')).toBeGreaterThan(49 * 1500);
     for (const line of ['EXISTS {1}1', 'TYPE {1}1', 'EXPIRE {1}1 1000', 'MEMORY USAGE {1}1', 'SET {0}2 x', 'DEL {1}3', 'GET {0}4']) bench.run(line);
@@ -62,8 +65,15 @@ describe('compression', () => {
     bench.run(making);
     Object.assign(keyspace.limits, { hashMaxListpackEntries: 1 });
     const lines = ['OBJECT ENCODING k', 'DUMP k', reading, 'OBJECT ENCODING k', 'PEXPIRETIME k'];
-    const before = lines.map((line) => bench.run(line));
+    const rewritten = (): string[] => {
+      const effects = new RecordedEffects();
+      effects.changeDatabases();
+      emitEntry(effects, 0, keyspace, keyspace.find(0, slotOfKey('k'), Buffer.from('k'), 0, 1));
+      return effects.take().map(effectText);
+    };
+    const [before, effects] = [lines.map((line) => bench.run(line)), rewritten()];
     idle(60);
+    expect(rewritten()).toEqual(effects);
     expect([compressed.count, bench.run('OBJECT IDLETIME k')]).toEqual([1, ':60\r\n']);
     expect(lines.map((line) => bench.run(line))).toEqual(before);
     expect(compressed.count).toBe(0);
