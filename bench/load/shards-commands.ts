@@ -77,13 +77,13 @@ async function microseconds({ pid, clients }: Subject, name: string, row: Comman
   const lines = /\.(reserve|create|initby\w+)$/.test(name) ? [] : keys.flatMap((key) => maker.replaceAll('@', key).split(';'));
   if (name.startsWith('ft.')) lines.push('FT.CREATE 1 SCHEMA 1 TAG text TEXT', 'HSET note text 1', 'FT.SEARCH 1 1');
   await clients[0]!.pipelineRaw(['FLUSHALL', ...lines].map((line) => line.split(' ')));
-  const seconds = (): number => threadTimes(pid).reduce((sum, thread) => sum + (thread.name.includes('V8') ? 0 : thread.seconds), 0);
-  const before = seconds();
+  const before = new Map(threadTimes(pid).map(({ id, seconds }) => [id, seconds]));
   let isRefused = false;
   await Promise.all(clients.map(async (client) => {
     for (let turn = 0; turn < turns; turn++) if ((await client.callRaw(...calls.pop()!))[0] === 0x2d) isRefused = true;
   }));
-  const tookSeconds = seconds() - before;
+  const tookSeconds = threadTimes(pid).filter((thread) => !thread.name.includes('V8'))
+    .reduce((sum, { id, seconds }) => sum + seconds - (before.get(id) ?? 0), 0);
   if (name === 'watch') await Promise.all(clients.map((client) => client.call('UNWATCH')));
   return isRefused ? Number.NaN : (tookSeconds / turns / clientCount) * 1e6;
 }

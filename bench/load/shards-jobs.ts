@@ -56,7 +56,9 @@ function jobsOf(server: Server, client: RespClient, other: Server, keyCount: num
     'full sync, as the primary': () => withClient(other, (replica) => follow(replica, server)),
     'writes with a replica': () => write().then(() => run('WAIT 1 0')),
     'full sync, as the replica': async () => {
-      await withClient(other, (primary) => send(primary, [['REPLICAOF', 'NO', 'ONE'], ['DEBUG', 'CHANGE-REPL-ID']]));
+      await withClient(other, (primary) => primary.call('REPLICAOF', 'NO', 'ONE'));
+      // A write that the other lacks rules out a partial sync.
+      await run('SET own 1');
       await follow(client, other);
       await run('REPLICAOF NO ONE');
     },
