@@ -15,8 +15,9 @@ const priority = 5;
 
 nameThread('snapshot');
 
-/** If processors are scarce, clients come first. Only Linux has priorities of single threads. */
-if (process.platform === 'linux') {
+/** If processors are scarce, clients come first, but a load keeps its priority. Only Linux has priorities of single threads. */
+function lowerPriority(): void {
+  if (process.platform !== 'linux') return;
   try {
     setPriority(0, priority);
   } catch {
@@ -58,8 +59,9 @@ export function readChunk({ dump, shardCount, memory }: { dump: DumpPlan; shardC
   }
 }
 
-/** Makes the error of `action` readable, since only its text gets to the other thread. */
+/** Runs `action` in the background. Its error is made readable, since only its text gets to the other thread. */
 async function readably<Result>(action: () => Result | Promise<Result>): Promise<Result> {
+  lowerPriority();
   try {
     return await action();
   } catch (error) {
