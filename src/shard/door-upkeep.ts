@@ -99,12 +99,13 @@ export class DoorUpkeep {
     return this.#cycles[index] ??= new ExpiryCycle(this.#shardAt(index).call, keyspaces[index]!, this.#control, stats, this.#clock);
   }
 
-  /** Locks a shard, unless it is held or needs its worker. */
+  /** Locks a shard, unless it is held or needs its worker. During a snapshot it does, since a key of any size is saved before it goes. */
   #tryTake(index: number): Shard | undefined {
     const { locks, sequence } = this.#control;
     if (!locks.tryLock(index)) return undefined;
     const shard = this.#shardAt(index);
-    if (sequence.first(index) >= 0 || locks.longCount(index, false) > 0 || !shard.hasRoomForEffects(this.#effectBytesMin)) {
+    const isBusy = sequence.first(index) >= 0 || locks.longCount(index, false) > 0;
+    if (isBusy || shard.isTapped(index) || !shard.hasRoomForEffects(this.#effectBytesMin)) {
       this.#runner.release(index);
       return undefined;
     }

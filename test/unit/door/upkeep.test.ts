@@ -2,6 +2,8 @@
 import { expect, it, vi } from 'vitest';
 import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Setting } from '../../../src/channel/control.ts';
+import { EffectLog } from '../../../src/effects/effect-log.ts';
+import { type SnapshotHandle, SnapshotReader } from '../../../src/effects/snapshot-logs.ts';
 import { DoorRig } from './door-rig.ts';
 
 /** Shard 1 has ten keys that were written 10 s ago, to live for 5 s. */
@@ -46,6 +48,22 @@ it('leaves a shard that is locked to its worker', async () => {
   const { rig, write, limit, wake, counts } = await open();
   limit();
   rig.control.locks.tryLock(1);
+  await write();
+  expect([counts(), wake.mock.calls]).toEqual([[1, 10], [[1]]]);
+});
+
+it('leaves keys to the worker while a snapshot may have to save them', async () => {
+  const { rig, write, limit, wake, counts } = await open();
+  const reader = new SnapshotReader();
+  const snapshot: SnapshotHandle = {
+    id: 'one', notes: { kind: 'none', nowMs: 0, decayMinutes: 0 }, slots: new Uint8Array(16384).fill(1), databases: new Uint8Array(16).fill(1),
+    compresses: false, dialect: 'redis', isCommands: false, reader: reader.buffer,
+    logs: [0, 1].map(() => EffectLog.create(2 << 20, rig.logControl, reader).handle),
+  };
+  for (const taps of rig.node.threadTaps) taps.follow([snapshot]);
+  rig.node.workers[1]!.taps.open(snapshot);
+  rig.control.settings[Setting.activeExpire] = 1;
+  limit();
   await write();
   expect([counts(), wake.mock.calls]).toEqual([[1, 10], [[1]]]);
 });
