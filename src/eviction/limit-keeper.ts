@@ -6,7 +6,7 @@
  * Only when nothing is left to free are commands refused that need memory.
  *
  * A write does not add up what all shards use, since other cores keep changing that. It reads the sum of their ceilings
- * (channel/memory-ceilings.ts), so freeing begins up to 8.5 KB a shard below the limit. Commands are refused by the exact sum.
+ * (channel/memory-ceilings.ts), so freeing begins a little below the limit. Commands are refused by the exact sum.
  */
 import type { Clock } from '../base/clock.ts';
 import { type Control, Setting } from '../channel/control.ts';
