@@ -42,7 +42,7 @@ import { steadyFaults } from './steady.ts';
 
 const traceLinesMax = 40;
 const progressSeeds = 50;
-const collectionSeeds = 10;
+const [collectionSeeds, steadyCollectionSeeds] = [10, 5];
 
 // `npm run sim` sets MALLOC_MMAP_THRESHOLD_. Otherwise glibc soon takes the nodes' rings from used memory and clears them, so that they are
 // resident although hardly used, and scratch objects in the realms keep those of many earlier seeds.
@@ -94,15 +94,6 @@ if (possible.length === 0) refuse('no topology has all these faults');
 if (topology === 'steady') wantedFaults?.forEach((fault) => oneOf('faults', fault, steadyFaults));
 else if (topology !== undefined && !possible.includes(topology)) refuse(`these faults need --topology ${possible.join(' or ')}`);
 if (wantedFeatures.includes(features.forwarding) && ['single', 'pair', 'steady'].includes(topology!)) refuse('forwarding needs a cluster or a group');
-// More inlining takes 20 s to compile, and pays where the same few threads run for long.
-if (topology === 'steady' && values.bug === undefined && runCount * roundCount >= 300) {
-  setFlagsFromString('--max-maglev-inline-depth=3');
-  setFlagsFromString('--max-maglev-inlined-bytecode-size=460');
-  setFlagsFromString('--max-maglev-inlined-bytecode-size-small=60');
-  setFlagsFromString('--max-maglev-inlined-bytecode-size-small-total=30000');
-  setFlagsFromString('--min-maglev-inlining-frequency=0.1');
-  setFlagsFromString('--max-valid-polymorphic-map-count=10');
-}
 const bugs = { ...pastBugs, ...orderBugs, ...brokenRules };
 const bugList = new Map([['all', { ...pastBugs, ...orderBugs }], ['order', orderBugs], ['rules', brokenRules]]).get(values.bug ?? '');
 if (bugList !== undefined) findBugs(Object.keys(bugList));
@@ -134,7 +125,8 @@ async function run(): Promise<void> {
     totals.add('operations', outcome.operationCount);
     totals.add('operations whose replies were checked', outcome.checkedCount);
     checkedCount += outcome.checkedCount;
-    if (playedCount % collectionSeeds === 0 || outcome.topology === 'steady') collectGarbage();
+    // V8 drops all optimized code that refers to a node which it collects, so this has to be rare.
+    if (playedCount % (outcome.topology === 'steady' ? steadyCollectionSeeds : collectionSeeds) === 0) collectGarbage();
     if (playedCount % progressSeeds === 0 || outcome.topology === 'steady') {
       const cost = `${cpuSeconds().toFixed(0)} s of CPU time, ${residentMegabytes().toFixed(0)} MB`;
       console.log(`seeds ${firstSeed} to ${seed}: ${checkedCount} checked operations, ${cost}`);

@@ -128,8 +128,6 @@ function prepare(path: string, source: string, patches: readonly Patch[]): strin
   const variables = Array.from(code.matchAll(/^(?:export )?let (\w+)\b[^;\n]* = /gm), ([, name]) => `simulator.variable(${name}, (value) => { ${name} = value; });`);
   const collections = Array.from(code.matchAll(/^const (\w+) = new (?:Map|Set)(?:<.*>)?\(\);/gm), ([, name]) => `simulator.collection(${name});`);
   code = code.replaceAll(scratchDeclaration, 'let $1 simulator.variable(undefined, () => { $1 });');
-  // Until it is read, the stack of an error has the objects of its calls.
-  for (const [, name] of code.matchAll(/^(?:export )?const (\w+) = new Error\(/gm)) added.push(`${name}.stack = '';`);
   if (path === 'src/channel/shared-lock.ts') added.push('lock = simulator.countLocks(lock, 1); unlock = simulator.countLocks(unlock, -1);');
   return [code, ...variables, ...added, ...collections].join('\n');
 }
