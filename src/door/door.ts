@@ -30,7 +30,7 @@ import { LocalCommands } from './local-commands.ts';
 import { Monitors } from './monitors.ts';
 import { Prefetch } from './prefetch.ts';
 import { Refusals } from './refusals.ts';
-import { RequestTimer } from './request-timer.ts';
+import { type ArrivalTimes, RequestTimer } from './request-timer.ts';
 import { type DoorSockets, RollCall } from './roll-call.ts';
 import { Send } from './send.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
@@ -40,6 +40,7 @@ import { LoneTransaction } from './transactions/lone-transaction.ts';
 import { Turn } from './turn.ts';
 
 export interface DoorParts extends DoorSockets {
+  readonly wire?: (DoorSockets['wire'] & ArrivalTimes) | undefined;
   readonly links: Send['links'];
   readonly control: Control;
   /** Counters of what the door executes and refuses. */
@@ -144,7 +145,7 @@ export class Door {
       shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish, rollCall,
     });
     const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, patience: local.patience });
-    const timer = this.timer = new RequestTimer(common);
+    const timer = this.timer = new RequestTimer(common, given.wire);
     const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits, timer });
     const dispatcher = this.#dispatcher = new Dispatcher({
       ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, rollCall, prefetch: new Prefetch(common, limits),

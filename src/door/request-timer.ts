@@ -1,5 +1,5 @@
 /**
- * Times requests from their read to the end of the turn that writes their replies, and splits that time by what they have waited for.
+ * Times requests from their arrival to the end of the turn that writes their replies, and splits that time by what they have waited for.
  *
  * A door times about 250 requests a second, drawn at random, and each stands for those that were skipped. A stall holds up only one request of
  * each client, which a sample would mostly miss. So every tick also looks for batches that are overdue, and counts all their clients.
@@ -19,10 +19,16 @@ const timedMax = 32;
 /** A batch is overdue from the first age on. A tick finds it before the second, unless the clock has been set. */
 const [overdueMs, overdueMsMax] = [20, 500];
 
+export interface ArrivalTimes {
+  /** The uptime at which the bytes that are being read have arrived, if that is known. */
+  readonly arrivalMs: number | undefined;
+}
+
 export class RequestTimer {
   /** The number of reads up to the next one for which `begin` has to be called. */
   countdown = 1;
   readonly #parts: CommonParts;
+  readonly #wire: ArrivalTimes | undefined;
   readonly #whole: Durations;
   readonly #byCause: readonly Durations[];
   readonly #random = new Random(0);
@@ -36,9 +42,10 @@ export class RequestTimer {
   /** The place of the last batch that was found overdue. */
   #overduePlace = 0;
 
-  constructor(parts: CommonParts) {
+  constructor(parts: CommonParts, wire: ArrivalTimes | undefined) {
     const { whole, byCause } = parts.control.figures.requests[parts.links.door]!;
     this.#parts = parts;
+    this.#wire = wire;
     this.#whole = whole;
     this.#byCause = byCause;
   }
@@ -110,7 +117,7 @@ export class RequestTimer {
     const request = this.#free.pop() ?? new TimedRequest();
     request.begin(session, earlierBytes);
     request.weight = weight;
-    request.sinceMs = this.#parts.clock.uptimeMs();
+    request.sinceMs = this.#wire?.arrivalMs ?? this.#parts.clock.uptimeMs();
     this.#timed.push(request);
     return request;
   }

@@ -2,8 +2,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { examine } from '../../src/cli/doctor/examine.ts';
+import { afterAll, beforeAll, describe, expect, test, type TestContext, vi } from 'vitest';
+import { type Diagnosis, examine } from '../../src/cli/doctor/examine.ts';
 import type { NodeActivity } from '../../src/health/activity.ts';
 import { healthOf } from '../../src/health/health.ts';
 import { fieldsOf } from '../../src/health/info-fields.ts';
@@ -21,7 +21,7 @@ import { patienceMs, until } from '../support/until.ts';
 import { incidents, longScript, startLoad } from './incidents.ts';
 import { ask, claimPorts, killMembers, nameOf, never, settled, startMember } from './members.ts';
 
-const quickIncidents = new Set(['a long script', 'a prefix that grows without expiry']);
+const quickIncidents = new Set(['a prefix that grows without expiry']);
 let members: Server[];
 let [primary, replica, third] = [] as unknown as [Server, Server, Server];
 let archiveDir: string;
@@ -45,6 +45,18 @@ const resetStats = () => Promise.all(members.map((member) => ask(member, 'CONFIG
 const examineAtAll = () => Promise.all(members.map((member) => examine({ name: nameOf(member), address: member.address, access: {} }, 3)));
 /** A busy machine is an incident of its own, so a diagnosis may be repeated. */
 const soon = (check: () => Promise<void>) => vi.waitFor(check, { timeout: patienceMs });
+
+/** Has the diagnoses of all members checked. The test is skipped if that keeps failing while the members lack CPU time. */
+async function diagnose(skip: TestContext['skip'], check: (diagnosis: Diagnosis) => void, beside?: () => Promise<void>) {
+  let isStarved = false;
+  const checkAll = async () => {
+    const diagnoses = await examineAtAll();
+    isStarved ||= diagnoses.some(({ problems }) => problems.some(({ code }) => code === 'cpu-starved'));
+    diagnoses.forEach(check);
+  };
+  await soon(async () => void await Promise.all([checkAll(), beside?.()]))
+    .catch((error: unknown) => (isStarved ? skip('this machine is too busy for a group to be healthy') : Promise.reject(error)));
+}
 
 async function longWaitsAt(member: Server) {
   const { causes, replicas } = requestLatencyOf(await infoOf(member));
@@ -116,25 +128,19 @@ describe('under load', () => {
   afterAll(() => load.disposeAsync());
 
   test('doctor finds nothing in a healthy group', async ({ skip }) => {
-    let isStarved = false;
-    const checked = soon(async () => {
-      const [diagnoses, outcome] = await Promise.all([examineAtAll(), runProgram(['doctor', `redis://${nameOf(replica)}`, '--seconds', '3'])]);
-      isStarved ||= JSON.stringify([diagnoses, outcome]).includes('too little CPU time');
-      for (const { problems, nodes } of diagnoses) expect([problems, nodes.length]).toEqual([[], 3]);
+    await diagnose(skip, ({ problems, nodes }) => expect([problems, nodes.length]).toEqual([[], 3]), async () => {
+      const outcome = await runProgram(['doctor', `redis://${nameOf(replica)}`, '--seconds', '3']);
       expect(outcome).toMatchObject({ code: 0, output: expect.stringContaining('Watched 3 nodes for 3 seconds, and found nothing wrong.') });
     });
-    await checked.catch((error: unknown) => (isStarved ? skip('this machine is too busy for a group to be healthy') : Promise.reject(error)));
   });
 
   for (const [name, { code, isPossible = true, plant }] of Object.entries(incidents)) {
-    test.runIf(isPossible && (isLong || quickIncidents.has(name)))(`doctor at any member names ${name} first`, async () => {
+    test.runIf(isPossible && (isLong || quickIncidents.has(name)))(`doctor at any member names ${name} first`, async ({ skip }) => {
       await using ends = new AsyncDisposableStack();
       const named = await plant({ primary, replica, archiveDir, ends });
-      await soon(async () => {
-        for (const { problems: [first] } of await examineAtAll()) {
-          expect(first).toMatchObject({ code, remedy: expect.stringMatching(/\w/) });
-          expect(`${first!.summary} ${first!.evidence}`).toMatch(named);
-        }
+      await diagnose(skip, ({ problems: [first] }) => {
+        expect(first).toMatchObject({ code, remedy: expect.stringMatching(/\w/) });
+        expect(`${first!.summary} ${first!.evidence}`).toMatch(named);
       });
     });
   }

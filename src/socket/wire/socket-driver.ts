@@ -23,6 +23,8 @@ export const Purpose = {
   file: 7,
   /** A connection waits to be accepted. */
   listeners: 8,
+  /** The marker of read-delay.ts has come through the kernel's queue. */
+  marker: 9,
 } as const;
 
 /** Errors by their numbers in Linux. */

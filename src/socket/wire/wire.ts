@@ -6,8 +6,9 @@
  *
  * The thread sleeps there, and Node's event loop has its turn when that has something to do (node-loop.ts).
  */
+import { performance } from 'node:perf_hooks';
 import { assert } from '../../base/assert.ts';
-import { makeBell } from '../../base/bell.ts';
+import { makeBell, ringBell } from '../../base/bell.ts';
 import { empty } from '../../base/empty.ts';
 import { type Ffi, linuxFfi, openSocketCalls, type SocketCalls } from '../../base/ffi.ts';
 import { ChunkPool } from '../chunk-pool.ts';
@@ -16,6 +17,7 @@ import { wakingLate } from '../late-wakes.ts';
 import { Epoll } from './epoll.ts';
 import { unmapAll } from './mapped-memory.ts';
 import { NodeLoop } from './node-loop.ts';
+import { ReadDelay } from './read-delay.ts';
 import { testSockets } from './self-test.ts';
 import { cancelled, fileBytesMax, noBuffers, Purpose, tryAgain } from './socket-driver.ts';
 import type { Completion, Piece, ReceiveBuffers, SocketDriver } from './socket-driver.ts';
@@ -62,6 +64,9 @@ export class Wire implements ConnectionWire {
   readonly bell: number;
   onBell: () => void = () => undefined;
   readonly #hearBell = wakingLate(() => this.onBell());
+  readonly #marker: number;
+  readonly #delay = new ReadDelay(() => ringBell(this.#marker));
+  #isHandingOut = false;
   /** The number of turns in which sockets were served. */
   turnCount = 0;
   readonly #piece: Piece = { addressLow: 0, addressHigh: 0, length: 0, isPatient: false };
@@ -91,6 +96,8 @@ export class Wire implements ConnectionWire {
     this.bufferAddresses = Array.from({ length: bytes.length / bufferBytes }, (_, i) => address + BigInt(i * bufferBytes));
     this.bell = bell;
     driver.watch(Purpose.bell, this.bell, true);
+    this.#marker = makeBell(ffi);
+    driver.watch(Purpose.marker, this.#marker, true);
     setImmediate(this.#drive);
   }
 
@@ -131,6 +138,11 @@ export class Wire implements ConnectionWire {
     return this.turnCount <= this.#firstReadTurn;
   }
 
+  /** The estimated uptime at which the bytes have arrived that a connection is taking now; undefined if none is. */
+  get arrivalMs(): number | undefined {
+    return this.#isHandingOut ? this.#delay.arrivalMs : undefined;
+  }
+
   /** Has the next turn read all sockets that are readable by then, even if Node's loop has work. */
   readAllNext(): void {
     this.#fullTurn = this.turnCount + 1;
@@ -140,6 +152,7 @@ export class Wire implements ConnectionWire {
   async close(): Promise<void> {
     await new Promise<void>((resolve) => { this.#onClosed = resolve; setImmediate(() => undefined); });
     this.#driver.close();
+    this.#calls.close(this.#marker);
     unmapAll();
   }
 
@@ -209,6 +222,7 @@ export class Wire implements ConnectionWire {
     } while (!hasWork);
     if (this.#willSend.length > 0) this.#send();
     this.submit();
+    this.#delay.readAtMs = performance.now();
     this.#isDriving = false;
     return void setImmediate(this.#drive);
   };
@@ -223,11 +237,13 @@ export class Wire implements ConnectionWire {
     const waits = mayWait && this.#loop.isWatched && !hasMoreToSend && this.#planned.length === 0 && this.#ending.size === 0;
     if (waits && this.#loop.needsTimer()) this.#driver.wakeAfter(this.#loop.dueMs);
     this.#driver.enter(waits);
+    this.#delay.readAtMs = performance.now();
     this.#loop.noteTime();
     this.#takeAll();
     if (this.#ending.size > 0) this.#close();
     callAll(this.#planned);
     this.#loop.runPromises();
+    this.#delay.endTurn(performance);
   }
 
   #takeAll(): void {
@@ -252,6 +268,10 @@ export class Wire implements ConnectionWire {
     if (purpose === Purpose.bell) {
       if (!hasMore) this.#driver.watch(Purpose.bell, this.bell, true);
       return this.#hearBell();
+    }
+    if (purpose === Purpose.marker) {
+      if (!hasMore) this.#driver.watch(Purpose.marker, this.#marker, true);
+      return this.#delay.takeMarker();
     }
     if (purpose === Purpose.listeners) return this.#accept();
     if (purpose === Purpose.nothing) return undefined;
@@ -280,7 +300,10 @@ export class Wire implements ConnectionWire {
   #takeReceived(connection: WireConnection, result: number, hasMore: boolean, buffer: number): void {
     if (!hasMore) connection.isReceiving = false;
     if (result > 0) {
+      this.#delay.readCount++;
+      this.#isHandingOut = true;
       if (!connection.isClosed) connection.take(buffer, result);
+      this.#isHandingOut = false;
       this.buffers.giveBack(buffer);
     } else if (result === 0) {
       connection.takeEnd();
