@@ -91,7 +91,9 @@ function ofCertificates(info: Fields): Finding[] {
   return Object.entries({ server: 'tls-cert-file', client: 'tls-client-cert-file', ca: 'tls-ca-cert-file' }).map(([kind, option]) => {
     const hours = Number(info.get(`tls_${kind}_cert_expires_in_seconds`)) / 3600;
     const remedy = `Renew it, and load it with CONFIG SET ${option}, or have tls-auto-reload-interval do so.`;
-    if (hours < 0) return problem('certificate-expired', 'error', `the certificate in ${option} has expired`, `New connections fail. ${remedy}`);
+    // A node may never use its client certificate, and links that fail are problems of their own.
+    const level = kind === 'client' ? 'advice' : 'error';
+    if (hours < 0) return problem('certificate-expired', level, `the certificate in ${option} has expired`, `New connections fail. ${remedy}`);
     const left = hours < 2 ? `${Math.ceil(hours * 60)} minutes` : hours < 48 ? `${Math.floor(hours)} hours` : `${Math.floor(hours / 24)} days`;
     return hours < 24 * certificateDaysMin && problem('certificate-expiring', 'advice', `the certificate in ${option} expires in ${left}`, remedy);
   });
