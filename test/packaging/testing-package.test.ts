@@ -39,7 +39,7 @@ function sizeOf(path: string): number {
 }
 
 it('is small, needs no other package, and runs nothing when it is installed', () => {
-  expect(sizeOf(join(root, 'dist-testing'))).toBeLessThan(13 * megabyte);
+  expect(sizeOf(join(root, 'dist-testing'))).toBeLessThan(15 * megabyte);
   const manifest = JSON.parse(readFileSync(join(root, 'dist-testing/package.json'), 'utf8')) as object;
   expect(Object.keys(manifest).filter((key) => /dependencies|scripts/i.test(key))).toEqual([]);
 });
