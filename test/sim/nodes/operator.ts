@@ -117,6 +117,11 @@ function* keepRoles(world: World, primaries: readonly Node[]): Task {
 }
 
 function* surveyCluster(world: World, pairs: readonly Pair[]): Task<Pair[] | string> {
+  // This comes first, since a migration that ended during the survey would leave it with the former owners.
+  for (const { primary } of pairs) {
+    const migrations = JSON.stringify(yield* primary.ask(['CLUSTER', 'GETSLOTMIGRATIONS'])) ?? '';
+    if (/"state","(?!success|failed|cancelled)/.test(migrations)) return `slots are on the move at ${primary.name}: ${migrations}`;
+  }
   const views = new Set<string>();
   let lines: string[][] = [];
   for (const node of world.nodes) {
@@ -130,10 +135,6 @@ function* surveyCluster(world: World, pairs: readonly Pair[]): Task<Pair[] | str
     views.add(lines.map(([, address, , primaryId, , , , , ...slots]) => `${address} ${primaryId} ${slots.join(' ')}`).toSorted().join('\n'));
   }
   if (views.size > 1) return `the nodes disagree:\n${[...views].join('\n\n')}`;
-  for (const { primary } of pairs) {
-    const migrations = JSON.stringify(yield* primary.ask(['CLUSTER', 'GETSLOTMIGRATIONS'])) ?? '';
-    if (/"state","(?!success|failed|cancelled)/.test(migrations)) return `slots are on the move at ${primary.name}: ${migrations}`;
-  }
   return pairs.map((pair) => {
     const [id = '', , , , , , , , ...ranges] = lines.find(([, address]) => address?.startsWith(`${pair.primary.machine.ip}:`)) ?? [];
     return { ...pair, id, slots: ranges.map((range) => [Number.parseInt(range), Number(range.split('-').at(-1))] as const) };
