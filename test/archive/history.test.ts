@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import type { History } from '../../src/cli/archive/history.ts';
+import { KeyChanges } from '../../src/cli/archive/key-changes.ts';
 import { ask } from '../group/members.ts';
 import { run } from '../move/support.ts';
 import { isLong } from '../support/long-run.ts';
+import { encodeCommand } from '../support/resp-client.ts';
 import { connect } from '../support/start-server.ts';
 import { makeDirectoryBucket } from './buckets.ts';
 import { momentNow, startCluster, startWith, tessera, uploaded } from './support.ts';
@@ -46,6 +48,15 @@ test('it lists the changes of one key across a restart, and its command brings t
   const folder = join(bucket.directory, 'changes');
   for (const name of readdirSync(folder).toSorted().slice(0, -1)) rmSync(join(folder, name));
   expect(await tessera('archive', 'history', ...bucket.words, key)).toMatchObject({ code: 1, text: expect.stringContaining('missing') });
+});
+
+test.each([
+  ['COPY a k REPLACE', ['written 0']], ['COPY k k DB 2 REPLACE', ['written 2']], ['COPY k a REPLACE', []],
+  ['MOVE k 2', ['deleted 0', 'written 2']], ['RENAME a k', ['written 0']],
+])('%s is listed in the database where it changes the key', (command, expected) => {
+  const changes = new KeyChanges('k');
+  changes.read(encodeCommand(command.split(' ')));
+  expect(changes.take().map(({ kind, db }) => `${kind} ${db}`)).toEqual(expected);
 });
 
 test.runIf(isLong)('in a cluster only the flushes of the key\'s own shard count, and writes hide no removal', async () => {

@@ -58,6 +58,7 @@ export class KeyChanges {
       const flags = rows[id]!.keys[keys.specOf(i)]?.flags ?? [];
       if (words[keys.at(i)] !== this.#key || flags.includes('RO') || flags.includes('not_key')) continue;
       if (removals.has(name) || (moves.has(name) && i === 0)) this.#add('deleted', name, this.#db);
+      else if (name === 'copy' && words[3]?.toLowerCase() === 'db') this.#add('written', name, Number(words[4]));
       else this.#add(ofExpiry.has(name) ? 'expiry' : 'written', name, this.#db);
       if (name === 'move') this.#add('written', name, Number(words[2]));
     }
