@@ -6,7 +6,7 @@ import type { Layout } from './layout.ts';
 import { locked } from './shared-lock.ts';
 import { SharedValue } from './shared-value.ts';
 
-const Word = { lock: 0, length: 1, isFull: 2, lostCount: 3, epoch: 4, unreadChanges: 5 } as const;
+const Word = { lock: 0, length: 1, isFull: 2, lostCount: 3, epoch: 4, changes: 5, readChanges: 6 } as const;
 /** About 40,000 lines. */
 const queueBytes = 8 * 2 ** 20;
 const rulesBytes = 64 * 1024;
@@ -35,11 +35,20 @@ export class AuditQueue {
 
   /** Whether a shard's report of a change is on its way to the main thread. Those are sent also while the log is off. */
   get hasUnreadChanges(): boolean {
-    return Atomics.load(this.#words, Word.unreadChanges) > 0;
+    return Atomics.load(this.#words, Word.readChanges) !== this.nextChange;
   }
 
-  countUnreadChanges(change: number): void {
-    Atomics.add(this.#words, Word.unreadChanges, change);
+  /** The number that the next such report gets. It wraps around at 32 bits. */
+  get nextChange(): number {
+    return Atomics.load(this.#words, Word.changes);
+  }
+
+  takeChangeNumber(): number {
+    return Atomics.add(this.#words, Word.changes, 1);
+  }
+
+  noteChangeRead(): void {
+    Atomics.add(this.#words, Word.readChanges, 1);
   }
 
   nextEpoch(): void {

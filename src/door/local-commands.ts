@@ -118,6 +118,8 @@ export class LocalCommands {
   }
 
   #start(session: Session, call: AnyDoorCall): Promise<void> | undefined {
+    // The command may give the client another user or name.
+    this.#parts.sessions.beforeForgetting();
     try {
       return this.#executeRow(call) ?? undefined;
     } catch (error) {

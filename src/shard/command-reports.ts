@@ -34,6 +34,7 @@ export interface LargeCommand extends ReportedCommand {
 /** A command that has destroyed data in bulk or changed functions, which the server's log always tells. */
 export interface ChangeReport extends Pick<ReportedCommand, 'id' | 'connection'> {
   readonly kind: 'change';
+  readonly number: number;
   readonly details: readonly string[];
 }
 

@@ -56,8 +56,7 @@ export class ThreadShards {
       stats: stats[index]!,
       onSlow: (call, us) => this.#onReport(slowCommand(call, us)),
       onChange: ({ id, connection }, details) => {
-        control.audit.countUnreadChanges(1);
-        this.#onReport({ kind: 'change', id, connection, details });
+        this.#onReport({ kind: 'change', id, connection, details, number: control.audit.takeChangeNumber() });
       },
       onLarge: this.#onReport,
       onDefect: this.#onReport,

@@ -6,7 +6,7 @@
  * the clients and all stocks together reach it.
  */
 import type { Logger } from '../../base/logger.ts';
-import type { ClientLabel } from '../../door/clients/label.ts';
+import type { NewLabel } from '../../door/clients/label.ts';
 import type { WireListeners } from '../../socket/wire/wire-listeners.ts';
 import type { Host } from '../host.ts';
 import { ClientLog, type ClientRecord, unreadClientsMax } from './client-log.ts';
@@ -133,7 +133,7 @@ export class AcceptDelegation {
       host.connectionsReceived++;
       this.#acceptedCount++;
     } else if (kind === 'named') {
-      clients.noteName(client, id, JSON.parse(text) as ClientLabel);
+      clients.noteName(client, id, JSON.parse(text) as NewLabel);
     } else {
       clients.read({ kind, client });
     }

@@ -8,7 +8,7 @@ import type { MemoryRange } from '../../base/system-memory.ts';
 import { Ring } from '../../channel/ring.ts';
 
 /**
- * The text of `accepted` is the address, and that of `named` a ClientLabel as JSON. `closed` and `free` mean what those letters do. With
+ * The text of `accepted` is the address, and that of `named` a NewLabel as JSON. `closed` and `free` mean what those letters do. With
  * `stopped` the door says that it accepts no more.
  */
 const kinds = ['accepted', 'named', 'closed', 'free', 'stopped'] as const;

@@ -1,7 +1,7 @@
 /** A door's side of accept-delegation.ts: accepts connections while it has positions for them. It leaves all refusals to the main thread. */
 import { linuxFfi } from '../../base/ffi.ts';
 import type { MemoryRange } from '../../base/system-memory.ts';
-import type { ClientLabel } from '../../door/clients/label.ts';
+import type { NewLabel } from '../../door/clients/label.ts';
 import { takeClientId } from '../../door/clients/sessions.ts';
 import type { Newcomer } from '../../door/threads/letters.ts';
 import { type Admission, probationSign, refuseForOrigin } from '../../socket/admission.ts';
@@ -76,7 +76,7 @@ export class DoorAcceptor {
   }
 
   /** The same for a client's first label. A later one could overtake those that were sent. */
-  noteLabel(position: number, id: number, label: ClientLabel): boolean {
+  noteLabel(position: number, id: number, label: NewLabel): boolean {
     const text = JSON.stringify(label);
     if (this.#log?.hasRoom(text) !== true) return false;
     this.#log.write('named', position, id, text);

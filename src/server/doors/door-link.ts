@@ -2,7 +2,7 @@
 import { MessageChannel, MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Piscina } from 'piscina';
 import { assert } from '../../base/assert.ts';
-import type { ClientLabel } from '../../door/clients/label.ts';
+import type { NewLabel } from '../../door/clients/label.ts';
 import type { TaskLetter, ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox, mailboxEnds, type MailboxParts } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
@@ -21,7 +21,7 @@ export interface DoorLinkParts {
   /** Has all doors do a task that this one asks for. */
   readonly onTask: (name: string, args: readonly unknown[]) => unknown;
   readonly onReport: (report: CommandReport | DenialReport) => void;
-  readonly onName: (named: readonly [position: number, id: number, label: ClientLabel]) => void;
+  readonly onName: (named: readonly [position: number, id: number, label: NewLabel]) => void;
 }
 
 export class DoorLink {

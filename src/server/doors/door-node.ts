@@ -63,8 +63,8 @@ export interface AllDoors extends Doors<NodeTasks> {
   announceSnapshots(snapshots: readonly SnapshotHandle[]): void;
   /** Reads what other nodes have sent through the doors. */
   takeBytes(): void;
-  /** Returns the label of another door's client at a position. */
-  labelAt(position: number): ClientLabel | undefined;
+  /** Returns the label of another door's client at a position: now, or when it made the change with that number. */
+  labelAt(position: number, change?: number): ClientLabel | undefined;
 }
 
 export interface DoorNode {

@@ -245,10 +245,10 @@ export class DoorThreads implements AllDoors, SocketTakers {
     this.#clients.at(position)?.link.mailbox.post({ kind: 'resume', client: position });
   }
 
-  labelAt(position: number): ClientLabel | undefined {
+  labelAt(position: number, change?: number): ClientLabel | undefined {
     this.delegation?.readLogs();
     this.#clients.at(position)?.link.takeNames();
-    return this.#clients.at(position);
+    return this.#clients.labelAt(position, change);
   }
 
   // What the node tells the doors, and asks them.

@@ -1,7 +1,7 @@
 /** The clients of the doors that have threads, as the main thread knows them: by a few words, and by a stand-in once they have sent it a command. */
 import type { Socket } from 'node:net';
 import type { AccessControl } from '../../acl/access-control.ts';
-import type { ClientLabel } from '../../door/clients/label.ts';
+import type { ClientLabel, NewLabel } from '../../door/clients/label.ts';
 import { takeClientId } from '../../door/clients/sessions.ts';
 import type { FromClient, SocketFacts } from '../../door/threads/letters.ts';
 import { takeDescriptor } from '../../socket/accept.ts';
@@ -16,10 +16,14 @@ interface RemoteClient extends ClientLabel {
   readonly id: number;
   link: DoorLink;
   standIn: StandIn | undefined;
+  /** Its earlier labels, the oldest first, for reports of changes that are still on their way. */
+  former?: readonly (ClientLabel & { readonly beforeChange: number })[];
 }
 
+const formerLabelsMax = 64;
+
 export interface RemoteClientParts {
-  readonly node: Pick<DoorNode, 'door' | 'config' | 'noteDefect'> & { readonly access: Pick<AccessControl, 'find'> };
+  readonly node: Pick<DoorNode, 'door' | 'config' | 'noteDefect' | 'pool'> & { readonly access: Pick<AccessControl, 'find'> };
   /** Called before a command is taken up. */
   readonly beforeCall: () => void;
   /** Called before a door is told that its client has the node to itself. */
@@ -71,9 +75,22 @@ export class RemoteClients {
     to.connectionCount++;
   }
 
-  noteName(position: number, id: number, label: ClientLabel): void {
+  noteName(position: number, id: number, { fromChange, ...label }: NewLabel): void {
     const client = this.#byPosition.get(position)!;
-    if (client.id === id) Object.assign(client, label);
+    if (client.id !== id) return;
+    const { address, name, user, former = [] } = client;
+    if (!this.#parts.node.pool.control.audit.hasUnreadChanges) {
+      client.former = [];
+    } else if (former.at(-1)?.beforeChange !== fromChange) {
+      client.former = [...former, { address, name, user, beforeChange: fromChange }].slice(-formerLabelsMax);
+    }
+    Object.assign(client, label);
+  }
+
+  labelAt(position: number, change: number | undefined): ClientLabel | undefined {
+    const client = this.#byPosition.get(position);
+    if (change === undefined) return client;
+    return client?.former?.find(({ beforeChange }) => ((beforeChange - change) | 0) > 0) ?? client;
   }
 
   read(letter: FromClient): void {

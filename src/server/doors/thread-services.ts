@@ -2,7 +2,7 @@
 import { assert } from '../../base/assert.ts';
 import { Setting } from '../../channel/control.ts';
 import type { AnyDoorCall } from '../../commands/call/door-call.ts';
-import { type ClientLabel, labelOf } from '../../door/clients/label.ts';
+import { type ClientLabel, labelOf, type NewLabel } from '../../door/clients/label.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { endCommands } from '../../door/closing.ts';
 import type { DoorServices } from '../../door/door-services.ts';
@@ -15,7 +15,7 @@ import type { MainCalls } from './main-calls.ts';
 export interface ThreadServicesParts extends Pick<DutyParts, 'door' | 'soon' | 'report'> {
   readonly main: MainCalls;
   /** Tells the main thread who a client has become, for the slow log. */
-  readonly onName: (session: Session, label: ClientLabel, isFirst: boolean) => void;
+  readonly onName: (session: Session, label: NewLabel, isFirst: boolean) => void;
   /** Has the main thread do its overdue tick, and send a view. */
   readonly onOverdue: () => void;
 }
@@ -82,7 +82,7 @@ export class ThreadServices extends DoorDuties implements DoorServices {
     if (name === (told?.name ?? '') && user === (told?.user ?? 'default') && (!relayed?.address || relayed.address === told?.address)) return;
     const label = labelOf(session);
     this.#labels.set(session, label);
-    this.#parts.onName(session, label, told === undefined);
+    this.#parts.onName(session, { ...label, fromChange: this.#node.pool.control.audit.nextChange }, told === undefined);
   }
 
   endpointOf({ connection: { kind, isIpv6 } }: Session, slot: number, answer: number): string {

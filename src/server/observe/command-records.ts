@@ -53,15 +53,15 @@ export class CommandRecords {
     commandLogs[log].add(command.atMs, figure, command, { address, name, user });
   }
 
-  #noteChange({ id, details, connection }: ChangeReport): void {
-    this.#host.pool.control.audit.countUnreadChanges(-1);
-    this.#host.changes.note(id, details.map(shortText), this.#labelAt(connection));
+  #noteChange({ id, details, connection, number }: ChangeReport): void {
+    this.#host.changes.note(id, details.map(shortText), this.#labelAt(connection, number));
+    this.#host.pool.control.audit.noteChangeRead();
   }
 
-  #labelAt(position: number): ClientLabel | undefined {
+  #labelAt(position: number, change?: number): ClientLabel | undefined {
     const { door: { sessions }, doors } = this.#host;
     const session = sessions.at(position) ?? sessions.departures.at(position);
-    return session === undefined ? doors.labelAt(position) : labelOf(session);
+    return session === undefined ? doors.labelAt(position, change) : labelOf(session);
   }
 }
 

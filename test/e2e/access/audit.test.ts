@@ -114,6 +114,13 @@ describe.each(['1', '2'])('with io-threads %s', (doors) => {
     }
     expect(server.log).not.toMatch(/FUNCTION DELETE|DELUSER/);
   });
+
+  test('the server\'s log names the user at the time of a change, though another logs in right behind it', async () => {
+    await say(ann, 'SWAPDB 5 6', 'RESET', 'SWAPDB 5 7', 'AUTH ann SECRET', 'SWAPDB 5 8', 'RESET', 'SWAPDB 5 9', 'AUTH ann SECRET');
+    await until('all are logged', () => server.log.match(/SWAPDB 5 .* at /g)?.length === 4);
+    expect(server.log.match(/(?<=SWAPDB 5 )\d by user \w+/g)!.toSorted())
+      .toEqual(['6 by user ann', '7 by user default', '8 by user ann', '9 by user default']);
+  });
 });
 
 describe('a server that starts without an audit log', () => {
