@@ -10,6 +10,7 @@ it('no part of a reply leaves before the writes that it acknowledges are kept', 
   await rig.drain();
   const [log] = rig.logs;
   expect(client.received).toBe('');
+  log!.setConsumed(log!.written);
   log!.setDurable(log!.written);
   rig.door.planTurn();
   await rig.settle();

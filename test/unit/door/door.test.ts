@@ -458,6 +458,7 @@ describe('writes that cannot be saved', () => {
     const client = rig.connect();
     client.send('SETRANGE k 3000000 x');
     await rig.drain();
+    rig.logs[0]!.setConsumed(rig.logs[0]!.written);
     rig.logs[0]!.setDurable(rig.logs[0]!.written);
     rig.node.onFullReplies = () => rig.door.deliveries.deliverAll();
     client.send('GETDEL k');
