@@ -150,7 +150,7 @@ export class Arena extends SharedPages {
     return this.i32[USED_GRANULES + purpose]! * 8;
   }
 
-  /** Whether any block of a value is larger than MAX_BLOCK_BYTES. */
+  /** Whether any block of a key or a value is larger than MAX_BLOCK_BYTES. */
   get hasLargeValues(): boolean {
     return this.i32[VALUE_RUN_BITS] !== 0;
   }
@@ -160,7 +160,7 @@ export class Arena extends SharedPages {
     return bytesOfLargestClass(this.i32[VALUE_RUN_BITS]! & 0xffff);
   }
 
-  /** The same for `Purpose.flat`. */
+  /** The same for `Purpose.flat`, and for entries, which only a long key makes large. */
   get largestFlatBytes(): number {
     return bytesOfLargestClass(this.i32[VALUE_RUN_BITS]! >>> RUN_CLASSES);
   }
@@ -302,10 +302,10 @@ export class Arena extends SharedPages {
 
   #countLarge(bytes: number, purpose: Purpose, change: number): void {
     this.count((change * bytes) / 8, purpose);
-    if (purpose !== Purpose.value && purpose !== Purpose.flat) return;
+    if (purpose !== Purpose.value && purpose !== Purpose.flat && purpose !== Purpose.entry) return;
     const i32 = this.i32;
     const pages = Math.ceil(bytes / PAGE_BYTES);
-    const bit = Math.min(32 - Math.clz32(pages - 1), RUN_CLASSES - 1) + (purpose === Purpose.flat ? RUN_CLASSES : 0);
+    const bit = Math.min(32 - Math.clz32(pages - 1), RUN_CLASSES - 1) + (purpose === Purpose.value ? 0 : RUN_CLASSES);
     i32[VALUE_RUNS + bit]! += change;
     if (i32[VALUE_RUNS + bit] === 0) i32[VALUE_RUN_BITS]! &= ~(1 << bit);
     else i32[VALUE_RUN_BITS]! |= 1 << bit;

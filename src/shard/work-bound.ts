@@ -11,7 +11,7 @@ import type { Call } from '../commands/call/call.ts';
 import { bytesPerElement, copiedBytesPerElement, elementsToRead, measuredBlocks, removedElement } from '../commands/call/extent.ts';
 import { Extent } from '../commands/call/extent-kinds.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
-import { countAsked, elementsOfValue, handledElement } from '../commands/call/weights.ts';
+import { countAsked, elementsOfValue, handledElement, soonMs } from '../commands/call/weights.ts';
 import { CommandFlag, type CommandRow, type ShardCommand, usualQuickArgc } from '../commands/table/command.ts';
 import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { execId, extentOf, flagsOf, quickArgcOf, rows, singleKeyOf } from '../commands/table/table.ts';
@@ -30,8 +30,6 @@ const argumentBytesPerElement = 64;
 const unseenBytesMax = 16 * 2 ** 20;
 /** The most commands of a quick script (scripting/quick-script.ts). */
 const commandsOfScript = 30;
-/** Fields that expire within this time may be over when the command is executed. */
-const soonMs = 100;
 const never = 0xffff;
 
 const weighOf = rows.map((row) => ('weigh' in row ? row.weigh : undefined));
@@ -61,10 +59,12 @@ export class WorkBound {
   #unseenBytes = 0;
   /** The bytes of the largest write so far, which later commands may read although no shard has them yet. */
   #writtenBytes = 0;
+  /** The most work of a command that stores whole values. Later commands may find its result under any of their keys. */
+  #storedElements = 0;
 
   /** Begins commands that are executed together. */
   begin(): void {
-    this.#elements = this.#unseenBytes = this.#writtenBytes = 0;
+    this.#elements = this.#unseenBytes = this.#writtenBytes = this.#storedElements = 0;
     this.cold.begin();
   }
 
@@ -122,6 +122,12 @@ export class WorkBound {
     if (!findKeys(this.#request, this.#keys)) return Infinity;
     let elements = count === Infinity ? 0 : count * handledElement;
     for (let i = 0; i < this.#keys.length && elements <= shortElements; i++) elements += elementsOfValue(call, this.#keys.at(i), count);
+    if (count === Infinity) {
+      const writes = (flagsOf[call.id]! & CommandFlag.write) !== 0;
+      // One key of a write is its destination.
+      elements += Math.max(1, this.#keys.length - Number(writes)) * this.#storedElements;
+      if (writes) this.#storedElements = elements;
+    }
     return elements > shortElements ? Infinity : elements + this.#ofKeys(call, Math.ceil(elements / handledElement));
   }
 

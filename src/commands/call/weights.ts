@@ -2,7 +2,7 @@
 import { isCold, typeOf, valueLength, ValueType } from '../../keyspace/entry.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import type { Call } from './call.ts';
-import { bytesPerElement, measuredBlocks, onDisk, peekValue } from './extent.ts';
+import { bytesPerElement, copiedBytesPerElement, measuredBlocks, onDisk, peekValue } from './extent.ts';
 
 const [countWord, exactlyWord] = [wordBytes('count'), wordBytes('exactly')];
 const usualCount = 10;
@@ -10,14 +10,21 @@ const usualCount = 10;
 export const handledElement = 16;
 /** What it counts as to go through the registers of a HyperLogLog, or through all slots. */
 export const elementsOfPass = 1024;
-/** A string that is long enough may be gone by the time of the command. That is rare, so its bytes count for little. */
-const presentBytesPerElement = 8192;
+/** Keys and fields that expire within this time may be over when the command is executed. */
+export const soonMs = 100;
 
 /** Returns the largest COUNT among the arguments, and at least that of a scan without one. */
 export function countAsked(call: Call): number {
   let count = usualCount;
   for (let i = 2; i < call.argc - 1; i++) if ((call.is(i, countWord) || call.is(i, exactlyWord)) && call.int(i + 1) > count) count = call.int(i + 1);
   return count;
+}
+
+/** Bounds the work on the names of `count` keys of any of the shards. */
+export function elementsOfNames(call: Call, count: number): number {
+  let largestBytes = 0;
+  for (const { arena } of call.heldKeyspaces()) largestBytes = Math.max(largestBytes, arena.largestFlatBytes);
+  return count * (handledElement + Math.ceil(largestBytes / copiedBytesPerElement));
 }
 
 /** Bounds the work on `count` elements of the value of key argument `i`; with Infinity on all. A value of one block is always read whole. */
@@ -31,7 +38,7 @@ export function elementsOfValue(call: Call, i: number, count: number): number {
   const kind = keyspace.kindOf(entry);
   const blockCount = kind.blockCount(entry);
   if (count !== Infinity && blockCount > 1) return 0;
-  const ofElements = kind.length(entry) * handledElement;
+  const ofElements = Math.max(kind.length(entry), blockCount) * handledElement;
   // The length of these types says little about their size.
   if (blockCount > measuredBlocks) return type === ValueType.module || type === ValueType.stream ? Infinity : ofElements;
   return ofElements + Math.ceil(keyspace.entryBytes(entry) / bytesPerElement) * (type === ValueType.module ? call.argc : 1);
@@ -42,5 +49,6 @@ export function elementsOfGrowth(call: Call, bytes: number): number {
   const entry = peekValue(call, 1, ValueType.string);
   if (entry === onDisk || !(bytes >= 0)) return Infinity;
   const isLongEnough = entry !== 0 && valueLength(call.keyspaceOf(1).arena, entry) >= bytes;
-  return Math.ceil(bytes / (isLongEnough ? presentBytesPerElement : bytesPerElement));
+  // A string that is long enough may be gone by the time of the command.
+  return Math.ceil(bytes / (isLongEnough ? copiedBytesPerElement : bytesPerElement));
 }

@@ -11,7 +11,7 @@ import * as errors from '../../protocol/errors.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
 import type { RequestArguments } from '../table/command.ts';
-import { elementsOfPass } from '../call/weights.ts';
+import { elementsOfNames, elementsOfPass, soonMs } from '../call/weights.ts';
 import { shardRow } from './family.ts';
 
 const asyncWord = wordBytes('async');
@@ -95,7 +95,7 @@ export const swapdb = shardRow('swapdb', {
 
 export const randomkey = shardRow('randomkey', {
   arity: 1, flags: ['readonly'],
-  weigh: () => 16 * elementsOfPass,
+  weigh: weighDraw,
   since: '1.0.0', summary: 'Draws a key at random.', syntax: 'RANDOMKEY',
   tips: ['request_policy:all_shards', 'response_policy:special', 'nondeterministic_output'], place: 'every-shard',
   execute(call) {
@@ -119,6 +119,13 @@ export const randomkey = shardRow('randomkey', {
     call.reply.nil();
   },
 });
+
+/** RANDOMKEY draws again after each key that is hidden or has expired, and all keys may have. */
+function weighDraw(call: Call): number {
+  if (call.control.settings[Setting.hasHiddenSlots] === 1) return Infinity;
+  for (const { dueTimes } of call.heldKeyspaces()) if (dueTimes.earliestMs(call.db) <= call.nowMs + soonMs) return Infinity;
+  return 16 * elementsOfPass + elementsOfNames(call, 1);
+}
 
 /** Counts hidden keys too. */
 function countKeys(call: Call): number {

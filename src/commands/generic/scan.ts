@@ -11,7 +11,7 @@ import { scanOneSlot, scanWholeSlots, scanWithType } from '../../protocol/privat
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { acceptsPattern, isStar, readCursor, ScanOptions } from '../call/scan-arguments.ts';
-import { countAsked, elementsOfPass, handledElement } from '../call/weights.ts';
+import { countAsked, elementsOfNames, elementsOfPass } from '../call/weights.ts';
 import { FoundKeys, matches, replyKey } from './found-keys.ts';
 import { shardRow } from './family.ts';
 import { scanSlots } from './slot-scan.ts';
@@ -72,7 +72,7 @@ export const keys = shardRow('keys', {
 /** Our own options may ask for whole slots, whatever the count. */
 function weighScan(call: Call): number {
   for (let i = 2; i < call.argc; i++) if (call.is(i, wholeSlotsWord) || call.is(i, oneSlotWord)) return Infinity;
-  return elementsOfPass + countAsked(call) * handledElement;
+  return elementsOfPass + elementsOfNames(call, countAsked(call));
 }
 
 /** Collects keys from a cursor on. */

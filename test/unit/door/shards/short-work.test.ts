@@ -153,6 +153,8 @@ describe('the bound on work', () => {
     ['strings that grow', ['SETRANGE k 2000000 x'],
       ['SETBIT k 15000000 1', 'SETBIT new 999 1', 'SETRANGE k 5 x', 'BITFIELD f SET u32 #10 4000000000'],
       ['SETBIT k 17000000 1', 'SETRANGE new 900000 x', 'BITFIELD f GET u8 0 SET i64 #100000 1', 'BITOP NOT n k']],
+    ['long keys', [`SET ${large} 1`], ['GET small'], ['SCAN 0 COUNT 1000']],
+    ['a path with many fields', times(400, (i) => `PHSET k p FIELDS 1 f${i} ${'v'.repeat(999)}`), [], ['PHGETALL k p', 'COPY k c']],
     ['a large string', ['SETRANGE k 20000000 x', 'SET small 1', `SADD s ${fields}`],
       ['GET small', 'MGET small small', 'SRANDMEMBER s', 'STRLEN k', 'GETBIT k 5', 'EXPIRE k 100'], ['DIGEST k', 'DELEX k IFDEQ 0000000000000000']],
     ['large elements', [`HSET k ${times(600, (i) => `f${i} ${i}`).join(' ')}`, ...times(2, (i) => `HSET k f${i} ${large}`), 'HSET small a 1'],
@@ -170,6 +172,20 @@ describe('the bound on work', () => {
     const rig = await rigWith(stream);
     expect(await executes(rig, ...times(30, () => 'XADD k MAXLEN 6000 * f v'))).toBe(true);
     expect(await executes(rig, ...times(30, () => 'XADD k MAXLEN 0 * f v'))).toBe(false);
+  });
+
+  it('counts what earlier commands of a transaction store or delete', async () => {
+    const rig = await rigWith([`SADD s ${times(1000, (i) => `m${i}`).join(' ')}`, 'SETRANGE bits 20000000 x']);
+    expect(await executes(rig, 'MULTI', 'ZUNIONSTORE a 1 s', 'EXEC')).toBe(true);
+    expect(await executes(rig, 'MULTI', 'ZUNIONSTORE b 1 s', ...times(5, () => 'ZUNIONSTORE c 1 b'), 'EXEC')).toBe(false);
+    expect(await executes(rig, 'MULTI', 'UNLINK bits', 'SETBIT bits 159000000 1', 'EXEC')).toBe(false);
+  });
+
+  it('draws no random key among those whose time is over', async () => {
+    const rig = await rigWith(['SET k v PX 5000']);
+    expect(await executes(rig, 'RANDOMKEY')).toBe(true);
+    rig.nowMs += 6000;
+    expect(await executes(rig, 'RANDOMKEY')).toBe(false);
   });
 
   it('counts the fields whose time is over', async () => {
