@@ -38,8 +38,8 @@ export interface CompactionParts {
   readonly control: Control;
   readonly stats: ShardStats;
   readonly clock: Pick<Clock, 'now' | 'uptimeMs'>;
-  /** The uptime until which the worker rests from compaction. All its shards share it. */
-  readonly rest: { untilMs: number };
+  /** The worker's last step, on any shard. Each shard rests after it for as long as its own share asks, so the most fragmented one goes first. */
+  readonly rest: { fromMs: number; tookMs: number };
 }
 
 export class Compaction {
@@ -68,7 +68,9 @@ export class Compaction {
 
   /** The time until the next step of the running pass; Infinity if there is none. This can be asked without the lock. */
   get restMs(): number {
-    return this.#isRunning() ? Math.max(0, this.#parts.rest.untilMs - this.#parts.clock.uptimeMs()) : Infinity;
+    const { stats, clock, rest } = this.#parts;
+    const percent = stats.get(Counter.defragPercent);
+    return percent > 0 ? Math.max(0, rest.fromMs + (rest.tookMs * 100) / percent - clock.uptimeMs()) : Infinity;
   }
 
   /** Begins a pass if one is needed, and does a step of it unless the worker rests. */
@@ -80,13 +82,14 @@ export class Compaction {
     if (percent === 0) return;
     if (!this.#isRunning()) this.#begin();
     stats.set(Counter.defragPercent, percent);
+    if (this.restMs > 0) return;
     const fromMs = clock.uptimeMs();
-    if (fromMs < rest.untilMs) return;
     const stepMs = this.#settings[Setting.defragStepUs]! / 1000;
     const isOn = this.#settings[Setting.defrag] === 1;
     const hasMore = isOn && this.#moveUntil(fromMs + stepMs);
     const tookMs = Math.min(clock.uptimeMs() - fromMs, stepMs + overrunMsMax);
-    rest.untilMs = fromMs + (tookMs * 100) / percent;
+    rest.fromMs = fromMs;
+    rest.tookMs = tookMs;
     this.#state[State.spentMs]! += tookMs;
     if (!hasMore) this.#end(isOn);
   }

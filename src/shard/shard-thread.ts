@@ -83,7 +83,8 @@ export class ShardThread implements Loop {
     this.#control = control;
     this.#owners = control.locks.owners;
     this.#stats = attached.stats[task.index]!;
-    this.#parts = { worker: task.index, attached, shards, shardAt, clock, post, walkPause: new WalkPause(clock), compactionRest: { untilMs: 0 } };
+    const compactionRest = { fromMs: 0, tookMs: 0 };
+    this.#parts = { worker: task.index, attached, shards, shardAt, clock, post, walkPause: new WalkPause(clock), compactionRest };
     this.#duties = task.arenas.map(() => undefined);
     this.#dueMs = new Float64Array(task.shardCount).fill(Infinity);
     this.#isKept = new Uint8Array(task.shardCount);

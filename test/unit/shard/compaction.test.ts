@@ -14,13 +14,13 @@ const usual: Settings = {
 const msPerKey = 0.002;
 
 /** Makes a shard whose clock goes with the keys that compaction passes. */
-function open(settings: Settings = {}) {
+function open(settings: Settings = {}, rest = { fromMs: 0, tookMs: 0 }) {
   const bench = new CommandBench();
   const { keyspaces, control, stats } = bench;
   for (const [name, value] of Object.entries({ ...usual, ...settings })) control.settings[Setting[name as keyof Settings]] = value;
   const workedMs = (): number => (stats.get(Counter.defragKeyHits) + stats.get(Counter.defragKeyMisses)) * msPerKey;
   const clock = { restedMs: 0, uptimeMs: (): number => clock.restedMs + workedMs(), now: (): number => clock.uptimeMs() };
-  const compaction = new Compaction(keyspaces[0]!, { keyspaces, control, stats, clock, rest: { untilMs: 0 } });
+  const compaction = new Compaction(keyspaces[0]!, { keyspaces, control, stats, clock, rest });
   /** Returns the time of the longest step. */
   const finish = (): number => {
     let longestMs = 0;
@@ -57,6 +57,17 @@ test.each<[Settings, number]>([
   thinOut(bench, 2000, 1900, 0.4);
   compaction.step();
   expect(stats.get(Counter.defragPercent)).toBe(percent);
+});
+
+test('a shard that is hardly fragmented does not slow down one that is badly so', () => {
+  const rest = { fromMs: 0, tookMs: 0 };
+  const [mild, urgent] = [open({ defragThresholdUpper: 1000 }, rest), open({}, rest)];
+  thinOut(mild.bench, 2000, 1900, 0.2);
+  thinOut(urgent.bench, 2000, 1900, 0.7);
+  mild.compaction.step();
+  urgent.compaction.step();
+  expect(mild.compaction.restMs).toBeGreaterThan(40);
+  expect(urgent.compaction.restMs).toBeCloseTo(4 * mild.workedMs());
 });
 
 test('a pass ends when compaction is turned off, and begins again when that is turned on', () => {
