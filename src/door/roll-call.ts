@@ -22,7 +22,7 @@ const ticksMax = 2;
 
 /** What a door knows of sockets that it has not read. With Node's sockets that is nothing. */
 export interface DoorSockets {
-  readonly wire?: { readonly hasNewSocket: boolean; readAllNext(): void } | undefined;
+  readonly wire?: { readonly hasNewSocket: boolean; readonly hasReadAll: boolean; readAllNext(): void } | undefined;
   /** The connections that no door has yet. `gather` resolves when those of this moment have arrived. Undefined in the main thread. */
   readonly arrivals?: { arePending(): boolean; gather(): Promise<void> } | undefined;
 }
@@ -50,7 +50,7 @@ export class RollCall {
   #gatheringFor: Call | undefined;
   /** The clients whose SUBSCRIBE waits for another node, oldest first, each with the last call that need not wait for it. */
   readonly #forwarded = new Map<Session, { readonly behind: number; ticks: number }>();
-  /** The newest call that the last turn has seen, the last one after which the sockets were read, and the last one that has been answered. */
+  /** The newest call for which the sockets are being read, the last one after which the sockets were read, and the last one that has been answered. */
   #seen = 0;
   #read = 0;
   #answered = 0;
@@ -88,18 +88,20 @@ export class RollCall {
   /** Answers the calls of others and makes this door's own, in each turn. Returns true if another turn has to follow once the sockets are read. */
   look(): boolean {
     if (this.#others.length === 0 && this.#forwarded.size === 0 && this.#call === undefined && !this.#isCallWanted()) return false;
-    this.#read = this.#seen;
+    const { wire } = this.#sockets;
+    if (wire?.hasReadAll !== false) this.#read = this.#seen;
     const isRetrying = this.#forwarded.size > 0 && this.#dropConfirmed();
     const oldest = this.#forwarded.size === 0 ? undefined : this.#forwarded.values().next().value;
     this.#answer(oldest?.behind ?? this.#read);
     const number = this.#call?.number;
-    const isHeldHere = number !== undefined && oldest !== undefined && distance(oldest.behind, number) < 0;
+    const isHeldHere = number !== undefined && distance(oldest?.behind ?? this.#read, number) < 0;
     if (number !== undefined && !isHeldHere && !this.#others.some(this.#isMissing)) this.#end(this.#call!);
     else if (number === undefined && this.#call !== undefined && this.#call.ticks >= ticksMax) this.#end(this.#call);
     if (this.#call === undefined && this.#isCallWanted()) this.#begin();
     if (this.#call !== undefined && this.#call.number === undefined && this.#call !== this.#gatheringFor) this.#callDoors(this.#call);
+    if (this.#seen !== this.#read) return true;
     this.#seen = this.#calls.newest;
-    if (this.#seen !== this.#read) this.#sockets.wire?.readAllNext();
+    if (this.#seen !== this.#read) wire?.readAllNext();
     return this.#seen !== this.#read || isRetrying;
   }
 

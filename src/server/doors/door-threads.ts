@@ -146,6 +146,8 @@ export class DoorThreads implements AllDoors, SocketTakers {
   /** Moves those clients that a door holds and that are ready (threads/movers.ts). */
   moveReady(from: DoorLink, to: DoorLink): MoveOutcome {
     const { control: { locks, sequence }, links } = this.#parts.host.pool;
+    // The logs are not read again until the moves are noted, since the new door may already have logged that a client has gone.
+    this.delegation?.readLogs();
     const { port1, port2 } = new MessageChannel();
     const locked = [...links.keys()].filter((shard) => locks.tryLock(shard));
     const isStill = locked.length === links.length && to.now('isDrained', []) === true;
@@ -155,10 +157,9 @@ export class DoorThreads implements AllDoors, SocketTakers {
       locks.unlock(shard);
       if (sequence.first(shard) >= 0) locks.owners.call(shard);
     }
-    this.delegation?.readLogs();
-    from.takeNames();
     this.movedCount += positions.length;
     for (const position of positions) this.#clients.noteMoved(position, to);
+    from.takeNames();
     return outcome;
   }
 

@@ -17,6 +17,8 @@ export class ReadDelay {
   readCount = 0;
   readonly #sendMarker: () => void;
   #isMarkerQueued = false;
+  /** The markers that have yet to come through for `awaitMarker`. */
+  #awaitedCount = 0;
   #sentAtMs = -Infinity;
   /** The waits of the last two markers. Only the shorter counts, since a single stall says nothing about the requests that come after it. */
   #lastMs = 0;
@@ -31,10 +33,20 @@ export class ReadDelay {
     return Math.min(this.#isMarkerQueued ? this.#sentAtMs : Infinity, this.readAtMs - Math.min(this.#lastMs, this.#formerMs));
   }
 
+  get isMarkerAwaited(): boolean {
+    return this.#awaitedCount > 0;
+  }
+
+  /** Has a marker sent behind all that is in the kernel's queue now. One that is there already does not count. */
+  awaitMarker(): void {
+    this.#awaitedCount = this.#isMarkerQueued ? 2 : 1;
+  }
+
   /** Markers follow each other until one finds no backlog, so the thread never sleeps with an old figure. */
   endTurn(clock: { now(): number }): void {
     if (this.#isMarkerQueued) return;
-    this.#isMarkerQueued = this.#lastMs > 0 || (this.readCount >= readCountMin && this.readAtMs - this.#sentAtMs >= pauseMs);
+    const mayHaveBacklog = this.#lastMs > 0 || (this.readCount >= readCountMin && this.readAtMs - this.#sentAtMs >= pauseMs);
+    this.#isMarkerQueued = mayHaveBacklog || this.isMarkerAwaited;
     this.readCount = 0;
     if (!this.#isMarkerQueued) return;
     this.#sentAtMs = clock.now();
@@ -45,6 +57,7 @@ export class ReadDelay {
     if (!this.#isMarkerQueued) return;
     const waitedMs = this.readAtMs - this.#sentAtMs;
     this.#isMarkerQueued = false;
+    if (this.isMarkerAwaited) this.#awaitedCount--;
     this.#formerMs = this.#lastMs;
     this.#lastMs = this.readCount >= readCountMin && waitedMs >= backlogMsMin ? waitedMs : 0;
   }

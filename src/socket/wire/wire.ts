@@ -107,8 +107,7 @@ export class Wire implements ConnectionWire {
 
   /** Takes over a socket, which does not read yet. */
   adopt(socket: number, addresses: Addresses): WireConnection {
-    this.readAllNext();
-    this.#firstReadTurn = this.#fullTurn;
+    this.#firstReadTurn = this.#fullTurn = this.turnCount + 1;
     const position = this.#freePositions.pop() ?? this.#connections.length;
     return (this.#connections[position] = new WireConnection(this, position, socket, addresses));
   }
@@ -143,9 +142,15 @@ export class Wire implements ConnectionWire {
     return this.#isHandingOut ? this.#delay.arrivalMs : undefined;
   }
 
-  /** Has the next turn read all sockets that are readable by then, even if Node's loop has work. */
+  /** Has all sockets read that are readable now, even if Node's loop has work. That takes several turns if they are many. */
   readAllNext(): void {
     this.#fullTurn = this.turnCount + 1;
+    this.#delay.awaitMarker();
+  }
+
+  /** Whether the sockets of the last `readAllNext` have been read. */
+  get hasReadAll(): boolean {
+    return !this.#delay.isMarkerAwaited;
   }
 
   /** Gives all back to the system but the bell, which other threads may still ring. There must be no connection left. */

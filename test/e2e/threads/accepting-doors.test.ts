@@ -1,4 +1,5 @@
 /** Doors that accept for themselves, which a switch has them do at any rate of connections. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { linuxFfi } from '../../../src/base/ffi.ts';
 import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
@@ -72,6 +73,17 @@ describe.runIf(linuxFfi() !== undefined).each(['auto', 'epoll'])('with socket-dr
     })).toBe(1);
   });
 
+  test('clients that leave while they move are counted off at their new door', async () => {
+    await delegated(async () => {
+      for (let round = 0; round < 20; round++) {
+        const clients = await Promise.all(Array.from({ length: 20 }, () => connect(server)));
+        await Promise.all(clients.map((client) => client.call('PING')));
+        await Promise.all([admin.call('DEBUG', 'THREADS', 2, 2), ...clients.map((client, i) => delay(i / 2).then(() => client.close()))]);
+      }
+    });
+    expect(String(await admin.call('INFO', 'threads')).match(/(?<=clients=)-?\d+/g)!.toSorted()).toEqual(['0', '0', '1']);
+  });
+
   test('maxclients is exact', async () => {
     expect(await delegated(async () => {
       const clients = await Promise.all(Array.from({ length: 310 }, () => connect(server)));
@@ -84,5 +96,30 @@ describe.runIf(linuxFfi() !== undefined).each(['auto', 'epoll'])('with socket-dr
   test('a PUBLISH does not overtake a SUBSCRIBE that is the first bytes of a connection, whoever accepts', async () => {
     expect(await missedMessages()).toBeLessThanOrEqual(1);
     await delegated(async () => expect(await missedMessages()).toBeLessThanOrEqual(1));
+  });
+
+  test('nor one that waits behind more sockets than a door reads in a turn', async () => {
+    // With a limit the main thread accepts, and gives the connections to the two doors in turn.
+    await admin.call('CONFIG', 'SET', 'maxclients', 900, 'connections-per-second-per-address', 100_000, 'io-threads-always-active', 'yes');
+    const clients: RespClient[] = [];
+    for (let i = 0; i < 800; i++) clients.push(await connect(server));
+    await Promise.all(clients.map((client) => client.call('PING')));
+    const [listener, ...crowd] = clients.filter((_, i) => i % 2 === 0);
+    let missedCount = 0;
+    for (let round = 0; round < 5; round++) {
+      process.kill(server.pid, 'SIGSTOP');
+      const replies = [...crowd.map((client) => client.call('PING')), listener!.call('SUBSCRIBE', `late${round}`)];
+      const published = clients[1]!.call('PUBLISH', `late${round}`, 'done');
+      const startMs = performance.now();
+      process.kill(server.pid, 'SIGCONT');
+      const count = await published;
+      const waitedMs = performance.now() - startMs;
+      await Promise.all(replies);
+      // A roll call may give up on a door after 100 ms, and the next one may not wait for it.
+      if (waitedMs >= 90) break;
+      if (count === 0) missedCount++;
+    }
+    for (const client of clients) client.close();
+    expect(missedCount).toBe(0);
   });
 });
