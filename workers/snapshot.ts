@@ -4,8 +4,9 @@ import { Clock } from '../src/base/clock.ts';
 import { nameThread } from '../src/base/thread-name.ts';
 import { checksumOfFile } from '../src/persistence/checksums.ts';
 import { ChunkReading, type ReadOutcome } from '../src/persistence/chunk-reading.ts';
-import { addIncrement, adoptBase, type LogPlace, type NextParts } from '../src/persistence/compaction.ts';
+import { addIncrement, adoptBase, type LogPlace, type NextParts, type WrittenBase } from '../src/persistence/compaction.ts';
 import { type Failure, failureOf, readableError } from '../src/persistence/file-error.ts';
+import { runJob, sideBySide } from '../src/persistence/file-job.ts';
 import { diskFiles } from '../src/persistence/files.ts';
 import type { DumpPlan } from '../src/persistence/load-dump.ts';
 import { runSnapshotThread, type SnapshotResult, type SnapshotTask } from '../src/persistence/snapshot/snapshot-thread.ts';
@@ -32,14 +33,14 @@ export default async function run(task: SnapshotTask): Promise<SnapshotResult> {
 /** Does nothing, so that its answer comes once the thread has started. */
 export function prepare(): void {}
 
-export async function beginCompaction({ place, isRdb }: { readonly place: LogPlace; readonly isRdb: boolean }): Promise<NextParts> {
-  return await readably(() => addIncrement(diskFiles, place, isRdb));
+export async function beginCompaction({ places, sequences, isRdb }: {
+  readonly places: readonly LogPlace[]; readonly sequences: readonly number[]; readonly isRdb: boolean;
+}): Promise<NextParts[]> {
+  return await readably(() => runJob(sideBySide(places.map((place) => addIncrement(diskFiles, place, isRdb, sequences[place.shard])))));
 }
 
-export async function endCompaction({ place, parts, foldedId }: {
-  readonly place: LogPlace; readonly parts: NextParts; readonly foldedId: number;
-}): Promise<void> {
-  await readably(() => adoptBase(diskFiles, place, parts, foldedId));
+export async function endCompaction({ bases }: { readonly bases: readonly WrittenBase[] }): Promise<void> {
+  await readably(() => runJob(sideBySide(bases.map(({ place, parts, foldedId }) => adoptBase(diskFiles, place, parts, foldedId)))));
 }
 
 export async function checksum({ path }: { readonly path: string }): Promise<string> {

@@ -15,12 +15,13 @@
  */
 import { selectCommand } from '../effects/effect-writer.ts';
 import type { BatchSurvey } from './batch-survey.ts';
+import { type FileJob, sideBySide, withSyncedFile } from './file-job.ts';
 import type { Files } from './files.ts';
 import { dropTornEnd, keepAside } from './log-end.ts';
 import { type LogPosition, MarkStream } from './mark-stream.ts';
 import { PersistenceError } from './persistence-error.ts';
 import type { OwnPlan } from './recovery-plan.ts';
-import { chunksOf, sizeOfFile, withFile } from './with-file.ts';
+import { chunksOf, sizeOfFile } from './with-file.ts';
 import { writeFully } from './write-fully.ts';
 
 /** What was done to the logs. Plain data. */
@@ -48,13 +49,19 @@ interface Tail extends LogPosition {
   readonly weight: number;
 }
 
+/** What has to be done to the logs, in rounds of which each is synced before the next. Plain data. */
+export interface CutPlan extends Pick<BatchCut, 'shortPaths'> {
+  readonly tails: readonly (readonly Tail[])[];
+  readonly declaredWhole: readonly (readonly BatchSurvey[])[];
+}
+
 /** Far more writes than wait for their replies at any moment. A MULTI block counts as one. */
 export const droppedWritesMax = 1_000_000;
 /** A part of a batch counts as so many writes at most, since one script may have made them all. */
 const partWeightMax = 1000;
 
 /** Returns undefined if all batches are whole. `surveys` are those of all logs. Throws PersistenceError. */
-export function cutIncomplete(files: Files, plan: OwnPlan, surveys: readonly BatchSurvey[]): BatchCut | undefined {
+export function planCut(files: Files, plan: OwnPlan, surveys: readonly BatchSurvey[]): CutPlan | undefined {
   const byLog = surveys.toSorted((a, b) => a.log - b.log);
   const lacking = (named: Float64Array): BatchSurvey[] => byLog.filter(({ log, wholeId }) => named[log]! > wholeId);
   const [first] = byLog.flatMap((survey) => firstIncomplete(files, plan, survey, lacking) ?? []).toSorted((a, b) => a.id - b.id);
@@ -62,7 +69,7 @@ export function cutIncomplete(files: Files, plan: OwnPlan, surveys: readonly Bat
   const shortPaths = first.short.map(({ log }) => plan.logs[log]!.paths.at(-1)!);
   const tails = byLog.flatMap((survey) => tailFrom(files, plan, survey, first.id) ?? []);
   if (tails.reduce((sum, { weight }) => sum + weight, 0) <= droppedWritesMax) {
-    return { shortPaths, dropped: tails.toSorted((a, b) => b.id - a.id).map((tail) => drop(files, plan, tail)) };
+    return { shortPaths, tails: [tails.filter(({ id }) => id !== first.id), tails.filter(({ id }) => id === first.id)], declaredWhole: [] };
   }
   if (plan.loadIncomplete !== true) {
     throw new PersistenceError(
@@ -71,11 +78,18 @@ export function cutIncomplete(files: Files, plan: OwnPlan, surveys: readonly Bat
   }
   // As with the cuts, the logs that show the first incomplete batch come last.
   const others = new Set(byLog.flatMap(({ named }) => lacking(named)).filter((survey) => !first.short.includes(survey)));
-  for (const survey of [...others, ...first.short]) declareWhole(files, plan, survey, highestKnownId(plan, surveys) + 1);
-  return { shortPaths, dropped: [] };
+  return { shortPaths, tails: [], declaredWhole: [[...others], first.short] };
 }
 
-/** Returns an id that is at least that of any batch in the logs or their bases, before or after `cutIncomplete`. */
+export function* makeCut(files: Files, plan: OwnPlan, surveys: readonly BatchSurvey[], cut: CutPlan): FileJob<BatchCut> {
+  const dropped: DroppedTail[] = [];
+  for (const round of cut.tails) dropped.push(...yield* sideBySide(round.map((tail) => drop(files, plan, tail))));
+  const id = highestKnownId(plan, surveys) + 1;
+  for (const round of cut.declaredWhole) yield* sideBySide(round.map((survey) => declareWhole(files, plan, survey, id)));
+  return { shortPaths: cut.shortPaths, dropped };
+}
+
+/** Returns an id that is at least that of any batch in the logs or their bases, before or after `makeCut`. */
 export function highestBatchId(plan: OwnPlan, surveys: readonly BatchSurvey[], cut: BatchCut | undefined): number {
   return highestKnownId(plan, surveys) + (cut === undefined ? 0 : 1);
 }
@@ -124,15 +138,12 @@ function tailFrom(files: Files, plan: OwnPlan, { log, highestId, landmarks }: Ba
 }
 
 /** Cuts a tail off its log, from the last file backwards, so that no crash leaves a gap. */
-function drop(files: Files, plan: OwnPlan, tail: Tail): DroppedTail {
+function* drop(files: Files, plan: OwnPlan, tail: Tail): FileJob<DroppedTail> {
   const { offset, writeCount } = tail;
   const paths = plan.logs[tail.log]!.paths.slice(tail.fileIndex);
-  const keptIn = writeCount === 0 ? undefined : keepAside(files, plan.root, `shard-${tail.log}.aof`, piecesOf(files, paths, tail));
+  const keptIn = writeCount === 0 ? undefined : yield* keepAside(files, plan.root, `shard-${tail.log}.aof`, piecesOf(files, paths, tail));
   for (const [i, path] of [...paths.entries()].toReversed()) {
-    withFile(files, path, 'write', (file) => {
-      files.truncate(file, i === 0 ? offset : 0);
-      files.sync(file);
-    });
+    yield* withSyncedFile(files, path, 'write', (file) => files.truncate(file, i === 0 ? offset : 0));
   }
   return { path: paths[0]!, offset, writeCount, keptIn };
 }
@@ -144,11 +155,10 @@ function* piecesOf(files: Files, paths: readonly string[], { offset, db }: Tail)
 }
 
 /** Ends a log with an empty batch of its own, so that no later start misses the parts before `id`. */
-function declareWhole(files: Files, plan: OwnPlan, { log, endOffset }: BatchSurvey, id: number): void {
+function* declareWhole(files: Files, plan: OwnPlan, { log, endOffset }: BatchSurvey, id: number): FileJob {
   const path = plan.logs[log]!.paths.at(-1)!;
-  if (sizeOfFile(files, path) > endOffset) dropTornEnd(files, plan.root, { path, offset: endOffset });
-  withFile(files, path, 'write', (file) => {
+  if (sizeOfFile(files, path) > endOffset) yield* dropTornEnd(files, plan.root, { path, offset: endOffset });
+  yield* withSyncedFile(files, path, 'write', (file) => {
     writeFully(files, file, Buffer.from(`#B:${id}:${(1n << BigInt(log)).toString(16)}\r\n#E\r\n`), endOffset);
-    files.sync(file);
   });
 }

@@ -9,9 +9,10 @@
  * manifest names; the next compaction removes them.
  */
 import { checksumOfFile } from './checksums.ts';
+import { type FileJob, sideBySide, syncingDirectory, withSyncedFile } from './file-job.ts';
 import type { Files } from './files.ts';
 import { shardDirectory } from './layout.ts';
-import { baseName, incrementName, type Manifest, type ManifestFile, readManifest, writeManifest } from './manifest.ts';
+import { baseName, incrementName, type Manifest, type ManifestFile, readManifest, writingManifest } from './manifest.ts';
 import { PersistenceError } from './persistence-error.ts';
 import { sizeOfFile } from './with-file.ts';
 
@@ -30,26 +31,42 @@ export interface NextParts {
   readonly basePath: string;
 }
 
-export function addIncrement(files: Files, place: LogPlace, isRdb: boolean): NextParts {
+/** A base that is written, and neither synced nor in force yet. */
+export interface WrittenBase {
+  readonly place: LogPlace;
+  readonly parts: NextParts;
+  readonly foldedId: number;
+}
+
+/**
+ * The shard writes to the increment `currentSequence`. A later one, left by a compaction that was given up, is used now: a start would take an
+ * empty increment between two linked ones for lost writes (increment-link.ts).
+ */
+export function* addIncrement(files: Files, place: LogPlace, isRdb: boolean, currentSequence = Infinity): FileJob<NextParts> {
   const { appendFilename } = place;
   const directory = directoryOf(place);
-  const manifest = manifestOf(files, place);
+  const manifest = yield* manifestOf(files, place);
   removeStrays(files, directory, appendFilename, manifest);
-  const sequence = manifest.increments.at(-1)!.sequence + 1;
-  const increment = { name: incrementName(appendFilename, sequence), sequence };
-  const file = files.open(`${directory}/${increment.name}`, 'create');
-  files.close(file);
-  files.syncDirectory(directory);
-  writeManifest(files, directory, appendFilename, { ...manifest, history: [], increments: [...manifest.increments, increment] });
+  const increments = [...manifest.increments];
+  let increment = increments.at(-1)!;
+  if (increment.sequence <= currentSequence) {
+    const sequence = increment.sequence + 1;
+    increment = { name: incrementName(appendFilename, sequence), sequence };
+    increments.push(increment);
+    files.close(files.open(`${directory}/${increment.name}`, 'create'));
+    yield* syncingDirectory(directory);
+  }
+  yield* writingManifest(files, directory, appendFilename, { ...manifest, history: [], increments });
   const baseSequence = (manifest.base?.sequence ?? 0) + 1;
   const base = { name: baseName(appendFilename, baseSequence, isRdb), sequence: baseSequence };
   return { increment, base, basePath: `${directory}/${base.name}` };
 }
 
-/** Puts the new base into force. It holds what all increments before `increment` left, and with it all transactions up to `foldedId`. */
-export function adoptBase(files: Files, place: LogPlace, { base, increment }: NextParts, foldedId: number): void {
+/** Syncs the new base and puts it into force. It holds what all increments before `increment` left, and so all transactions up to `foldedId`. */
+export function* adoptBase(files: Files, place: LogPlace, { base, increment }: NextParts, foldedId: number): FileJob {
   const directory = directoryOf(place);
-  const manifest = manifestOf(files, place);
+  const manifest = yield* manifestOf(files, place);
+  yield* sideBySide([withSyncedFile(files, `${directory}/${base.name}`, 'write'), syncingDirectory(directory)]);
   const increments = manifest.increments.filter(({ sequence }) => sequence >= increment.sequence);
   const superseded = manifest.increments.filter(({ sequence }) => sequence < increment.sequence);
   const history = manifest.base === undefined ? superseded : [manifest.base, ...superseded];
@@ -57,17 +74,17 @@ export function adoptBase(files: Files, place: LogPlace, { base, increment }: Ne
   const replacedBytes = superseded.reduce((sum, file) => sum + sizeOf(file), manifest.replacedBytes ?? 0);
   const checksum = checksumOfFile(files, `${directory}/${base.name}`);
   const next = { base: { ...base, checksum }, increments, foldedId, baseBytes: sizeOf(base), replacedBytes };
-  writeManifest(files, directory, place.appendFilename, { ...next, history });
+  yield* writingManifest(files, directory, place.appendFilename, { ...next, history });
   for (const { name } of history) files.remove(`${directory}/${name}`);
-  writeManifest(files, directory, place.appendFilename, { ...next, history: [] });
+  yield* writingManifest(files, directory, place.appendFilename, { ...next, history: [] });
 }
 
 function directoryOf({ root, generation, shard }: LogPlace): string {
   return shardDirectory(root, generation, shard);
 }
 
-function manifestOf(files: Files, place: LogPlace): Manifest {
-  const manifest = readManifest(files, directoryOf(place), place.appendFilename);
+function* manifestOf(files: Files, place: LogPlace): FileJob<Manifest> {
+  const manifest = yield* readManifest(files, directoryOf(place), place.appendFilename);
   if (manifest === undefined || manifest.increments.length === 0) throw new PersistenceError(`The manifest in ${directoryOf(place)} has gone`);
   return manifest;
 }

@@ -9,19 +9,20 @@
  *   of one                                      is not                           an orphan: the rest of a torn end
  */
 import { linkLine } from '../effects/checksum-line.ts';
+import type { FileJob } from './file-job.ts';
 import type { Files } from './files.ts';
 import { checkIncrement, searchLines } from './increment-check.ts';
 import { writeAgainAndSync } from './log-end.ts';
-import { chunksOf, sizeOfFile, withFile } from './with-file.ts';
+import { chunksOf, sizeOfFile } from './with-file.ts';
 
 /** Returns false if `newPath` is an orphan. Otherwise all of `oldPath` is on the disk afterwards. Throws DamageError. */
-export function secureLink(files: Files, oldPath: string, newPath: string): boolean {
+export function* secureLink(files: Files, oldPath: string, newPath: string): FileJob<boolean> {
   const isLinked = lineAt(files, newPath, 0).every((byte, i) => byte === linkLine[i] || byte === 0);
   if (!isLinked || syncedOffsets(files, newPath).some((offset) => offset >= 0)) return true;
   const lastLine = lineAt(files, oldPath, Math.max(0, sizeOfFile(files, oldPath) - linkLine.length));
   if (!lastLine.equals(linkLine) || checkIncrement(files, oldPath, true) !== undefined) return false;
   const syncedOffset = syncedOffsets(files, oldPath).reduce((most, offset) => Math.max(most, offset), 0);
-  withFile(files, oldPath, 'write', (file) => writeAgainAndSync(files, oldPath, file, syncedOffset));
+  yield* writeAgainAndSync(files, oldPath, syncedOffset);
   return true;
 }
 

@@ -1,7 +1,8 @@
 /**
  * The layout file `tessera.layout` in appenddirname says which files are the data:
  *
- *   format 3                  the logs of 2 have no checksums, and those of 1 no batches either (batch-cut.ts)
+ *   format 4                  the logs of 3 have no commands on two keys and no links (increment-link.ts), those of 2 no checksums
+ *                             either, and those of 1 no batches (batch-cut.ts)
  *   generation 3              directory gen-3 holds the data; 0: none does yet
  *   shards 2                  gen-3/shard-0 and gen-3/shard-1, each a multi-part append-only file
  *   preparing 4               gen-4 is being written and does not count: removed at the next start
@@ -30,11 +31,13 @@ export interface Layout {
 }
 
 /** The format that this release writes. */
+const currentFormat = 4;
+/** The first format with checksums. */
 export const checksumFormat = 3;
-export const emptyLayout: Layout = { format: checksumFormat, generation: 0, shardCount: 0, preparing: 0, obsolete: [] };
+export const emptyLayout: Layout = { format: currentFormat, generation: 0, shardCount: 0, preparing: 0, obsolete: [] };
 
 const layoutName = 'tessera.layout';
-const readableFormats = [1, 2, checksumFormat];
+const readableFormats = [1, 2, checksumFormat, currentFormat];
 
 export function generationDirectory(root: string, generation: number): string {
   return `${root}/gen-${generation}`;
@@ -55,10 +58,10 @@ export function writeLayout(files: Files, root: string, layout: Layout): void {
   replaceTextFile(files, `${root}/${layoutName}`, `${root}/temp-${layoutName}`, formatLayout(layout));
 }
 
-/** Notes that the logs end with checksums, and keeps releases away that would append to them without. */
+/** Notes that the logs end with checksums, and keeps releases away that would misread what is appended from now on. */
 export function raiseFormat(files: Files, root: string): void {
   const layout = readLayout(files, root)!;
-  if (layout.format < checksumFormat) writeLayout(files, root, { ...layout, format: checksumFormat });
+  if (layout.format < currentFormat) writeLayout(files, root, { ...layout, format: currentFormat });
 }
 
 export function formatLayout(layout: Layout): string {
@@ -81,7 +84,7 @@ export function parseLayout(text: string, path: string): Layout {
   // The format comes first, since only versions that know a format know its lines.
   const found = /^format (\d+)\s*$/.exec(lines[0]!)?.[1];
   if (found !== undefined && !readableFormats.includes(Number(found))) {
-    throw new PersistenceError(`${path} has format ${found}, and this version reads formats 1 to ${checksumFormat}: start the version that wrote it, or a newer one`);
+    throw new PersistenceError(`${path} has format ${found}, and this version reads formats 1 to ${currentFormat}: start the version that wrote it, or a newer one`);
   }
   for (const line of lines) {
     const [key, value] = splitOnce(line);
@@ -90,7 +93,7 @@ export function parseLayout(text: string, path: string): Layout {
     else if (Object.hasOwn(numbers, key) && /^\d+\s*$/.test(value)) numbers[key as keyof typeof numbers] = Number(value);
     else throw new DamageError(`Bad layout file ${path}: "${line}"`);
   }
-  if (!readableFormats.includes(numbers.format)) throw new DamageError(`Bad layout file ${path}: it does not begin with "format ${checksumFormat}"`);
+  if (!readableFormats.includes(numbers.format)) throw new DamageError(`Bad layout file ${path}: it does not begin with "format ${currentFormat}"`);
   return { format: numbers.format, generation: numbers.generation, shardCount: numbers.shards, preparing: numbers.preparing, obsolete };
 }
 

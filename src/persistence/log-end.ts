@@ -3,9 +3,10 @@ import { basename, dirname } from 'node:path';
 import { ChecksumLine } from '../effects/checksum-line.ts';
 import { crcOfRange } from './checksums.ts';
 import { errnoOf } from './errno-of.ts';
+import { type FileJob, succeeds, syncingDirectory, withSyncedFile } from './file-job.ts';
 import type { Files } from './files.ts';
-import { ifThereIsRoom } from './full-disk.ts';
-import { chunksOf, withFile } from './with-file.ts';
+import { fullDiskErrno } from './full-disk.ts';
+import { chunksOf, sizeOfFile } from './with-file.ts';
 import { writeFully } from './write-fully.ts';
 
 /** What the checksum lines of a log's last file say. Plain data. */
@@ -17,34 +18,31 @@ export interface CheckedEnd {
 }
 
 /** Copies `pieces` into the file `name` in `dropped/`. Returns its path, or undefined if the disk does not take it. */
-export function keepAside(files: Files, root: string, name: string, pieces: Iterable<{ bytes: Uint8Array }>): string | undefined {
-  const directory = `${root}/dropped`;
-  const target = `${directory}/${name}`;
-  const errno = errnoOf(() => {
-    files.makeDirectory(directory);
-    withFile(files, target, 'create', (file) => {
-      let position = 0;
-      for (const { bytes } of pieces) {
-        writeFully(files, file, bytes, position);
-        position += bytes.length;
-      }
-      files.sync(file);
-    });
-    files.syncDirectory(directory);
-    files.syncDirectory(root);
-  });
-  if (errno === 0) return target;
+export function* keepAside(files: Files, root: string, name: string, pieces: Iterable<{ bytes: Uint8Array }>): FileJob<string | undefined> {
+  const target = `${root}/dropped/${name}`;
+  if (yield* succeeds(writePieces(files, target, pieces))) return target;
   errnoOf(() => files.remove(target));
   return undefined;
 }
 
-/** Cuts a torn end off. Returns where it is kept, as `keepAside` does. */
-export function dropTornEnd(files: Files, root: string, { path, offset }: { path: string; offset: number }): string | undefined {
-  const keptIn = keepAside(files, root, `${basename(dirname(path))}.${basename(path)}.from-${offset}`, chunksOf(files, path, offset));
-  withFile(files, path, 'write', (file) => {
-    files.truncate(file, offset);
-    files.sync(file);
+function* writePieces(files: Files, path: string, pieces: Iterable<{ bytes: Uint8Array }>): FileJob {
+  const directory = dirname(path);
+  files.makeDirectory(directory);
+  yield* withSyncedFile(files, path, 'create', (file) => {
+    let position = 0;
+    for (const { bytes } of pieces) {
+      writeFully(files, file, bytes, position);
+      position += bytes.length;
+    }
   });
+  yield* syncingDirectory(directory);
+  yield* syncingDirectory(dirname(directory));
+}
+
+/** Cuts a torn end off. Returns where it is kept, as `keepAside` does. */
+export function* dropTornEnd(files: Files, root: string, { path, offset }: { path: string; offset: number }): FileJob<string | undefined> {
+  const keptIn = yield* keepAside(files, root, `${basename(dirname(path))}.${basename(path)}.from-${offset}`, chunksOf(files, path, offset));
+  yield* withSyncedFile(files, path, 'write', (file) => files.truncate(file, offset));
   return keptIn;
 }
 
@@ -53,31 +51,55 @@ export function dropTornEnd(files: Files, root: string, { path, offset }: { path
  * sync, after which pages are readable in the cache and never written. So what is not known to be synced is written again first.
  * Returns false if there was no room.
  */
-export function secureEnd(files: Files, path: string, { checkedOffset, syncedOffset }: CheckedEnd): boolean {
-  return withFile(files, path, 'write', (file) => {
-    const end = files.sizeBytes(file);
-    const isRewritten = writeAgainAndSync(files, path, file, syncedOffset);
-    if (syncedOffset === end || !isRewritten) return isRewritten;
-    return ifThereIsRoom(() => appendSyncedLine(files, file, end - checkedOffset, crcOfRange(files, path, checkedOffset, end)));
-  });
+export function* secureEnd(files: Files, path: string, { checkedOffset, syncedOffset }: CheckedEnd): FileJob<boolean> {
+  const end = sizeOfFile(files, path);
+  const isRewritten = yield* writeAgainAndSync(files, path, syncedOffset);
+  if (syncedOffset === end || !isRewritten) return isRewritten;
+  return yield* succeeds(endWithSyncedLine(files, path, checkedOffset, end), isDiskFull);
 }
 
 /** Returns false if there was no room for the writes. */
-export function writeAgainAndSync(files: Files, path: string, file: number, from: number): boolean {
-  const isRewritten = ifThereIsRoom(() => {
-    for (const { offset, bytes } of chunksOf(files, path, from)) writeFully(files, file, bytes, offset);
-  });
-  files.sync(file);
-  return isRewritten;
+export function* writeAgainAndSync(files: Files, path: string, from: number): FileJob<boolean> {
+  const file = files.open(path, 'write');
+  try {
+    const isRewritten = yield* succeeds(writeAgain(files, path, file, from), isDiskFull);
+    yield { syncFile: file };
+    return isRewritten;
+  } finally {
+    files.close(file);
+  }
+}
+
+function* writeAgain(files: Files, path: string, file: number, from: number): FileJob {
+  for (const { offset, bytes } of chunksOf(files, path, from)) {
+    writeFully(files, file, bytes, offset);
+    yield 'pause';
+  }
+}
+
+function* endWithSyncedLine(files: Files, path: string, checkedOffset: number, end: number): FileJob {
+  const file = files.open(path, 'write');
+  try {
+    appendSyncedLine(files, file, end - checkedOffset, crcOfRange(files, path, checkedOffset, end));
+    yield { syncFile: file };
+  } catch (error) {
+    files.truncate(file, end);
+    throw error;
+  } finally {
+    files.close(file);
+  }
+}
+
+function isDiskFull(error: unknown): boolean {
+  return fullDiskErrno(error) !== undefined;
 }
 
 /** Appends a checksum line that says that all before it is synced. Throws what the file system throws, and leaves no part of the line then. */
-export function appendSyncedLine(files: Files, file: number, sectionBytes = 0, crc = 0, syncs = true): void {
+export function appendSyncedLine(files: Files, file: number, sectionBytes = 0, crc = 0): void {
   const line = Object.assign(new ChecksumLine(), { sectionBytes, crc: crc | 0, unsyncedBytes: 0 });
   const end = files.sizeBytes(file);
   try {
     writeFully(files, file, line.bytes.subarray(line.print()), end);
-    if (syncs) files.sync(file);
   } catch (error) {
     files.truncate(file, end);
     throw error;

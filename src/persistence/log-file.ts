@@ -117,7 +117,7 @@ export class LogFile {
   /** Has the file say that all of it is synced, if that is so. A start then takes no damage in it for a torn end. Nothing is written afterwards. */
   markSynced(onEnd: () => void): void {
     if (this.#file === noFile || this.#fileEnd === 0 || this.isBehind || this.isUnsynced || !this.log.endsWithChecksum) return;
-    if (errnoOf(() => appendSyncedLine(this.#files, this.#file, 0, 0, false)) === 0) this.#syncOpenFiles(onEnd);
+    if (errnoOf(() => appendSyncedLine(this.#files, this.#file)) === 0) this.#syncOpenFiles(onEnd);
   }
 
   close(): void {

@@ -13,9 +13,10 @@
 import { quoteIfNeeded, splitWords } from '../base/words.ts';
 import { refuseDamagedText, withChecksum, withoutChecksum } from './checksums.ts';
 import { editedLines } from './edited-lines.ts';
+import { type FileJob, runBlocking } from './file-job.ts';
 import type { Files } from './files.ts';
 import { DamageError } from './persistence-error.ts';
-import { readTextFile, replaceTextFile } from './text-file.ts';
+import { readingTextFile, replacingTextFile } from './text-file.ts';
 
 export interface ManifestFile {
   readonly name: string;
@@ -39,16 +40,20 @@ export const incrementName = (appendFilename: string, sequence: number): string 
 export const manifestName = (appendFilename: string): string => `${appendFilename}.manifest`;
 
 /** The manifest in `directory`, or undefined if there is none. Throws PersistenceError on a bad one. */
-export function readManifest(files: Files, directory: string, appendFilename: string): Manifest | undefined {
+export function* readManifest(files: Files, directory: string, appendFilename: string): FileJob<Manifest | undefined> {
   const path = `${directory}/${manifestName(appendFilename)}`;
-  const text = readTextFile(files, path);
+  const text = yield* readingTextFile(files, path);
   return text === undefined ? undefined : parseManifest(text, path);
 }
 
 /** Replaces the manifest in `directory` atomically and durably. */
 export function writeManifest(files: Files, directory: string, appendFilename: string, manifest: Manifest): void {
+  runBlocking(files, writingManifest(files, directory, appendFilename, manifest));
+}
+
+export function* writingManifest(files: Files, directory: string, appendFilename: string, manifest: Manifest): FileJob {
   const name = manifestName(appendFilename);
-  replaceTextFile(files, `${directory}/${name}`, `${directory}/temp-${name}`, withChecksum(formatManifest(manifest)));
+  yield* replacingTextFile(files, `${directory}/${name}`, `${directory}/temp-${name}`, withChecksum(formatManifest(manifest)));
 }
 
 export function formatManifest(manifest: Manifest): string {

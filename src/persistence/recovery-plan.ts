@@ -11,6 +11,7 @@
  */
 import { basename, dirname } from 'node:path';
 import type { FileChecksum } from './checksums.ts';
+import { type FileJob, sideBySide } from './file-job.ts';
 import type { Files } from './files.ts';
 import { readableError } from './file-error.ts';
 import { folderAside, nextGeneration, removeLeftovers } from './generation.ts';
@@ -71,23 +72,23 @@ export type OwnPlan = Extract<RecoveryPlan, { kind: 'own' }> & {
 export type ForeignPlan = Extract<RecoveryPlan, { kind: 'foreign' }>;
 
 /** Clears up after an interrupted change of layout or of increments, then makes the plan. Throws PersistenceError. */
-export function planRecovery(files: Files, options: RecoveryOptions): RecoveryPlan {
+export function* planRecovery(files: Files, options: RecoveryOptions): FileJob<RecoveryPlan> {
   try {
-    return plan(files, options);
+    return yield* plan(files, options);
   } catch (error) {
     throw readableError(error);
   }
 }
 
-function plan(files: Files, options: RecoveryOptions): RecoveryPlan {
+function* plan(files: Files, options: RecoveryOptions): FileJob<RecoveryPlan> {
   const { root, appendFilename } = options;
   removeLeftovers(files, root);
   const layout = readLayout(files, root);
-  const manifest = readManifest(files, root, appendFilename);
+  const manifest = yield* readManifest(files, root, appendFilename);
   if (layout !== undefined && layout.generation > 0) {
     if (manifest !== undefined) refuseTwoLayouts(root, appendFilename);
     const hasChecksums = layout.format >= checksumFormat;
-    return { ...options, kind: 'own', generation: layout.generation, logs: ownLogs(files, options, layout), hasChecksums };
+    return { ...options, kind: 'own', generation: layout.generation, logs: yield* ownLogs(files, options, layout), hasChecksums };
   }
   const names = files.list(root) ?? [];
   if (layout === undefined && names.some((name) => /^gen-\d+$/.test(name))) {
@@ -108,8 +109,8 @@ function refuseTwoLayouts(root: string, appendFilename: string): never {
   );
 }
 
-function ownLogs(files: Files, options: RecoveryOptions, { generation, shardCount }: Layout): LogPlan[] {
-  const { root, appendFilename } = options;
+function* ownLogs(files: Files, options: RecoveryOptions, { generation, shardCount }: Layout): FileJob<LogPlan[]> {
+  const { root } = options;
   const present = files.list(generationDirectory(root, generation)) ?? [];
   const wanted = Array.from({ length: shardCount }, (_, shard) => `shard-${shard}`);
   const missing = wanted.filter((name) => !present.includes(name));
@@ -117,11 +118,13 @@ function ownLogs(files: Files, options: RecoveryOptions, { generation, shardCoun
   const place = `${generationDirectory(root, generation)} holds the logs of ${shardCount} ${shardCount === 1 ? 'shard' : 'shards'}, as tessera.layout says`;
   if (missing.length > 0) throw new DamageError(`${place}, but ${missing.join(' and ')} ${missing.length === 1 ? 'is' : 'are'} missing: bring the whole directory back`);
   if (surplus.length > 0) throw new PersistenceError(`${place}, but there is ${surplus.join(' and ')} too: bring back the tessera.layout that belongs to it`);
-  return wanted.map((_, shard) => {
-    const directory = shardDirectory(root, generation, shard);
-    const manifest = readManifest(files, directory, appendFilename) ?? refuseMissingManifest(files, directory, appendFilename);
-    return { ...logPlan(files, options, directory, manifest), checksums: checksumsOf(directory, appendFilename, manifest) };
-  });
+  return yield* sideBySide(wanted.map((_, shard) => ownLog(files, options, shardDirectory(root, generation, shard))));
+}
+
+function* ownLog(files: Files, options: RecoveryOptions, directory: string): FileJob<LogPlan> {
+  const { appendFilename } = options;
+  const manifest = (yield* readManifest(files, directory, appendFilename)) ?? refuseMissingManifest(files, directory, appendFilename);
+  return { ...yield* logPlan(files, options, directory, manifest), checksums: checksumsOf(directory, appendFilename, manifest) };
 }
 
 function refuseMissingManifest(files: Files, directory: string, appendFilename: string): never {
@@ -131,7 +134,7 @@ function refuseMissingManifest(files: Files, directory: string, appendFilename: 
     `${directory} holds ${other}, and appendfilename is ${appendFilename}: set it to ${other.slice(0, -manifestName('').length)}`);
 }
 
-function logPlan(files: Files, options: RecoveryOptions, directory: string, manifest: Manifest): Omit<LogPlan, 'checksums'> {
+function* logPlan(files: Files, options: RecoveryOptions, directory: string, manifest: Manifest): FileJob<Omit<LogPlan, 'checksums'>> {
   const last = manifest.increments.at(-1);
   if (last === undefined) throw new DamageError(`The manifest in ${directory} names no increment`);
   const paths = partPaths(directory, manifest);
@@ -139,20 +142,20 @@ function logPlan(files: Files, options: RecoveryOptions, directory: string, mani
   const firstIncrement = manifest.base === undefined ? 0 : 1;
   // A compaction adds an increment before the shard goes over to it, so a crash may have torn the one before.
   while (paths.length > firstIncrement + 1 && sizeOfFile(files, paths.at(-1)!) === 0) paths.pop();
-  const hasOrphan = paths.length > firstIncrement + 1 && !secureLink(files, paths.at(-2)!, paths.at(-1)!);
+  const hasOrphan = paths.length > firstIncrement + 1 && !(yield* secureLink(files, paths.at(-2)!, paths.at(-1)!));
   const orphan = hasOrphan ? paths.pop() : undefined;
-  if (orphan !== undefined) dropOrphan(files, options, orphan);
+  if (orphan !== undefined) yield* dropOrphan(files, options, orphan);
   const { foldedId, baseBytes, replacedBytes } = manifest;
   return { paths, orphan, firstIncrement, lastSequence: last.sequence, foldedId, baseBytes, replacedBytes };
 }
 
-function dropOrphan(files: Files, { root, loadTruncated }: RecoveryOptions, path: string): void {
+function* dropOrphan(files: Files, { root, loadTruncated }: RecoveryOptions, path: string): FileJob {
   if (!loadTruncated) {
     throw new PersistenceError(
       `Unexpected end of file reading the append only file before ${path}: it was not written whole. `
       + 'Set the \'aof-load-truncated\' option to yes and start again');
   }
-  dropTornEnd(files, root, { path, offset: 0 });
+  yield* dropTornEnd(files, root, { path, offset: 0 });
 }
 
 function refuseMissingParts(files: Files, directory: string, paths: readonly string[]): void {

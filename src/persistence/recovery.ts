@@ -1,6 +1,6 @@
 /**
  * Loads a shard from the logs on disk, once incomplete batches and transactions have been cut from them (batch-cut.ts).
- * The steps run in all shard threads at once:
+ * Each step runs for all shards at once, the last in the main thread:
  *
  *   checkShard   before that cut: verifies checksums, and finds holes
  *   loadShard    reads the shard's own log, and applies it
@@ -13,6 +13,7 @@
 import { keySlot } from '../base/crc16.ts';
 import { AofStream, type TornTail } from './aof-stream.ts';
 import { checkFile } from './checksums.ts';
+import type { FileJob } from './file-job.ts';
 import type { Files } from './files.ts';
 import { checkIncrement } from './increment-check.ts';
 import { type KeyLoader, type KeyTarget, stepBytes } from './key-loader.ts';
@@ -91,9 +92,9 @@ export function storePlanOf({ logs }: OwnPlan, log: number, databaseCount: numbe
 }
 
 /** Returns the file in which a log goes on; undefined if it is of an earlier release, and the disk has no room for its checksum. */
-export function repairLog(files: Files, { logs, generation, hasChecksums }: OwnPlan, { log, checked }: LogReport): LogTarget | undefined {
+export function* repairLog(files: Files, { logs, generation, hasChecksums }: OwnPlan, { log, checked }: LogReport): FileJob<LogTarget | undefined> {
   const { paths, lastSequence } = logs[log]!;
-  return secureEnd(files, paths.at(-1)!, checked) || hasChecksums ? { generation, sequence: lastSequence } : undefined;
+  return (yield* secureEnd(files, paths.at(-1)!, checked)) || hasChecksums ? { generation, sequence: lastSequence } : undefined;
 }
 
 /** Opens redis-server's files. Their commands come in order, and may have no key or any number of keys. Close the stream after use. */

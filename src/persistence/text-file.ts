@@ -1,6 +1,7 @@
 /** Small text files that are read whole and replaced atomically. */
 import { dirname } from 'node:path';
 import { errnoOf } from './errno-of.ts';
+import { type FileJob, runBlocking, succeeds, syncingDirectory, withSyncedFile } from './file-job.ts';
 import type { Files } from './files.ts';
 import { writeFully } from './write-fully.ts';
 
@@ -12,6 +13,10 @@ const absent = ['ENOENT', 'ENOTDIR'];
  * would bring the old text back after the caller has relied on the new one. So the directory is synced here.
  */
 export function readTextFile(files: Files, path: string): string | undefined {
+  return runBlocking(files, readingTextFile(files, path));
+}
+
+export function* readingTextFile(files: Files, path: string): FileJob<string | undefined> {
   let file: number;
   try {
     file = files.open(path, 'read');
@@ -21,7 +26,7 @@ export function readTextFile(files: Files, path: string): string | undefined {
   }
   try {
     // A failing disk can still be read, and takes no writes that would rely on the text.
-    errnoOf(() => files.syncDirectory(dirname(path)));
+    yield* succeeds(syncingDirectory(dirname(path)));
     const bytes = Buffer.alloc(files.sizeBytes(file));
     let length = 0;
     while (length < bytes.length) {
@@ -40,23 +45,16 @@ export function readTextFile(files: Files, path: string): string | undefined {
  * path in the same directory.
  */
 export function replaceTextFile(files: Files, path: string, temporary: string, text: string): void {
+  runBlocking(files, replacingTextFile(files, path, temporary, text));
+}
+
+export function* replacingTextFile(files: Files, path: string, temporary: string, text: string): FileJob {
   try {
-    writeTextFile(files, temporary, text);
+    yield* withSyncedFile(files, temporary, 'create', (file) => writeFully(files, file, Buffer.from(text, 'utf8'), 0));
     files.rename(temporary, path);
   } catch (error) {
     errnoOf(() => files.remove(temporary));
     throw error;
   }
-  files.syncDirectory(dirname(path));
-}
-
-function writeTextFile(files: Files, path: string, text: string): void {
-  const file = files.open(path, 'create');
-  try {
-    const bytes = Buffer.from(text, 'utf8');
-    writeFully(files, file, bytes, 0);
-    files.sync(file);
-  } finally {
-    files.close(file);
-  }
+  yield* syncingDirectory(dirname(path));
 }

@@ -17,7 +17,7 @@ import type { ShardCommand } from '../commands/table/command.ts';
 import { firstKeyOf, lookup, lookupSubcommand, Place, placeOf, rows } from '../commands/table/table.ts';
 import { payer } from '../keyspace/accounts.ts';
 import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
-import { cutIncomplete } from '../persistence/batch-cut.ts';
+import { planCut } from '../persistence/batch-cut.ts';
 import { type BatchSurvey, surveyShard } from '../persistence/batch-survey.ts';
 import { ChunkReading, type LoadSource } from '../persistence/chunk-reading.ts';
 import { failureOf } from '../persistence/file-error.ts';
@@ -27,7 +27,7 @@ import { ChunkReader } from '../persistence/load-chunk.ts';
 import { expectDatabase, type StorePlan } from '../persistence/load-dump.ts';
 import { type DamageError, PersistenceError } from '../persistence/persistence-error.ts';
 import type { OwnPlan } from '../persistence/recovery-plan.ts';
-import { checkShard, type Effect, loadShard, type LogReport, repairLog, type ReplayTarget, storePlanOf } from '../persistence/recovery.ts';
+import { checkShard, type Effect, loadShard, type LogReport, type ReplayTarget, storePlanOf } from '../persistence/recovery.ts';
 import { unsyncedFiles } from '../persistence/sync-generation.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
@@ -126,8 +126,8 @@ export class ShardOrders {
     'check': ({ plan }: { plan: OwnPlan }) => checkShard(diskFiles, plan, this.#keyspace.shard),
     /** Looks for batches and transactions in the shard's share of the logs. */
     'survey': ({ plan }: { plan: OwnPlan }) => surveyShard(diskFiles, plan, this.#keyspace.shard),
-    /** Cuts those that are incomplete from all logs, so one shard is given it. */
-    'cut': ({ plan, surveys }: { plan: OwnPlan; surveys: readonly BatchSurvey[] }) => cutIncomplete(diskFiles, plan, surveys),
+    /** Finds where the logs of all shards have to be cut. */
+    'plan-cut': ({ plan, surveys }: { plan: OwnPlan; surveys: readonly BatchSurvey[] }) => planCut(diskFiles, plan, surveys),
     /** Reads the shard's own log. */
     'load': ({ plan }: { plan: OwnPlan }) => this.#loadLog(plan),
     /** Reads a file into chunks for all shards, for a moment each time. */
@@ -148,8 +148,6 @@ export class ShardOrders {
     },
     /** Ends either. With `isWanted` what is in the hidden databases takes the place of the other data. The order can be repeated. */
     'end-load': ({ isWanted }: { isWanted: boolean }) => this.#endLoad(isWanted),
-    /** Makes the shard's log, which it has loaded, ready to be continued. */
-    'repair-log': ({ plan, report }: { plan: OwnPlan; report: LogReport }) => repairLog(diskFiles, plan, report),
     /** Writes the shard's whole content as the base of a new log, and logs to it from here on. The caller syncs the files. */
     'begin-log': (place: { root: string; appendFilename: string; generation: number; foldedId: number }) => {
       const { shard } = this.#keyspace;

@@ -5,10 +5,11 @@ import { expect, test } from 'vitest';
 import { makeLogger } from '../../src/base/logger.ts';
 import type { ConfigValues } from '../../src/config/options.ts';
 import { diskFiles } from '../../src/persistence/files.ts';
-import { type ForeignPlan, planRecovery } from '../../src/persistence/recovery-plan.ts';
+import type { ForeignPlan } from '../../src/persistence/recovery-plan.ts';
 import { openForeign } from '../../src/persistence/recovery.ts';
 import { moveAsideIfDamaged, readStateFile } from '../../src/server/group/state-file.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { planRecovery } from '../unit/persistence/blocking-jobs.ts';
 
 const folder = join(import.meta.dirname, 'checksums');
 const name = 'group-11110.json';

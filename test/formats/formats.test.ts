@@ -36,7 +36,7 @@ describe.each(formats)('%s', (format) => {
       expect(await client.pipeline([['SELECT', 9], ['MSET', 'a', 1, 'b', 2, 'c', 3], ['INCR', 'b']])).toEqual(['OK', 'OK', 3]);
       return found;
     })).toBe(contents);
-    expect(readFileSync(join(dir, 'appendonlydir/tessera.layout'), 'utf8')).toMatch(/^format 3\n/);
+    expect(readFileSync(join(dir, 'appendonlydir/tessera.layout'), 'utf8')).toMatch(/^format 4\n/);
     if (then === 'takes writes') return;
     expect(await use(dir, shards, async (client) => {
       await client.call('SELECT', 9);

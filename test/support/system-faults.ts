@@ -6,7 +6,8 @@ import type { Server } from './server.ts';
 import { makeTempDir } from './temp-dir.ts';
 
 export type SystemFault =
-  'syncs-hang' | 'syncs-slow' | 'increment-syncs-hang' | 'syncs-beyond-shard-0-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail';
+  'syncs-hang' | 'syncs-slow' | 'increment-syncs-hang' | 'syncs-beyond-shard-0-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail'
+  | 'shard-syncs-meet';
 
 export const canInjectFaults = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
 
@@ -25,7 +26,14 @@ const source = `
     sprintf(link, "/proc/self/fd/%d", file);
     return readlink(link, path, sizeof path - 1) > 0 && strstr(path, part);
   }
+  /* Waits until eight syncs are under way. If they do not come, the fault ends by itself. */
+  static void meet(const char *fault) {
+    static _Atomic int count;
+    int goal = count++ / 8 * 8 + 8;
+    for (int ms = 0; count < goal && access(fault, F_OK) == 0; ms++) ms < 5000 ? usleep(1000) : unlink(fault);
+  }
   int fsync(int file) {
+    if (access("shard-syncs-meet", F_OK) == 0 && hasInPath(file, "/shard-")) meet("shard-syncs-meet");
     hang("syncs-hang");
     if (access("syncs-slow", F_OK) == 0 && hasInPath(file, ".incr.aof")) usleep(800000);
     if (hasInPath(file, ".incr.aof")) hang("increment-syncs-hang");

@@ -17,6 +17,8 @@ export interface FilePlace {
    * the end. 0 means never.
    */
   readonly syncEveryBytes: number;
+  /** Whether the caller syncs the complete file and its directory. Only for a file that replaces none. */
+  readonly isSyncedLater?: boolean;
 }
 
 export class FileOutput implements SnapshotOutput {
@@ -52,10 +54,11 @@ export class FileOutput implements SnapshotOutput {
     this.#isEnding = true;
     this.#wake();
     await this.#writing;
-    await this.#file!.sync();
+    const syncs = this.#place.isSyncedLater !== true;
+    if (syncs) await this.#file!.sync();
     await this.#close();
     await fileSystem().rename(this.#place.temporaryPath, this.#place.path);
-    await syncDirectoryInBackground(dirname(this.#place.path));
+    if (syncs) await syncDirectoryInBackground(dirname(this.#place.path));
   }
 
   async abandon(): Promise<void> {

@@ -2,14 +2,18 @@
  * Compaction of the append-only files (BGREWRITEAOF): the log of one shard after the other is written anew from a snapshot, so that
  * the disk needs little more room than one of them. It begins by itself when the files have grown enough. Where no such files are kept,
  * they are written once, as in Redis.
+ *
+ * The steps that sync run side by side: all logs get their next increments at once, and small bases come into force together.
  */
 import { dirname, join } from 'node:path';
 import type { Logger } from '../../base/logger.ts';
 import type { OneAtATime } from '../../base/one-at-a-time.ts';
 import type { Compaction } from '../../commands/call/saves.ts';
+import { LogWord } from '../../effects/effect-log.ts';
 import { SnapshotLoss } from '../../effects/snapshot-logs.ts';
-import type { LogPlace, NextParts } from '../../persistence/compaction.ts';
+import type { LogPlace, NextParts, WrittenBase } from '../../persistence/compaction.ts';
 import { readableError } from '../../persistence/file-error.ts';
+import { fullDiskErrno } from '../../persistence/full-disk.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { carryOut } from './carry-out.ts';
 import type { Host } from '../host.ts';
@@ -20,6 +24,8 @@ import { unsavedError } from './unsaved-error.ts';
 type Surroundings = Pick<Host, 'config' | 'clock' | 'pool' | 'order' | 'logControl'>;
 
 const syncEveryBytes = 4 * 2 ** 20;
+/** New bases come into force once they take so much room beside the files that they replace. */
+const waitingBytesMax = 64 * 2 ** 20;
 const minuteMs = 60_000;
 /** The sizes of the new files are known within this time after a compaction. */
 const sizesKnownMs = 5000;
@@ -56,6 +62,8 @@ export class LogCompaction implements Compaction {
   #cancel: () => void = () => undefined;
   #isCancelled = false;
   #notBeforeMs = 0;
+  readonly #waiting: WrittenBase[] = [];
+  #waitingBytes = 0;
 
   constructor(server: Surroundings, snapshots: Snapshots, logs: RunningLogs, logger: Logger) {
     this.#server = server;
@@ -119,32 +127,54 @@ export class LogCompaction implements Compaction {
   }
 
   async #writeFiles(): Promise<void> {
-    const { pool, logControl } = this.#server;
+    const { logControl } = this.#server;
     if (this.#isCancelled) throw new SnapshotError(SnapshotLoss.cancelled);
     // Files that wait to be begun anew are not those of the data in memory, so no part may be added to them.
     if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
     if (!this.#logs.isOn) await this.#logs.writeOnce();
-    else for (let shard = 0; shard < pool.links.length; shard++) await this.#compactPatiently(shard);
+    else await this.#compactLogs();
   }
 
-  async #compactPatiently(shard: number): Promise<void> {
-    for (let tries = 1; ; tries++) {
-      try {
-        await this.#compact(shard);
-        return;
-      } catch (error) {
-        const isWorthAnother = error instanceof SnapshotError && error.loss === SnapshotLoss.databasesChanged;
-        if (this.#isCancelled || !isWorthAnother || tries === triesMax) throw error;
+  async #compactLogs(): Promise<void> {
+    const { config: { values }, pool } = this.#server;
+    const { root, generation } = this.#logs;
+    const places = pool.links.map((_, shard): LogPlace => ({ root, generation, shard, appendFilename: values.appendfilename }));
+    const isRdb = values['aof-use-rdb-preamble'];
+    const parts = await this.#addIncrements(places, isRdb);
+    try {
+      for (const place of places) {
+        await this.#writeBasePatiently(place, parts[place.shard]!, isRdb);
+        if (this.#waitingBytes >= waitingBytesMax) await this.#adoptWaiting();
       }
+    } finally {
+      await this.#adoptWaiting();
     }
   }
 
-  async #compact(shard: number): Promise<void> {
+  async #addIncrements(places: readonly LogPlace[], isRdb: boolean): Promise<NextParts[]> {
+    const sequences = this.#server.pool.effectLogs.map(({ words }) => words[LogWord.fileSequence]!);
+    return await this.#snapshots.inThread('beginCompaction', { places, sequences, isRdb }) as NextParts[];
+  }
+
+  async #writeBasePatiently(place: LogPlace, firstParts: NextParts, isRdb: boolean): Promise<void> {
+    for (let tries = 1, parts = firstParts; ; tries++) {
+      try {
+        await this.#writeBase(place, parts, isRdb);
+        return;
+      } catch (error) {
+        // Only the text of an error comes from the snapshot's thread.
+        const canMakeRoom = this.#waiting.length > 0 && fullDiskErrno(new PersistenceError((error as Error).message)) !== undefined;
+        const isWorthAnother = canMakeRoom || (error instanceof SnapshotError && error.loss === SnapshotLoss.databasesChanged);
+        if (this.#isCancelled || !isWorthAnother || tries === triesMax) throw error;
+      }
+      await this.#adoptWaiting();
+      parts = (await this.#addIncrements([place], isRdb))[0]!;
+    }
+  }
+
+  async #writeBase(place: LogPlace, parts: NextParts, isRdb: boolean): Promise<void> {
     const { config: { values } } = this.#server;
-    const { root, generation } = this.#logs;
-    const place: LogPlace = { root, generation, shard, appendFilename: values.appendfilename };
-    const isRdb = values['aof-use-rdb-preamble'];
-    const parts = await this.#snapshots.inThread('beginCompaction', { place, isRdb }) as NextParts;
+    const { generation, shard } = place;
     if (this.#isCancelled) throw new SnapshotError(SnapshotLoss.cancelled);
     // The orders and the newest transaction id have to belong to one place among the commands, so nothing is awaited in between.
     const foldedId = this.#logs.newestTransactionId;
@@ -155,12 +185,21 @@ export class LogCompaction implements Compaction {
       path: parts.basePath,
       temporaryPath: join(dirname(parts.basePath), `temp-${process.pid}.base`),
       syncEveryBytes: values['aof-rewrite-incremental-fsync'] ? syncEveryBytes : 0,
+      isSyncedLater: true,
     }, { shard, isCommands: !isRdb, aux: { 'aof-base': '1' } });
     this.#cancel = snapshot.cancel;
-    await Promise.all([switched, snapshot.done]);
+    const [, baseBytes] = await Promise.all([switched, snapshot.done]);
+    this.#waiting.push({ place, parts, foldedId });
+    this.#waitingBytes += baseBytes;
+  }
+
+  async #adoptWaiting(): Promise<void> {
+    const bases = this.#waiting.splice(0);
+    this.#waitingBytes = 0;
+    if (bases.length === 0) return;
     // After a crash, what another shard's log lacks of a batch or transaction is cut from this log too, and nothing can be cut from a base.
     // So all logs are synced first.
     await this.#logs.sync();
-    await this.#snapshots.inThread('endCompaction', { place, parts, foldedId });
+    await this.#snapshots.inThread('endCompaction', { bases });
   }
 }

@@ -1,9 +1,10 @@
 /** Has the shards load the node's own logs. They are checked first, and what a crash has left incomplete is cut and kept aside. */
 import { Setting } from '../../channel/control.ts';
 import type { TornTail } from '../../persistence/aof-stream.ts';
-import { type BatchCut, highestBatchId } from '../../persistence/batch-cut.ts';
+import { type CutPlan, highestBatchId, makeCut } from '../../persistence/batch-cut.ts';
 import type { BatchSurvey } from '../../persistence/batch-survey.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
+import { runJob, sideBySide } from '../../persistence/file-job.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { LoadProgress } from '../../persistence/load-progress.ts';
 import { dropTornEnd } from '../../persistence/log-end.ts';
@@ -47,12 +48,12 @@ export async function loadOwnLogs(server: Surroundings, watch: LoadWatch, plan: 
 
 async function load(server: Surroundings, plan: OwnPlan, loads: readonly ParallelLoad[]): Promise<LoadedLogs> {
   const holes = (await carryOut(server, () => ({ order: 'check', plan })) as TornTail[][]).flat();
-  dropTornEnds(server, plan, holes);
+  await dropTornEnds(server, plan, holes);
   const extent = measureLogs(diskFiles, plan);
   const batchId = await cutIncomplete(server, plan);
   const reports = await (keepsCount(plan) ? carryOut(server, () => ({ order: 'load', plan })) : redistribute(server, plan, loads)) as LogReport[];
   const tornEnds = reports.flatMap(({ torn }) => torn ?? []);
-  dropTornEnds(server, plan, tornEnds);
+  await dropTornEnds(server, plan, tornEnds);
   server.setting(Setting.transactionBase, batchId - server.door.links.newestPlace);
   const checksumBytesBehind = (from: Extent): number => {
     let bytes = 0;
@@ -73,10 +74,10 @@ async function redistribute({ workers }: Surroundings, plan: OwnPlan, loads: rea
   return reports;
 }
 
-function dropTornEnds({ logger }: Surroundings, { root }: OwnPlan, ends: readonly TornTail[]): void {
-  for (const end of ends) {
-    const keptIn = dropTornEnd(diskFiles, root, end);
-    logger.warning(`Truncated the end of ${end.path}, which was not written to its end`, { ...end, keptIn });
+async function dropTornEnds({ logger }: Surroundings, { root }: OwnPlan, ends: readonly TornTail[]): Promise<void> {
+  const copies = await runJob(sideBySide(ends.map((end) => dropTornEnd(diskFiles, root, end))));
+  for (const [i, end] of ends.entries()) {
+    logger.warning(`Truncated the end of ${end.path}, which was not written to its end`, { ...end, keptIn: copies[i] });
   }
 }
 
@@ -84,7 +85,8 @@ function dropTornEnds({ logger }: Surroundings, { root }: OwnPlan, ends: readonl
 async function cutIncomplete(server: Surroundings, plan: OwnPlan): Promise<number> {
   const { logger } = server;
   const surveys = (await carryOut(server, () => ({ order: 'survey', plan })) as BatchSurvey[][]).flat();
-  const [cut] = await carryOut(server, (shard) => (shard === 0 ? { order: 'cut', plan, surveys } : { order: 'hello' })) as (BatchCut | undefined)[];
+  const [found] = await carryOut(server, (shard) => (shard === 0 ? { order: 'plan-cut', plan, surveys } : { order: 'hello' }));
+  const cut = found === undefined ? undefined : await runJob(makeCut(diskFiles, plan, surveys, found as CutPlan));
   if (cut !== undefined) {
     const outcome = cut.dropped.length > 0 ? 'The files of all shards go back to before it'
       : 'aof-load-incomplete is set, so what the files of other shards have is loaded all the same';

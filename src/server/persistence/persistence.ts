@@ -22,17 +22,18 @@ import { Setting } from '../../channel/control.ts';
 import type { DumpReload } from '../../commands/call/node.ts';
 import { DirectoryLock } from '../../persistence/directory-lock.ts';
 import { readableError } from '../../persistence/file-error.ts';
+import { runJob, sideBySide } from '../../persistence/file-job.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
 import { fullDiskErrno, ifThereIsRoom } from '../../persistence/full-disk.ts';
-import { beginGeneration, commitGeneration, type LogTarget, removeLeftovers } from '../../persistence/generation.ts';
+import { beginGeneration, commitGeneration, removeLeftovers } from '../../persistence/generation.ts';
 import { raiseFormat } from '../../persistence/layout.ts';
 import { type Extent, LogLengths, measureLogs } from '../../persistence/log-lengths.ts';
 import type { LogTask } from '../../persistence/log-thread.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { type ForeignPlan, type OwnPlan, planRecovery, type RecoveryPlan } from '../../persistence/recovery-plan.ts';
 import { LeftOut } from '../../persistence/rdb/left-out.ts';
-import { keepsCount, openForeign } from '../../persistence/recovery.ts';
+import { keepsCount, openForeign, repairLog } from '../../persistence/recovery.ts';
 import { syncGeneration } from '../../persistence/sync-generation.ts';
 import type { OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import { Backup } from './backup.ts';
@@ -168,7 +169,7 @@ export class Persistence {
   async reload(): Promise<void> {
     await this.#server.replication.beginAnew();
     await this.#changeData(async () => {
-      const plan = this.#plan();
+      const plan = await this.#plan();
       assert(plan.kind === 'own', 'a node that logs has logs of its own');
       await loadInPlace(this.#server, () => loadOwnLogs(this.#server, this.watch, plan));
     });
@@ -294,7 +295,7 @@ export class Persistence {
 
   async #load(): Promise<void> {
     const { clock } = this.#server;
-    const plan = this.#plan();
+    const plan = await this.#plan();
     const { path } = this.#dump;
     if (path !== undefined && plan.kind !== 'fresh') {
       reportIgnoredDump(this.#logger, path, this.root, plan.kind === 'own' ? plan.logs.flatMap(({ paths }) => paths) : plan.paths);
@@ -327,15 +328,15 @@ export class Persistence {
     this.saves.noteLoaded();
   }
 
-  #plan(): RecoveryPlan {
+  #plan(): Promise<RecoveryPlan> {
     const { values } = this.#server.config;
-    return planRecovery(diskFiles, {
+    return runJob(planRecovery(diskFiles, {
       root: this.root,
       appendFilename: values.appendfilename,
       shardCount: this.#server.pool.links.length,
       loadTruncated: values['aof-load-truncated'],
       loadIncomplete: values['aof-load-incomplete'],
-    });
+    }));
   }
 
   /**
@@ -351,8 +352,7 @@ export class Persistence {
     if (path !== undefined && reports.every(({ isEmpty }) => isEmpty)) {
       this.#logger.warning(`The append only files are empty, and ${path} is not loaded beside them. To take it over, stop, move ${this.root} away and start again`);
     }
-    const repair = (shard: number): ShardOrder => ({ order: 'repair-log', plan, report: reports[shard]! });
-    const targets = keepsCount(plan) ? await this.#order(repair) as (LogTarget | undefined)[] : undefined;
+    const targets = keepsCount(plan) ? await runJob(sideBySide(reports.map((report) => repairLog(diskFiles, plan, report)))) : undefined;
     if (targets?.includes(undefined) === false && ifThereIsRoom(() => raiseFormat(diskFiles, this.root))) {
       const extent = measureLogs(diskFiles, plan);
       await this.#order((shard) => ({ order: 'log-to', ...targets[shard]! }));

@@ -11,12 +11,12 @@ import { beginGeneration, commitGeneration, createShardLog } from '../../../src/
 import { shardDirectory } from '../../../src/persistence/layout.ts';
 import { LogWriter } from '../../../src/persistence/log-writer.ts';
 import { openForeign } from '../../../src/persistence/recovery.ts';
-import { planRecovery } from '../../../src/persistence/recovery-plan.ts';
 import type { ForeignPlan } from '../../../src/persistence/recovery-plan.ts';
 import { hasRedis } from '../../support/redis-binary.ts';
 import { connect, startRedis } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { writeOldTransaction } from '../../unit/persistence/old-transaction.ts';
+import { planRecovery } from '../../unit/persistence/blocking-jobs.ts';
 
 const appendFilename = 'append only.aof';
 const appendOnly = { appendonly: 'yes', 'aof-use-rdb-preamble': 'no', appendfilename: appendFilename, appenddirname: 'aof' };

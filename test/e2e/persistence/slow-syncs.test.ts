@@ -1,7 +1,8 @@
 /** Who waits for a sync that does not end. There are more shards than Node has threads for file calls by itself. */
-import { existsSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import type { RespClient } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { canInjectFaults, faultEnvironment, inject } from '../../support/system-faults.ts';
 import { until } from '../../support/until.ts';
@@ -27,6 +28,10 @@ describe.runIf(canInjectFaults)('while syncs hang', () => {
     const config = { appendonly: 'yes' };
     const server = await startTessera({ shards, environment: faultEnvironment(), config });
     const [client, waiter] = await Promise.all([connect(server), connect(server)]);
+    // A rewrite that fails in shard 0 leaves an unused increment in each other shard.
+    const obstacle = join(server.dir, 'appendonlydir/gen-1/shard-0/temp-appendonly.aof.manifest');
+    mkdirSync(obstacle);
+    expect(await rewrite(client)).toBe('err');
     inject(server, 'increment-syncs-hang');
     await waiter.call('SET', `${keys[0]}-awaited`, 'v');
     expect(await waiter.call('WAITAOF', 1, 0, 20)).toEqual([0, 0]);
@@ -37,10 +42,35 @@ describe.runIf(canInjectFaults)('while syncs hang', () => {
     };
     await writeToAll();
     await client.call('BGREWRITEAOF');
-    await until('the new base is written', () => existsSync(join(server.dir, 'appendonlydir/gen-1/shard-0/appendonly.aof.2.base.rdb')));
+    await until('the new base is written', () => existsSync(join(server.dir, 'appendonlydir/gen-1/shard-7/appendonly.aof.2.base.rdb')));
     await writeToAll();
     await server.kill();
     const again = await connect(await startTessera({ shards, dir: server.dir, config }));
     expect(await again.call('MGET', ...keys)).toEqual(keys.map(() => `${count}`));
   });
 });
+
+test.runIf(canInjectFaults)('new files, a rewrite, a start with torn ends and a stop sync the files of all shards at once', async () => {
+  const environment = faultEnvironment();
+  const server = await startTessera({ shards, environment, config: { appendonly: 'no', appendfsync: 'no' } });
+  const { dir } = server;
+  const client = await connect(server);
+  inject(server, 'shard-syncs-meet');
+  await client.call('CONFIG', 'SET', 'appendonly', 'yes');
+  expect(await rewrite(client)).toBe('ok');
+  for (const key of keys) await client.call('INCR', key);
+  await server.kill();
+  for (const shard of keys.keys()) appendFileSync(join(dir, `appendonlydir/gen-1/shard-${shard}/appendonly.aof.2.incr.aof`), '*2\r\n$4\r\nIN');
+  const again = await startTessera({ shards, dir, environment, config: { appendonly: 'yes', appendfsync: 'no' } });
+  const next = await connect(again);
+  for (const key of keys) expect(await next.call('INCR', key)).toBe(2);
+  await again.stop();
+  expect(existsSync(join(dir, 'shard-syncs-meet'))).toBe(true);
+});
+
+async function rewrite(client: RespClient): Promise<string> {
+  const info = async (): Promise<string> => String(await client.call('INFO', 'persistence'));
+  await client.call('BGREWRITEAOF');
+  await until('the rewrite has ended', async () => (await info()).includes('aof_rewrite_in_progress:0'));
+  return /aof_last_bgrewrite_status:(\w+)/.exec(await info())![1]!;
+}

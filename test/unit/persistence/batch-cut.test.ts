@@ -1,13 +1,13 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { droppedWritesMax } from '../../../src/persistence/batch-cut.ts';
-import { addIncrement, adoptBase } from '../../../src/persistence/compaction.ts';
 import { isLong, sized } from '../../support/long-run.ts';
 import { aof } from './aof-text.ts';
 import { acknowledged, History, keyOf, keysAfter, survivors } from './batch-history.ts';
 import { crashes, FaultyFiles } from './faulty-files.ts';
 import { appendFilename, createGeneration, incrementPath, root } from './log-rig.ts';
 import { allKeys, startNode } from './model-node.ts';
+import { addIncrement, adoptBase } from './blocking-jobs.ts';
 
 const seed = Number(process.env['CRASH_SEED'] ?? 20_261_226);
 const runs = Number(process.env['CRASH_RUNS'] ?? sized(10, 30));

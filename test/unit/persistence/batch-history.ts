@@ -1,12 +1,12 @@
 /** Random histories of batches, transactions and single writes, written by the real writers, and what may be left of them after a crash. */
 import type { Random } from '../../../src/base/random.ts';
 import type { Effects } from '../../../src/effects/effects.ts';
-import { addIncrement } from '../../../src/persistence/compaction.ts';
 import type { LogTarget } from '../../../src/persistence/generation.ts';
 import type { FaultyFiles } from './faulty-files.ts';
 import { appendFilename, incrementPath, LogRig, root } from './log-rig.ts';
 import { slotOf } from './model-node.ts';
 import { writeOldTransaction } from './old-transaction.ts';
+import { addIncrement } from './blocking-jobs.ts';
 
 /** Appends `text` to a key, so that a value tells all writes that it has had. */
 export interface Write {

@@ -5,11 +5,11 @@ import type { Effects } from '../../../src/effects/effects.ts';
 import { JointEffects } from '../../../src/effects/joint-effects.ts';
 import { KeyEvent } from '../../../src/effects/key-events.ts';
 import type { FsyncPolicyName } from '../../../src/effects/log-control.ts';
-import { addIncrement } from '../../../src/persistence/compaction.ts';
 import { roundsOf } from '../../support/long-run.ts';
 import { crashes, FaultyFiles } from './faulty-files.ts';
 import { appendFilename, LogRig, root } from './log-rig.ts';
 import { allKeys, slotOf, startNode } from './model-node.ts';
+import { addIncrement } from './blocking-jobs.ts';
 
 /** A write that has been executed: its keys, one a participant, and what its reply waits for. */
 interface Write {

@@ -15,7 +15,7 @@ describe('a layout', () => {
   });
 
   test('of a later format is refused, whatever its lines say', () => {
-    expect(() => parseLayout('format 4\npieces 1\n', path)).toThrow(`${path} has format 4, and this version reads formats 1 to 3: start the version that wrote it`);
+    expect(() => parseLayout('format 5\npieces 1\n', path)).toThrow(`${path} has format 5, and this version reads formats 1 to 4: start the version that wrote it`);
   });
 
   test('that an editor has saved reads alike', () => {
@@ -31,12 +31,12 @@ describe('a layout', () => {
     writeLayout(files.settle(), '/data', readLayout(files, '/data')!);
     expect(files.content(path).toString()).toBe('format 1\ngeneration 1\nshards 1\n');
     raiseFormat(files, '/data');
-    expect(files.afterCrash(1, true).content(path).toString()).toMatch(/^format 3\ngeneration 1\nshards 1\n# checksum \w{8}\n$/);
+    expect(files.afterCrash(1, true).content(path).toString()).toMatch(/^format 4\ngeneration 1\nshards 1\n# checksum \w{8}\n$/);
   });
 
   test('that is empty or damaged is refused', () => {
     expect(() => parseLayout('', path)).toThrow(`${path}, which says where the data is, is empty`);
-    expect(() => parseLayout('generation 1\n', path)).toThrow(`Bad layout file ${path}: it does not begin with "format 3"`);
+    expect(() => parseLayout('generation 1\n', path)).toThrow(`Bad layout file ${path}: it does not begin with "format 4"`);
     expect(() => parseLayout('format 1\ngeneration x\n', path)).toThrow(`Bad layout file ${path}: "generation x"`);
   });
 

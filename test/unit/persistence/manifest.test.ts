@@ -1,8 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { formatManifest, parseManifest, readManifest, writeManifest } from '../../../src/persistence/manifest.ts';
+import { formatManifest, parseManifest, writeManifest } from '../../../src/persistence/manifest.ts';
 import type { Manifest } from '../../../src/persistence/manifest.ts';
 import { crashes, FaultyFiles } from './faulty-files.ts';
+import { readManifest } from './blocking-jobs.ts';
 
 const path = '/data/appendonly.aof.manifest';
 

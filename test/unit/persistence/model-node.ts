@@ -4,18 +4,17 @@
  */
 import { keySlot } from '../../../src/base/crc16.ts';
 import type { Effects } from '../../../src/effects/effects.ts';
-import { type BatchCut, cutIncomplete, highestBatchId } from '../../../src/persistence/batch-cut.ts';
+import { type BatchCut, highestBatchId } from '../../../src/persistence/batch-cut.ts';
 import { surveyShard } from '../../../src/persistence/batch-survey.ts';
 import type { Files } from '../../../src/persistence/files.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../../src/persistence/generation.ts';
 import type { LogTarget } from '../../../src/persistence/generation.ts';
-import { dropTornEnd } from '../../../src/persistence/log-end.ts';
-import { checkShard, keepsCount, loadShard, openForeign, repairLog } from '../../../src/persistence/recovery.ts';
+import { checkShard, keepsCount, loadShard, openForeign } from '../../../src/persistence/recovery.ts';
 import { ChunkReader, ChunkWriter, slackBytes } from '../../../src/persistence/load-chunk.ts';
 import type { Effect, LogReport, ReplayTarget } from '../../../src/persistence/recovery.ts';
-import { planRecovery } from '../../../src/persistence/recovery-plan.ts';
 import type { OwnPlan, RecoveryPlan } from '../../../src/persistence/recovery-plan.ts';
 import { appendFilename, root } from './log-rig.ts';
+import { cutIncomplete, dropTornEnd, planRecovery, repairLog } from './blocking-jobs.ts';
 
 /** Keys of one shard: `'<db> <key>'` to value. */
 export class ModelShard implements ReplayTarget {

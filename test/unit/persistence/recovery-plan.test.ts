@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { PersistenceError } from '../../../src/persistence/persistence-error.ts';
-import { planRecovery } from '../../../src/persistence/recovery-plan.ts';
 import type { RecoveryPlan } from '../../../src/persistence/recovery-plan.ts';
 import { FaultyFiles } from './faulty-files.ts';
 import { appendFilename, createGeneration, incrementPath, root } from './log-rig.ts';
+import { planRecovery } from './blocking-jobs.ts';
 
 function plan(files: FaultyFiles, shardCount = 2): RecoveryPlan {
   return planRecovery(files, { root, appendFilename, shardCount, loadTruncated: true });
