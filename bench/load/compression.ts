@@ -23,8 +23,11 @@ const [leastBytes, mostBytes] = [300, 20_000];
 /** Keys share so many values, which no server makes use of. */
 const valueCountMax = 8192;
 const idleSeconds = 300;
-const ratesPerSecond = [50_000, 5000];
-const stepsPerIdleTime = 8;
+const modelledKeyCount = 1_000_000;
+/** Commands a second. The low rate is first, since it has the code of compression compiled with few commands. */
+const paces = [{ rate: 5000, roundCount: 15 }, { rate: 50_000, roundCount: 5 }];
+/** A round has one walk for idle values, and lasts at least so long that workers begin and end it. */
+const [roundSeconds, walkMs] = [idleSeconds / 4, 200];
 const clientCount = 32;
 /** A prime, by which popular keys lie anywhere among the others. */
 const stride = 7919;
@@ -59,6 +62,7 @@ export async function measureCompressionCost(subject: Contestant, keyCount: numb
   const headings = ['values', 'commands a second for a million keys', 'µs, off', 'µs, on', 'ratio', 'commands that decompress', 'data saved'];
   report.table(headings, loadRows);
   report.remark(`The load has ${grouped(keyCount)} keys, and moves the clock on so that each is used as often as at that rate.`);
+  report.remark('Times are those of the whole process, in the round with the median ratio.');
 }
 
 function valuesOf(keyCount: number, make: (random: Random, bytes: number) => string | Buffer): Values {
@@ -74,18 +78,21 @@ async function processBytes(contestant: Contestant, values: Values, keyCount: nu
   return await withServer(contestant, async (server, client) => {
     await fill(server, values, keyCount);
     if (contestant.kind !== 'tessera') return [server.residentBytes(), Number.NaN];
-    const plain = await settledBytes(server, keyCount);
+    const plain = await settledBytes(server, client);
     await compressAll(client, keyCount);
-    return [plain, await settledBytes(server, keyCount)];
+    return [plain, await settledBytes(server, client)];
   });
 }
 
-/** Freed pages go back to the system within some seconds. */
-async function settledBytes(server: Server, keyCount: number): Promise<number> {
+/** Waits until the process has stopped shrinking. Pages go back once they have been free for five seconds, which the clock is moved on by. */
+async function settledBytes(server: Server, client: RespClient): Promise<number> {
   for (;;) {
     const before = server.residentBytes();
-    await delay(Math.min(15_000, keyCount / 20));
-    if (server.residentBytes() > before * 0.98) return server.residentBytes();
+    for (let i = 0; i < 3; i++) {
+      await pass(client, 5000);
+      await delay(1000);
+    }
+    if (server.residentBytes() > before * 0.99) return server.residentBytes();
   }
 }
 
@@ -95,33 +102,39 @@ async function compressAll(client: RespClient, keyCount: number): Promise<void> 
   while (await figureOf(client, 'compressions') + await figureOf(client, 'compressions_without_gain') < keyCount) await delay(250);
 }
 
-/** The two servers take turns. At each rate, one idle time lets the values settle, and the next is measured. */
+/** The two servers take turns. At each rate, the first rounds let the values settle and the code be compiled. */
 async function measureLoads(subject: Contestant, values: Values, keyCount: number): Promise<string[][]> {
   return await withServers([subject, subject], {}, (servers) => withClient(servers[1]!, async (client) => {
     for (const server of servers) await fill(server, values, keyCount);
     await compressAll(client, keyCount);
     const loads = servers.map(() => zipfLoad(values, keyCount));
-    const run = async (count: number): Promise<number[]> => {
-      const before = servers.map(({ pid }) => wholeProcessSeconds(pid));
-      for (let step = 0; step < stepsPerIdleTime; step++) {
-        for (const server of servers) await withClient(server, (each) => pass(each, (idleSeconds * 1000) / stepsPerIdleTime));
-        for (const i of [1, 0]) await send(servers[i]!, Math.ceil(count / stepsPerIdleTime), 1, loads[i]!);
-      }
-      return servers.map(({ pid }, i) => ((wholeProcessSeconds(pid) - before[i]!) * 1e6) / count);
-    };
     const rows: string[][] = [];
-    for (const rate of ratesPerSecond) {
-      const count = (rate * idleSeconds * keyCount) / 1e6;
-      await run(count);
+    for (const { rate, roundCount } of paces) {
+      const count = Math.ceil((rate * roundSeconds * keyCount) / modelledKeyCount);
+      for (let i = 0; i < roundCount; i++) await runRound(servers, loads, count);
       const before = await figureOf(client, 'decompressions');
-      const [offUs, onUs] = await run(count) as [number, number];
-      const share = (await figureOf(client, 'decompressions') - before) / count;
+      const rounds: number[][] = [];
+      for (let i = 0; i < roundCount; i++) rounds.push(await runRound(servers, loads, count));
+      const share = (await figureOf(client, 'decompressions') - before) / (count * roundCount);
       const saved = await figureOf(client, 'compression_saved_bytes');
       const savedShare = saved / (saved + await figureOf(client, 'used_memory'));
+      const [offUs, onUs] = rounds.toSorted((a, b) => a[1]! / a[0]! - b[1]! / b[0]!)[roundCount >> 1] as [number, number];
       rows.push([grouped(rate), round(offUs), round(onUs), times(onUs / offUs), `${(share * 100).toFixed(1)}%`, percent(savedShare)]);
     }
     return rows;
   }));
+}
+
+/** Returns each server's microseconds for a command. The one that compresses is first, so that its walk meets the load. */
+async function runRound(servers: readonly Server[], loads: readonly (() => Buffer[])[], count: number): Promise<number[]> {
+  const before = servers.map(({ pid }) => wholeProcessSeconds(pid));
+  const walked = delay(walkMs);
+  for (const i of [1, 0]) {
+    await withClient(servers[i]!, (client) => pass(client, roundSeconds * 1000));
+    await send(servers[i]!, count, 1, loads[i]!);
+  }
+  await walked;
+  return servers.map(({ pid }, i) => ((wholeProcessSeconds(pid) - before[i]!) * 1e6) / count);
 }
 
 async function figureOf(client: RespClient, name: string): Promise<number> {
@@ -130,9 +143,10 @@ async function figureOf(client: RespClient, name: string): Promise<number> {
 
 function zipfLoad(values: Values, keyCount: number): () => Buffer[] {
   const random = new Random(2);
-  const next = zipf(keyCount, 0.99, random);
+  const next = zipf(modelledKeyCount, 0.99, random);
   return () => {
-    const number = (next() * stride) % keyCount;
+    // Each key stands for several of neighbouring ranks.
+    const number = (Math.floor((next() * keyCount) / modelledKeyCount) * stride) % keyCount;
     return random.below(10) === 0 ? setOf(values, number) : [Buffer.from(`*2\r\n$3\r\nGET\r\n${keyOf(number)}`)];
   };
 }
