@@ -159,6 +159,7 @@ export function reliefWhileLoading(keyspace: Keyspace, control: Control, random:
   return () => {
     const compresses = control.settings[Setting.valueCompression] === 1;
     if (shift === undefined && !compresses) return;
+    if (compresses) keyspace.compressed.setFigure('loadedAtMs', clock.now());
     compression ??= new CompressionShift(keyspace, control, random, wholeNode);
     const shareBytes = (control.settings[Setting.maxmemory]! || Infinity) / control.shardCount;
     while (arena.usedBytes > shareBytes) if (!(compresses && compression.step(clock.now())) && shift?.step(clock.now()) !== 'freed') return;

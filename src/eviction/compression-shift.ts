@@ -16,6 +16,10 @@ import { rankOfValue, sampleSizeOf, wholeNode } from './ranking.ts';
 
 /** Values that were used within this time may keep this share of the memory. */
 const [inUseSeconds, inUseShare] = [10, 1 / 8];
+/** The clocks of LFU policies show only after this time that a value is not in use. */
+const inUseMsByMinutes = 120_000;
+/** The share after a load, when all values look as if they had just been used. With the usual one, a restart would evict keys. */
+const loadedShare = 1 / 128;
 /** A search ends after so many keys, or so many for each that there is. */
 const [drawnMax, drawsPerKey] = [1024, 8];
 /** An exhausted shard searches again after this time, or when about this share of its keys has been evicted. */
@@ -88,9 +92,15 @@ export class CompressionShift {
   }
 
   #hasTooMuch(keyCount: number): boolean {
-    const { arena, accounts } = this.#keyspace;
+    const { arena, accounts, compressed } = this.#keyspace;
     const usedBytes = this.#db === wholeNode ? arena.usedBytes : accounts.usedBytes(this.#db);
-    return this.#hasIdle || this.#offeredBytes * keyCount > this.#drawnCount * usedBytes * inUseShare;
+    const share = Math.abs(this.#nowMs - compressed.figure('loadedAtMs')) < this.#loadedMs() ? loadedShare : inUseShare;
+    return this.#hasIdle || this.#offeredBytes * keyCount > this.#drawnCount * usedBytes * share;
+  }
+
+  /** Returns for how long loaded values look as if they were in use. */
+  #loadedMs(): number {
+    return this.#control.countsUses(0) || this.#control.databaseLimits.end !== 0 ? inUseMsByMinutes : inUseSeconds * 1000;
   }
 
   readonly #offer = (db: number, slot: number, entry: number): void => {

@@ -20,7 +20,7 @@ const dictionaryShift = 24;
 
 /** Root words, and behind them float64 figures. */
 const Word = { count: 64, largeCount: 65, hasGrown: 66, sweptDb: 67, sweptSlot: 68, sweptPosition: 69 } as const;
-const Figure = { bytes: 35, savedBytes: 36, compressions: 37, failures: 38, decompressions: 39, sweptAtMs: 40 } as const;
+const Figure = { bytes: 35, savedBytes: 36, compressions: 37, failures: 38, decompressions: 39, sweptAtMs: 40, loadedAtMs: 41 } as const;
 /** Further figures, one for each limit of memory. Databases with high numbers share theirs. */
 const [firstLimitFigure, limitCount] = [1024, 257];
 
@@ -37,6 +37,21 @@ export interface SweepPlace {
   db: number;
   slot: number;
   position: number;
+}
+
+// Each command asks these questions, so they touch no object but the arena.
+
+export function hasLargeCompressed({ i32, rootIndex }: Arena): boolean {
+  return i32[rootIndex + Word.largeCount] !== 0;
+}
+
+/** Whether a cold value has come back, from here or from disk, since the limits of memory were last looked at for a read. */
+export function hasGrown({ i32, rootIndex }: Arena): boolean {
+  return i32[rootIndex + Word.hasGrown] === 1;
+}
+
+export function setGrown({ i32, rootIndex }: Arena, has: boolean): void {
+  i32[rootIndex + Word.hasGrown] = Number(has);
 }
 
 export class CompressedValues {
@@ -56,10 +71,6 @@ export class CompressedValues {
 
   get count(): number {
     return this.#words[Word.count]!;
-  }
-
-  get hasLarge(): boolean {
-    return this.#words[Word.largeCount] !== 0;
   }
 
   /** The number of dictionaries of the whole node. */
@@ -88,15 +99,6 @@ export class CompressedValues {
 
   addTo(name: keyof typeof Figure, change: number): void {
     this.#figures[Figure[name]]! += change;
-  }
-
-  /** Whether a cold value has come back, from here or from disk, since the limits of memory were last looked at for a read. */
-  get hasGrown(): boolean {
-    return this.#words[Word.hasGrown] === 1;
-  }
-
-  set hasGrown(has: boolean) {
-    this.#words[Word.hasGrown] = Number(has);
   }
 
   get sweepPlace(): SweepPlace {

@@ -8,6 +8,7 @@ import {
 } from '../keyspace/entry.ts';
 import { chargeTo } from '../keyspace/accounts.ts';
 import { changeMark, replacement } from '../keyspace/change-mark.ts';
+import { setGrown } from '../keyspace/compressed-values.ts';
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { readCold } from '../keyspace/read-cold.ts';
@@ -91,7 +92,7 @@ function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number):
   const { times, value } = splitColdRecord(readCold(keyspace, entry));
   const restore = isCompressed(arena, entry) && typeOfKey(arena, entry) === ValueType.hash ? restorePackedHash : restoreValue;
   if (isCompressed(arena, entry)) compressed.addTo('decompressions', 1);
-  compressed.hasGrown = true;
+  setGrown(arena, true);
   const encoding = encodingOf(arena, entry);
   const { flag } = expiryOwner;
   expiryOwner.flag = arena.i32[entry * 2]! & ownExpiryFlag;

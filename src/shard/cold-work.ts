@@ -4,6 +4,7 @@ import type { ColdPlace } from '../cold/cold-record.ts';
 import type { Call } from '../commands/call/call.ts';
 import { leavesValues, type ShardCommand } from '../commands/table/command.ts';
 import { flagsOf, rows } from '../commands/table/table.ts';
+import { hasLargeCompressed } from '../keyspace/compressed-values.ts';
 import { isCold, isCompressed, isOnDisk, readColdPlace } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
@@ -19,7 +20,7 @@ const request = new Request();
 
 /** Whether a single value of a shard may take long to come back. */
 export function hasSlowValues(keyspace: Keyspace): boolean {
-  return keyspace.compressed.hasLarge || hasValuesOnDisk(keyspace);
+  return hasLargeCompressed(keyspace.arena) || hasValuesOnDisk(keyspace);
 }
 
 /** Whether an entry, which may be 0, has its value on disk and not in the system's page cache. */

@@ -13,6 +13,7 @@ import { CommandFlag, mayWrite, type ShardCommand } from '../commands/table/comm
 import { flagsOf, fullNames, rows } from '../commands/table/table.ts';
 import { payer } from '../keyspace/accounts.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
+import { hasGrown, setGrown } from '../keyspace/compressed-values.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { errnoText } from '../persistence/errno-text.ts';
 import { defect } from '../protocol/defect-errors.ts';
@@ -170,9 +171,9 @@ export class Executor {
   #takeGrowth(): boolean {
     const { control: { settings }, keyspaces, index } = this.#shard;
     if (settings[Setting.mayHaveCold] === 0) return false;
-    const { compressed } = keyspaces[index]!;
-    if (!compressed.hasGrown) return settings[Setting.allCold] === 1;
-    compressed.hasGrown = false;
+    const { arena } = keyspaces[index]!;
+    if (!hasGrown(arena)) return settings[Setting.allCold] === 1;
+    setGrown(arena, false);
     return true;
   }
 

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
+import { runProgram } from '../../support/cluster-command.ts';
 import { claimPort } from '../../support/free-port.ts';
 import { ask } from '../../support/http-request.ts';
 import type { RespClient } from '../../support/resp-client.ts';
@@ -103,6 +104,31 @@ test('without eviction writes are refused only once compression is done, and a l
   expect(await fill(keyCount, client, 'more')).toBeGreaterThan(0);
 }, testMs);
 
+test('check foresees the compressed size, and data that only just fits so survives a full sync and a restart', async () => {
+  await fill(keyCount);
+  await pass(client, 300_000);
+  await until('all are compressed', async () => await figure('compressed_keys') === keyCount, patienceMs);
+  const { output } = await runProgram(['check', `redis://127.0.0.1:${server.address.port}`]);
+  expect(Number(/With value-compression yes, about ([\d.]+)M/.exec(output)![1]) * 2 ** 20 / await figure('compressed_bytes')).toBeCloseTo(1, 0);
+  const maxmemory = Math.ceil(await figure('used_memory') * 1.04);
+  // Under this policy a snapshot has no times of use, like an AOF.
+  const config = { appendonly: 'no', save: '', 'value-compression': 'yes', maxmemory: String(maxmemory), 'maxmemory-policy': 'allkeys-random' };
+  const expectWhole = async (asked: RespClient): Promise<void> => {
+    await until('the limit is kept', async () => await figure('used_memory', asked) <= maxmemory, patienceMs);
+    expect([await asked.call('DBSIZE'), await asked.call('DEBUG', 'DIGEST')]).toEqual([keyCount, await client.call('DEBUG', 'DIGEST')]);
+  };
+  const replica = await startTessera({ shards: 3, config });
+  const copy = await connect(replica);
+  await client.call('CONFIG', 'SET', 'repl-diskless-sync-delay', 0);
+  await copy.call('REPLICAOF', '127.0.0.1', server.address.port);
+  await until('the replica has synced', async () => String(await copy.call('INFO', 'replication')).includes('master_link_status:up'), patienceMs);
+  await client.pipelineRaw([['RENAME', 0, 'renamed'], ['COPY', 1, 2, 'REPLACE'], ['APPEND', 3, 'x'], ['WAIT', 1, 0]]);
+  await expectWhole(copy);
+  await copy.call('SAVE');
+  await replica.kill();
+  await expectWhole(await connect(await startTessera({ shards: 3, config, dir: replica.dir })));
+}, testMs);
+
 test('compressed values go on to disk, while values in use are executed directly and not all workers run', async () => {
   const config = {
     appendonly: 'no', maxmemory: String(memory / 2), 'cold-directory': 'cold', 'value-compression': 'yes', 'io-threads-always-active': 'no',
@@ -111,8 +137,9 @@ test('compressed values go on to disk, while values in use are executed directly
   expect(await figure('running_workers', own)).toBeLessThan(8);
   expect(await fill(keyCount, own)).toBe(0);
   await expectAll(keyCount, own);
+  await until('the limit is kept', async () => await figure('used_memory', own) <= memory / 2, patienceMs);
   await own.call('CONFIG', 'SET', 'maxmemory', memory);
-  expect(Math.min(await figure('cold_keys', own), await figure('compressed_keys', own))).toBeGreaterThan(100);
+  expect(Math.min(await figure('cold_keys', own), await figure('compressions', own))).toBeGreaterThan(100);
   const before = await batchCount(own);
   for (let i = 0; i < 100; i++) expect([await own.call('GET', 1), await own.call('MGET', 2, 3)]).toEqual([values[1], values.slice(2, 4)]);
   expect(await batchCount(own) - before).toBeLessThan(150);
