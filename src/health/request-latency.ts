@@ -83,7 +83,8 @@ function problemsOfAnswered({ targetUs, total, causes, replicas }: RequestLatenc
   return culprits.toSorted((a, b) => b.us - a.us).map((replica) => ({
     ...problem, code: 'slow-replica', summary: `writes wait for the slow replica ${replica.address}`,
     evidence: `${evidence} ${confirmationsText(replica, targetUs)}.`,
-    detail: "Look at that replica's CPU time, disk and network. With sync-eligible no on it, writes do not wait for it, and it cannot be elected.",
+    detail: "Look at that replica's CPU time, disk and network. With sync-eligible no on it, writes do not wait for it, and it cannot be elected: " +
+      'keep another replica that can.',
   }));
 }
 

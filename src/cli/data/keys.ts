@@ -50,7 +50,7 @@ async function list(side: Side, request: KeysRequest, { say, complain }: Termina
     if (failure) throw failure;
   }
   if (request.onlyCounts) say(String(count));
-  else complain(plural(count, 'key'));
+  else complain(plural(count, 'key') + (count === 0 && request.type !== undefined ? ` for which TYPE says '${request.type}'` : ''));
   return true;
 }
 

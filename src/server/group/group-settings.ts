@@ -76,7 +76,8 @@ export class GroupSettings {
       const directives = await this.#setDirectives(settings.directives);
       const { changed, errors } = access.become(settings.users.map(unescaped));
       for (const error of errors) logger.warning(`One of the group's users cannot be made here: ${error}`);
-      const names = [...directives, ...changed.map((name) => `user ${fromBytes(name)}`)];
+      // A name that looks like a password rule is probably one, from an ACL SETUSER without a name.
+      const names = [...directives, ...changed.map((name) => `user ${/^[<>#!]/.test(name) ? '(redacted)' : fromBytes(name)}`)];
       const shown = `${names.slice(0, shownNamesMax).join(', ')}${names.length > shownNamesMax ? ' and more' : ''}`;
       if (isFirst && names.length > 0) logger.warning(`The group's settings replace those of this member's configuration: ${shown}. Change them with CONFIG SET and ACL`);
     }
