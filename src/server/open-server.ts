@@ -8,6 +8,7 @@ import type { Piscina } from 'piscina';
 import { Clock } from '../base/clock.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
+import { collectYoungGarbage } from '../base/young-garbage.ts';
 import { EffectLog } from '../effects/effect-log.ts';
 import { LogControl } from '../effects/log-control.ts';
 import { prepareColdDirectory } from '../cold/cold-disk.ts';
@@ -149,6 +150,7 @@ export async function openServer(
     eviction.check();
     threads.tick();
     doors.delegation?.tick();
+    collectYoungGarbage();
   }, samplePeriodMs);
   return {
     server,

@@ -7,6 +7,7 @@ import { BusyShare, usedUs } from '../../base/busy-share.ts';
 import { Clock, lookAtAlarms } from '../../base/clock.ts';
 import { threadLogger } from '../../base/logger.ts';
 import { freeStartGarbage } from '../../base/thread-start.ts';
+import { collectYoungGarbage } from '../../base/young-garbage.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { watchGarbageCollection } from '../../channel/gc-watch.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
@@ -251,6 +252,7 @@ export class DoorThread {
     if (!services.hasView) return;
     services.tick();
     services.main.pump();
+    collectYoungGarbage();
     if (!isSecond) return;
     clock.synchronise();
     services.figures.figures[Figure.busyPercent] = this.#busyShare.measure(clock.uptimeMs());
