@@ -105,7 +105,6 @@ function drawLevel({ bytes, children }, db, level, colour) {
  * @param {string | undefined} db
  */
 function drawTable(parent, db) {
-  const share = (/** @type {number} */ part, /** @type {number} */ whole) => percent(Math.min(1, part / whole));
   const cellsOf = (/** @type {Usage} */ { bytes, keyCount, persistentBytes, idleBytes }) =>
     [size(bytes), share(bytes, parent.bytes), count(keyCount), share(persistentBytes, bytes), share(idleBytes, bytes)];
   const left = (/** @type {keyof Usage} */ field) => Math.max(0, parent.children.reduce((rest, child) => rest - child[field], parent[field]));
@@ -132,4 +131,12 @@ function targetOf({ pattern, children }, db) {
 function drawIndexes(indexes) {
   const rows = indexes.map(({ name, bytes, documentCount }) => [exact(name), size(bytes), count(documentCount)]);
   return rows.length === 0 ? [] : [make('section', {}, make('h2', {}, 'Search indexes'), table(['Index', 'Memory>', 'Documents>'], rows))];
+}
+
+/**
+ * @param {number} part
+ * @param {number} whole
+ */
+function share(part, whole) {
+  return percent(Math.min(1, part / whole));
 }
