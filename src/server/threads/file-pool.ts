@@ -3,6 +3,8 @@ import { hostLimits, threadsMax } from '../../base/host-limits.ts';
 
 /** Node's own number. These stay free for other calls while syncs hang. */
 const usualThreads = 4;
+/** During a rewrite a shard syncs its former increment together with the new one. */
+const syncsPerShard = 2;
 /** Node ends the process if it cannot start the pool. So syncs get at most this share of the threads and of the address space that are allowed. */
 const allowedShare = 1 / 16;
 /** A thread's stack, and the area that the C library reserves for its allocations. */
@@ -12,5 +14,5 @@ const threadAddressBytes = 72 * 2 ** 20;
 export function sizeFilePool(shardCount: number): void {
   if (shardCount === 1) return;
   const allowed = Math.min(threadsMax(), hostLimits().addressSpaceBytes / threadAddressBytes);
-  process.env.UV_THREADPOOL_SIZE ??= String(usualThreads + Math.min(shardCount, Math.floor(allowed * allowedShare)));
+  process.env.UV_THREADPOOL_SIZE ??= String(usualThreads + Math.min(shardCount * syncsPerShard, Math.floor(allowed * allowedShare)));
 }
