@@ -3,6 +3,6 @@ import { nameThread } from '../src/base/thread-name.ts';
 import { ShardThread, type ShardTask } from '../src/shard/shard-thread.ts';
 
 export default function run(task: ShardTask): Promise<void> {
-  nameThread(`shard-${task.index}`);
+  nameThread(`worker-${task.index}`);
   return new ShardThread(task).run();
 }

@@ -1,6 +1,7 @@
 /**
  * Writes the section `shards` of INFO, which only this server has: a line for each shard, door and worker. A shard's line has the heap
  * of the worker of its number. Heap figures date from the thread's last second or garbage collection; everything else is current.
+ * `main_thread` and `door1`, `door2`, … repeat the lines `door` and `sockets0`, `sockets1`, …, whose names programs rely on.
  */
 import { Figure } from '../../channel/door-figures.ts';
 import { publishHeap } from '../../channel/gc-watch.ts';
@@ -32,7 +33,8 @@ export function shardFields({ source, sampler }: InfoContext): readonly Field[] 
   const counts: Field[] = [
     ['running_doors', Math.max(1, source.doors.figures.sum(Figure.isRunning))], ['running_workers', workers.length], ['moved_clients', source.threads.movedCount],
   ];
-  return [...shards, ...sockets, ['door', pairs(door)], ...workers, ...counts];
+  const doors = sockets.map(([, value], index): Field => [`door${index + 1}`, value]);
+  return [...shards, ...sockets, ['door', pairs(door)], ...workers, ...counts, ['main_thread', pairs(door)], ...doors];
 }
 
 function storage(keyspace: ShardKeys): Record<string, number> {

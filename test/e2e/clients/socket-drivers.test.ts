@@ -115,7 +115,10 @@ describe.each([
   test.runIf(threadCount > 0)('tells in INFO how busy each thread is', async () => {
     const client = await connect(server);
     const shards = String(await client.call('INFO', 'shards'));
-    expect([...shards.matchAll(/^(\w+):.*\bbusy_percent=(\d+)/gm)].map(([, name]) => name)).toEqual(['shard0', 'shard1', 'sockets0', 'sockets1', 'door', 'worker0', 'worker1']);
+    expect([...shards.matchAll(/^(\w+):.*\bbusy_percent=(\d+)/gm)].map(([, name]) => name))
+      .toEqual(['shard0', 'shard1', 'sockets0', 'sockets1', 'door', 'worker0', 'worker1', 'main_thread', 'door1', 'door2']);
+    const line = (name: string): string => new RegExp(`^${name}:(.*)`, 'm').exec(shards)![1]!;
+    expect(['main_thread', 'door1', 'door2'].map(line)).toEqual(['door', 'sockets0', 'sockets1'].map(line));
     expect([...shards.matchAll(/^sockets\d:clients=(\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0)).toBeGreaterThan(0);
     expect(String(await client.call('INFO', 'server'))).toContain('io_threads_active:1\r\n');
     client.close();

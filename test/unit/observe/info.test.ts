@@ -194,7 +194,7 @@ describe('figures', () => {
       narrow_scripts: '0', widened_scripts: '0',
     });
     expect(Number(pairs(door!)['heap_used_bytes'])).toBeGreaterThan(1e6);
-    expect(Object.keys(fields('shards'))).toEqual(['shard0', 'shard1', 'door', 'running_doors', 'running_workers', 'moved_clients']);
+    expect(Object.keys(fields('shards'))).toEqual(['shard0', 'shard1', 'door', 'running_doors', 'running_workers', 'moved_clients', 'main_thread']);
   });
 
   it('of the threads are those of the door, where it serves all clients itself', () => {
