@@ -14,7 +14,7 @@ test('the command reference is that of the command table (npm run docs:commands)
 });
 
 test('links lead to files and headings that exist, and README names every page', () => {
-  const pages = globSync('docs/*.md', { cwd: root });
+  const pages = globSync('docs/**/*.md', { cwd: root });
   const broken = [...globSync(['*.md', 'bench/results/*.md'], { cwd: root }), ...pages].flatMap((page) =>
     Array.from(read(page).replaceAll(/```[^]*?```|`[^`\n]*`/g, '').matchAll(/\]\((?!\w+:)([^)# ]*)(?:#([^) ]*))?(?: "[^"]*")?\)/g)).filter(([, file, anchor]) => {
       const path = file === '' ? page : join(dirname(page), file!);
@@ -27,4 +27,9 @@ test('links lead to files and headings that exist, and README names every page',
 test('the figures and charts that pages quote are those of bench/results', () => {
   expect(stalePages().map(({ path }) => path)).toEqual([]);
   expect(globSync(['*.md', 'docs/*.md'], { cwd: root }).filter((page) => read(page).includes('[?]('))).toEqual([]);
+});
+
+test('no figure is quoted twice', () => {
+  const quotes = globSync(['*.md', 'docs/*.md'], { cwd: root }).flatMap((page) => read(page).match(/bench\/results\/\S+ "[^"]+"/g) ?? []);
+  expect(quotes.filter((quote, at) => quotes.indexOf(quote) !== at)).toEqual([]);
 });

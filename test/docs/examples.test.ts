@@ -13,6 +13,7 @@ import { connect, startRedis, startTessera } from '../support/start-server.ts';
 import { blocksOf, Reader, rowsOf } from './reader.ts';
 
 const hasCurl = spawnSync('curl', ['--version']).status === 0;
+const hasTlsTools = spawnSync('sh', ['-c', 'openssl req -help 2>&1 | grep -e -CAkey && redis-cli --help 2>&1 | grep -e --tls']).status === 0;
 
 /** To this model, questions of the same length are equal, and all others unrelated. */
 const embed = (question: string) => Array.from({ length: 768 }, (_, at) => Number(at === question.length));
@@ -163,6 +164,20 @@ describe.runIf(hasRedis())('with redis-cli', () => {
     await reader.run('redis-cli -p 7000 INCR old');
     await reader.waitFor('redis-cli GET old', '"2"');
     await redis.kill();
+  });
+
+  test.runIf(hasTlsTools)('tls.md: certificates, a server, a renewal, a user by certificate, and a group', async () => {
+    await using reader = await Reader.withPorts([7000, 3]);
+    const [certificates, config, start, renew, user, group] = blocksOf('docs/tls.md');
+    const served = (): Promise<string> => reader.run('openssl s_client -connect 127.0.0.1:6379 < /dev/null | openssl x509');
+    reader.write('/etc/tessera/tls.conf', config!.text);
+    await reader.follow(certificates!);
+    await reader.follow(start!);
+    const first = await served();
+    await reader.follow(renew!);
+    expect(await served()).not.toBe(first);
+    await reader.follow(user!);
+    if (isLong) await reader.follow(group!);
   });
 
   test('forwarding.md: a client without cluster support', async () => {

@@ -86,7 +86,7 @@ export class Reader {
   async follow({ language, text }: Block, host = '127.0.0.1'): Promise<void> {
     for (const { command, awaited } of stepsOf(language, text)) {
       if (command.startsWith('npm ')) continue;
-      if (command.startsWith('export ')) this.#exports += `${command}\n`;
+      if (command.startsWith('export ')) this.#exports += `${this.here(command)}\n`;
       else if (/ (status|INFO) /.test(command)) await this.waitFor(command, awaited ?? '');
       else expectOutput(command, await this.run(command, host), this.here(awaited ?? ''));
     }
