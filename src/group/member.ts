@@ -168,7 +168,7 @@ export class Member {
   #belongs(status: Status): boolean {
     const { name, list } = this.#parts;
     if (status.name === name) return false;
-    if (this.kept === undefined) return fitsList(name, list, status);
+    if (this.kept === undefined) return fitsList(list, status);
     return status.kept === undefined || !areStrangers(status.kept.roster, this.kept.roster);
   }
 
@@ -202,18 +202,24 @@ export class Member {
 
   /**
    * Makes a member without a file a voter. It may have lost votes and rosters, so it has to hear somebody of each majority that it can have been
-   * part of: all others, or enough that have their files, after what was under way at its start has timed out.
+   * part of: all others, or enough that have their files, after what was under way at its start has timed out. Its list may name servers that
+   * are still to be added, so that has to hold for the members that each of the others knows, too.
    */
   #recover(): void {
-    const { name, list } = this.#parts;
+    const { list } = this.#parts;
     const heard = list.flatMap((other) => this.statusOf(other) ?? []);
     const states = heard.flatMap(({ kept }) => kept ?? []);
-    const hearsAll = heard.length === list.filter((other) => other !== name).length;
-    if (!hearsAll && (this.#ageTicks < 2 * timeoutTicks || states.length <= list.length - majorityOf(list))) return;
+    if (!this.#hearsEnoughOf(list) || !states.every(({ roster }) => this.#hearsEnoughOf(roster.members))) return;
     if (states.some((one) => states.some((other) => areStrangers(one.roster, other.roster)))) return;
     const first: Roster = { origin: list.join(' '), epoch: 0, version: 0, primary: '', members: list, witnesses: [], inSync: [] };
     const roster = states.map((state) => state.roster).toSorted(compareRosters).at(-1) ?? first;
     this.#keep({ epoch: Math.max(0, ...states.map(({ epoch }) => epoch)), votedFor: forgottenVote, roster });
+  }
+
+  #hearsEnoughOf(members: readonly string[]): boolean {
+    const others = members.filter((name) => name !== this.#parts.name).map((name) => this.statusOf(name));
+    const fileCount = others.filter((status) => status?.kept !== undefined).length;
+    return !others.includes(undefined) || (this.#ageTicks >= 2 * timeoutTicks && fileCount > members.length - majorityOf(members));
   }
 
   /** Stands only if a majority has no primary either, so that a member that is cut off does not depose one. */

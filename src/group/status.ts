@@ -123,12 +123,11 @@ export function majorityOf(members: readonly string[]): number {
 
 /**
  * Whether a new member that was started with `list` belongs to the group of the member that tells `status`. Their lists are the same, but a
- * group that has elected a primary need not have added the new one yet.
+ * group that has elected a primary need not have added the new ones yet.
  */
-export function fitsList(name: string, list: readonly string[], status: Status): boolean {
+export function fitsList(list: readonly string[], status: Status): boolean {
   const isFormed = (status.kept?.roster.epoch ?? 0) > 0;
-  const theirs = status.list.join(' ');
-  return theirs === list.join(' ') || (isFormed && theirs === list.filter((member) => member !== name).join(' '));
+  return status.list.every((member) => list.includes(member)) && (isFormed || status.list.length === list.length);
 }
 
 type Check = (value: unknown) => boolean;

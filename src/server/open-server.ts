@@ -169,6 +169,7 @@ export async function openServer(
       { name: 'stop the timers', timeoutMs: 100, run: () => { [everySecond, sampling].forEach(clearInterval); server.keyWindows.end(); } },
       { name: 'close the links for forwarded commands', timeoutMs: 1000, run: () => void doors.each('stopForwarding') },
       ...(values['cluster-enabled'] ? [{ name: 'leave the cluster', timeoutMs: 5000, run: () => membership.leave() }] : []),
+      { name: 'have a transient member removed', timeoutMs: 10_000, run: () => groupMembership.node?.transient.leave() },
       { name: 'leave the group', timeoutMs: 100, run: () => groupMembership.node?.stop() },
       { name: 'leave the primary', timeoutMs: 5000, run: () => replication.stop() },
       { name: 'bring the replicas up to date', timeoutMs: values['shutdown-timeout'] * 1000 + 1000, run: () => replication.finish() },

@@ -75,7 +75,7 @@ async function restartMember(restart: Restart, { address: name, runId, figures }
   report.progress(`Stopped ${name}`);
   if (local !== undefined) await startLocal(local, figures!.processId, timeoutMs);
   const after = await untilWell(restart, [...seeds.values()], ({ members }) => {
-    const now = members.find((member) => member.address === name)?.runId;
+    const now = members.find((member) => member.address === name)?.runId ?? null;
     if (now === runId) return `${name} is still stopping`;
     return now === null ? `${name} is not back yet${local === undefined ? '; its supervisor has to start it also after exit code 0' : ''}` : undefined;
   });

@@ -11,6 +11,7 @@ export const groupOptions = {
   'group-name': text('mymaster', { ...groupWide, check: (name) => (/^[\w.-]+$/.test(name) ? undefined : 'A name has letters, digits, dots, hyphens and underscores only') }),
   'group-timeout': integer(1000, 100, 3_600_000, atStart),
   'group-settings': oneOf('auto', ['auto', 'yes', 'no']),
+  'group-transient': yesNo(false),
   'sync-replication': oneOf('auto', ['auto', 'yes', 'no'], atStart),
   'sync-eligible': yesNo(true),
   'min-sync-replicas': integer(0, 0, int32Max, groupWide),

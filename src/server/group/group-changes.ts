@@ -150,8 +150,9 @@ export class GroupChanges {
     const { roster } = member.kept!;
     if (status.kept?.roster.origin !== roster.origin) return `start it with group '${[...member.members, name].join(' ')}'`;
     if (areStrangers(status.kept.roster, roster)) return errors.ofOtherGroup(status.kept.roster.id, roster.id);
-    // A former member has a place in the stream. Keys without one are data that the group knows nothing of.
-    return status.hasKeys && status.offset < 0 && status.copyId !== '' ? 'it has keys, which would be replaced' : undefined;
+    // A former member has a place in the stream, or files that name the group. Other keys are data that the group knows nothing of.
+    const wasMember = status.offset >= 0 || (roster.id !== undefined && status.evidence?.reach?.origin === roster.id);
+    return status.hasKeys && !wasMember && status.copyId !== '' ? 'it has keys, which would be replaced' : undefined;
   }
 
   async #setMembers(members: readonly string[]): Promise<string | undefined> {

@@ -153,7 +153,7 @@ export class GroupMembership {
     for (const [i, answer] of answers.entries()) {
       if (typeof answer === 'string') {
         if (isFounding) throw new StartError(`Start the other members first: ${others[i]} does not answer (${answer})`);
-      } else if (!fitsList(name, list, answer) && !isOutdated(answer)) {
+      } else if (!fitsList(list, answer) && !isOutdated(answer)) {
         throw new StartError(`The group is '${list.join(' ')}' here, but '${answer.list.join(' ')}' at ${answer.name}`);
       } else if (isFounding && (answer.hasKeys || (answer.kept?.epoch ?? 0) > 0)) {
         throw new StartError(`The other members have to be new and empty, and ${answer.name} is not`);

@@ -18,6 +18,7 @@ import { MemberCalls } from './member-calls.ts';
 import { type Logins, MemberLink } from './member-link.ts';
 import { SettingsKeeper } from './settings-keeper.ts';
 import { writeStateFile } from './state-file.ts';
+import { TransientMember } from './transient-member.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node. */
@@ -49,6 +50,7 @@ const askedMsMax = 5000;
 export class GroupNode implements Group {
   readonly changes: GroupChanges;
   readonly calls: MemberCalls;
+  readonly transient: TransientMember;
   handover: Handover | undefined;
   readonly #parts: NodeParts;
   readonly #keeper: SettingsKeeper;
@@ -98,6 +100,7 @@ export class GroupNode implements Group {
     this.#viewed = { member, me: seat.name, failureOf: (name) => this.#links.get(name)?.failure ?? '' };
     this.changes = new GroupChanges(host, { member, replication, logins, group: this, failureOf: this.#viewed.failureOf });
     this.calls = new MemberCalls(host, seat.name, member);
+    this.transient = new TransientMember(host, member, this.calls);
     this.#keeper = new SettingsKeeper(host, {
       member, settings, calls: this.calls, group: this,
       isLinked: (name) => this.#links.get(name)?.failure === '',
@@ -234,6 +237,7 @@ export class GroupNode implements Group {
     this.#reportTrouble();
     this.#followDuty();
     this.#followMembers();
+    this.transient.join().catch(this.#host.onFault);
     const { role, kept, primary } = this.#member;
     this.#keeper.look();
     const { epoch, version } = kept?.roster ?? {};

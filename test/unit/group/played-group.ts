@@ -107,13 +107,14 @@ export class PlayedGroup {
     if (!this.#chance(0.008)) return;
     const list = this.leader?.member.members;
     if (this.#chance(0.3)) this.#loseData(node);
-    // One file is lost at a time, and its member is started with the list as it is.
+    // One file is lost at a time, and its member is started with the list as it is, or with all that may be added too.
     if (this.#chance(0.2) && list?.includes(node.name) === true && !this.#isChanging && this.nodes.every(({ disk }) => disk !== undefined)) {
       node.disk = undefined;
       this.#loseData(node);
     }
     if (node.term !== undefined) this.#isChanging = false;
-    this.#start(node, node.disk === undefined && list !== undefined ? list : node.member.members);
+    const given = this.#chance(0.5) ? list : this.nodes.map(({ name }) => name).toSorted();
+    this.#start(node, node.disk === undefined && list !== undefined ? given! : node.member.members);
     if (this.#chance(0.5)) this.#changeMembers();
   }
 

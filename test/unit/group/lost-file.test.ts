@@ -1,0 +1,26 @@
+/** When a member that has lost its file may vote again. */
+import { expect, it } from 'vitest';
+import { Member } from '../../../src/group/member.ts';
+import type { Kept } from '../../../src/group/status.ts';
+import { timeoutTicks } from '../../../src/replication/in-sync.ts';
+
+const list = ['a:1', 'b:1', 'c:1', 'd:1', 'e:1'];
+const roster = { origin: 'a:1 b:1 c:1', epoch: 1, version: 1, primary: 'a:1', members: list.slice(0, 3), witnesses: [], inSync: [] };
+
+it.each([[['b:1', 'd:1', 'e:1'], false], [['a:1', 'b:1', 'd:1'], true]])('counts no server that is still to be added: %s', (heard, votes) => {
+  const member = memberNamed('c:1', undefined);
+  const others = heard.map((name) => memberNamed(name, { epoch: 1, votedFor: 'a:1', roster }));
+  for (let tick = 0; tick < 3 * timeoutTicks; tick++) {
+    for (const other of others) member.hear(other.status());
+    member.tick();
+  }
+  expect(member.kept !== undefined).toBe(votes);
+});
+
+function memberNamed(name: string, kept: Kept | undefined): Member {
+  return new Member({
+    name, run: name, list, kept, logger: { notice() {}, warning() {} },
+    holdings: () => ({ copyId: '', isEligible: true, offset: 0, hasKeys: false, isFromLog: false, lags: {} }),
+    isPromised: () => false, isStopping: () => false, isLoading: () => false, newId: () => '1', save: () => true, onStep() {},
+  });
+}
