@@ -41,6 +41,9 @@ export interface StartOptions {
 
 export type Transport = 'tcp' | 'tls' | 'unix';
 
+/** Lets the bench give directives to all Tesseras that it starts, over those of their callers, and watch them. */
+export const everyTessera: { config?: StartOptions['config']; onStarted?: (server: Server) => void } = {};
+
 const root = new URL('../..', import.meta.url).pathname;
 
 /** redis-server of this host, ready. */
@@ -71,8 +74,11 @@ export async function startTessera(options: StartOptions = {}): Promise<Server> 
   // A test that asks for several doors gets them at once, with a worker for each shard. All others run with threads on demand.
   const isAlwaysActive = Number(options.config?.['io-threads'] ?? threads['io-threads']) > 1 ? 'yes' : 'no';
   // On a busy machine the default timeout would cut searches short.
-  const prepared = await prepare(options, { save: '', 'enable-debug-command': 'yes', 'search-timeout': '0', 'io-threads-always-active': isAlwaysActive, ...threads });
-  return await launch(tesseraCommand(options.asOperatorsDo), prepared, options);
+  const defaults = { save: '', 'enable-debug-command': 'yes', 'search-timeout': '0', 'io-threads-always-active': isAlwaysActive, ...threads };
+  const prepared = await prepare({ ...options, config: { ...options.config, ...everyTessera.config } }, defaults);
+  const server = await launch(tesseraCommand(options.asOperatorsDo), prepared, options);
+  everyTessera.onStarted?.(server);
+  return server;
 }
 
 /** Tessera with a configuration file, which names `port`, and with directives behind it, ready. Its directory is that of the file. */
