@@ -3,7 +3,7 @@ import { parseCommandLine } from './config/command-line.ts';
 import { suggestion } from './config/nearest-name.ts';
 import { usageText, versionText } from './config/version.ts';
 
-const commands = ['cluster', 'group', 'backup', 'archive', 'restore', 'check', 'import', 'compare', 'doctor', 'memory', 'keys'];
+const commands = ['status', 'cluster', 'group', 'backup', 'archive', 'restore', 'check', 'import', 'compare', 'doctor', 'memory', 'keys'];
 const words = process.argv.slice(2);
 if (words[0] === 'cluster') {
   const { runClusterCommand } = await import('./cli/cluster/cluster-command.ts');
@@ -26,6 +26,9 @@ if (words[0] === 'cluster') {
 } else if (words[0] === 'doctor') {
   const { runDoctorCommand } = await import('./cli/doctor/doctor-command.ts');
   await runDoctorCommand(words.slice(1));
+} else if (words[0] === 'status') {
+  const { runStatusCommand } = await import('./cli/status/status-command.ts');
+  await runStatusCommand(words.slice(1));
 } else if (isMistyped(words[0] ?? '')) {
   process.stderr.write(`tessera: '${words[0]}' is neither a command nor a file${suggestion(words[0]!, commands)}\n`);
   process.exitCode = 1;

@@ -2,10 +2,12 @@
  * Reads and checks the arguments of `tessera cluster` and `tessera backup`. The result is what is asked for, or a UsageError that
  * says what is wrong.
  */
+import { isIP } from 'node:net';
 import { parseArgs } from 'node:util';
 import { parseCommandLine } from '../config/command-line.ts';
 import { suggestion } from '../config/nearest-name.ts';
-import type { Access, Address } from './connect.ts';
+import type { Access, Address, Endpoint } from './connect.ts';
+import { type AccessValues, parseHostPort, parseServerUrl } from './server-url.ts';
 import { UsageError } from './usage.ts';
 
 /** The paths of the nodes' certificate, its key, and the certificate of the authority that signs all certificates. */
@@ -178,17 +180,6 @@ export const accessOptions = {
   cacert: { type: 'string' }, sni: { type: 'string' }, insecure: { type: 'boolean', default: false },
 } as const;
 
-interface AccessValues {
-  readonly user?: string | undefined;
-  readonly pass?: string | undefined;
-  readonly tls: boolean;
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-  readonly cacert?: string | undefined;
-  readonly sni?: string | undefined;
-  readonly insecure: boolean;
-}
-
 export function accessOf({ user, pass, tls, cert, key, cacert, sni, insecure }: AccessValues, usualPassword: string | undefined): Access {
   if ((cert === undefined) !== (key === undefined)) throw new UsageError('--cert and --key belong together');
   const password = pass ?? usualPassword;
@@ -198,17 +189,50 @@ export function accessOf({ user, pass, tls, cert, key, cacert, sni, insecure }: 
   };
 }
 
+/** Reads an address or a URL. What the URL says wins over the options, and those over `usualPassword`. */
+export function endpointOf(word: string, options: AccessValues, usualPassword: string | undefined): Endpoint {
+  const { values, ...server } = parseServerUrl(word);
+  const given = { ...options, ...values };
+  const access = accessOf(given, usualPassword ?? (given.user === undefined ? undefined : ''));
+  const { address } = server;
+  if (access.tls === undefined || !('host' in address) || isIP(address.host) !== 0) return { ...server, access };
+  return { ...server, access: { ...access, tls: { ...access.tls, givenName: address.host } } };
+}
+
+/** The same for an action on a whole server. An application's URL will do, unless its database would seem to select keys. */
+export function wholeServerOf(action: string, word: string, options: AccessValues, environment: Environment): Pick<Endpoint, 'address' | 'access'> {
+  const { address, access, db = 0 } = endpointOf(word, options, environment['REDISCLI_AUTH']);
+  if (db !== 0 && (action === 'backup' || action === 'restore')) throw new UsageError(`${action} is for all databases: leave /${db} out of the URL`);
+  return { address, access };
+}
+
+/** Returns HOST:PORT for the URL of a further node, which is reached like the first. Other words stay as they are. */
+export function nodeNameOf(word: string, { login, tls }: Access): string {
+  if (!/:\/\/|@/.test(word)) return word;
+  const { name, values } = parseServerUrl(word);
+  const first: AccessValues = {
+    user: login?.user, pass: login?.password, tls: tls !== undefined,
+    cert: tls?.certFile, key: tls?.keyFile, cacert: tls?.caFile, sni: tls?.serverName, insecure: tls?.insecure === true,
+  };
+  if (Object.entries(values).every(([option, value]) => first[option as keyof AccessValues] === value)) return name;
+  throw new UsageError(`${name} is reached with the login and TLS of the first server, so its URL cannot have others`);
+}
+
 /** The options that say which cluster or group is meant, beside an address, and how to get in. */
 export const sourceOptions = { ...accessOptions, dir: { type: 'string', short: 'd' }, socket: { type: 'string', short: 's' } } as const;
 
 export function sourceOf(
   action: string, values: AccessValues & { readonly dir?: string | undefined; readonly socket?: string | undefined }, positionals: readonly string[], environment: Environment,
 ): Pick<StatusRequest, 'from' | 'access'> {
-  return {
-    from: statusSource(action, values.dir, values.socket, positionals),
-    // The nodes of a directory have their passwords in their configuration files.
-    access: accessOf(values, values.dir === undefined ? environment['REDISCLI_AUTH'] : undefined),
-  };
+  const { dir, socket } = values;
+  const count = [dir, socket, ...positionals].filter((value) => value !== undefined).length;
+  if (count === 0) throw new UsageError(`${action} of what? HOST:PORT or --dir DIR`);
+  if (count > 1) throw new UsageError(`${action} takes one of HOST:PORT, --dir and --socket`);
+  // The nodes of a directory have their passwords in their configuration files.
+  if (dir !== undefined) return { from: { dir }, access: accessOf(values, undefined) };
+  if (socket !== undefined) return { from: { socketPath: socket }, access: accessOf(values, environment['REDISCLI_AUTH']) };
+  const { address, access } = wholeServerOf(action, positionals[0]!, values, environment);
+  return { from: address, access };
 }
 
 function parseStatus(words: readonly string[], environment: Environment): StatusRequest {
@@ -227,24 +251,15 @@ export function parseBackupArguments(argv: readonly string[], environment: Envir
   const [path, surplus] = values.socket === undefined ? positionals.slice(1) : positionals;
   if (path === undefined) throw new UsageError('of which node, and into which file? HOST:PORT FILE');
   if (surplus !== undefined) throw new UsageError(`'${surplus}' is one word too many`);
-  const from = values.socket === undefined ? parseAddress(positionals[0]!) : { socketPath: values.socket };
-  return { action: 'backup', from, access: accessOf(values, environment['REDISCLI_AUTH']), path, isNodeOnly: values['node-only'] };
+  const { from, access } = sourceOf('backup', values, positionals.slice(0, -1), environment);
+  return { action: 'backup', from: from as Address, access, path, isNodeOnly: values['node-only'] };
 }
 
-function statusSource(action: string, dir: string | undefined, socketPath: string | undefined, positionals: readonly string[]): StatusRequest['from'] {
-  const given = [dir, socketPath, ...positionals].filter((value) => value !== undefined);
-  if (given.length !== 1) {
-    throw new UsageError(given.length === 0 ? `${action} of what? HOST:PORT or --dir DIR` : `${action} takes one of HOST:PORT, --dir and --socket`);
-  }
-  if (dir !== undefined) return { dir };
-  if (socketPath !== undefined) return { socketPath };
-  return parseAddress(given[0]!);
-}
-
+/** Reads the name of a node, as groups and clusters have it. */
 export function parseAddress(text: string): { host: string; port: number } {
-  const [, host, port] = /^(.*):(\d+)$/.exec(text) ?? [];
-  if (host === undefined) throw new UsageError(`'${text}' is no HOST:PORT`);
-  return { host: host.replace(/^\[(.*)\]$/, '$1') || '127.0.0.1', port: integer('the port', port!, 1, portMax) };
+  const address = parseHostPort(text);
+  if (address === undefined) throw new UsageError(`'${text}' is no HOST:PORT`);
+  return address;
 }
 
 export function integer(name: string, text: string, min: number, max: number): number {

@@ -9,7 +9,7 @@ import { isErrorReply, withClient } from './connect.ts';
 import type { Client } from './connect.ts';
 import { fetchSnapshot, streamSnapshot } from './fetch-snapshot.ts';
 import { interruptible, interruption } from './interrupt.ts';
-import { firstContactReason, reasonOf } from './reason.ts';
+import { firstContact, firstContactReason, reasonOf } from './reason.ts';
 import { isMyself, parseNodeLines, parsePairs } from './replies.ts';
 import { countSlots } from './slot-ranges.ts';
 import { isStandardOutput } from './standard-streams.ts';
@@ -41,7 +41,7 @@ export async function runBackupCommand(argv: readonly string[]): Promise<void> {
 }
 
 async function askForShare({ from, access }: BackupRequest): Promise<string | undefined> {
-  return await withClient(from, { ...access, silenceMsMax: 60_000 }, shareOfCluster).catch((error: unknown) => {
+  return await firstContact(() => withClient(from, { ...access, silenceMsMax: 60_000 }, shareOfCluster)).catch((error: unknown) => {
     // A node that will not tell, as one that is busy, may still give its data.
     if (isErrorReply(error)) return undefined;
     throw new CommandError(firstContactReason(error, access.tls !== undefined), { cause: error });

@@ -1,9 +1,11 @@
 /** A client of a node, over TCP, TLS or a unix socket. It logs in, and its requests are answered in order. */
-import { connect as connectTcp } from 'node:net';
+import { connect as connectTcp, isIP } from 'node:net';
 import type { Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
-import RedisParser from 'redis-parser';
+import { checkServerIdentity, connect as connectTls } from 'node:tls';
 import { encodeWords } from '../protocol/encode-request.ts';
+import { Connection } from './connection.ts';
+import { Refusal } from './link-errors.ts';
+import { ErrorReply, keepingSink, type Value } from './move/resp-reader.ts';
 import { reasonOf } from './reason.ts';
 import { readSmallFile } from './standard-streams.ts';
 
@@ -20,6 +22,8 @@ export interface Access {
     readonly keyFile: string | undefined;
     readonly caFile: string | undefined;
     readonly serverName: string | undefined;
+    /** The host name that the user has given. The certificates of other nodes may have it in the place of their own. */
+    readonly givenName?: string;
     /** The passphrase of the key, if it has one. */
     readonly passphrase?: string;
     /** Whether the names in the certificate do not matter, as among nodes; the authority must have signed it in any case. */
@@ -32,36 +36,25 @@ export interface Access {
   readonly returnsBuffers?: boolean;
 }
 
-interface Waiting {
-  readonly resolve: (reply: Reply) => void;
-  readonly reject: (error: Error) => void;
+/** A server that the user has named. */
+export interface Endpoint {
+  /** The address for people, without a password. */
+  readonly name: string;
+  readonly address: Address;
+  readonly access: Access;
+  /** The database in the URL. */
+  readonly db: number | undefined;
 }
 
 /** How long a node may be silent while a reply is due. */
 const silenceMsUsual = 5000;
 
-export class Client {
-  readonly #socket: Socket;
-  readonly #waiting: Waiting[] = [];
-  #failure: Error | undefined;
+export class Client extends Connection {
+  readonly #returnsBuffers: boolean;
 
   private constructor(socket: Socket, { silenceMsMax = silenceMsUsual, returnsBuffers = false }: Access) {
-    this.#socket = socket;
-    const parser = new RedisParser({
-      returnBuffers: returnsBuffers,
-      returnReply: (reply) => this.#waiting.shift()?.resolve(reply as Reply),
-      returnError: (error) => this.#waiting.shift()?.reject(error),
-      returnFatalError: (error) => this.#fail(error),
-    });
-    socket.once('connect', () => {
-      if (isOwnEcho(socket)) this.#fail(refusal());
-    });
-    socket.on('data', (chunk: Buffer) => parser.execute(chunk));
-    socket.on('error', (error) => this.#fail(new Error(reasonOf(error), { cause: error })));
-    socket.on('close', () => this.#fail(new Error('the connection was closed')));
-    socket.setTimeout(silenceMsMax, () => {
-      if (this.#waiting.length > 0) this.#fail(new Error(`nothing came within ${silenceMsMax / 1000} s`));
-    });
+    super(socket.setTimeout(silenceMsMax), keepingSink);
+    this.#returnsBuffers = returnsBuffers;
   }
 
   /** Resolves with a client that is connected and logged in. Rejects with the reason if that fails. */
@@ -69,7 +62,7 @@ export class Client {
     const client = new Client(openSocket(address, access), access);
     const { login } = access;
     try {
-      if (login !== undefined) await client.call('AUTH', ...(login.user === undefined ? [] : [login.user]), login.password);
+      if (login !== undefined) await client.call(...authWords(login));
     } catch (error) {
       client.close();
       throw error;
@@ -77,25 +70,19 @@ export class Client {
     return client;
   }
 
-  get isOpen(): boolean {
-    return this.#failure === undefined;
-  }
-
   /** Sends a command and resolves with the reply. Rejects with the text of an error reply, or with the reason why there is no reply. */
   async call(...words: readonly Word[]): Promise<Reply> {
-    if (this.#failure !== undefined) throw this.#failure;
-    // This may not use Promise.withResolvers, since tests call it on any Node from version 20 on.
-    return await new Promise((resolve, reject) => {
-      this.#waiting.push({ resolve, reject });
-      this.#socket.write(encodeWords(words));
-    });
+    const [value] = await this.send(encodeWords(words), 1);
+    const reply = this.#decode(value!);
+    if (reply instanceof Refusal) throw reply;
+    return reply;
   }
 
   /** Sends commands in one write, and resolves with the outcome of each. */
   async pipeline(commands: readonly (readonly Word[])[]): Promise<PromiseSettledResult<Reply>[]> {
-    this.#socket.cork();
+    this.socket.cork();
     const replies = commands.map((words) => this.call(...words));
-    this.#socket.uncork();
+    this.socket.uncork();
     return await Promise.allSettled(replies);
   }
 
@@ -103,15 +90,18 @@ export class Client {
     return String(await this.call(...words));
   }
 
-  close(): void {
-    this.#fail(new Error('closed'));
+  /** Errors within an array, as in the reply to EXEC, stay in their places. */
+  #decode(value: Value): Reply | Refusal {
+    if (value instanceof ErrorReply) return new Refusal(Buffer.from(value.text, 'latin1').toString());
+    if (Array.isArray(value)) return value.map((element: Value) => this.#decode(element) as Reply);
+    if (typeof value !== 'string') return value as number | null;
+    const bytes = Buffer.from(value, 'latin1');
+    return this.#returnsBuffers ? bytes : bytes.toString();
   }
+}
 
-  #fail(error: Error): void {
-    this.#failure ??= error;
-    this.#socket.destroy();
-    for (const { reject } of this.#waiting.splice(0)) reject(this.#failure);
-  }
+export function authWords({ user, password }: NonNullable<Access['login']>): string[] {
+  return ['AUTH', ...(user === undefined ? [] : [user]), password];
 }
 
 /** Calls `use` with a client, and closes the client afterwards. */
@@ -141,27 +131,17 @@ export function openSocket(address: Address, { tls }: Access): Socket {
   if ('socketPath' in address) return connectTcp({ path: address.socketPath });
   if (tls === undefined) return connectTcp(address);
   const [ca, cert, key] = [tls.caFile, tls.certFile, tls.keyFile].map((path) => (path === undefined ? undefined : read(path)));
+  const servername = tls.serverName ?? (isIP(address.host) === 0 ? address.host : tls.givenName);
+  const [name, otherName] = [tls.serverName ?? address.host, tls.serverName ?? tls.givenName ?? address.host];
   return connectTls({
     ...address,
     rejectUnauthorized: !tls.insecure,
-    ...(tls.serverName === undefined ? {} : { servername: tls.serverName }),
+    ...(servername === undefined ? {} : { servername }),
     ...(ca === undefined ? {} : { ca }),
     ...(cert === undefined || key === undefined ? {} : { cert, key }),
     ...(tls.passphrase === undefined ? {} : { passphrase: tls.passphrase }),
-    ...(tls.anyName === true ? { checkServerIdentity: () => undefined } : {}),
+    checkServerIdentity: (_, shown) => (tls.anyName === true ? undefined : checkServerIdentity(otherName, shown) && checkServerIdentity(name, shown)),
   });
-}
-
-/**
- * Whether the system has connected the socket to itself. That can happen when nobody listens on the port, since the system may
- * choose that same port for the outgoing connection.
- */
-function isOwnEcho({ localPort, remotePort, localAddress, remoteAddress }: Socket): boolean {
-  return localPort !== undefined && localPort === remotePort && localAddress === remoteAddress;
-}
-
-function refusal(): Error {
-  return new Error('Connection refused', { cause: Object.assign(new Error('nobody listens'), { code: 'ECONNREFUSED' }) });
 }
 
 function read(path: string): Buffer {

@@ -1,4 +1,5 @@
 /** The help texts of `tessera cluster`, `tessera group` and `tessera backup`, and the errors that they end with. */
+import { serverUsage } from './server-usage.ts';
 
 /** The arguments make no sense. The message is shown with a hint at --help, and the exit code is 2. */
 export class UsageError extends Error {
@@ -18,10 +19,10 @@ export function failureText(error: unknown): string {
 
 export const clusterUsage = `Usage: tessera cluster create --dir DIR [--nodes 3] [--replicas 0] [--witness] [--base-port 7000]
                               [--shards N] [--tls …] [-- directives]
-       tessera cluster status HOST:PORT | --dir DIR
+       tessera cluster status SERVER | --dir DIR
        tessera cluster stop --dir DIR
        tessera cluster start --dir DIR
-       tessera cluster add | remove | rebalance | backup | restore | restart HOST:PORT …
+       tessera cluster add | remove | rebalance | backup | restore | restart SERVER …
 
 create   makes a cluster on this machine: a node on each port from the base port on, in DIR/<port>.
          The directives are for every node: -- --maxmemory 1gb --appendonly yes
@@ -55,22 +56,22 @@ Options of status:
       --shards         a line for each shard, however many there are
       --json           everything it knows, for programs
   -s, --socket PATH    ask the node at this unix socket first
-      --user NAME, -a, --pass PASSWORD (or REDISCLI_AUTH in the environment)
-      --tls, --cacert FILE, --cert FILE, --key FILE, --sni NAME, --insecure
+
+${serverUsage}
 `;
 
 export const groupUsage = `Usage: tessera group create --dir DIR [--members 3] [--witness] [--base-port 7000] [--shards N]
                             [--tls …] [-- directives]
-       tessera group status HOST:PORT | --dir DIR
+       tessera group status SERVER | --dir DIR
        tessera group stop --dir DIR
        tessera group start --dir DIR
-       tessera group add | remove HOST:PORT MEMBER:PORT
-       tessera group failover HOST:PORT [MEMBER:PORT]
-       tessera group backup | restore HOST:PORT FILE
-       tessera group restart HOST:PORT
+       tessera group add | remove SERVER MEMBER:PORT
+       tessera group failover SERVER [MEMBER:PORT]
+       tessera group backup | restore SERVER FILE
+       tessera group restart SERVER
 
 A group is one primary and its replicas, which elect a new primary and lose no acknowledged write.
-HOST:PORT is any of its members; --dir DIR or --socket PATH can stand in its place.
+SERVER is any of its members; --dir DIR or --socket PATH can stand in its place.
 
 create    makes a group on this machine: a member on each port from the base port on, in DIR/<port>.
           The directives are for every member: -- --maxmemory 1gb --appendonly yes
@@ -103,13 +104,13 @@ Options of backup, restore and restart:
       --timeout N      restart: give up after waiting N seconds for a member (300)
       --dry-run        show the plan, and change nothing
 
-Options of all that take HOST:PORT:
+Options of all that take SERVER:
       --json           for programs: status, backup, restore and restart
-      --user NAME, -a, --pass PASSWORD (or REDISCLI_AUTH in the environment)
-      --tls, --cacert FILE, --cert FILE, --key FILE, --sni NAME, --insecure
+
+${serverUsage}
 `;
 
-export const backupUsage = `Usage: tessera backup HOST:PORT FILE
+export const backupUsage = `Usage: tessera backup SERVER FILE
        tessera backup --socket PATH FILE
 
 Writes all keys of a node as they are at this moment into FILE, while the node serves its clients. FILE is only replaced once all is there and on
@@ -119,6 +120,6 @@ For a node that has only a part of a cluster's keys it warns: "tessera cluster b
 
   -s, --socket PATH    the node at this unix socket
       --node-only      do not warn that the node's cluster has other keys
-      --user NAME, -a, --pass PASSWORD (or REDISCLI_AUTH in the environment)
-      --tls, --cacert FILE, --cert FILE, --key FILE, --sni NAME, --insecure
+
+${serverUsage}
 `;

@@ -20,6 +20,7 @@ export const usageText = `Usage: tessera [/path/to/cluster.conf] [options] [-]
        tessera - (read config from stdin)
        tessera -v or --version
        tessera -h or --help
+       tessera status --help (show what runs at an address, and how it is)
        tessera cluster --help (create, inspect, grow, back up and restart clusters)
        tessera group --help (create, inspect and change groups that fail over)
        tessera memory --help (show what fills the memory, by prefix)

@@ -19,7 +19,7 @@ export function loadProblems(watch: Watch): Problem[] {
     .flatMap((found) => (found === false ? [] : { ...found, scope: 'node' as const }));
 }
 
-/** For a node whose requests are slow. */
+/** For a node whose requests are slow, or that others wait for. */
 export function starvationProblems({ coreShare }: Watch): Problem[] {
   return coreShare > coreShareMin ? [] : [{
     code: 'cpu-starved', level: 'slow', scope: 'node', summary: 'the server gets too little CPU time',

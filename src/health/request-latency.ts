@@ -21,6 +21,9 @@ export interface RequestLatency {
   readonly replicas: readonly (Waits & { readonly address: string })[];
 }
 
+/** `replica` is the address of the one that requests wait for. */
+export type LatencyProblem = Problem & { readonly replica?: string };
+
 /** Fewer slow requests are chance, unless they have taken so long together. */
 const [slowCountMin, slowUsMin] = [3, 1e6];
 /** Slow requests matter from this share of all requests on, or from this share of the time that clients have waited. */
@@ -58,7 +61,7 @@ export function requestLatencyOf(info: Fields, before?: Fields): RequestLatency 
   };
 }
 
-export function latencyProblems(latency: RequestLatency): Problem[] {
+export function latencyProblems(latency: RequestLatency): LatencyProblem[] {
   const { targetUs, oldest: { us, cause } } = latency;
   if (targetUs === 0) return [];
   const found = problemsOfAnswered(latency);
@@ -66,7 +69,7 @@ export function latencyProblems(latency: RequestLatency): Problem[] {
   return [problemOf(cause, `A request has had no reply for ${timeText(us)}, and is still ${phrases[cause]}.`)];
 }
 
-function problemsOfAnswered({ targetUs, total, causes, replicas }: RequestLatency): Problem[] {
+function problemsOfAnswered({ targetUs, total, causes, replicas }: RequestLatency): LatencyProblem[] {
   const isSteady = ({ count, us }: Waits): boolean => count >= steadyCountMin && us / count >= steadyShare * targetUs;
   const hasSlow = hasManySlow(total);
   const timeOf = ({ us, slowUs }: Waits): number => (hasSlow ? slowUs : us);
@@ -81,7 +84,7 @@ function problemsOfAnswered({ targetUs, total, causes, replicas }: RequestLatenc
   const culprits = cause === 'replicas' ? replicas.filter((each) => each.us >= longestUs / 2 && (hasManySlow(each) || isSteady(each))) : [];
   if (culprits.length === 0) return [problem];
   return culprits.toSorted((a, b) => b.us - a.us).map((replica) => ({
-    ...problem, code: 'slow-replica', summary: `writes wait for the slow replica ${replica.address}`,
+    ...problem, code: 'slow-replica', replica: replica.address, summary: `writes wait for the slow replica ${replica.address}`,
     evidence: `${evidence} ${confirmationsText(replica, targetUs)}.`,
     detail: "Look at that replica's CPU time, disk and network. With sync-eligible no on it, writes do not wait for it, and it cannot be elected: " +
       'keep another replica that can.',

@@ -1,4 +1,5 @@
 /** The figures that INFO and ROLE show about the node's place in replication. */
+import type { Incidents } from '../base/incidents.ts';
 import type { ConfigValues } from '../config/options.ts';
 import type { ArchiveFigures } from './info/archive-section.ts';
 
@@ -14,6 +15,8 @@ export interface ReplicationFigures {
   readonly failover: 'no-failover' | 'waiting-for-sync' | 'failover-in-progress';
   /** The part of the stream that is kept for replicas that come back; undefined while nothing is kept. */
   readonly backlog: { readonly sizeBytes: number; readonly firstByte: number; readonly keptBytes: number; readonly usedBytes: number } | undefined;
+  /** How often the node has taken the place of a primary that it had followed. */
+  readonly promotions?: Incidents;
   /** How often replicas were sent all data, could go on where they were, or asked to go on and could not. */
   readonly syncs: { readonly full: number; readonly continued: number; readonly refused: number };
 }

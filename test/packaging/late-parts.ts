@@ -58,6 +58,7 @@ const wordsByPart: Readonly<Record<string, readonly string[]>> = {
   'src/shared/backup-command.js': ['backup', '--help'],
   'src/shared/archive-command.js': ['archive', '--help'],
   'src/shared/doctor-command.js': ['doctor', '--help'],
+  'src/shared/status-command.js': ['status', '--help'],
   'src/shared/move-command.js': ['import', '--help'],
   'src/shared/data-command.js': ['memory', '--help'],
   'src/shared/group-command.js': ['group', '--help'],

@@ -4,8 +4,9 @@ import { parseArgs } from 'node:util';
 import type { Environment } from '../../archive/credentials.ts';
 import { endpointForm, isEndpoint, parseArchiveUrl, urlForms } from '../../config/archive-url.ts';
 import { suggestion } from '../../config/nearest-name.ts';
-import { accessOf, accessOptions, integer, inWords, parseAddress } from '../arguments.ts';
+import { accessOptions, integer, inWords, wholeServerOf } from '../arguments.ts';
 import type { Access, Address } from '../connect.ts';
+import { serverUsage } from '../server-usage.ts';
 import { pathForChildren } from '../standard-streams.ts';
 import { UsageError } from '../usage.ts';
 import { parseMoment } from './parse-moment.ts';
@@ -63,7 +64,7 @@ ${placeHelp}
 Exit codes: 0 done, 1 failed, 2 wrong arguments. "tessera restore --help" tells how to restore.`;
 
 export const restoreUsage = `Usage: tessera restore URL [--at TIME] [--match PATTERN] --output FILE
-       tessera restore URL [--at TIME] [--match PATTERN] --into HOST:PORT [--replace] [--dry-run]
+       tessera restore URL [--at TIME] [--match PATTERN] --into SERVER [--replace] [--dry-run]
 
 Restores the data of one moment from a server's archive-url: s3://BUCKET/PATH or file:///PATH.
 
@@ -71,13 +72,13 @@ Restores the data of one moment from a server's archive-url: s3://BUCKET/PATH or
                     the latest moment by default
   --match PATTERN   only these keys, as in KEYS, and no functions or indexes
   --output FILE     writes an RDB file; - is standard output
-  --into HOST:PORT  sends the keys to a server, a member of a group, or a cluster of any size
+  --into SERVER     sends the keys to a server, a member of a group, or a cluster of any size
   --replace         overwrites keys, functions and indexes that are there, or the file
   --dry-run         says what would be done, and changes nothing
   --partial         restores a cluster even if the archive lacks some slots, or the last writes of a shard
-  --user, --pass, --tls, --cacert, --cert, --key, --sni, --insecure
-                    for --into, as redis-cli takes them; REDISCLI_AUTH also gives the password
 ${placeHelp}
+
+${serverUsage}
 
 It needs memory for all data of one server, and room in TMPDIR for its snapshot.
 Exit codes: 0 done, 1 failed, 2 wrong arguments.`;
@@ -114,7 +115,7 @@ export function parseRestoreArguments(argv: readonly string[], environment: Envi
   if ((values.output === '') === (values.into === '')) throw new UsageError('where to? Give one of --output FILE and --into HOST:PORT');
   return {
     place, atMs: parseMoment(values.at ?? 'latest', nowMs), pattern: values.match, replaces: values.replace, isDryRun: values['dry-run'], allowsMissingSlots: values.partial,
-    to: values.into === '' ? { path: values.output } : { address: parseAddress(values.into), access: accessOf(values, environment['REDISCLI_AUTH']) },
+    to: values.into === '' ? { path: values.output } : wholeServerOf('restore', values.into, values, environment),
   };
 }
 

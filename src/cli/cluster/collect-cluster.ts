@@ -7,7 +7,7 @@ import { isErrorReply, memberAccess, withClient } from '../connect.ts';
 import type { Access, Address, Client } from '../connect.ts';
 import type { LocalNode } from '../local/local-nodes.ts';
 import { figuresOf } from './node-figures.ts';
-import { firstContactReason, reasonOf } from '../reason.ts';
+import { firstContact, firstContactReason, reasonOf } from '../reason.ts';
 import { inSyncIdsIn, isMyself, parseInfo, parseMigrations, parseNodeLines } from '../replies.ts';
 import type { NodeLine } from '../replies.ts';
 import { restoreMarker, restoreMarkerSlot } from './restore-marker.ts';
@@ -26,7 +26,7 @@ export async function collectCluster(seeds: readonly Seed[]): Promise<Collected>
   const reasons: string[] = [];
   for (const seed of seeds) {
     try {
-      const { lines, state, epoch } = await askSeed(seed);
+      const { lines, state, epoch } = await firstContact(() => askSeed(seed));
       const answers = await Promise.all(lines.map(async (line) => [line.id, await askNode(line, seed, seeds)] as const));
       return { lines, state, epoch, answers: new Map(answers) };
     } catch (error) {

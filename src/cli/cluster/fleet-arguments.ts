@@ -1,8 +1,9 @@
 /** Reads and checks the arguments of the commands that operate a running cluster. */
 import { parseArgs } from 'node:util';
-import { accessOf, accessOptions, integer, inWords, parseAddress } from '../arguments.ts';
+import { accessOf, accessOptions, integer, inWords, nodeNameOf, parseAddress, wholeServerOf } from '../arguments.ts';
 import type { Environment } from '../arguments.ts';
-import type { Access } from '../connect.ts';
+import type { Access, Address } from '../connect.ts';
+import { parseServerUrl, splitServers } from '../server-url.ts';
 import { UsageError } from '../usage.ts';
 
 const measures = ['memory', 'load', 'keys', 'slots'] as const;
@@ -26,7 +27,7 @@ export type FleetAction = Task['action'];
 export interface FleetRequest {
   readonly task: Task;
   /** A cluster that `create` has made, or some members of any cluster. */
-  readonly from: { readonly dir: string } | { readonly addresses: readonly HostPort[] };
+  readonly from: { readonly dir: string } | { readonly addresses: readonly Address[] };
   readonly access: Access;
   readonly isDryRun: boolean;
   readonly asJson: boolean;
@@ -48,6 +49,7 @@ const ownOptions: Readonly<Record<FleetAction, readonly (keyof typeof options)[]
 const secondsMax = 86_400;
 
 type Values = ReturnType<typeof parseArgs<{ options: typeof options }>>['values'];
+type NameOf = (word: string) => string;
 
 export function isFleetAction(word: string): word is FleetAction {
   return Object.hasOwn(ownOptions, word);
@@ -61,21 +63,24 @@ export function parseFleetArguments(action: FleetAction, words: readonly string[
   const { dir } = values;
   const first = dir ?? positionals.shift();
   if (first === undefined || first === '') throw new UsageError(`${action} needs a cluster: HOST:PORT of any member, or --dir DIR`);
+  const [named, ...others] = splitServers(first);
+  const { address, access } = dir === undefined ? wholeServerOf(action, named!, values, environment) : { access: accessOf(values, undefined) };
+  const nameOf = (word: string): string => nodeNameOf(word, access);
   return {
-    from: dir === undefined ? { addresses: first.split(',').map(parseAddress) } : { dir },
-    task: taskOf(action, values, positionals),
-    access: accessOf(values, dir === undefined ? environment['REDISCLI_AUTH'] : undefined),
+    from: address === undefined ? { dir: first } : { addresses: [address, ...others.map((word) => parseServerUrl(nameOf(word)).address)] },
+    task: taskOf(action, values, positionals, nameOf),
+    access,
     isDryRun: values['dry-run'] === true,
     asJson: values.json === true,
     timeoutMs: 1000 * integer('--timeout', values.timeout ?? (action === 'restart' ? '300' : '60'), 1, secondsMax),
   };
 }
 
-function taskOf(action: FleetAction, values: Values, words: readonly string[]): Task {
-  if (action === 'add') return addTask(values, words);
+function taskOf(action: FleetAction, values: Values, words: readonly string[], nameOf: NameOf): Task {
+  if (action === 'add') return addTask(values, words, nameOf);
   if (action === 'remove') {
     if (words.length === 0) throw new UsageError('remove needs the nodes to remove, behind a member of the cluster: HOST:PORT NODE…');
-    return { action, names: words };
+    return { action, names: words.map(nameOf) };
   }
   const surplus = words[action === 'backup' || action === 'restore' ? 1 : 0];
   if (surplus !== undefined) throw new UsageError(`'${surplus}' is one word too many`);
@@ -90,10 +95,11 @@ function taskOf(action: FleetAction, values: Values, words: readonly string[]): 
   return { action, path, existingKeys: keep ? 'keep' : replace ? 'replace' : 'refuse' };
 }
 
-function addTask({ replica = [], of }: Values, words: readonly string[]): AddTask {
+function addTask({ replica = [], of }: Values, words: readonly string[], nameOf: NameOf): AddTask {
   if (words.length + replica.length === 0) throw new UsageError('add needs the new nodes, behind a member of the cluster: HOST:PORT NEW… --replica NEW');
   if (of !== undefined && replica.length === 0) throw new UsageError('--of is for --replica');
-  return { action: 'add', primaries: words.map(parseAddress), replicas: replica.map(parseAddress), primaryName: of };
+  const addressOf = (word: string): HostPort => parseAddress(nameOf(word));
+  return { action: 'add', primaries: words.map(addressOf), replicas: replica.map(addressOf), primaryName: of && nameOf(of) };
 }
 
 function restartTask({ 'allow-downtime': allowsDowntime = false, 'primaries-first': isPrimariesFirst = false, 'start-over': startsOver = false }: Values): RestartTask {

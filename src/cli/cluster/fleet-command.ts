@@ -6,11 +6,14 @@ import type { Environment } from '../arguments.ts';
 import { interruptible } from '../interrupt.ts';
 import { readLocalMembers } from '../local/local-nodes.ts';
 import type { Terminal } from '../terminal.ts';
+import { type Access, type Address, withClient } from '../connect.ts';
+import { reasonOf } from '../reason.ts';
+import { isMyself, parseNodeLines } from '../replies.ts';
 import { CommandError, failureText } from '../usage.ts';
 import { planAdd } from './add.ts';
 import { planBackup } from './backup.ts';
 import { parseFleetArguments } from './fleet-arguments.ts';
-import type { FleetAction, FleetRequest } from './fleet-arguments.ts';
+import type { FleetAction, FleetRequest, HostPort } from './fleet-arguments.ts';
 import { fleetUsage } from './fleet-usage.ts';
 import { Fleet } from './fleet.ts';
 import { planRebalance } from './rebalance.ts';
@@ -49,7 +52,9 @@ export async function runFleetCommand(action: FleetAction, words: readonly strin
 async function operate(request: FleetRequest, report: Report, signal: AbortSignal, environment: Environment): Promise<Result> {
   const { from, timeoutMs, isDryRun } = request;
   const localNodes = 'dir' in from ? readLocalMembers(from.dir) : [];
-  const addresses = 'dir' in from ? localNodes.map(({ host, port }) => ({ host, port })) : from.addresses;
+  const addresses = 'dir' in from
+    ? localNodes.map(({ host, port }) => ({ host, port }))
+    : await Promise.all(from.addresses.map((address) => hostPortOf(address, request.access)));
   const fleet = new Fleet({ access: { ...localNodes[0]?.access, ...request.access }, timeoutMs, report, signal });
   try {
     const plan = await makePlan(fleet, request, { addresses, localNodes, journalPath: journalPath(addresses, environment) });
@@ -58,6 +63,16 @@ async function operate(request: FleetRequest, report: Report, signal: AbortSigna
   } finally {
     fleet.close();
   }
+}
+
+/** Nodes are told of each other by their ports, so a node at a unix socket is asked for its own. */
+async function hostPortOf(address: Address, access: Access): Promise<HostPort> {
+  if ('host' in address) return address;
+  const lines = await withClient(address, access, (client) => client.text('CLUSTER', 'NODES')).catch((error: unknown) => {
+    throw new CommandError(`${address.socketPath}: ${reasonOf(error)}`, { cause: error });
+  });
+  const { host, port } = parseNodeLines(lines).find(isMyself)!;
+  return { host: host || '127.0.0.1', port };
 }
 
 async function makePlan(fleet: Fleet, { task, isDryRun }: FleetRequest, setting: RestartSetting): Promise<Plan> {

@@ -1,4 +1,5 @@
 /** The help texts of the commands that operate a running cluster. */
+import { serverUsage } from '../server-usage.ts';
 import type { FleetAction } from './fleet-arguments.ts';
 
 const own: Readonly<Record<FleetAction, string>> = {
@@ -47,9 +48,9 @@ export function fleetUsage(action: FleetAction): string {
       --dry-run        show the plan, and change nothing
       --json           print plan and result as JSON; progress goes to standard error
       --timeout N      give up after waiting N seconds for a node (${action === 'restart' ? 300 : 60})
-      --user NAME, -a, --pass PASSWORD (or REDISCLI_AUTH in the environment)
-      --tls, --cacert FILE, --cert FILE, --key FILE, --sni NAME, --insecure
 
-CLUSTER is HOST:PORT of any member, several with commas between them, or --dir DIR for a cluster made by create.
+${serverUsage}
+
+CLUSTER is a SERVER, several with commas between them, or --dir DIR for a cluster made by create.
 After an interruption, run the same command again. Exit code 0: done and checked, 1: not done, 2: wrong arguments.`;
 }

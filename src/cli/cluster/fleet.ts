@@ -10,7 +10,7 @@ import { addressText } from './cluster-view.ts';
 import { Client, isErrorReply, memberAccess, withClient } from '../connect.ts';
 import type { Access, Reply, Word } from '../connect.ts';
 import { figuresOf } from './node-figures.ts';
-import { firstContactReason, reasonOf } from '../reason.ts';
+import { firstContact, firstContactReason, reasonOf } from '../reason.ts';
 import { inSyncIdsIn, isMyself, parseInfo, parseNodeLines, parsePairs } from '../replies.ts';
 import type { NodeLine } from '../replies.ts';
 import { CommandError } from '../usage.ts';
@@ -85,7 +85,8 @@ export class Fleet {
   /** Asks the node at an address that the user has given, member or not. Throws CommandError. */
   async visit(address: HostPort): Promise<Member> {
     const name = addressText(address.host, address.port);
-    const lines = await withClient(address, { ...this.access, ...purposes.state }, (client) => client.text('CLUSTER', 'NODES')).catch((error: unknown) => {
+    const ask = (): Promise<string> => withClient(address, { ...this.access, ...purposes.state }, (client) => client.text('CLUSTER', 'NODES'));
+    const lines = await firstContact(ask).catch((error: unknown) => {
       const isAlone = isErrorReply(error) && error.message.includes('cluster support disabled');
       const reason = firstContactReason(error, this.access.tls !== undefined);
       throw new CommandError(isAlone ? `${name} does not run with cluster-enabled yes` : `${name}: ${reason}`, { cause: error });

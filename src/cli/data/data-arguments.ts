@@ -2,9 +2,10 @@
 import { parseArgs } from 'node:util';
 import { usualIdleSeconds } from '../../observe/prefixes/report.ts';
 import { accessOptions, type Environment, integer, inWords } from '../arguments.ts';
-import type { Endpoint } from '../move/move-arguments.ts';
+import type { Endpoint } from '../connect.ts';
 import { bytesOf } from '../move/resp-reader.ts';
-import { serverOf, serverUsage } from '../server-arguments.ts';
+import { serverOf } from '../server-arguments.ts';
+import { serverUsage } from '../server-usage.ts';
 import { UsageError } from '../usage.ts';
 
 export const dataUsage = {

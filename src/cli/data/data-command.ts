@@ -7,6 +7,7 @@ import { runKeys } from './keys.ts';
 import { showMemory } from './memory.ts';
 
 const patienceMs = 30_000;
+const electionMs = 10_000;
 
 /** `argv` has the words after the command's name. */
 export function runDataCommand(action: 'memory' | 'keys', argv: readonly string[]): Promise<void> {
@@ -16,7 +17,7 @@ export function runDataCommand(action: 'memory' | 'keys', argv: readonly string[
       return true;
     }
     const request = (action === 'memory' ? parseMemoryArguments : parseKeysArguments)(argv, process.env);
-    const side = await Side.open(request.server, { patienceMs, onBreak: terminal.complain });
+    const side = await Side.open(request.server, { patienceMs, electionMs, onBreak: terminal.complain });
     try {
       return await ('change' in request ? runKeys(side, request, terminal) : showMemory(side, request, terminal));
     } catch (error) {

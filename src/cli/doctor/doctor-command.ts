@@ -5,7 +5,8 @@ import { timeText } from '../../health/wording.ts';
 import { formatCount, plural } from '../amounts.ts';
 import { accessOptions, integer, inWords } from '../arguments.ts';
 import { runCommand } from '../run-command.ts';
-import { serverOf, serverUsage } from '../server-arguments.ts';
+import { serverOf } from '../server-arguments.ts';
+import { serverUsage } from '../server-usage.ts';
 import type { Terminal } from '../terminal.ts';
 import { type Diagnosis, examine } from './examine.ts';
 
@@ -40,13 +41,14 @@ export function runDoctorCommand(argv: readonly string[]): Promise<void> {
   });
 }
 
-function draw({ seconds, nodes, problems }: Diagnosis, { say, paint }: Terminal): void {
+function draw({ seconds, nodes, problems, notes }: Diagnosis, { say, paint }: Terminal): void {
   for (const [i, { level, scope, node, summary, evidence, remedy }] of problems.entries()) {
     const place = scope === 'node' && nodes.length > 1 ? ` (on ${node})` : '';
     say(`${i + 1}. ${paint(needsRepair(level) ? 'red' : 'yellow', level)}: ${paint('bold', summary)}${place}`);
     for (const line of [evidence, remedy]) if (line !== '') say(`   ${line}`);
     say('');
   }
+  for (const note of notes) say(`Note: ${note}\n`);
   for (const { address, commandsPerSecond, meanUs } of nodes) {
     say(paint('dim', `${address}: ${formatCount(commandsPerSecond)} commands a second${meanUs === null ? '' : `, ${timeText(meanUs)} a request`}`));
   }

@@ -3,13 +3,14 @@ import { groupStateOf } from '../../health/group-state.ts';
 import { healthOf } from '../../health/health.ts';
 import { fieldsOf } from '../../health/info-fields.ts';
 import { joinProblems, type LocatedProblem } from '../../health/join-problems.ts';
+import { starvationProblems } from '../../health/load-problems.ts';
 import { membersOf } from '../../health/members.ts';
 import { requestLatencyOf } from '../../health/request-latency.ts';
 import { findSingleCopy } from '../../health/single-copy.ts';
 import type { Watch } from '../../health/watch.ts';
-import { type Client, memberAccess, withClient } from '../connect.ts';
-import type { Endpoint } from '../move/move-arguments.ts';
-import { firstContactReason, reasonOf } from '../reason.ts';
+import { plural } from '../amounts.ts';
+import { type Client, type Endpoint, memberAccess, withClient } from '../connect.ts';
+import { firstContact, firstContactReason, reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import { findGrowingPrefix } from './growing-prefix.ts';
 import { watchNodes } from './watch-nodes.ts';
@@ -20,6 +21,8 @@ export interface Diagnosis {
   readonly seconds: number;
   readonly nodes: readonly { readonly address: string; readonly commandsPerSecond: number; readonly meanUs: number | null }[];
   readonly problems: readonly (Omit<LocatedProblem, 'detail' | 'evidence'> & { readonly evidence: string; readonly remedy: string })[];
+  /** What is over, and may explain what clients have seen. */
+  readonly notes: readonly string[];
 }
 
 type Server = Omit<Endpoint, 'db'>;
@@ -27,23 +30,28 @@ type Server = Omit<Endpoint, 'db'>;
 interface Examined {
   readonly nodes: Diagnosis['nodes'];
   readonly problems: readonly LocatedProblem[];
+  /** The nodes that lack CPU time, whether or not their own clients wait. */
+  readonly starved?: readonly LocatedProblem[];
+  readonly notes?: readonly string[];
 }
 
 /** The node that is asked may be the slow one, and a member waits 5 seconds for another. */
 const silenceMsMax = 15_000;
+const recentSeconds = 900;
 const rightsByPart = { slow: 'SLOWLOG GET', largeReplies: 'COMMANDLOG GET', hot: 'HOTKEYS GET', clients: 'CLIENT LIST' };
 
 /** Throws CommandError if the server that was named cannot be asked. */
 export async function examine(named: Server, seconds: number): Promise<Diagnosis> {
-  const others = await ask(named, (client) => otherNodes(client, named)).catch((error: unknown) => {
+  const others = await firstContact(() => ask(named, (client) => otherNodes(client, named))).catch((error: unknown) => {
     throw new CommandError(`${named.name} cannot be asked: ${firstContactReason(error, named.access.tls !== undefined)}`);
   });
   const results = await Promise.all([named, ...others].map((server) =>
     ask(server, (client) => examineAt(client, server, seconds))
       .catch((error: unknown): Examined => ({ nodes: [], problems: [unexamined(server.name, `It cannot be asked: ${reasonOf(error)}.`)] }))));
-  const problems = joinProblems(results.flatMap((result) => result.problems))
+  const problems = joinProblems(results.flatMap((result) => result.problems), results.flatMap(({ starved = [] }) => starved))
     .map(({ evidence = '', detail, ...problem }) => ({ ...problem, evidence, remedy: detail }));
-  return { isOk: problems.length === 0, seconds, nodes: results.flatMap(({ nodes }) => nodes), problems };
+  const notes = results.flatMap((result) => result.notes ?? []);
+  return { isOk: problems.length === 0, seconds, nodes: results.flatMap(({ nodes }) => nodes), problems, notes };
 }
 
 function ask<Result>({ address, access }: Server, use: (client: Client) => Promise<Result>): Promise<Result> {
@@ -78,7 +86,16 @@ async function examineAt(client: Client, server: Server, seconds: number): Promi
     ...silent.map(({ address }) => unexamined(address, 'It has not answered in time, or runs an earlier release.')),
     ...(lacking.length === 0 ? [] : [unexamined(server.name, `Your user also needs ${lacking.join(', ')}.`)]),
   ] : [unexamined(server.name, `Only its INFO was read, since it refuses ACTIVITY: ${refusal}`)];
-  return { nodes: watches.map((watch) => loadOf(watch, nameOf(watch))), problems: [...found, ...gaps] };
+  const starved = watches.flatMap((watch) => starvationProblems(watch).map((problem) => ({ ...problem, node: nameOf(watch) })));
+  const notes = watches.flatMap((watch) => failoverNotes(watch, nameOf(watch)));
+  return { nodes: watches.map((watch) => loadOf(watch, nameOf(watch))), problems: [...found, ...gaps], starved, notes };
+}
+
+function failoverNotes({ info }: Watch, node: string): string[] {
+  const seconds = Number(info.get('promotions_seconds_ago') ?? Infinity);
+  if (seconds > recentSeconds) return [];
+  const time = seconds < 120 ? plural(seconds, 'second') : plural(Math.round(seconds / 60), 'minute');
+  return [`There was a failover ${time} ago, in which ${node} became the primary. Clients may have waited or been disconnected.`];
 }
 
 function isInCluster(info: Watch['info']): boolean {

@@ -4,8 +4,7 @@ import type { GroupState } from '../../health/group-state.ts';
 import type { Growth, Watch } from '../../health/watch.ts';
 import type { Prefix, PrefixReport } from '../../observe/prefixes/report.ts';
 import { parseAddress } from '../arguments.ts';
-import { type Client, memberAccess, withClient } from '../connect.ts';
-import type { Endpoint } from '../move/move-arguments.ts';
+import { type Client, type Endpoint, memberAccess, withClient } from '../connect.ts';
 
 const apartMs = 1000;
 const silenceMsMax = 30_000;

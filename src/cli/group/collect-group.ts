@@ -6,7 +6,7 @@ import { type Seed, seedName } from '../cluster/collect-cluster.ts';
 import { type Access, type Address, isErrorReply, memberAccess } from '../connect.ts';
 import { readLocalNodes } from '../local/local-nodes.ts';
 import { figuresOf, type NodeFigures } from '../cluster/node-figures.ts';
-import { firstContactReason, reasonOf, wrongPassword } from '../reason.ts';
+import { firstContact, firstContactReason, reasonOf, wrongPassword } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import { type Answer, askGroup, NoMemberError } from './ask-group.ts';
 import { differencesFrom } from './differences.ts';
@@ -45,7 +45,8 @@ export function seedsOf({ from, access }: Pick<StatusRequest, 'from' | 'access'>
 
 /** Resolves with the seed that knows most: one that has a primary, in the latest epoch. Throws CommandError if none answers. */
 export async function contact(seeds: readonly Seed[]): Promise<Contact> {
-  const results = await Promise.allSettled(seeds.map(async (seed) => ({ ...seed, answer: await askGroup(seed.address, seed.access) })));
+  const results = await Promise.allSettled(seeds.map(async (seed) =>
+    ({ ...seed, answer: await firstContact(() => askGroup(seed.address, seed.access)) })));
   const rank = ({ answer: { group } }: Contact): number => 2 * group.epoch + Number(group.primary !== null);
   const [best] = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : [])).toSorted((a, b) => rank(b) - rank(a));
   if (best !== undefined) return best;

@@ -1,7 +1,8 @@
 /** Reads and checks the arguments of `tessera group`. The result is what is asked for, or a UsageError that says what is wrong. */
 import { parseArgs } from 'node:util';
 import {
-  createOptions, type Environment, integer, inWords, type LocalPlan, localPlanOf, parseAddress, parseDirAction, portMax, sourceOf, sourceOptions, type StatusRequest,
+  createOptions, type Environment, integer, inWords, type LocalPlan, localPlanOf, nodeNameOf, parseAddress, parseDirAction, portMax,
+  sourceOf, sourceOptions, type StatusRequest,
 } from '../arguments.ts';
 import { UsageError } from '../usage.ts';
 import { type OperateRequest, parseOperate } from './operate-arguments.ts';
@@ -62,7 +63,7 @@ function parseChange(action: ChangeRequest['action'], words: readonly string[], 
   const { values, positionals } = inWords(() => parseArgs({ args: [...words], allowPositionals: true, options: sourceOptions }));
   const sourceCount = values.dir === undefined && values.socket === undefined ? 1 : 0;
   const source = sourceOf(action, values, positionals.slice(0, sourceCount), environment);
-  const [member, surplus] = positionals.slice(sourceCount);
+  const [member, surplus] = positionals.slice(sourceCount).map((word) => nodeNameOf(word, source.access));
   if (surplus !== undefined) throw new UsageError(`'${surplus}' is one word too many`);
   if (member === undefined && action !== 'failover') throw new UsageError(`${action} needs the group and the member: ${action} HOST:PORT MEMBER:PORT`);
   if (member !== undefined) parseAddress(member);

@@ -7,7 +7,8 @@
  */
 import { type Fields, pairsOf } from '../../health/info-fields.ts';
 import { CommandError } from '../usage.ts';
-import { Link, LinkError } from './link.ts';
+import { LinkError } from '../link-errors.ts';
+import { Link } from './link.ts';
 import { pairsIn } from './resp-reader.ts';
 import { type Node, type Side, StartOver } from './side.ts';
 

@@ -1,21 +1,12 @@
 /** Reads and checks the arguments of `tessera check`, `tessera import` and `tessera compare`. */
 import { parseArgs } from 'node:util';
 import { parseMemorySize } from '../../base/memory-size.ts';
-import { accessOf, type Environment, integer, inWords, portMax } from '../arguments.ts';
-import type { Access, Address } from '../connect.ts';
+import { accessOptions, endpointOf, type Environment, integer, inWords } from '../arguments.ts';
+import type { Endpoint } from '../connect.ts';
 import { UsageError } from '../usage.ts';
 import { bytesOf } from './resp-reader.ts';
 
 export type MoveAction = 'check' | 'import' | 'compare';
-
-export interface Endpoint {
-  /** The address for people, without a password. */
-  readonly name: string;
-  readonly address: Address;
-  readonly access: Access;
-  /** The database in the URL. */
-  readonly db: number | undefined;
-}
 
 /** The target's database for each of the source's. Undefined stands for all of them, under their own numbers. */
 export type DatabaseMap = ReadonlyMap<number, number> | undefined;
@@ -58,14 +49,12 @@ export interface CompareRequest extends PairRequest {
 
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean', default: false } as const;
-const tlsOptions = { cacert: text, cert: text, key: text, sni: text, insecure: flag } as const;
-const sharedOptions = { ...tlsOptions, db: { ...text, multiple: true } } as const;
+const sharedOptions = { ...accessOptions, db: { ...text, multiple: true } } as const;
 const pairOptions = { ...sharedOptions, timeout: text, rate: text } as const;
 const databaseMax = 999_999;
 const secondsMax = 86_400;
 
 type Values<Options extends typeof sharedOptions> = ReturnType<typeof parseArgs<{ options: Options }>>['values'];
-type EndpointValues = Omit<Values<typeof sharedOptions>, 'db'> & { readonly user?: string | undefined; readonly tls?: boolean };
 
 /** These throw UsageError. */
 export function parseCheckArguments(args: readonly string[], environment: Environment): CheckRequest {
@@ -109,37 +98,6 @@ function pairOf(values: Values<typeof pairOptions>, urls: readonly string[], env
     source, target, databases: databasesOf(values.db, source.db, target.db), rate: rateOf(values.rate),
     patienceMs: 1000 * integer('--timeout', values.timeout ?? '60', 1, secondsMax),
   };
-}
-
-/** What the URL says wins over the options. */
-export function endpointOf(word: string, values: EndpointValues, usualPassword: string | undefined): Endpoint {
-  const url = URL.parse(word.includes('://') ? word : `redis://${word}`);
-  const isUnix = url?.protocol === 'unix:';
-  // The word is not shown, since it may hold a password.
-  if (url === null || !/^(?:(?:redis|valkey)s?|unix):$/.test(url.protocol) || (isUnix ? url.pathname : url.hostname) === '' || url.hash !== '') {
-    throw new UsageError('a server is written redis://[USER:PASSWORD@]HOST[:PORT][/DB], with rediss:// for TLS, or unix:///PATH; write # / ? @ in a password as %23 %2F %3F %40');
-  }
-  const unknown = [...url.searchParams.keys()].find((name) => !Object.hasOwn(tlsOptions, name));
-  if (unknown !== undefined) throw new UsageError(`a URL has no option '${unknown}', only ${Object.keys(tlsOptions).join(', ')}`);
-  const own = (name: 'cacert' | 'cert' | 'key' | 'sni'): string | undefined => url.searchParams.get(name) ?? values[name];
-  const [host, port] = [url.hostname.replace(/^\[(.*)\]$/, '$1'), integer('the port', url.port || '6379', 1, portMax)];
-  const access = accessOf({
-    user: decoded(url.username) ?? values.user, pass: decoded(url.password),
-    tls: values.tls === true || url.protocol.endsWith('ss:') || url.protocol === 'valkeys:',
-    cacert: own('cacert'), cert: own('cert'), key: own('key'), sni: own('sni') ?? (/[a-z]/i.test(host) && !host.includes(':') ? host : undefined),
-    insecure: url.searchParams.has('insecure') || values.insecure,
-  }, usualPassword ?? (url.username === '' && values.user === undefined ? undefined : ''));
-  if (isUnix) return { name: url.pathname, address: { socketPath: decoded(url.pathname)! }, access, db: undefined };
-  const db = url.pathname.length > 1 ? integer('the database', url.pathname.slice(1), 0, databaseMax) : undefined;
-  return { name: `${url.hostname}:${port}`, address: { host, port }, access, db };
-}
-
-function decoded(part: string): string | undefined {
-  try {
-    return part === '' ? undefined : decodeURIComponent(part);
-  } catch {
-    throw new UsageError('write % in a URL as %25');
-  }
 }
 
 function databasesOf(words: readonly string[] | undefined, sourceDb: number | undefined, targetDb: number | undefined): DatabaseMap {

@@ -1,8 +1,9 @@
 /** The help texts of `tessera check`, `tessera import` and `tessera compare`. */
 
-const servers = `A server is redis://[USER:PASSWORD@]HOST[:PORT][/DB], rediss://… for TLS, or unix:///PATH. Any member stands for its
-group or cluster. Passwords may be in TESSERA_SOURCE_AUTH and TESSERA_TARGET_AUTH instead. For TLS there are --cacert FILE,
---cert FILE, --key FILE, --sni NAME and --insecure; in a URL (rediss://HOST?cacert=FILE) they hold for that server alone.`;
+const servers = `A server is HOST[:PORT], redis://[USER:PASSWORD@]HOST[:PORT][/DB], rediss://… for TLS, or unix:///PATH. Any member
+stands for its group or cluster. Passwords may be in TESSERA_SOURCE_AUTH and TESSERA_TARGET_AUTH instead.
+--user, --pass, --tls, --cacert FILE, --cert FILE, --key FILE, --sni NAME and --insecure hold for both servers;
+what is in a URL (rediss://HOST?cacert=FILE) holds for that server alone.`;
 
 const pairOptions = `  --db FROM:TO       a database of the source, and the target's for it; may be repeated. Without it, and without
                      databases in the URLs: all of them, under their own numbers

@@ -7,7 +7,7 @@ import { Payload } from '../../protocol/payload.ts';
 import { openSocket } from '../connect.ts';
 import { Refusal, Source } from '../fetch-snapshot.ts';
 import { reasonOf } from '../reason.ts';
-import { LinkError } from './link.ts';
+import { LinkError } from '../link-errors.ts';
 import { RespReader, type Value } from './resp-reader.ts';
 import { type Node, type Side, StartOver } from './side.ts';
 import { Spool } from './spool.ts';

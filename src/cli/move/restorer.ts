@@ -11,7 +11,7 @@ import { firstContactReason } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import { Evictions } from './evictions.ts';
 import { define, indexesOf, isDictionary, shownName, writeIndex } from './indexes.ts';
-import type { Endpoint } from './move-arguments.ts';
+import type { Endpoint } from '../connect.ts';
 import { Pace } from './pace.ts';
 import { ErrorReply, pairsIn } from './resp-reader.ts';
 import { type Route, Side, StartOver } from './side.ts';

@@ -10,14 +10,18 @@ import { groupStateOf } from '../../health/group-state.ts';
 import { type Fields, fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import { parseAddress } from '../arguments.ts';
 import { addressText } from '../cluster/cluster-view.ts';
-import { type Access, type Address, memberAccess } from '../connect.ts';
+import { type Access, type Address, type Endpoint, memberAccess } from '../connect.ts';
+import { firstContact, firstContactReason } from '../reason.ts';
 import { CommandError } from '../usage.ts';
-import { Link, LinkError, redirectOf, Refusal } from './link.ts';
-import type { Endpoint } from './move-arguments.ts';
+import { LinkError, Refusal } from '../link-errors.ts';
+import { Link, redirectOf } from './link.ts';
 import { commandText, type ErrorReply, type Sink, type Value } from './resp-reader.ts';
 
 /** What has been done so far cannot be built on. The message says why. */
 export class StartOver extends Error {}
+
+/** A group has no primary, or names one that does not answer, as during a failover. */
+class NoPrimary extends LinkError {}
 
 export interface Node {
   address: Address;
@@ -40,6 +44,8 @@ interface Layout {
 export interface SideOptions {
   /** How long the side may be out of reach. */
   readonly patienceMs: number;
+  /** How long a group may be without a primary when the side is opened. */
+  readonly electionMs?: number;
   /** Whether another member of a group may take the place of its primary. Cursors and offsets do not outlive that. */
   readonly followsFailover?: boolean;
   /** Whether `ask` follows slots that move. Otherwise they make a command wait, and then throw StartOver. */
@@ -87,11 +93,11 @@ export class Side {
   /** Throws CommandError. */
   static async open(endpoint: Endpoint, options: SideOptions): Promise<Side> {
     try {
-      const { routes } = options;
-      return new Side(endpoint, options, await (routes === undefined ? layoutAt(endpoint.address, endpoint.access) : layoutOf(routes)));
+      const { routes, electionMs = 0 } = options;
+      return new Side(endpoint, options, await firstContact(() => (routes === undefined ? firstLayout(endpoint, electionMs) : layoutOf(routes))));
     } catch (error) {
       if (!(error instanceof LinkError || error instanceof Refusal)) throw error;
-      throw new CommandError(`cannot use ${endpoint.name}: ${adviceOn(error.message, endpoint)}`, { cause: error });
+      throw new CommandError(`cannot use ${endpoint.name}: ${adviceOn(error, endpoint)}`, { cause: error });
     }
   }
 
@@ -326,14 +332,25 @@ async function layoutOf(routes: readonly Route[]): Promise<Layout> {
   return { kind: routes[0]!.slots.length > 0 ? 'cluster' : 'server', nodes, members: [] };
 }
 
+async function firstLayout({ address, access }: Endpoint, electionMs: number): Promise<Layout> {
+  for (const endMs = performance.now() + electionMs; ; await sleep(retryMs)) {
+    try {
+      return await layoutAt(address, access);
+    } catch (error) {
+      if (!(error instanceof NoPrimary) || performance.now() >= endMs) throw error;
+    }
+  }
+}
+
 async function layoutAt(address: Address, access: Access): Promise<Layout> {
   const { info, ranges } = await lookAt(address, access);
   const nodeAt = async (at: Address, slots: Node['slots']): Promise<Node> =>
     ({ address: at, access: memberAccess(access), slots, info: (await lookAt(at, memberAccess(access), false)).info });
   const group = groupStateOf(info);
   if (group !== undefined) {
-    if (group.primary === null) throw new LinkError('the group has no primary');
-    const primary = group.primary === group.myself ? { address, access, info, slots: [] } : await nodeAt(parseAddress(group.primary), []);
+    if (group.primary === null) throw new NoPrimary('the group has no primary');
+    const primary = group.primary === group.myself ? { address, access, info, slots: [] } : await nodeAt(parseAddress(group.primary), [])
+      .catch((error: unknown) => Promise.reject(error instanceof LinkError ? new NoPrimary(`its primary ${group.primary}: ${error.message}`) : error));
     return { kind: 'group', nodes: [primary], members: group.members.map((member) => parseAddress(member.address)) };
   }
   if (ranges === undefined) return { kind: 'server', nodes: [{ address, access, info, slots: [] }], members: [] };
@@ -362,10 +379,7 @@ function signatureOf(nodes: readonly Node[]): string {
   return nodes.map(({ info, slots }) => `${info.get('run_id')} ${slots.join()}`).join();
 }
 
-function adviceOn(reason: string, { access }: Endpoint): string {
-  if (reason.startsWith('NOAUTH')) return 'it wants a password: redis://:PASSWORD@HOST:PORT, or redis://USER:PASSWORD@HOST:PORT';
-  if (reason.includes('certificate required')) return "it wants a client's certificate: add --cert and --key";
-  if (/self.signed|unable to (?:verify|get)/i.test(reason)) return `${reason}; name its authority with --cacert`;
-  if (access.tls === undefined) return /connection (was closed|reset)/i.test(reason) ? `${reason}; if the port speaks TLS, write rediss://` : reason;
-  return /nothing came|wrong version/.test(reason) ? `${reason}; if the port does not speak TLS, write redis://` : reason;
+function adviceOn(error: Error, { access }: Endpoint): string {
+  if (error.message.startsWith('NOAUTH')) return 'it wants a password: redis://:PASSWORD@HOST:PORT, or redis://USER:PASSWORD@HOST:PORT';
+  return firstContactReason(error, access.tls !== undefined);
 }

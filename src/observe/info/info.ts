@@ -101,8 +101,8 @@ function certificateFields({ source, nowMs }: InfoContext): readonly Field[] {
 }
 
 /** Each kind has its fields once it has happened. */
-function incidentFields({ source }: InfoContext): readonly Field[] {
-  return Object.entries({ thread_start_failures: source.workers?.startFailures, cut_search_results: source.indexes?.cutResults })
+function incidentFields({ source, replication: { promotions } }: InfoContext): readonly Field[] {
+  return Object.entries({ thread_start_failures: source.workers?.startFailures, cut_search_results: source.indexes?.cutResults, promotions })
     .flatMap(([name, kind]): Field[] => (kind === undefined || kind.count === 0 ? [] : [[name, kind.count], [`${name}_seconds_ago`, kind.secondsAgo]]));
 }
 

@@ -3,6 +3,7 @@
  * primary, it executes the primary's stream and passes it on; clients may not write then, and nothing expires by itself. role.ts
  * takes it from one role to the other.
  */
+import { Incidents } from '../../base/incidents.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { FailoverRequest, Replication as Commands, ReplicaFacts } from '../../commands/call/replication.ts';
@@ -44,12 +45,16 @@ export class Replication implements Commands, StreamSource {
   readonly #intake: ReplicaIntake;
   readonly #diskHandOver: DiskHandOver;
   readonly #wholeSlots: WholeSlots;
+  readonly #promotions: Incidents;
+  /** Whether the node has been linked to a primary since it last led. */
+  #hasFollowed = false;
   readonly sync: SyncReplication;
   readonly end: StreamEnd;
   archive: ArchivePart | undefined;
 
   constructor(host: Surroundings) {
     this.#host = host;
+    this.#promotions = new Incidents(host.clock);
     this.#feed = new Feed(host, this.history);
     this.#role = new Role({
       feed: this.#feed,
@@ -172,6 +177,7 @@ export class Replication implements Commands, StreamSource {
     const sizeBytes = this.#host.config.values['repl-backlog-size'];
     return {
       history: this.history, following: this.follower, replicas: this.#feed.figures(), failover: this.#failover.state, stopsAtMs: this.end.untilMs, syncs: this.#intake.counts, archive: this.archive,
+      promotions: this.#promotions,
       backlog: backlog === undefined ? undefined : {
         sizeBytes, firstByte: backlog.start + 1, keptBytes: backlog.end - backlog.start, usedBytes: backlog.usedBytes,
       },
@@ -328,6 +334,11 @@ export class Replication implements Commands, StreamSource {
       host: this.#host, history: this.history, feed: this.#feed, primary, asksToLead, hasLed: former === undefined && primary.source === undefined, onChange: () => this.#tellDoor(),
       sync: this.sync.isOn && primary.source === undefined ? this.sync.replica : undefined,
     });
+    this.#hasFollowed ||= former !== undefined && former.upSinceMs > 0 && former.primary.source === undefined;
+    if (follower === undefined && this.#hasFollowed) {
+      this.#promotions.note();
+      this.#hasFollowed = false;
+    }
     const changed = this.#role.change(follower, asksToLead);
     Object.assign(this.#host.config.values, settings);
     return changed;

@@ -9,7 +9,7 @@ import { claimPortRow } from '../../support/free-port.ts';
 import { isLong } from '../../support/long-run.ts';
 import { redisVersion } from '../../support/redis-binary.ts';
 import { until } from '../../support/until.ts';
-import { newRoot, processesIn, tessera } from '../../support/cluster-command.ts';
+import { newRoot, processesIn, runProgram, tessera } from '../../support/cluster-command.ts';
 import type { Outcome } from '../../support/cluster-command.ts';
 
 const patienceMs = 90_000;
@@ -54,10 +54,16 @@ describe('a cluster over TLS', () => {
   test('answers over TLS alone, on the ports for clients and on those of the bus', async () => {
     for (const place of [port, port + 10_000]) expect(await plainReply(place)).not.toContain('PONG');
     const plain = await tessera(['status', `127.0.0.1:${port}`]);
-    expect(plain).toMatchObject({ code: 1, output: '' });
+    expect(plain).toMatchObject({ code: 1, output: '', errors: expect.stringContaining('if the port speaks TLS') });
     const unknown = await tessera(['status', `127.0.0.1:${port}`, '--tls', '--cacert', caFile]);
     expect(unknown).toMatchObject({ code: 1, output: '' });
     expect(await tessera(['status', `127.0.0.1:${port}`, ...asClient])).toMatchObject({ code: 0, errors: '' });
+  });
+
+  test('is found by tessera status at a URL, if the certificate has the name', async () => {
+    const url = `rediss://localhost:${port}?cacert=${caFile}&cert=${clientCertFile}&key=${clientKeyFile}`;
+    expect(await runProgram(['status', url])).toMatchObject({ code: 0, output: expect.stringContaining('● Cluster ok') });
+    expect(await runProgram(['status', `${url}&sni=other`])).toMatchObject({ code: 1, errors: expect.stringContaining('does not match') });
   });
 
   test.runIf(isLong)('is shown, stopped and started with what its directory holds', async () => {

@@ -31,6 +31,8 @@ test('a group is made by one command, fails over, and has its data after a stop 
 
   const replica = /(\S+) +replica +in sync/.exec(created.output)![1]!;
   expect(await group('failover', `127.0.0.1:${port + 2}`, replica, '-a', 'open sesame')).toMatchObject({ code: 0, errors: '', output: expect.stringMatching(`Group ok[^]*${replica} +primary +leads`) });
+  const found = await runProgram(['status', `redis://:open%20sesame@127.0.0.1:${port}`, '--json']);
+  expect(JSON.parse(found.output)).toMatchObject({ kind: 'group', primary: replica });
   expect(await runProgram(['cluster', 'stop', dir])).toMatchObject({ code: 1, errors: `tessera cluster: ${dir} holds a group: use "tessera group"\n` });
 
   const file = join(makeTempDir(), 'backup.rdb');

@@ -99,7 +99,6 @@ describe('tessera cluster', () => {
     ['stop --dir /c -- --maxmemory 1gb', 'directives after -- are for create, not for stop'],
     ['status', 'status of what? HOST:PORT or --dir DIR'],
     ['status :1 --dir /c', 'status takes one of HOST:PORT, --dir and --socket'],
-    ['status localhost', "'localhost' is no HOST:PORT"],
     ['status :0', "the port is a number from 1 to 65535, not '0'"],
     ['status :1 --cert c', '--cert and --key belong together'],
   ])('refuses: %s', (line, message) => {
@@ -116,7 +115,8 @@ describe('tessera backup', () => {
   });
 
   it.each([
-    [':1', 'of which node, and into which file? HOST:PORT FILE'], [':1 /f /g', "'/g' is one word too many"], ['/f :1', "'/f' is no HOST:PORT"],
+    [':1', 'of which node, and into which file? HOST:PORT FILE'], [':1 /f /g', "'/g' is one word too many"],
+    ['/f :1', expect.stringContaining('a server is written')],
     ['-s /sock :1 /f', "'/f' is one word too many"], [':1 /f --cert c', '--cert and --key belong together'],
   ])('refuses: %s', (line, message) => {
     expect(() => parseBackup(line)).toThrow(expect.objectContaining({ name: 'UsageError', message }) as Error);

@@ -38,7 +38,7 @@ it('says why there is no reply', async () => {
   await expect(closing.call('PING')).rejects.toThrow('the connection was closed');
   await expect(closing.call('PING')).rejects.toThrow('the connection was closed');
   const talking = await clientOf((_, socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
-  await expect(talking.call('PING')).rejects.toThrow(/Protocol error/);
+  await expect(talking.call('PING')).rejects.toThrow('this is an HTTP port');
 });
 
 it('does not wait for ever for a node that is silent', async () => {

@@ -2,6 +2,8 @@
 import { expect, test } from 'vitest';
 import type { ClientActivity, NodeActivity } from '../../../src/health/activity.ts';
 import { findLag, healthOf } from '../../../src/health/health.ts';
+import { joinProblems } from '../../../src/health/join-problems.ts';
+import { starvationProblems } from '../../../src/health/load-problems.ts';
 import { Watch } from '../../../src/health/watch.ts';
 
 const infoOf = (lines: readonly string[]) => ['role:master', 'latency_target_ms:50', ...lines].join('\r\n');
@@ -51,4 +53,13 @@ test.each<[string, string[], Partial<NodeActivity>, string[]]>([
   const info = infoOf(lines);
   const watch = new Watch({ address: '', atMs: 0, cpu: { ranMs: 0, waitedMs: 0 }, info: infoOf([]) }, { address: '', atMs: 5000, info, ...parts });
   expect(healthOf({ info, watch }).problems.map(({ code }) => code)).toEqual(codes);
+});
+
+test("a replica's lack of CPU time comes before the wait for it, whether or not its own clients wait", () => {
+  const info = infoOf([...allFor('replicas', stall), `request_replica0:address=b,${stall}`]);
+  const waiting = { ...healthOf({ info }).problems[0]!, node: 'a' };
+  const watch = new Watch({ address: '', atMs: 0, cpu: { ranMs: 0, waitedMs: 0 } }, { address: '', atMs: 5000, cpu: { ranMs: 9, waitedMs: 900 } });
+  const starved = ['b', 'c'].map((node) => ({ ...starvationProblems(watch)[0]!, node }));
+  expect(joinProblems([waiting], starved)).toEqual([starved[0], waiting]);
+  expect(joinProblems([waiting, ...starved], starved)).toEqual([starved[0], waiting, starved[1]]);
 });

@@ -1,0 +1,53 @@
+/** Every command reads the same words as the same server. */
+import { describe, expect, test } from 'vitest';
+import { parseRestoreArguments } from '../../../src/cli/archive/archive-arguments.ts';
+import { parseBackupArguments, parseClusterArguments } from '../../../src/cli/arguments.ts';
+import { parseFleetArguments } from '../../../src/cli/cluster/fleet-arguments.ts';
+import { parseKeysArguments } from '../../../src/cli/data/data-arguments.ts';
+import { parseGroupArguments } from '../../../src/cli/group/group-arguments.ts';
+import { parseImportArguments } from '../../../src/cli/move/move-arguments.ts';
+
+function sourceIn(request: object) {
+  const { from, access } = request as { from: { addresses?: object[] }; access: object };
+  return { address: from.addresses?.[0] ?? from, access };
+}
+
+const parsers: Record<string, (words: string[]) => object> = {
+  'cluster status': (words) => sourceIn(parseClusterArguments(['status', ...words], {})),
+  'cluster restore': (words) => sourceIn(parseFleetArguments('restore', [...words, 'file'], {})),
+  'group failover': (words) => sourceIn(parseGroupArguments(['failover', ...words], {})),
+  'group restore': (words) => sourceIn(parseGroupArguments(['restore', ...words, 'file'], {})),
+  backup: (words) => sourceIn(parseBackupArguments([...words, 'file'], {})),
+  restore: (words) => parseRestoreArguments(['file:///archive', '--into', ...words], {}, 0).to,
+  keys: (words) => parseKeysArguments(words, {}).server,
+  import: (words) => parseImportArguments([...words, 'target'], {}).source,
+};
+const secure = { login: { user: 'ann', password: 'p@,s' }, tls: { caFile: 'ca', insecure: false } };
+
+describe.each(Object.entries(parsers))('tessera %s', (_, parse) => {
+  test.each([
+    ['db', { host: 'db', port: 6379 }, {}],
+    [':1', { host: '127.0.0.1', port: 1 }, {}],
+    ['::1:2', { host: '::1', port: 2 }, {}],
+    ['unix:///run/a%20b', { socketPath: '/run/a b' }, {}],
+    ['db:1 --user ann -a p@,s --tls --cacert ca', { host: 'db', port: 1 }, secure],
+    ['rediss://ann:p%40,s@[::1]:1/0?cacert=ca&insecure=false -a other', { host: '::1', port: 1 }, secure],
+  ])('takes %s', (line, address, access) => {
+    expect(parse(line.split(' '))).toMatchObject({ address, access });
+  });
+
+  test.each(['http://:secret@a', 'redis://ann:1/secret@a', 'redis://ann:?secret@a', 'redis://:secret%@a'])('refuses %s quietly', (word) => {
+    expect(() => parse([word])).toThrow(expect.objectContaining({ name: 'UsageError', message: expect.not.stringContaining('secret') }));
+  });
+});
+
+test.each(['cluster restore', 'group restore', 'backup', 'restore'])('%s refuses a database, which it would not keep to', (command) => {
+  expect(() => parsers[command]!(['redis://a/3'])).toThrow('leave /3 out');
+});
+
+test('further nodes may be URLs with the same login', () => {
+  expect(parseFleetArguments('add', ['redis://:p@a:1,redis://:p@b:2', 'redis://c'], {}))
+    .toMatchObject({ from: { addresses: [{ host: 'a' }, { host: 'b' }] }, task: { primaries: [{ host: 'c', port: 6379 }] } });
+  expect(parseGroupArguments(['add', 'rediss://a', 'rediss://b:1'], {})).toMatchObject({ member: 'b:1' });
+  expect(() => parseGroupArguments(['add', 'a:1', 'redis://:p@b:1'], {})).toThrow('b:1 is reached with the login and TLS of the first');
+});
