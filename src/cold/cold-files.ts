@@ -23,8 +23,6 @@ export interface ColdFilesParts extends SegmentsParts {
 
 /** The most bytes of a value that keyspace/entry.ts has room for. Values that may go to disk are much smaller. */
 const valueBytesMax = 2 ** 24 - 1;
-/** The part of the room that values may take. The rest is for gaps. */
-const aliveShare = 3 / 4;
 /** A buffer for reading that has grown beyond this is given up again. */
 const keptBytes = 2 ** 20;
 /** To look for larger values in the system's memory takes as long as many commands. */
@@ -179,7 +177,7 @@ export class ColdFiles {
 
   /** Whether `bytes` more may be alive. */
   #hasRoom(bytes: number): boolean {
-    return this.aliveBytes + bytes <= this.#parts.mostBytes() * aliveShare;
+    return bytes <= this.#parts.room.freeBytes;
   }
 
   #readWaiting(segment: number, target: Buffer, length: number, position: number): void {

@@ -34,9 +34,9 @@ export class SegmentCompaction {
   #part = Buffer.alloc(0);
   readonly #gapMark = Buffer.alloc(headerBytes);
   readonly #askedPart: ReadRequest = { file: -1, offset: 0, length: 0, number: noRun };
-  /** How far files and gaps had grown when no segment was worth compacting, and whether the disk refused values then. */
+  /** How far files and gaps had grown when no segment was worth compacting, and whether room was scarce then. */
   #seenGrowth = 0;
-  #wasRefusing = false;
+  #wasScarce = false;
 
   constructor(segments: Segments, ahead: ReadQueue) {
     this.#segments = segments;
@@ -48,15 +48,16 @@ export class SegmentCompaction {
   get hasGaps(): boolean {
     const words = this.#words;
     if (words[Word.leaving] !== 0) return true;
-    const { figures } = this.#segments;
+    const { figures, room } = this.#segments;
     // This grows with the files and with their gaps.
     const growth = 2 * figures[Figure.fileBytes]! - figures[Figure.aliveBytes]!;
-    const isRefusing = words[Word.errno] !== 0;
+    const isScarce = words[Word.errno] !== 0 || !room.mayGrow(segmentsSpare + 2);
     if (growth < this.#seenGrowth) this.#seenGrowth = growth;
-    if (growth - this.#seenGrowth < this.#segments.segmentBytes / 4 && isRefusing === this.#wasRefusing) return false;
-    const found = this.#worthMost(isRefusing);
+    if (growth - this.#seenGrowth < this.#segments.segmentBytes / 4 && isScarce === this.#wasScarce) return false;
+    this.#segments.endOversized();
+    const found = this.#worthMost(isScarce);
     this.#seenGrowth = found < 0 ? growth : 0;
-    this.#wasRefusing = isRefusing;
+    this.#wasScarce = isScarce;
     words[Word.leaving] = found + 1;
     words[Word.leavingAt] = 0;
     words[Word.packedTo] = notInPlace;
@@ -155,9 +156,9 @@ export class SegmentCompaction {
   }
 
   /** Returns the segment with the least alive of those that are worth compacting, or -1. */
-  #worthMost(isRefusing: boolean): number {
+  #worthMost(isScarce: boolean): number {
     const words = this.#words;
-    let least = isRefusing || !this.#segments.mayGrow(segmentsSpare + 2) ? worthInNeed : worthAlways;
+    let least = isScarce ? worthInNeed : worthAlways;
     let found = -1;
     for (let segment = 0; segment < segmentsMax; segment++) {
       const index = indexOf(segment);

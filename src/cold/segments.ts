@@ -7,6 +7,7 @@
 import { assert } from '../base/assert.ts';
 import { type ColdDisk, coldDisk } from './cold-disk.ts';
 import { checksumOf, type ColdPlace, headerBytes, writeHeader } from './cold-record.ts';
+import type { ColdRoom } from './cold-room.ts';
 import { noRun, type ReadQueue, toClose } from './read-queue.ts';
 
 export interface SegmentsParts {
@@ -15,8 +16,7 @@ export interface SegmentsParts {
   /** The shared memory, of `memoryBytes`. */
   readonly buffer: SharedArrayBuffer;
   readonly ahead: ReadQueue;
-  /** Returns how many bytes the shard's files may take. */
-  readonly mostBytes: () => number;
+  readonly room: ColdRoom;
   readonly disk?: ColdDisk;
 }
 
@@ -25,9 +25,6 @@ export const segmentsMax = 1024;
 /** Segments that are kept free for what is written anew. */
 export const segmentsSpare = 2;
 const bufferBytes = 64 * 1024;
-const [segmentLeastBytes, segmentMostBytes] = [64 * 1024, 2 ** 30];
-/** A shard has about so many segments, and some more of earlier sizes. */
-const segmentsWanted = 32;
 
 /** The header: one int32 each. */
 export const Word = {
@@ -74,10 +71,15 @@ export function indexOf(segment: number): number {
   return firstSegmentWord + segment * segmentWords;
 }
 
+export function figuresOf(buffer: SharedArrayBuffer): Float64Array {
+  return new Float64Array(buffer, 0, firstSegmentWord / 2);
+}
+
 export class Segments {
   readonly words: Int32Array;
   readonly figures: Float64Array;
   readonly disk: ColdDisk;
+  readonly room: ColdRoom;
   /** Where the value lies that was appended last. */
   readonly place: ColdPlace = { segment: 0, offset: 0, length: 0 };
   /** Why `append` has returned false: the files take all the room that they may, or the disk has refused. */
@@ -89,20 +91,20 @@ export class Segments {
   constructor(parts: SegmentsParts) {
     this.#parts = parts;
     this.disk = parts.disk ?? coldDisk;
+    this.room = parts.room;
     this.words = new Int32Array(parts.buffer, 0, bufferAt / 4);
-    this.figures = new Float64Array(parts.buffer, 0, firstSegmentWord / 2);
+    this.figures = figuresOf(parts.buffer);
     this.#buffer = Buffer.from(parts.buffer, bufferAt, bufferBytes);
   }
 
-  /** Segments grow with what there is, so that there are never many, and few values never have much room. */
   get segmentBytes(): number {
-    const wanted = Math.min(this.#parts.mostBytes() / segmentsWanted, Math.max(2 ** 20, this.figures[Figure.aliveBytes]! / segmentsWanted));
-    return Math.min(segmentMostBytes, Math.max(segmentLeastBytes, Math.floor(wanted)));
+    return this.room.segmentBytes(this.#parts.shard);
   }
 
-  /** Whether the files may take so many segments more. */
-  mayGrow(segmentCount: number): boolean {
-    return this.figures[Figure.fileBytes]! + this.segmentBytes * segmentCount <= this.#parts.mostBytes();
+  /** Ends an open segment that was sized for many more values than the shard has now, so that it can be compacted. */
+  endOversized(): void {
+    const open = this.words[Word.open]! - 1;
+    if (open >= 0 && this.words[indexOf(open) + SegmentWord.written]! > 2 * this.segmentBytes && this.#flush()) this.words[Word.open] = 0;
   }
 
   fileOf(segment: number): number {
@@ -217,7 +219,7 @@ export class Segments {
   #open(isMoved: boolean): boolean {
     const { words } = this;
     this.refusal = 'gaps';
-    if (!this.mayGrow(isMoved ? 1 : 1 + segmentsSpare)) return false;
+    if (!this.room.mayGrow(isMoved ? 1 : 1 + segmentsSpare)) return false;
     const segment = this.#nextToFill();
     if (segment < 0) return false;
     this.refusal = 'disk';

@@ -1,6 +1,7 @@
 /** The files on disk for values of a shard, as a thread of the node uses them, and what it says of them to the log. */
 import { type Control, Setting } from '../channel/control.ts';
 import { ColdFiles } from '../cold/cold-files.ts';
+import { ColdRoom } from '../cold/cold-room.ts';
 import { ReadQueue } from '../cold/read-queue.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { latin1 } from '../protocol/ascii.ts';
@@ -29,7 +30,7 @@ export function sharedCold(places: ColdPlaces | undefined, shard: number, contro
   const { files, reads } = places.shards[shard]!;
   return new ColdFiles({
     shard, directory: places.directory, buffer: files, ahead: new ReadQueue(reads, () => control.wakeDoor()), clock,
-    mostBytes: () => control.settings[Setting.coldBytes]! / control.shardCount,
+    room: new ColdRoom(places.shards.map((each) => each.files), () => control.settings[Setting.coldBytes]!),
   });
 }
 

@@ -7,7 +7,7 @@ import { ColdReadError } from '../../../src/cold/cold-files.ts';
 import type { ColdPlace } from '../../../src/cold/cold-record.ts';
 import { noRun, toClose } from '../../../src/cold/read-queue.ts';
 import type { RecordOwners } from '../../../src/cold/segment-compaction.ts';
-import { makeColdFiles } from './cold-fixture.ts';
+import { makeColdFiles, makeColdShards } from './cold-fixture.ts';
 
 interface Stored {
   readonly hash: number;
@@ -25,8 +25,8 @@ class Model {
   readonly stored: Stored[] = [];
   readonly #random: Random;
 
-  constructor(mostBytes: number, random = new Random(seed)) {
-    this.fixture = makeColdFiles(mostBytes);
+  constructor(mostBytes: number, random = new Random(seed), fixture = makeColdFiles(mostBytes)) {
+    this.fixture = fixture;
     this.#random = random;
   }
 
@@ -94,6 +94,23 @@ test(`values of all sizes are read as they were written, and files never take mo
   expect(model.isWhole).toBe(true);
   while (model.stored.length > 0) model.drop();
   expect([files.aliveBytes, files.fileBytes, model.fixture.open.size]).toEqual([0, 0, 0]);
+});
+
+test('one shard after the other gets all the room, and the files of all stay within the limit', () => {
+  const limit = 32 * mebibyte;
+  const models = makeColdShards(limit, 8).map((fixture) => new Model(limit, new Random(seed), fixture));
+  const sumOf = (figure: 'aliveBytes' | 'fileBytes'): number => models.reduce((sum, { fixture }) => sum + fixture.files[figure], 0);
+  for (const model of models) {
+    while (model.put(20_000));
+    expect(sumOf('aliveBytes')).toBeGreaterThan(0.74 * limit);
+    expect(sumOf('fileBytes')).toBeLessThanOrEqual(limit);
+    expect(models.some((other) => other.put(20_000))).toBe(false);
+    // The newest value keeps the open segment.
+    for (const { place } of model.stored.splice(0, model.stored.length - 1)) model.fixture.files.release(place);
+    model.tidy();
+    expect(model.fixture.files.fileBytes).toBeLessThan(limit / 100);
+  }
+  expect(models.every(({ isWhole }) => isWhole)).toBe(true);
 });
 
 test('disk space comes back when most values have gone, and when all have', () => {

@@ -1,6 +1,7 @@
 /** Files for cold values of one thread, with a disk that can fail. */
 import { ColdFiles } from '../../../src/cold/cold-files.ts';
 import { type ColdDisk, coldDisk } from '../../../src/cold/cold-disk.ts';
+import { ColdRoom } from '../../../src/cold/cold-room.ts';
 import { ReadQueue, toClose } from '../../../src/cold/read-queue.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
@@ -12,7 +13,18 @@ export interface ColdFixture {
   readonly disk: { -readonly [Operation in keyof ColdDisk]: ColdDisk[Operation] };
 }
 
-export function makeColdFiles(mostBytes = Infinity, shard = 0): ColdFixture {
+export function makeColdFiles(mostBytes = Infinity): ColdFixture {
+  return makeColdShards(mostBytes, 1)[0]!;
+}
+
+/** Returns the files of shards that have `mostBytes` together. */
+export function makeColdShards(mostBytes: number, shardCount: number): ColdFixture[] {
+  const buffers = Array.from({ length: shardCount }, () => ColdFiles.memory());
+  const room = new ColdRoom(buffers, () => mostBytes);
+  return buffers.map((buffer, shard) => makeFixture(shard, buffer, room));
+}
+
+function makeFixture(shard: number, buffer: SharedArrayBuffer, room: ColdRoom): ColdFixture {
   const open = new Set<number>();
   const disk = {
     ...coldDisk,
@@ -28,7 +40,7 @@ export function makeColdFiles(mostBytes = Infinity, shard = 0): ColdFixture {
   };
   let nowMs = 0;
   const files = new ColdFiles({
-    shard, directory: makeTempDir('cold'), buffer: ColdFiles.memory(), ahead: new ReadQueue(ReadQueue.memory(), () => undefined), mostBytes: () => mostBytes, clock: { now: () => nowMs++ },
+    shard, directory: makeTempDir('cold'), buffer, ahead: new ReadQueue(ReadQueue.memory(), () => undefined), room, clock: { now: () => nowMs++ },
     disk: { create: (...args) => disk.create(...args), close: (file) => disk.close(file), truncate: (...args) => disk.truncate(...args), read: (...args) => disk.read(...args), readAtHand: (...args) => disk.readAtHand(...args), write: (...args) => disk.write(...args) },
   });
   return {

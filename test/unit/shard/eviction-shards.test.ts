@@ -5,6 +5,7 @@ import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Random } from '../../../src/base/random.ts';
 import { isLong } from '../../support/long-run.ts';
 import { zipf } from '../../support/zipf.ts';
+import { makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from './eviction-rig.ts';
 
 const [keyCount, useCount, cacheBytes] = [6000, 30_000, 1_000_000];
@@ -55,3 +56,43 @@ it.each(isLong ? all : usual)('%s with %s under %s has the hit rate of one shard
   const [many, one] = [hitRate(each, 16), hitRate(each, 1)];
   expect(many).toBeGreaterThan(one - 0.01);
 }, 60_000);
+
+/** Returns the share of reads that find their key, and the share that find its value in memory. */
+function coldHitRates(spread: keyof typeof spreads, shards: number): [found: number, inMemory: number] {
+  const fixtures = makeColdShards(32 * 2 ** 20, shards);
+  const rig = new EvictionRig('allkeys-lru', shards, { coldFilesOf: (shard) => fixtures[shard]!.files });
+  const { bench } = rig;
+  const next = zipf(keyCount, 0.9, new Random(1));
+  const page = Buffer.alloc(12_000);
+  for (let i = 0; i < 200; i++) for (const line of [`SET ${i} v`, `DEL ${i}`]) bench.run(line);
+  rig.limitBytes = rig.usedBytes + 8 * cacheBytes;
+  let [found, inMemory] = [0, 0];
+  for (let use = 0; use < useCount; use++) {
+    const [key, value] = spreads[spread](next());
+    const shard = keySlot(Buffer.from(key), 0, key.length) % shards;
+    const { files } = fixtures[shard]!;
+    const { valueCount } = files;
+    bench.nowMs += 10;
+    if (bench.run(['GETRANGE', key, '0', '0']) === '$0\r\n\r\n') {
+      bench.run(['SET', key, value === small ? page : value]);
+      bench.takeEffects();
+    } else {
+      found++;
+      if (files.valueCount === valueCount) inMemory++;
+    }
+    rig.free(shard);
+    while (rig.evictions[use % shards]!.tidy());
+    expect(fixtures[use % shards]!.open.size).toBeLessThan(200);
+  }
+  for (const { files } of fixtures) files.close();
+  expect(fixtures.every(({ open }) => open.size === 0)).toBe(true);
+  return [found / useCount, inMemory / useCount];
+}
+
+const coldSpreads = Object.keys(spreads) as (keyof typeof spreads)[];
+
+it.runIf(isLong).each(coldSpreads)('%s under maxmemory-cold: the hit rates of memory and disk are those of one shard', (spread) => {
+  const [many, one] = [coldHitRates(spread, 16), coldHitRates(spread, 1)];
+  expect(many[0]).toBeGreaterThan(one[0] - 0.01);
+  expect(many[1]).toBeGreaterThan(one[1] - 0.01);
+}, 180_000);

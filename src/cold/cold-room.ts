@@ -1,0 +1,52 @@
+/**
+ * The room that maxmemory-cold gives all shards together. Any shard may take what is free, so hash tags and large values do not change how
+ * much fits. Each shard writes only its own figures, and reads those of the others without a lock.
+ */
+import { Figure, figuresOf } from './segments.ts';
+
+/** The part of the room that values may take. The rest is for gaps. */
+const aliveShare = 3 / 4;
+const [segmentLeastBytes, segmentMostBytes] = [64 * 1024, 2 ** 30];
+/** A shard has about so many segments, and some more of earlier sizes. */
+const segmentsWanted = 32;
+
+export class ColdRoom {
+  readonly #figures: readonly Float64Array[];
+  readonly #limitBytes: () => number;
+
+  /** `buffers` are the shared memory of each shard's files. The limit is Infinity where there is none. */
+  constructor(buffers: readonly SharedArrayBuffer[], limitBytes: () => number) {
+    this.#figures = buffers.map(figuresOf);
+    this.#limitBytes = limitBytes;
+  }
+
+  /** The bytes that further values may take. It is negative after the limit has been lowered. */
+  get freeBytes(): number {
+    const limitBytes = this.#limitBytes();
+    return limitBytes === Infinity ? Infinity : limitBytes * aliveShare - this.#sumOf(Figure.aliveBytes);
+  }
+
+  /** Segments grow with a shard's values, so that there are never many, and few values never have much room. */
+  segmentBytes(shard: number, freeBytes = this.freeBytes): number {
+    const aliveBytes = this.#figures[shard]![Figure.aliveBytes]!;
+    // The shares of all shards add up to the limit.
+    const shareBytes = (aliveBytes + freeBytes / this.#figures.length) / aliveShare;
+    const wanted = Math.min(shareBytes / segmentsWanted, Math.max(2 ** 20, aliveBytes / segmentsWanted));
+    return Math.min(segmentMostBytes, Math.max(segmentLeastBytes, Math.floor(wanted)));
+  }
+
+  /** Whether the files stay within the limit if every shard fills so many segments more. */
+  mayGrow(segmentCount: number): boolean {
+    const { freeBytes } = this;
+    if (freeBytes === Infinity) return true;
+    let bytes = this.#sumOf(Figure.fileBytes);
+    for (let shard = 0; shard < this.#figures.length; shard++) bytes += this.segmentBytes(shard, freeBytes) * segmentCount;
+    return bytes <= this.#limitBytes();
+  }
+
+  #sumOf(figure: number): number {
+    let sum = 0;
+    for (let shard = 0; shard < this.#figures.length; shard++) sum += this.#figures[shard]![figure]!;
+    return sum;
+  }
+}
