@@ -88,6 +88,8 @@ export class Keyspace {
   onUnreadable: (key: Uint8Array, reason: string) => void = () => undefined;
   /** Called when a value names a key of another slot, which its commands use. */
   onLinkAcrossSlots: () => void = () => undefined;
+  /** Whether the command in hand is from the AOF. It may use the arena to its last page: it has fitted before, and if it fails so does the load. */
+  isReplaying = false;
   readonly #kinds = new Kinds(this);
   readonly #hash: KeyHash;
   readonly #roots: SlotRoots;
@@ -177,7 +179,7 @@ export class Keyspace {
 
   /** Throws ArenaFullError unless about `bytes` more can be stored, so that a command over many keys fails before it begins. */
   assureRoom(bytes: number): void {
-    if (!this.arena.hasRoom(bytes)) throw new ArenaFullError(bytes);
+    if (!this.arena.hasRoom(bytes) && !this.isReplaying) throw new ArenaFullError(bytes);
   }
 
   // Values of all types but string are stored in three steps: an entry is prepared, its kind gives it a value, then it is

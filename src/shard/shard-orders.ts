@@ -265,7 +265,12 @@ export class ShardOrders {
     call.point(id, argc, slot, index, bytes);
     call.db = payer.db = db;
     this.#replies.clear();
-    (rows[id] as ShardCommand).execute(call);
+    this.#keyspace.isReplaying = true;
+    try {
+      (rows[id] as ShardCommand).execute(call);
+    } finally {
+      this.#keyspace.isReplaying = false;
+    }
     if (call.failed) throw new PersistenceError(`the log's command ${latin1(bytes, index[0]!, index[1]!)} ${latin1(bytes, index[key]!, index[key + 1]!)} fails: ${this.#replies.peek().toString('latin1', 1).trimEnd()}`);
   }
 
