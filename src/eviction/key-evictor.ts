@@ -30,6 +30,7 @@ export class KeyEvictor implements Ranking {
   readonly #host: EvictionHost;
   readonly #control: Control;
   readonly #own: Keyspace;
+  readonly #peers: Peers;
   readonly #candidates: Candidates;
   readonly #changed = new ChangedKey();
   #nowMs = 0;
@@ -44,6 +45,7 @@ export class KeyEvictor implements Ranking {
     this.#host = host;
     this.#control = control;
     this.#own = own;
+    this.#peers = peers;
     this.#candidates = new Candidates({ own, control, random, peers }, this, new EvictionDraw(own, control, random, databases));
   }
 
@@ -66,6 +68,10 @@ export class KeyEvictor implements Ranking {
     do entry = this.#candidates.take(nowMs, insists);
     while (entry > 0 && this.#control.isHidden(pool.slot));
     if (entry <= 0) return entry === elsewhere ? 'asked' : 'nothing';
+    if (this.#peers.needsWorker?.(entry) === true) {
+      if (insists) this.#peers.askToFree(this.#own.shard);
+      return 'asked';
+    }
     this.#remove(pool.db, pool.slot, entry);
     return 'freed';
   }

@@ -26,6 +26,8 @@ export interface Peers {
   readonly keyspaces: readonly Keyspace[];
   /** Has a shard free memory soon, which may be the caller's own. */
   readonly askToFree: (shard: number) => void;
+  /** Whether evicting a key would take too long for this thread. */
+  readonly needsWorker?: (entry: number) => boolean;
 }
 
 /** What has come of a step of freeing. With `asked` there is something to free, and its shards have been asked to. */

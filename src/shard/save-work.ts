@@ -14,6 +14,8 @@ import type { ThreadTaps } from './thread-taps.ts';
 const savedBytesPerElement = 8;
 /** A collection of more blocks is not even measured. */
 const measuredBlocks = 4096;
+/** The largest key that a door evicts during a snapshot, beside the work of its command. */
+const evictedBytesMax = 32 * 1024;
 /** Keys that expire within this time may be over when the command is executed. */
 const soonMs = 100;
 
@@ -28,6 +30,11 @@ export class SaveWork {
   /** Returns the bound for the command that the call points at; Infinity if there is none. Nothing changes. */
   of(call: Call): number {
     return this.#taps.areOpenOn(call.participants) ? this.#ofCommand(call) : 0;
+  }
+
+  /** Whether a door may evict a key of a shard that has a snapshot open, which saves the key first. */
+  admitsEviction(keyspace: Keyspace, entry: number): boolean {
+    return bytesToSave(keyspace, entry) <= evictedBytesMax && this.#taps.admitDoor(keyspace.shard);
   }
 
   readonly #ofCommand = (call: Call): number => {
@@ -59,10 +66,14 @@ export class SaveWork {
     const keyspace = call.keyspaceOf(i);
     const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
     if (entry === 0 || !(writes || mayExpire(keyspace, entry, call.nowMs)) || !this.#taps.needsKey(call, i)) return 0;
-    if (isCold(keyspace.arena, entry)) return Infinity;
-    const isMeasured = typeOf(keyspace.arena, entry) === ValueType.string || keyspace.kindOf(entry).blockCount(entry) <= measuredBlocks;
-    return isMeasured ? expandedBytes(keyspace, entry) : Infinity;
+    return bytesToSave(keyspace, entry);
   }
+}
+
+function bytesToSave(keyspace: Keyspace, entry: number): number {
+  if (isCold(keyspace.arena, entry)) return Infinity;
+  const isMeasured = typeOf(keyspace.arena, entry) === ValueType.string || keyspace.kindOf(entry).blockCount(entry) <= measuredBlocks;
+  return isMeasured ? expandedBytes(keyspace, entry) : Infinity;
 }
 
 function mayExpire({ arena }: Keyspace, entry: number, nowMs: number): boolean {

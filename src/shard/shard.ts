@@ -380,8 +380,10 @@ export class Shard {
   }
 
   #newEviction(shard: number): Eviction {
-    const { control, keyspaces, clock, askToFree = (other) => control.wakeShard(other) } = this.#parts;
-    return new Eviction(this.call, { keyspaces, askToFree }, keyspaces[shard]!, clock);
+    const { control, keyspaces, clock, worker, askToFree = (other) => control.wakeShard(other) } = this.#parts;
+    const own = keyspaces[shard]!;
+    const needsWorker = (entry: number): boolean => worker === undefined && this.isTapped(shard) && !this.saveWork.admitsEviction(own, entry);
+    return new Eviction(this.call, { keyspaces, askToFree, needsWorker }, own, clock);
   }
 
   /** What doors execute is short, so the time stays in all their caches until a worker has a part. */
