@@ -18,6 +18,7 @@ const [countWord, settledWord, indexersWord] = [0, 1, 2];
 const Word = { signal: 0, sleeping: 1, shard: 2 } as const;
 const [sinceFloat, busyFloat] = [2, 3];
 const oneHold = 256;
+const settleTriesMax = 500;
 
 export const noOwner = -1;
 
@@ -63,9 +64,14 @@ export class ShardOwners {
     return Atomics.load(this.#i32, settledWord) === 1;
   }
 
-  /** Holds each shard for good, for the worker of its number unless it has an owner. */
-  settle(): void {
-    for (let shard = 0; shard < this.#holds.length; shard++) this.holdFor(shard, shard % this.count);
+  /** Holds each shard for good, for the worker of its number unless another still has it after many pauses. */
+  async settle(pause: () => Promise<void>): Promise<void> {
+    let left = [...this.#holds.keys()];
+    for (let tries = 0; tries < settleTriesMax && left.length > 0; tries++) {
+      if (tries > 0) await pause();
+      left = left.filter((shard) => !this.tryHold(shard, shard % this.count));
+    }
+    for (const shard of left) this.holdFor(shard, shard % this.count);
     Atomics.store(this.#i32, settledWord, 1);
   }
 

@@ -2,6 +2,7 @@
  * The workers, as the main thread has them: it starts and ends them, sends them orders, and takes their answers and reports. A worker that fails
  * takes the node down, since what it held may be half done.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Piscina } from 'piscina';
 import { callAt, Clock } from '../../base/clock.ts';
@@ -118,8 +119,9 @@ export class Workers {
   async settle(): Promise<void> {
     const { control } = this.#parts.pool;
     await this.grow(control.shardCount);
-    if (this.#owners.isSettled) return;
-    this.#owners.settle();
+    await this.#changes.use(async () => {
+      if (!this.#owners.isSettled) await this.#owners.settle(() => delay(1));
+    });
     for (let shard = 0; shard < control.shardCount; shard++) control.wakeShard(shard);
   }
 
