@@ -7,12 +7,14 @@ type FileSystem = typeof import('node:fs/promises');
 type Sqlite = typeof import('node:sqlite');
 type Tls = typeof import('node:tls');
 type V8 = typeof import('node:v8');
+type Vm = typeof import('node:vm');
 
 let loadedCrypto: Crypto | undefined;
 let loadedFileSystem: FileSystem | undefined;
 let loadedSqlite: Sqlite | undefined;
 let loadedTls: Tls | undefined;
 let loadedV8: V8 | undefined;
+let loadedVm: Vm | undefined;
 
 export function crypto(): Crypto {
   return (loadedCrypto ??= process.getBuiltinModule('node:crypto'));
@@ -33,4 +35,8 @@ export function tls(): Tls {
 
 export function v8(): V8 {
   return (loadedV8 ??= process.getBuiltinModule('node:v8'));
+}
+
+export function vm(): Vm {
+  return (loadedVm ??= process.getBuiltinModule('node:vm'));
 }

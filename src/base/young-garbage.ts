@@ -6,12 +6,16 @@
  * Node must have been started with `--expose-gc`, as src/launch.sh does. Otherwise nothing happens.
  */
 import { v8 } from './lazy-modules.ts';
+import { OldGarbage } from './old-garbage.ts';
 
 const garbageBytesMin = 1024 * 1024;
+const oldGarbage = new OldGarbage();
 
-/** Collects the young objects if there are enough. A thread that has work calls this several times a second. */
+/** Collects the young objects if there are enough, and watches what has survived. A thread that has work calls this several times a second. */
 export function collectYoungGarbage(): void {
   if (globalThis.gc === undefined) return;
-  const young = v8().getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+  const spaces = v8().getHeapSpaceStatistics();
+  const young = spaces.find((space) => space.space_name === 'new_space');
   if (young !== undefined && young.space_used_size >= garbageBytesMin) globalThis.gc({ type: 'minor' });
+  oldGarbage.note(spaces.reduce((sum, space) => sum + (space.space_name.startsWith('new_') ? 0 : space.space_used_size), 0));
 }
