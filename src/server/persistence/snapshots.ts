@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { noteGarbage } from '../../base/large-garbage.ts';
+import { shrinkRing } from '../../base/system-memory.ts';
 import { bytesOfLogs, EffectLog } from '../../effects/effect-log.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader, type UseNotes } from '../../effects/snapshot-logs.ts';
 import { endWalk } from '../../effects/tap.ts';
@@ -26,7 +27,8 @@ const logBytes = 2 * 2 ** 20;
 const unusedLogBytes = 4096;
 /** The most snapshots that can be under way. Each has a thread of its own. */
 const snapshotsMax = 16;
-const idleThreadMs = 2000;
+/** A thread takes some 20 MB, so it waits only for the next step of a rewrite. */
+const idleThreadMs = 300;
 
 const lossTexts: Record<SnapshotLoss, string> = {
   [SnapshotLoss.none]: '',
@@ -150,6 +152,8 @@ export class Snapshots {
       throw error;
     } finally {
       await close();
+      // The logs themselves last until every thread has collected its garbage.
+      for (const { ring } of task.logs) shrinkRing(new Uint8Array(ring));
       noteGarbage(bytesOfLogs(task.logs));
     }
   }
