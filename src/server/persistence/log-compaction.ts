@@ -1,10 +1,11 @@
 /**
- * Compaction of the append-only files (BGREWRITEAOF): the log of one shard after the other is written anew from a snapshot, so that
- * the disk needs little more room than one of them. It begins by itself when the files have grown enough. Where no such files are kept,
- * they are written once, as in Redis.
+ * Compaction of the append-only files (BGREWRITEAOF): the log of one shard after the other is written anew from a snapshot.
+ * It begins by itself when the files have grown enough. Where no such files are kept, they are written once, as in Redis.
  *
- * The steps that sync run side by side: all logs get their next increments at once, and small bases come into force together.
+ * The steps that sync run side by side: all logs get their next increments at once, and all bases come into force together. Only on a disk that
+ * gets short of room do the written ones come into force sooner, so that it needs little more than one of them takes.
  */
+import { statfsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Logger } from '../../base/logger.ts';
 import type { OneAtATime } from '../../base/one-at-a-time.ts';
@@ -12,6 +13,7 @@ import type { Compaction } from '../../commands/call/saves.ts';
 import { LogWord } from '../../effects/effect-log.ts';
 import { SnapshotLoss } from '../../effects/snapshot-logs.ts';
 import type { LogPlace, NextParts, WrittenBase } from '../../persistence/compaction.ts';
+import { errnoOf } from '../../persistence/errno-of.ts';
 import { readableError } from '../../persistence/file-error.ts';
 import { fullDiskErrno } from '../../persistence/full-disk.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
@@ -24,8 +26,8 @@ import { unsavedError } from './unsaved-error.ts';
 type Surroundings = Pick<Host, 'config' | 'clock' | 'pool' | 'order' | 'logControl'>;
 
 const syncEveryBytes = 4 * 2 ** 20;
-/** New bases come into force once they take so much room beside the files that they replace. */
-const waitingBytesMax = 64 * 2 ** 20;
+/** Bases that are not in force yet may take this share of the room that the disk has without them. */
+const waitingShareMax = 1 / 2;
 const minuteMs = 60_000;
 /** The sizes of the new files are known within this time after a compaction. */
 const sizesKnownMs = 5000;
@@ -143,12 +145,22 @@ export class LogCompaction implements Compaction {
     const parts = await this.#addIncrements(places, isRdb);
     try {
       for (const place of places) {
+        if (!this.#hasRoomFor(place)) await this.#adoptWaiting();
         await this.#writeBasePatiently(place, parts[place.shard]!, isRdb);
-        if (this.#waitingBytes >= waitingBytesMax) await this.#adoptWaiting();
       }
     } finally {
       await this.#adoptWaiting();
     }
+  }
+
+  /** The next base is taken to be as large as its shard's memory. If the system does not tell of its room, a failed write will. */
+  #hasRoomFor({ root, shard }: LogPlace): boolean {
+    let freeBytes = Infinity;
+    errnoOf(() => {
+      const { bavail, bsize } = statfsSync(root);
+      freeBytes = bavail * bsize;
+    });
+    return this.#waitingBytes + this.#server.pool.keyspaces[shard]!.arena.usedBytes <= (this.#waitingBytes + freeBytes) * waitingShareMax;
   }
 
   async #addIncrements(places: readonly LogPlace[], isRdb: boolean): Promise<NextParts[]> {

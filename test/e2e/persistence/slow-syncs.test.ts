@@ -2,6 +2,7 @@
 import { appendFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { canInjectFaults, faultEnvironment, inject } from '../../support/system-faults.ts';
@@ -57,6 +58,9 @@ test.runIf(canInjectFaults)('new files, a rewrite, a start with torn ends and a 
   const client = await connect(server);
   inject(server, 'shard-syncs-meet');
   await client.call('CONFIG', 'SET', 'appendonly', 'yes');
+  // However large the bases are, none comes into force before the last is written.
+  await client.call('CONFIG', 'SET', 'rdbcompression', 'no', 'aof-rewrite-incremental-fsync', 'no', 'auto-aof-rewrite-percentage', 0);
+  for (const key of keys) await client.call('SETRANGE', `{${key}}large`, sized(1000, 10 * 2 ** 20), 'x');
   expect(await rewrite(client)).toBe('ok');
   for (const key of keys) await client.call('INCR', key);
   await server.kill();

@@ -1,5 +1,5 @@
 /** A disk that is full or takes no writes, and a process that is killed, while snapshots and compacted files are written. */
-import { readdirSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -69,6 +69,17 @@ describe.skipIf(disk === undefined)('on a disk that is full', () => {
     expect(await client.pipeline([['BACKUP', 'CLEANUP'], ['SAVE'], ['SET', 'accepted', '1']])).toEqual(['OK', 'OK', 'OK']);
     await server.stop();
     rmSync(join(dir, 'dump.rdb'));
+  });
+
+  test('an AOF rewrite makes room for its further bases before the disk is full', async () => {
+    const { server, client } = await start({ dir, shards: 8, config: { appendonly: 'yes', rdbcompression: 'no' } });
+    await client.pipeline(Array.from({ length: 800 }, (_, i) => ['SET', `key:${i}`, 'x'.repeat(20_000)]));
+    await client.call('BGREWRITEAOF');
+    await until('the rewrite has succeeded', () => server.log.includes('AOF rewrite finished successfully'));
+    // A second try would have begun a third increment.
+    expect(globSync('appendonlydir/gen-1/*/*.2.incr.aof', { cwd: dir })).toHaveLength(8);
+    await server.kill();
+    rmSync(join(dir, 'appendonlydir'), { recursive: true });
   });
 
   test.runIf(isLong)('append only files go on as they are', async () => {
