@@ -72,7 +72,8 @@ export function traitsOfScript(scripts: ScriptStore, extent: number, bytes: Uint
   return extent === Extent.scriptText ? scripts.traitsOfText(bytes, offset, length) : scripts.functions.traitsAt(bytes, offset, length);
 }
 
-function elementsOfBytes(keyspace: Keyspace, entry: number): number {
+/** Returns what it takes to read every byte of a value that is not cold. */
+export function elementsOfBytes(keyspace: Keyspace, entry: number): number {
   const isMeasured = typeOf(keyspace.arena, entry) === ValueType.string || keyspace.kindOf(entry).blockCount(entry) <= measuredBlocks;
   return isMeasured ? expandedBytes(keyspace, entry) / bytesPerElement : Infinity;
 }

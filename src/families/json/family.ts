@@ -25,7 +25,7 @@ const rows: Record<string, FamilyRow> = {
     syntax: 'JSON.GET key [INDENT indent] [NEWLINE newline] [SPACE space] [path [path ...]]',
   },
   'json.mget': {
-    arity: -3, flags: ['readonly'], keys: keysBeforeTimeout('RO access'), since: '1.0.0', complexity: ofDocument.complexity,
+    arity: -3, flags: ['readonly'], keys: keysBeforeTimeout('RO access'), since: '1.0.0', complexity: ofDocument.complexity, isWeighed: true,
     summary: 'Returns the values at a path in one or more documents.', syntax: 'JSON.MGET key [key ...] path',
   },
   'json.del': { ...removes, arity: -2, summary: 'Deletes the values at a path.', syntax: 'JSON.DEL key [path]' },

@@ -3,17 +3,21 @@
  * value twice. Filters, unions and `..` have no such bound, nor has a write to many matches, or a layout.
  */
 import type { Call } from '../../commands/call/call.ts';
-import { bytesPerElement, elementsToRead } from '../../commands/call/extent.ts';
+import { bytesPerElement, elementsOfBytes, elementsToRead, onDisk, peekValue } from '../../commands/call/extent.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
 import type { Weigh } from '../family-code.ts';
+import { jsonType } from './commands/target.ts';
 import { json } from './family.ts';
 
 const [dollar, dot, question, comma, star, colon] = Buffer.from('$.?,*:');
 /** JSON.ARRINDEX may read its value again for each element. So many bytes of it take as long as the element. */
 const comparedBytes = 32;
+/** To measure more documents than these would take long itself. */
+const mgetKeysMax = 256;
 
 const special: Record<string, Weigh> = {
   'json.get': weighGet,
+  'json.mget': weighMget,
   'json.arrindex': (call) => weighOnePath(call, true) * Math.ceil(call.length(3) / comparedBytes),
 };
 
@@ -34,6 +38,19 @@ function weighGet(call: Call): number {
     if ((first !== dollar && first !== dot) || !isLinear(call, i, true)) return Infinity;
   }
   return weighOnePath(call, true) * Math.max(1, call.argc - 2);
+}
+
+/** The path is followed in each document. */
+function weighMget(call: Call): number {
+  const path = call.argc - 1;
+  if (path > mgetKeysMax || !isLinear(call, path, true)) return Infinity;
+  let elements = (path * call.length(path)) / bytesPerElement;
+  for (let i = 1; i < path; i++) {
+    const entry = peekValue(call, i, jsonType);
+    if (entry === onDisk) return Infinity;
+    if (entry !== 0) elements += elementsOfBytes(call.keyspaceOf(i), entry);
+  }
+  return elements;
 }
 
 /** Judges the path in argument `i` without parsing it. Signs within names only make it seem worse than it is. */

@@ -137,6 +137,8 @@ describe('the bound on work', () => {
   it.each<[string, readonly string[], readonly string[], readonly string[]]>([
     ['JSON paths', [document], ['JSON.GET k $.a[*]', 'JSON.GET k $.a $.b', 'JSON.SET k $.a[0] 1'],
       [`JSON.GET k '$.a[?(@=~"b")]'`, 'JSON.TYPE k $..*', 'JSON.GET k $.a[0,0]', 'JSON.SET k $.a[*] 1', 'JSON.GET k INDENT x $']],
+    ['several JSON documents', [document, `JSON.SET d $ '"${large}"'`], ['JSON.MGET k d none $.a[*]'],
+      ['JSON.MGET k k $..*', 'JSON.MGET k d d d d d d $']],
     ['trimming', [...stream, 'XGROUP CREATE k g 0'], ['XADD k * f v', 'XADD k MAXLEN ~ 6000 * f v', 'XADD k MINID 150 * f v', 'XAUTOCLAIM k g c 0 0'],
       ['XADD k ACKED MAXLEN 0 * f v', 'XADD k MINID = 5900 ACKED * f v', 'XAUTOCLAIM k g c 0 0 COUNT 100000', 'XGROUP DELCONSUMER k g c']],
     ['reads of streams', [...stream, 'XGROUP CREATE k g 0'],
