@@ -11,10 +11,10 @@ import { connect } from '../../test/support/start-server.ts';
 import { zipf } from '../../test/support/zipf.ts';
 import { type Contestant, withServer } from '../support/contestants.ts';
 import { info } from '../support/info.ts';
+import { beginStep, otherWork } from '../support/meter.ts';
 import { grouped, percent, type Report, round, times } from '../support/report.ts';
 import { quantile } from '../support/statistics.ts';
 
-const memoryBytes = 48 * 2 ** 20;
 const valueBytes = 1000;
 const clientCount = 8;
 /** A client asks for so many keys at once whether their values are in memory, and then reads them one by one. */
@@ -50,7 +50,7 @@ interface Outcome {
   readonly facts: ReadonlyMap<string, string>;
 }
 
-export async function measureCold(subject: Contestant, useCount: number, report: Report): Promise<void> {
+export async function measureCold(subject: Contestant, memoryBytes: number, useCount: number, report: Report): Promise<void> {
   const keyCount = Math.floor((4 * memoryBytes) / valueBytes);
   const inMemory = { maxmemory: '0' };
   const onDisk = { maxmemory: String(memoryBytes), 'cold-directory': 'cold' };
@@ -67,7 +67,7 @@ export async function measureCold(subject: Contestant, useCount: number, report:
     ['median of GET from disk beyond that from memory, µs', round(quantile(cold.missesUs, 0.5) - quantile(cold.hitsUs, 0.5))],
     ['how long the disk takes for a value, µs', cold.facts.get('cold_read_usec_avg')!],
     ['reads whose value was in memory', percent(hitRate(cold))],
-    ['the same of a cache with the same memory', percent(await hitRateOfCache(subject, keyCount, useCount))],
+    ['the same of a cache with the same memory', percent(await hitRateOfCache(subject, memoryBytes, keyCount, useCount))],
     ['values for which a shard waited', cold.facts.get('cold_reads_in_place')!],
     ['memory of the process, MB', round(cold.processBytes / 2 ** 20)],
     ['of that beside the data', round((cold.processBytes - cold.dataBytes) / 2 ** 20)],
@@ -85,7 +85,10 @@ function hitRate({ hitsUs, missesUs }: Outcome): number {
 
 async function measure(subject: Contestant, config: Record<string, string>, keyCount: number, useCount: number, kinds: readonly Kind[]): Promise<Outcome> {
   return await withServer(subject, async (server, client) => {
+    const name = `${kinds.length === 1 ? 'strings' : 'all types'} ${'cold-directory' in config ? 'on disk' : 'in memory'}`;
+    beginStep(`writing ${name}`);
     await fill(client, keyCount, kinds);
+    beginStep(`reading ${name}`);
     const outcome: Outcome = { hitsUs: [], missesUs: [], processBytes: 0, dataBytes: 0, facts: new Map() };
     await using _dropping = dropPages(server.pid);
     const next = zipf(keyCount, exponent, new Random(1));
@@ -108,6 +111,7 @@ async function measure(subject: Contestant, config: Record<string, string>, keyC
       }
       each.close();
     }));
+    beginStep(otherWork);
     const facts = await info(client, 'memory');
     return { ...outcome, processBytes: server.residentBytes(), dataBytes: Number(facts.get('used_memory')), facts };
   }, config);
@@ -121,7 +125,7 @@ async function fill(client: RespClient, keyCount: number, kinds: readonly Kind[]
 }
 
 /** Uses a cache whose data is elsewhere: what it lacks is written to it. Returns the share of what it had in the second half. */
-async function hitRateOfCache(subject: Contestant, keyCount: number, useCount: number): Promise<number> {
+async function hitRateOfCache(subject: Contestant, memoryBytes: number, keyCount: number, useCount: number): Promise<number> {
   return await withServer(subject, async (_, client) => {
     await fill(client, keyCount, [strings]);
     const next = zipf(keyCount, exponent, new Random(1));

@@ -1,37 +1,25 @@
-/** Measures what more front doors bring on this host, and what they cost where they have to share cores. */
+/** Measures what more front doors bring on this host. */
 import { availableParallelism } from 'node:os';
-import { peers, tessera } from '../support/contestants.ts';
+import { type Contestant, tessera } from '../support/contestants.ts';
 import { grouped, type Report, spread, times } from '../support/report.ts';
 import { medianRatio } from '../support/statistics.ts';
-import { benchmark, type Compared, type Effort } from '../support/workloads.ts';
+import type { Compared, Effort } from '../support/workloads.ts';
 import { compareOnKeys, flooded, value } from './throughput.ts';
 
 const depth = 512;
 
-export async function measureCores(effort: Effort, report: Report): Promise<void> {
-  await measureGain(effort, report);
-  await measureCost(effort, report);
-}
-
-async function measureGain(effort: Effort, report: Report): Promise<void> {
+export async function measureCores(peers: readonly Contestant[], effort: Effort, report: Report): Promise<void> {
   report.section(`Requests per second by the number of doors: pipelines of ${depth}, ${effort.rounds} rounds`);
   report.remark('The load generator sends prepared bytes, so that it leaves the cores to the server. GET asks for missing keys, so that the kernel has little to copy.');
   const doorCounts = [1, 2, 4, 8, 16, 32, 64].filter((doors) => doors <= Math.max(2, availableParallelism()));
-  const contestants = [...doorCounts.map((doors) => tessera(16, doors)), ...peers()];
-  const compared = await compareOnKeys(contestants, {}, [
+  const contestants = [...doorCounts.map((doors) => tessera(16, doors)), ...peers];
+  const compared = await compareOnKeys(contestants, [
     flooded('GET', depth, '$-1\r\n'.length, (key) => [['GET', `no${key()}`]]), flooded('SET', depth, '+OK\r\n'.length, (key) => [['SET', key(), value]]),
   ], effort);
   const names = contestants.map(({ name }) => name);
   report.table(['', ...names, '2 doors ÷ 1'], compared.map((row) => [row.name, ...rates(row).map((values) => spread(values, grouped)), times(gain(row))]));
   report.chart({ title: `Requests per second in pipelines of ${depth} (more is better)`, series: names, groups: compared.map((row) => ({ name: row.name, values: rates(row) })) }, grouped);
   for (const row of compared) report.figure(`${row.name}, 2 doors`, gain(row).toFixed(1));
-}
-
-async function measureCost(effort: Effort, report: Report): Promise<void> {
-  report.section(`CPU µs per request by the number of doors: 500 clients, ${effort.rounds} rounds`);
-  const contestants = [tessera(4, 1), tessera(4, 4)];
-  const compared = await compareOnKeys(contestants, {}, [1, 16].map((pipeline) => benchmark(`GET -P ${pipeline}`, 'get', { pipeline, clientCount: 500 })), effort);
-  report.table(['', ...contestants.map(({ name }) => name)], compared.map(({ name, runs }) => [name, ...runs.map((own) => spread(own.map(({ cpuUs }) => cpuUs)))]));
 }
 
 function rates({ runs }: Compared): number[][] {

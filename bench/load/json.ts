@@ -6,7 +6,6 @@ import { redisBenchmark } from '../support/redis-benchmark.ts';
 import { grouped, type Report, spread, times } from '../support/report.ts';
 import { median } from '../support/statistics.ts';
 
-const keyCount = 100_000;
 const record = JSON.stringify({
   id: 12_345, name: 'user0012345', email: 'u123@example.com', age: 27, active: true, tags: ['a', 'bb', 't7'], address: { city: 'City7', zip: '00007' }, score: 0.875,
 });
@@ -25,6 +24,7 @@ const commands: Record<string, { readonly words: readonly string[]; readonly bes
 };
 
 export async function measureJson(contestant: Contestant, rounds: number, requestCount: number, report: Report): Promise<void> {
+  const keyCount = Math.ceil(requestCount / 2);
   report.section(`JSON: ${grouped(keyCount)} records of ${record.length} bytes, pipelines of 16, medians of ${rounds} rounds`);
   await withServer(contestant, async (server, client) => {
     const sizes: [string, string][] = [];

@@ -3,32 +3,35 @@
  * the figures that README and the docs quote from it are rewritten. docs/performance.md describes the parts.
  *
  *     npm run bench -- [--parts applications,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
- *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N] [--whole COPY,SADD,...]
- *                      [--warm SECONDS] [--kills N] [--quiet-minutes N] [--node-timeout MS] [--fleet-nodes N] [--fleet-of tessera,redis] [--fleet-timeouts MS,...]
+ *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N]
+ *                      [--warm SECONDS] [--kills N] [--quiet-minutes N] [--node-timeout MS] [--by-cores]
  *
- * --queues-from names a folder with the packages bullmq and ioredis, and adds the part `queues`. --only runs the workloads whose names contain a text.
+ * --queues-from names another folder with the packages bullmq and ioredis. --only runs the workloads whose names contain a text.
  * --quick does a fifth of the work, and --smoke only shows that the parts run. These three save nothing unless --out names a directory.
  * For `applications`, --only takes several names, such as cache,jobs, and --warm is each Tessera's warm-up for each load.
+ * --by-cores compares each part with one shard and with the defaults of 16 and 64 cores, in bench/results/by-cores.md.
  */
 import { spawnSync } from 'node:child_process';
 import { toolOptions } from '../../test/support/tool-options.ts';
 import { machineFacts } from '../support/contestants.ts';
 import { Report } from '../support/report.ts';
 import { refreshDocs, resultsDir, saveResult } from '../support/results.ts';
-import { optionTable, partsOf, usualParts } from './parts.ts';
+import { compareByCores, runOnCores } from './by-cores.ts';
+import { optionTable, partsOf, surveys } from './parts.ts';
 
 /** A part of the default run that takes this long has hung, and is ended so that the others get their time. */
-const hungAfterMs = (name: string): number => (name === 'applications' || name === 'shards' ? 15 : 4) * 60_000;
+const hungAfterMs = 15 * 60_000;
 
 const { values } = toolOptions(import.meta.filename, { options: optionTable });
 const parts = partsOf(values);
-const names = values.parts?.split(',') ?? usualParts.filter((name) => name !== 'queues' || values['queues-from'] !== undefined);
+const names = values.parts?.split(',') ?? Object.keys(parts).filter((name) => !surveys.includes(name));
 const unknown = names.find((name) => !Object.hasOwn(parts, name));
 if (unknown !== undefined) {
   console.error(`There is no part '${unknown}'. The parts are ${Object.keys(parts).join(', ')}.`);
   process.exit(2);
 }
-if (names.length === 1) await runHere(names[0]!);
+if (values['on-cores'] !== undefined) await runOnCores(Number(values['on-cores']), () => parts[names[0]!]!(new Report(names[0]!)));
+else if (names.length === 1) await runHere(names[0]!);
 else runEach();
 
 /** Gives each part a process of its own, so that a failure takes nothing else with it. */
@@ -37,7 +40,7 @@ function runEach(): void {
   const outcomes = names.map((name) => {
     const startMs = performance.now();
     const { status } = spawnSync(process.execPath, [import.meta.filename, ...process.argv.slice(2), '--parts', name], {
-      stdio: 'inherit', timeout: isDefaultRun ? hungAfterMs(name) : undefined,
+      stdio: 'inherit', timeout: isDefaultRun ? hungAfterMs : undefined,
     });
     return { name, isOk: status === 0, seconds: Math.round((performance.now() - startMs) / 1000) };
   });
@@ -47,8 +50,8 @@ function runEach(): void {
 
 async function runHere(name: string): Promise<void> {
   const facts = [`Command: \`${commandOf(name)}\``, ...machineFacts()];
-  const report = new Report(name);
-  await parts[name]!(report);
+  const report = values['by-cores'] ? compareByCores(name, process.argv.slice(1)) : new Report(name);
+  if (!values['by-cores']) await parts[name]!(report);
   if (values.out !== undefined) {
     saveResult(values.out, report, facts);
   } else if (!values['no-save'] && !values.quick && !values.smoke && values.only === undefined) {
@@ -60,5 +63,5 @@ async function runHere(name: string): Promise<void> {
 /** Returns the command that repeats a part, without the paths of this machine. */
 function commandOf(name: string): string {
   const options = ` ${process.argv.slice(2).join(' ')}`.replaceAll(/ --(parts|out|queues-from)[ =]\S+/g, '').trimEnd();
-  return `npm run bench -- --parts ${name}${name === 'queues' ? ' --queues-from DIR' : ''}${options}`;
+  return `npm run bench --${values['by-cores'] ? '' : ` --parts ${name}`}${options}`;
 }

@@ -1,7 +1,7 @@
 /** Measures the memory of the whole process as the kernel counts it, and that of a key and of an element as the server does. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Server } from '../../test/support/server.ts';
-import { type Contestant, withClient, withServers } from '../support/contestants.ts';
+import { type Contestant, tesseraFor, withClient, withServers } from '../support/contestants.ts';
 import { collections, send } from '../support/data-set.ts';
 import { info } from '../support/info.ts';
 import { loadKeys } from '../support/loader.ts';
@@ -11,6 +11,7 @@ import type { Effort } from '../support/workloads.ts';
 
 /** How long servers get to free memory after a start and after a load, which they do on timers of their own. */
 const [afterStartMs, afterLoadMs] = [3000, 500];
+const restMs = 6000;
 const mb = 2 ** 20;
 
 interface Used {
@@ -21,6 +22,7 @@ interface Used {
 export async function measureMemory(contestants: readonly Contestant[], keyCount: number, effort: Effort, report: Report): Promise<void> {
   await measureKeys(contestants, keyCount, effort, report);
   await measureElements(contestants, Math.ceil(keyCount / 2), report);
+  await measureRest(effort, report);
 }
 
 async function measureKeys(contestants: readonly Contestant[], keyCount: number, { rounds, hurry }: Effort, report: Report): Promise<void> {
@@ -70,6 +72,17 @@ async function measureElements(contestants: readonly Contestant[], count: number
     return sizes;
   }))));
   report.table(['bytes per element', ...contestants.map(({ name }) => name)], collections.map(({ name }, at) => [name, ...columns.map((sizes) => sizes[at]!)]));
+}
+
+async function measureRest({ hurry }: Effort, report: Report): Promise<void> {
+  report.section('An empty server at rest, with the defaults of a host');
+  const coreCounts = [2, 4, 16];
+  const sizes = await withServers(coreCounts.map(tesseraFor), {}, async (servers) => {
+    await delay(restMs / hurry);
+    return servers.map((server) => grouped(server.residentBytes() / mb));
+  });
+  report.table(['', ...coreCounts.map((count) => `${count} cores`)], [['resident MB', ...sizes]]);
+  for (const [i, count] of coreCounts.entries()) report.figure(`MB at rest, ${count} cores`, sizes[i]!);
 }
 
 async function usedBy(server: Server): Promise<Used> {

@@ -4,6 +4,7 @@ import { Random } from '../../src/base/random.ts';
 import type { RespClient } from '../../test/support/resp-client.ts';
 import { asMap, ReplyError } from '../../test/support/resp-reply.ts';
 import { type Contestant, withServer } from '../support/contestants.ts';
+import { beginStep, otherWork } from '../support/meter.ts';
 import { processorSeconds } from '../support/processor-time.ts';
 import { grouped, type Report, round, spread } from '../support/report.ts';
 import { median } from '../support/statistics.ts';
@@ -16,24 +17,29 @@ const vocabularySize = 300_000;
 const [warmingCount, measuredCount] = [5, 15];
 
 /** Each gives the words of its `i`th query. */
-const queries: Readonly<Record<string, (i: number) => string>> = {
+const queries: Readonly<Record<string, (i: number, farOffset: number) => string>> = {
   'a fuzzy word': (i) => `FT.SEARCH i %${wordOf(9000 + i)}x%`,
   'a suffix': (i) => `FT.SEARCH i *${wordOf(9000 + i).slice(-5)}`,
   'an infix': (i) => `FT.SEARCH i *${wordOf(9000 + i).slice(1, 6)}*`,
   'GROUPBY over all': () => 'FT.AGGREGATE i * GROUPBY 1 @country REDUCE COUNT 0 REDUCE AVG 1 @people',
-  'a far page by a number': () => 'FT.SEARCH i * SORTBY people DESC LIMIT 10000 10',
-  'a far page by score': () => 'FT.SEARCH i * LIMIT 10000 10',
-  'a far page by a text': () => 'FT.SEARCH i * SORTBY name LIMIT 10000 10',
+  'a far page by a number': (_, offset) => `FT.SEARCH i * SORTBY people DESC LIMIT ${offset} 10`,
+  'a far page by score': (_, offset) => `FT.SEARCH i * LIMIT ${offset} 10`,
+  'a far page by a text': (_, offset) => `FT.SEARCH i * SORTBY name LIMIT ${offset} 10`,
 };
 
 export async function measureCorpus(contestant: Contestant, count: number, roundCount: number, report: Report): Promise<void> {
   const rounds: Map<string, number>[] = [];
+  const farOffset = Math.floor(count / 20);
   let facts = '';
   for (let i = 0; i < roundCount; i++) {
     await withServer(contestant, async ({ pid }, client) => {
       const bytes = await writeCorpus(client, count);
       rounds.push(new Map([['building the index', await buildMs(pid, client)]]));
-      for (const [name, queryOf] of Object.entries(queries)) rounds.at(-1)!.set(name, await queryMs(pid, client, queryOf));
+      for (const [name, queryOf] of Object.entries(queries)) {
+        beginStep(name);
+        rounds.at(-1)!.set(name, await queryMs(pid, client, (turn) => queryOf(turn, farOffset)));
+      }
+      beginStep(otherWork);
       facts = `${grouped(count)} JSON documents of ${Math.round(bytes / 1e6)} MB with ${grouped(Number(asMap(await client.call('FT.INFO', 'i')).get('num_terms')))} terms`;
     });
   }
@@ -75,13 +81,16 @@ async function buildMs(pid: number, client: RespClient): Promise<number> {
 
 async function queryMs(pid: number, client: RespClient, queryOf: (i: number) => string): Promise<number> {
   const times: number[] = [];
+  let hasFound = false;
   for (let i = 0; i < warmingCount + measuredCount; i++) {
     const before = processorSeconds(pid);
     const reply = await client.call(...queryOf(i).split(' '), 'TIMEOUT', 0);
-    if (reply instanceof ReplyError || (reply as unknown[]).length < 3) throw new Error(`${queryOf(i)} has found nothing: ${JSON.stringify(reply)}`);
+    if (reply instanceof ReplyError) throw new Error(`${queryOf(i)} is refused: ${JSON.stringify(reply)}`);
+    hasFound ||= (reply as unknown[]).length >= 3;
     // The system only counts the time that a thread has used when it stops.
     await delay(20);
     times.push((processorSeconds(pid) - before) * 1000);
   }
+  if (!hasFound) throw new Error(`no query such as ${queryOf(0)} has found anything`);
   return median(times.slice(warmingCount));
 }

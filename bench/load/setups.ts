@@ -12,6 +12,7 @@ import { makeTempDir } from '../../test/support/temp-dir.ts';
 import { until } from '../../test/support/until.ts';
 import { type Contestant, withClient } from '../support/contestants.ts';
 import { flood } from '../support/flood.ts';
+import { beginStep, otherWork } from '../support/meter.ts';
 import { threadTimes } from '../support/processor-time.ts';
 import { type Load, redisBenchmark } from '../support/redis-benchmark.ts';
 import { type Report, round, spread, times } from '../support/report.ts';
@@ -41,7 +42,7 @@ interface Cost {
 const [pipeline, warmUpRounds] = [64, 2];
 const { clientCount, valueBytes } = usualLoad;
 /** Threads of which a host with more cores has more, and V8's helpers. */
-const scalingThreads = /^(door|shard|node-V8|V8)/;
+const scalingThreads = /^(door|worker|node-V8|V8)/;
 
 const ask = (server: Server, ...words: Word[]): Promise<string> => withClient(server, async (client) => String(await client.callRaw(...words)));
 const sending = (test: Load['test'], to = 0, load: (server: Server) => Partial<Load> = () => ({})): Case['send'] =>
@@ -115,11 +116,13 @@ async function measureCase({ rows, count, send, config = {}, listeners = [] }: C
   await configure(0);
   const sockets = deployed.flatMap(([primary]) => listeners.map((commands) => listen(primary!, commands)));
   const requestCount = Math.ceil(count / hurry / (pipeline * clientCount)) * pipeline * clientCount;
+  beginStep(rows.find((row) => row !== undefined));
   const [ours, theirs] = (await byTurns(deployed, warmUpRounds + rounds, async (servers) => {
     const clocks = servers.map(watchThreads);
     await send(servers, requestCount);
     return clocks.map((stop) => stop(requestCount));
   })).map((own) => own.slice(warmUpRounds));
+  beginStep(otherWork);
   if (sockets.some(({ destroyed }) => destroyed)) throw new Error('a listener was disconnected');
   for (const socket of sockets) socket.destroy();
   await configure(1);
@@ -142,7 +145,7 @@ function watchThreads({ pid }: Server): (count: number) => Cost {
   };
 }
 
-export function listen({ address: { host, port } }: Server, commands: readonly string[]): Socket {
+function listen({ address: { host, port } }: Server, commands: readonly string[]): Socket {
   const socket = createConnection({ host, port }).on('error', () => socket.destroy());
   socket.write(commands.map((command) => `${command}\r\n`).join(''));
   return socket.resume();
@@ -175,7 +178,7 @@ async function deployPair(start: Start): Promise<Server[]> {
   return [primary, replica];
 }
 
-export async function deployGroup(start: Start, isTessera: boolean): Promise<Server[]> {
+async function deployGroup(start: Start, isTessera: boolean): Promise<Server[]> {
   if (!isTessera) return await deployPair(start);
   const ports = [await claimPort(), await claimPort(), await claimPort()];
   const group = ports.map((port) => `127.0.0.1:${port}`).join(' ');

@@ -7,6 +7,7 @@ import { canInjectFaults } from '../../test/support/system-faults.ts';
 import { until } from '../../test/support/until.ts';
 import { type Contestant, withServer } from '../support/contestants.ts';
 import { info } from '../support/info.ts';
+import { beginStep } from '../support/meter.ts';
 import { onDisk, type PretendedDisk } from '../support/pretended-disk.ts';
 import { redisBenchmark } from '../support/redis-benchmark.ts';
 import { type Report, round } from '../support/report.ts';
@@ -15,6 +16,7 @@ import type { Effort } from '../support/workloads.ts';
 import { reseed, usualLoads } from './applications/loads.ts';
 
 interface Measurement {
+  readonly name: string;
   readonly rows: readonly string[];
   readonly isPossible: boolean;
   /** Returns a figure for each row. */
@@ -28,8 +30,9 @@ const [warmUpSeconds, runSeconds] = [2, 0.2];
 const measurements: readonly Measurement[] = [
   durableSets('syncs of 10 ms that overlap', { syncMs: 10, syncsPerSecond: Infinity }),
   durableSets('syncs of 1 ms, 3,000 a second', { syncMs: 1, syncsPerSecond: 3000 }),
-  { rows: ['RENAME of 30 MB: bytes to a replica'], isPossible: true, take: renamedBytes },
+  { name: 'RENAME', rows: ['RENAME of 30 MB: bytes to a replica'], isPossible: true, take: renamedBytes },
   {
+    name: '`cache` and snapshots',
     rows: ['without a snapshot', 'during BGSAVE', 'during a full sync'].map((when) => `\`cache\` at 15,000 a second, ${when}: p99 in ms`),
     isPossible: process.platform === 'linux', take: latenciesOfCache,
   },
@@ -37,8 +40,9 @@ const measurements: readonly Measurement[] = [
 
 export async function measureWrites(contestants: readonly Contestant[], effort: Effort, report: Report): Promise<void> {
   const table: string[][] = [];
-  for (const { rows, isPossible, take } of measurements) {
+  for (const { name, rows, isPossible, take } of measurements) {
     if (!isPossible || !rows.some((row) => row.includes(effort.only))) continue;
+    beginStep(name);
     const columns: number[][] = [];
     for (const contestant of contestants) columns.push(await take(contestant, effort));
     for (const [i, row] of rows.entries()) table.push([row, ...columns.map((column) => round(column[i]!))]);
@@ -50,6 +54,7 @@ export async function measureWrites(contestants: readonly Contestant[], effort: 
 
 function durableSets(name: string, disk: PretendedDisk): Measurement {
   return {
+    name,
     rows: [`SET under \`appendfsync always\`, 50 clients, ${name}: p50 in ms`],
     isPossible: canInjectFaults,
     take: (contestant, { hurry }) => withServer(onDisk(contestant, disk), async ({ address }) => {

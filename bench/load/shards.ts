@@ -1,5 +1,4 @@
 /** What the number of shards must not make slower: loading, and a search of a small index. shards-writes.ts has the rest of the part. */
-import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ChunkWriter, slackBytes } from '../../src/persistence/load-chunk.ts';
 import { diskFiles } from '../../src/persistence/files.ts';
@@ -7,7 +6,8 @@ import { DumpLoad } from '../../src/persistence/load-dump.ts';
 import { makeTempDir, removeTempDir } from '../../test/support/temp-dir.ts';
 import { type Contestant, withServer } from '../support/contestants.ts';
 import { send } from '../support/data-set.ts';
-import { wholeProcessSeconds } from '../support/processor-time.ts';
+import { beginStep } from '../support/meter.ts';
+import { ioCount, wholeProcessSeconds } from '../support/processor-time.ts';
 import { grouped, type Report, round } from '../support/report.ts';
 import { longStrings, mixedTypes, type Sample, writeSnapshot } from '../support/snapshot-file.ts';
 import type { Effort } from '../support/workloads.ts';
@@ -19,6 +19,8 @@ export async function measureLoading(contestants: readonly Contestant[], mixedCo
   for (const [name, sample, count] of files) {
     const title = `Loading a snapshot of ${grouped(count)} ${name}`;
     if (!title.includes(only)) continue;
+    // The meter does not see starts, so only this table compares them.
+    beginStep();
     const dir = makeTempDir('loading');
     await writeSnapshot(`${dir}/dump.rdb`, contestants.at(-1)!, sample, count);
     report.section(title);
@@ -34,6 +36,7 @@ export async function measureLoading(contestants: readonly Contestant[], mixedCo
 export async function measureSmallIndex(contestants: readonly Contestant[], { hurry, only }: Effort, report: Report): Promise<void> {
   const title = 'An index of three hashes';
   if (!title.includes(only)) return;
+  beginStep(title);
   report.section(title);
   const rows = ['with its first search: CPU seconds', 'with its first search: MB', 'a later search: CPU ms'];
   await tabulate(contestants.filter(({ kind }) => kind === 'tessera'), rows, report, (contestant) => withServer(contestant, async (server, client) => {
@@ -59,12 +62,6 @@ async function tabulate(
   const columns: number[][] = [];
   for (const contestant of contestants) columns.push(await measure(contestant));
   report.table(['', ...contestants.map(({ name }) => name)], rows.map((row, i) => [row, ...columns.map((column) => round(column[i]!))]));
-}
-
-/** Returns the sum of some counters in /proc/PID/io. */
-export function ioCount(pid: number, ...names: string[]): number {
-  const text = readFileSync(`/proc/${pid}/io`, 'latin1');
-  return names.reduce((sum, name) => sum + Number(new RegExp(`${name}: (\\d+)`).exec(text)![1]), 0);
 }
 
 function costOfStart(contestant: Contestant, dir: string, keyCount: number): Promise<number[]> {

@@ -1,8 +1,7 @@
-/** Measures the CPU time, the rate and the p99 of commands on strings, without and with an AOF. */
+/** Measures the CPU time, the rate and the p99 of commands on strings. */
 import { Random } from '../../src/base/random.ts';
 import { encodeRequest } from '../../src/protocol/encode-request.ts';
 import type { Server } from '../../test/support/server.ts';
-import type { StartOptions } from '../../test/support/start-server.ts';
 import { type Contestant, withServers } from '../support/contestants.ts';
 import { flood } from '../support/flood.ts';
 import { loadKeys } from '../support/loader.ts';
@@ -16,24 +15,20 @@ export const value = 'x'.repeat(valueBytes);
 export async function measureThroughput(contestants: readonly Contestant[], effort: Effort, report: Report): Promise<void> {
   report.section(`Strings: ${setting}, ${effort.rounds} rounds`);
   const execReplies = '+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n*3\r\n+OK\r\n+OK\r\n+OK\r\n';
-  reportAll(contestants, await compareOnKeys(contestants, {}, [
+  const compared = await compareOnKeys(contestants, [
     ...[1, 16, 64].flatMap((pipeline) => [pipelined('get', pipeline), pipelined('set', pipeline)]),
     benchmark('MGET of 10 -P 16', ['MGET', ...Array<string>(10).fill('key:__rand_int__')]),
     flooded('MULTI of 3 SETs -P 4', 4, execReplies.length, (key) => [['MULTI'], ...[0, 1, 2].map(() => ['SET', key(), value]), ['EXEC']]),
     benchmark('SET of 1 KB -P 16', 'set', { valueBytes: 1024 }),
-  ], effort), report);
-}
-
-/** All servers write to the same disk before they answer, and the figures include their syncs. */
-export async function measureLogged(contestants: readonly Contestant[], effort: Effort, report: Report): Promise<void> {
-  report.section(`With \`appendonly yes\` and \`appendfsync everysec\`: ${setting}, ${effort.rounds} rounds`);
-  const config = { appendonly: 'yes', appendfsync: 'everysec', 'auto-aof-rewrite-percentage': '0' };
-  reportAll(contestants, await compareOnKeys(contestants, config, [pipelined('set', 1), pipelined('set', 16)], effort), report);
+  ], effort);
+  reportCosts(contestants, compared, 'request', report);
+  reportLatencies(contestants, compared, report);
+  quoteRatios(contestants, compared, report);
 }
 
 /** Compares new servers that have all the keys for which the workloads ask. */
-export async function compareOnKeys(contestants: readonly Contestant[], config: StartOptions['config'], workloads: readonly Workload[], effort: Effort): Promise<Compared[]> {
-  return await withServers(contestants, config, async (servers) => {
+export async function compareOnKeys(contestants: readonly Contestant[], workloads: readonly Workload[], effort: Effort): Promise<Compared[]> {
+  return await withServers(contestants, {}, async (servers) => {
     for (const { address } of servers) await loadKeys(address.port, keyCount, valueBytes);
     return await compare(contestants, servers, workloads, effort);
   });
@@ -57,10 +52,4 @@ export function flooded(name: string, depth: number, replyBytes: number, request
 
 function pipelined(test: string, pipeline: number): Workload {
   return benchmark(`${test.toUpperCase()} -P ${pipeline}`, test, { pipeline });
-}
-
-function reportAll(contestants: readonly Contestant[], compared: readonly Compared[], report: Report): void {
-  reportCosts(contestants, compared, 'request', report);
-  reportLatencies(contestants, compared, report);
-  quoteRatios(contestants, compared, report);
 }

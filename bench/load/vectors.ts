@@ -89,12 +89,12 @@ function addAll(source: VectorSource, from: number, to: number, options: readonl
   return Array.from({ length: to - from }, (_, i) => ['VADD', 'v', 'FP32', source.next(), `element:${from + i}`, ...options]);
 }
 
-export class VectorSource {
+class VectorSource {
   readonly #random = new Random(1);
   readonly #directions: number[][];
 
-  constructor(length = dimension) {
-    this.#directions = Array.from({ length: directionCount }, () => Array.from({ length }, () => this.#draw()));
+  constructor() {
+    this.#directions = Array.from({ length: directionCount }, () => Array.from({ length: dimension }, () => this.#draw()));
   }
 
   /** Returns the bytes of a vector. */

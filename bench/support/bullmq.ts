@@ -18,12 +18,8 @@ interface Client {
 }
 type ClientClass = new (name: string, ...more: unknown[]) => Client;
 
-export const [addedAtOnce, concurrency] = [50, 20];
+const [addedAtOnce, concurrency] = [50, 20];
 let queueCount = 0;
-
-export function bullMqVersion(folder: string): string {
-  return (load(folder, 'bullmq/package.json') as { version: string }).version;
-}
 
 export async function openQueue(folder: string, port: number): Promise<WorkedQueue> {
   const { Queue, Worker } = load(folder, 'bullmq') as Record<'Queue' | 'Worker', ClientClass>;

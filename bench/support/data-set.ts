@@ -30,15 +30,6 @@ export const collections: readonly Collection[] = [
   { name: 'stream', commands: (count) => stream(count) },
 ];
 
-/** Returns the commands for values of all kinds, strings among them, with `count` elements in total. */
-export function* mixedDataSet(count: number): Iterable<Command> {
-  const share = Math.floor(count / (collections.length + 1));
-  for (let first = 0; first < share; first += elementsPerCommand) {
-    yield ['MSET', ...pairs(first, Math.min(share, first + elementsPerCommand))];
-  }
-  for (const { commands } of collections) yield* commands(share);
-}
-
 /** Sends commands. Throws at the first error among the replies. */
 export async function send(client: RespClient, commands: Iterable<Command>): Promise<void> {
   let batch: Command[] = [];
@@ -73,10 +64,6 @@ function* hashes(count: number, fieldCount: number): Iterable<Command> {
 
 function* stream(count: number): Iterable<Command> {
   for (let index = 0; index < count; index++) yield ['XADD', 'stream', `${1_700_000_000_000 + index}-0`, 'field', element(index)];
-}
-
-function pairs(first: number, end: number): string[] {
-  return Array.from({ length: end - first }, (_, i) => [`key:${String(first + i).padStart(padding, '0')}`, element(first + i)]).flat();
 }
 
 /** Returns a score. Scores are distributed over the whole range and all different, so that insertions do not come in order. */

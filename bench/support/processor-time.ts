@@ -1,4 +1,4 @@
-/** Measures the CPU time of another process. */
+/** Measures the CPU time and the I/O of another process. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { linuxFfi, pointer } from '../../src/base/ffi.ts';
 
@@ -49,4 +49,10 @@ export function threadTimes(pid: number): ThreadTime[] {
 export function childSeconds(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/^.*\) /s, '').split(' ');
   return (Number(fields[13]) + Number(fields[14])) / ticksPerSecond;
+}
+
+/** Returns the sum of some counters in /proc/PID/io. */
+export function ioCount(pid: number, ...names: string[]): number {
+  const text = readFileSync(`/proc/${pid}/io`, 'latin1');
+  return names.reduce((sum, name) => sum + Number(new RegExp(`${name}: (\\d+)`).exec(text)![1]), 0);
 }

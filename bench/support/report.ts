@@ -26,6 +26,11 @@ export class Report {
     this.#add(`${text}\n`);
   }
 
+  /** Adds text to the file without showing it. */
+  keep(markdown: string): void {
+    this.#parts.push(markdown);
+  }
+
   table(headings: readonly string[], rows: readonly (readonly Cell[])[]): void {
     const cells = [headings, ...rows.map((row) => row.map(String))];
     const widths = headings.map((_, column) => Math.max(3, ...cells.map((row) => row[column]!.length)));

@@ -47,7 +47,7 @@ function chartOf(part: string, from: string): string {
   return file === undefined ? '' : `![${title}](${relative(from, join(resultsDir, file))})\n`;
 }
 
-function resultOf(part: string): string {
+export function resultOf(part: string): string {
   const path = join(resultsDir, `${part}.md`);
   return existsSync(path) ? readFileSync(path, 'utf8') : '';
 }

@@ -4,6 +4,7 @@
  */
 import type { Server } from '../../test/support/server.ts';
 import type { Contestant } from './contestants.ts';
+import { beginStep, countRequests, otherWork } from './meter.ts';
 import { processorSeconds } from './processor-time.ts';
 import { type Load, redisBenchmark } from './redis-benchmark.ts';
 import { grouped, percent, type Report, round, spread, times } from './report.ts';
@@ -83,11 +84,14 @@ export async function compare(contestants: readonly Contestant[], servers: reado
   const compared: Compared[] = [];
   for (const workload of workloads.filter(({ name }) => name.includes(only))) {
     console.log(`${workload.name} …`);
+    beginStep();
     let secondsEach = 0;
     for (const [i, server] of servers.entries()) secondsEach += 1 / (await warmUp(server, workload, warmUpSeconds[contestants[i]!.kind] / hurry)) / servers.length;
     const count = Math.ceil(Math.max(leastCount, runSeconds / hurry / secondsEach));
+    beginStep(workload.name);
     compared.push({ name: workload.name, runs: await byTurns(servers, rounds, (server) => runOnce(server, workload, count)) });
   }
+  beginStep(otherWork);
   return compared;
 }
 
@@ -105,6 +109,7 @@ async function runOnce(server: Server, workload: Workload, count: number): Promi
   await workload.prepare?.(server, count);
   const before = processorSeconds(server.pid);
   const sent = await workload.run(server, count);
+  countRequests(sent.count);
   return { ...sent, cpuUs: ((processorSeconds(server.pid) - before) * 1e6) / sent.count };
 }
 

@@ -5,6 +5,7 @@ import type { Server } from '../../../test/support/server.ts';
 import { openQueue } from '../../support/bullmq.ts';
 import { type Contestant, withClient, withServers } from '../../support/contestants.ts';
 import { info } from '../../support/info.ts';
+import { beginStep, countRequests, otherWork } from '../../support/meter.ts';
 import { mainThreadSeconds, wholeProcessSeconds } from '../../support/processor-time.ts';
 import type { Report } from '../../support/report.ts';
 import { median } from '../../support/statistics.ts';
@@ -50,7 +51,7 @@ export async function measureApplications(contestants: readonly Contestant[], ef
         continue;
       }
       const subjects = 'exchange' in load ? await prepare(load, servers, ports, effort) : await prepareQueues(servers, effort);
-      const runs = await runFully(contestants, subjects, effort);
+      const runs = await runFully(load.name, contestants, subjects, effort);
       const paced = 'exchange' in load ? await runPaced(contestants, subjects, runs, effort) : [];
       results.push({ name: load.name, summary: load.summary, runs, paced });
       for (const { clients } of subjects) await clients.close();
@@ -112,14 +113,19 @@ async function send(server: Server, commands: readonly Command[]): Promise<void>
   });
 }
 
-async function runFully(contestants: readonly Contestant[], subjects: readonly Subject[], effort: ApplicationsEffort): Promise<FullRun[][]> {
+async function runFully(
+  name: string, contestants: readonly Contestant[], subjects: readonly Subject[], effort: ApplicationsEffort,
+): Promise<FullRun[][]> {
   const { rounds, hurry, warmUpSeconds } = effort;
+  beginStep();
   for (const [i, { clients }] of subjects.entries()) {
     await clients.run(contestants[i]!.kind === 'tessera' ? warmUpSeconds : peerWarmUpSeconds / hurry);
   }
   // Asking for INFO between the rounds would disturb them.
   const heldBefore = await Promise.all(subjects.map(heldTimesUs));
+  beginStep(name);
   const runs = await byTurns(subjects, rounds, (subject) => runOnce(subject, fullSeconds / hurry));
+  beginStep(otherWork);
   const heldAfter = await Promise.all(subjects.map(heldTimesUs));
   return runs.map((own, i) => {
     const heldUs = Math.max(...heldAfter[i]!.map((us, shard) => us - heldBefore[i]![shard]!)) / own.reduce((sum, { count }) => sum + count, 0);
@@ -131,6 +137,7 @@ async function runOnce({ server: { pid }, clients }: Subject, seconds: number): 
   const times = (): number[] => [performance.now() / 1000, wholeProcessSeconds(pid), mainThreadSeconds(pid), mainThreadSeconds(process.pid)];
   const before = times();
   const { count } = await clients.run(seconds);
+  countRequests(count);
   const [elapsed, whole, main, own] = times().map((time, i) => time - before[i]!);
   return { count, perSecond: count / elapsed!, cpuUs: (whole! * 1e6) / count, mainUs: (main! * 1e6) / count, loadBusy: own! / elapsed! };
 }
