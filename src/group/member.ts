@@ -101,6 +101,11 @@ export class Member {
     return peer !== undefined && peer.silentTicks < timeoutTicks ? peer.status : undefined;
   }
 
+  /** Returns the last status of any member, however old it is. */
+  lastStatusOf(name: string): { readonly status?: Status; readonly silentTicks: number } {
+    return name === this.#parts.name ? { status: this.status(), silentTicks: 0 } : this.#peers.get(name) ?? { silentTicks: this.#ageTicks };
+  }
+
   /** Returns the statuses of the members that answer and can vote, this one's too. */
   voters(): Status[] {
     return this.members.map((name) => (name === this.#parts.name ? this.status() : this.statusOf(name)))

@@ -9,7 +9,7 @@ import { CommandStatistics } from './command-statistics.ts';
 import { coldValuesOf } from './info/cold-fields.ts';
 import { allStats, type InfoSource } from './info/info-source.ts';
 import { infoText, infoTextInSlices } from './info/info.ts';
-import type { InfoContext } from './info/section.ts';
+import type { InfoContext, Viewer } from './info/section.ts';
 import { LatencyMonitor } from './latency-monitor.ts';
 import { latencyGraph, latencyReport } from './latency-report.ts';
 import { LogSizes } from './log-sizes.ts';
@@ -70,21 +70,21 @@ export class Observer {
     });
   }
 
-  /** Returns the text of INFO for the wanted sections, as a client of `db` gets it. */
-  info(wanted: readonly string[], nowMs: number, db = 0): string {
-    return infoText(wanted, this.#context(nowMs, db));
+  /** Returns the text of INFO for the wanted sections. */
+  info(wanted: readonly string[], nowMs: number, viewer?: Viewer): string {
+    return infoText(wanted, this.#context(nowMs, viewer));
   }
 
   /** Resolves with the same text, without holding the thread up for all of it. */
-  infoInSlices(wanted: readonly string[], clock: Clock, db = 0): Promise<string> {
-    return infoTextInSlices(wanted, this.#context(clock.now(), db), clock);
+  infoInSlices(wanted: readonly string[], clock: Clock, viewer?: Viewer): Promise<string> {
+    return infoTextInSlices(wanted, this.#context(clock.now(), viewer), clock);
   }
 
-  #context(nowMs: number, db: number): InfoContext {
+  #context(nowMs: number, viewer: Viewer = { db: 0 }): InfoContext {
     this.#sampler.noteMemory(nowMs);
     return {
       source: this.#source, sampler: this.#sampler, traffic: this.#traffic, commands: this.commands, logSizes: this.logSizes,
-      requests: this.requests, replication: this.#source.replication.figures(), nowMs, db,
+      requests: this.requests, replication: this.#source.replication.figures(), nowMs, ...viewer,
     };
   }
 

@@ -42,6 +42,11 @@ export function noSuchUser(user: string): string {
   return `NOPERM User ${user} does not exist on the primary`;
 }
 
+export function noQuorum(usableCount: number): string {
+  return `NOQUORUM ${usableCount} usable Sentinels. Not enough available Sentinels to reach the specified quorum for this master. ` +
+    'Not enough available Sentinels to reach the majority and authorize a failover';
+}
+
 export function noSentinelSubcommand(name: string): string {
   return `ERR unknown subcommand '${name.slice(0, 128)}'. A group answers only what clients ask a Sentinel, and is operated with GROUP.`;
 }

@@ -1,5 +1,6 @@
 /** Clients that know no group, at a replica with several front doors and at a witness. */
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { askGroup } from '../../src/cli/group/ask-group.ts';
 import { overtakingCount, say } from '../forward/support.ts';
 import { ask, claimPorts, nameOf, never, startMember } from '../group/members.ts';
 import { claimPort } from '../support/free-port.ts';
@@ -222,6 +223,34 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
       '*-1', '-ERR No such master with that name', expect.stringMatching(/^-ERR wrong number/), expect.stringMatching(/^-ERR unknown subcommand/),
       '*3 $9 subscribe $14 +switch-master :1', expect.stringMatching(/^-ERR A connection that listens/),
     ]);
+  });
+
+  test("has Sentinel's ids, quorum and figures", async () => {
+    const id = String(await direct.call('SENTINEL', 'MYID'));
+    expect(String(await direct.call('INFO', 'server'))).toContain(`run_id:${id}\r`);
+    expect(await client.call('SENTINEL', 'CKQUORUM', 'mymaster')).toMatch(/^OK 3 usable Sentinels/);
+    const link = 'link-pending-commands,0,link-refcount,1,last-ping-sent,0,last-ok-ping-reply,\\d+,last-ping-reply,\\d+,down-after-milliseconds,600000';
+    const starts = { MASTER: `${id},flags,master`, SENTINELS: `${id},flags,sentinel`, SLAVES: '\\w{40},flags,slave' };
+    for (const [word, start] of Object.entries(starts)) {
+      expect(String(await client.call('SENTINEL', word, 'mymaster'))).toMatch(new RegExp(`,runid,${start},${link},`));
+    }
+  });
+
+  test('can present itself as the primary, to the clients for which it acts as one', async () => {
+    const roles = async () => (await say(client, 'INFO', 'INFO REPLICATION', 'ROLE', 'HELLO 2'))
+      .map((reply) => /\b(?:master|slave|replica)\b/.exec(reply)![0]).join();
+    const own = 'slave,slave,slave,replica';
+    expect(await roles()).toBe(own);
+    await ask(entry, 'CONFIG', 'SET', 'group-present-as-primary', 'yes');
+    onTestFinished(async () => void await ask(entry, 'CONFIG', 'SET', 'group-present-as-primary', 'no'));
+    expect(await roles()).toBe('master,master,master,master');
+    expect(String(await client.call('INFO'))).not.toContain('master_host');
+    for (const reply of await say(client, 'INFO ALL', 'INFO everything', 'INFO replication group')) expect(reply).toContain('role:slave');
+    expect((await askGroup(entry.address, { login: { user: undefined, password } })).info.get('role')).toBe('slave');
+    await say(client, 'READONLY');
+    expect(await roles()).toBe(own);
+    await say(client, 'READWRITE', 'CLIENT CAPA redirect');
+    expect(await roles()).toBe(own);
   });
 
   test('accepts no link of another member', async () => {

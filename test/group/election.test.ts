@@ -37,6 +37,7 @@ it('elects the replica with the help of a witness, and a paused primary answers 
   await Promise.all([first.kill(), witness.kill()]);
   const { trouble } = await until('the majority is gone', async () => viewOf(second).then((view) => view.state === 'no-majority' && view));
   expect(trouble).toMatch(/^MASTERDOWN The group has no majority: 1 of 3 members can vote/);
+  expect((await ask(second, 'SENTINEL', 'CKQUORUM', 'mymaster') as ReplyError).text).toMatch(/^NOQUORUM 1 usable/);
   expect((await ask(second, 'GET', 'a') as ReplyError).text).toMatch(/^MASTERDOWN The group has no majority/);
 });
 

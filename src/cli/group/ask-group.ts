@@ -14,7 +14,9 @@ export interface Answer {
 
 /** Rejects if the server does not answer, or is in no group. */
 export async function askGroup(address: Address, access: Access): Promise<Answer> {
-  const [text, settings] = await withClient(address, access, async (client) => [await client.text('INFO'), await askSettings(client)] as const);
+  // With `all`, a member that presents itself as the primary tells its own role.
+  const [text, settings] = await withClient(address, access, async (client) =>
+    [await client.text('INFO', 'all'), await askSettings(client)] as const);
   const info = fieldsOf(text);
   const group = groupStateOf(info);
   if (group === undefined) throw new NoMemberError('it is not a member of a group');

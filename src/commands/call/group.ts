@@ -29,6 +29,7 @@ export interface Group {
    */
   changeSettings(by: Client | undefined, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined>;
   view(): GroupView;
+  lastHeard(name: string): LastHeard;
   /**
    * Calls back when `state` or `primary` of the view, or the login at the primary, has changed: before the member gives up its role, and after it is ready to serve as the
    * primary. Also calls back when there is a new reason why nobody can be elected. Returns a function that ends this.
@@ -77,4 +78,17 @@ export interface MemberView {
   readonly canWrite?: boolean;
   /** The bytes of the primary's stream that it has not acknowledged; undefined if it does not follow the stream. */
   readonly lagBytes: number | undefined;
+}
+
+/** What a member has last told of itself. Texts are empty for one that has never answered. */
+export interface LastHeard {
+  readonly runId: string;
+  /** How long ago that was, and how long it has been known as the primary, or as not the primary. */
+  readonly silentMs: number;
+  readonly roleMs: number;
+  /** Its place in the replication stream. */
+  readonly offset: number;
+  /** The highest epoch that it knows, and its vote in that. */
+  readonly epoch: number;
+  readonly votedFor: string;
 }

@@ -2,6 +2,7 @@
 import * as errors from '../../protocol/errors.ts';
 import * as forwardErrors from '../../protocol/forward-errors.ts';
 import type { AnyDoorCall } from '../call/door-call.ts';
+import { presentsAsPrimary } from '../call/presented-role.ts';
 import { CommandOptions } from '../call/options.ts';
 import { replyModules } from '../server/built-in-modules.ts';
 import { mayBeName, setName } from './client-name.ts';
@@ -63,7 +64,8 @@ export function actAs(call: AnyDoorCall): void {
   return call.reply.ok();
 }
 
-function replyServer({ reply, server, session }: AnyDoorCall): void {
+function replyServer(call: AnyDoorCall): void {
+  const { reply, server, session } = call;
   const zone = server.config.values['availability-zone'];
   reply.map(zone === '' ? 7 : 8);
   reply.bulkString('server');
@@ -77,7 +79,7 @@ function replyServer({ reply, server, session }: AnyDoorCall): void {
   reply.bulkString('mode');
   reply.bulkString(server.config.values['cluster-enabled'] ? 'cluster' : 'standalone');
   reply.bulkString('role');
-  reply.bulkString(server.replication.isReplica ? 'replica' : 'master');
+  reply.bulkString(server.replication.isReplica && !presentsAsPrimary(call) ? 'replica' : 'master');
   reply.bulkString('modules');
   replyModules(reply);
   if (zone === '') return;

@@ -1,13 +1,15 @@
 /** ROLE: whether the server leads or follows, and how far. */
 import type { DoorCall } from '../call/door-call.ts';
+import { presentsAsPrimary } from '../call/presented-role.ts';
 import { doorRow } from './family.ts';
 
 export const role = doorRow('role', {
   arity: 1, flags: ['noscript', 'loading', 'stale', 'fast'], acl: ['admin', 'dangerous'],
   since: '2.8.12', summary: 'Tells whether the server is a primary or a replica.', syntax: 'ROLE',
-  execute({ server, reply }: DoorCall) {
+  execute(call: DoorCall) {
+    const { server, reply } = call;
     const { history: { offset }, following, replicas } = server.replication.figures();
-    if (following === undefined) {
+    if (following === undefined || presentsAsPrimary(call)) {
       const online = replicas.filter(({ state }) => state === 'online');
       reply.array(3);
       reply.bulkString('master');

@@ -6,30 +6,33 @@ import * as errors from '../../protocol/errors.ts';
 import * as forwardErrors from '../../protocol/forward-errors.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { DoorCall } from '../call/door-call.ts';
-import type { GroupView, MemberView } from '../call/group.ts';
+import type { GroupView } from '../call/group.ts';
 import { doorRow } from './family.ts';
+import { type Fields, primaryFields, quorumOf, replicaFields, replicasOf, sentinelFields, type SentinelView } from './sentinel-fields.ts';
 
-type Fields = Record<string, string | number>;
-type Answer = (reply: ReplyWriter, view: GroupView) => void;
+type Answer = (reply: ReplyWriter, view: SentinelView) => void;
 
-const replicas: Answer = (reply, view) => writeList(reply, view.members.filter(({ role }) => role === 'replica').map((member) => replicaFields(view, member)));
+const replicas: Answer = (reply, view) => writeList(reply, replicasOf(view).map((member) => replicaFields(view, member)));
 const masters: Answer = (reply, view) => writeList(reply, view.primary === undefined ? [] : [primaryFields(view, view.primary)]);
 const master: Answer = (reply, view) => (view.primary === undefined ? reply.error(view.trouble) : writeFields(reply, primaryFields(view, view.primary)));
-const sentinels: Answer = (reply, { members, me }) => writeList(reply, members.filter(({ name }) => name !== me).map((member) => memberFields(member, 'sentinel')));
+const sentinels: Answer = (reply, view) =>
+  writeList(reply, view.members.filter(({ name }) => name !== view.me).map((member) => sentinelFields(view, member)));
+const myId: Answer = (reply, { lastHeard, me }) => reply.bulkString(lastHeard(me).runId);
 
 /** The subcommands, and whether each takes the group's name. */
 const subcommands = new Map<string, readonly [answer: Answer, isNamed: boolean]>([
   ['get-master-addr-by-name', [address, true]], ['get-primary-addr-by-name', [address, true]], ['master', [master, true]], ['primary', [master, true]],
   ['masters', [masters, false]], ['primaries', [masters, false]], ['replicas', [replicas, true]], ['slaves', [replicas, true]], ['sentinels', [sentinels, true]],
+  ['ckquorum', [checkQuorum, true]], ['myid', [myId, false]],
 ]);
 
 export const sentinel = doorRow('sentinel', {
   arity: -1, flags: ['noscript', 'loading', 'stale'], acl: ['connection'],
   since: '2.8.4', summary: 'Tells clients that are made for Sentinel of a group\'s members.',
-  syntax: 'SENTINEL <GET-MASTER-ADDR-BY-NAME name | MASTER name | MASTERS | REPLICAS name | SLAVES name | SENTINELS name>',
+  syntax: 'SENTINEL <GET-MASTER-ADDR-BY-NAME name | MASTER name | MASTERS | REPLICAS name | SLAVES name | SENTINELS name | CKQUORUM name | MYID>',
   refusal: (_, { config }, request) => (config.values.group.length > 0 ? undefined : unknown(request.argc, (i) => request.text(i))),
   execute(call: DoorCall) {
-    const { group } = call.server;
+    const { group, config } = call.server;
     // A member joins its group only once its data is loaded.
     if (group === undefined) return call.fail(unknown(call.argc, (i) => call.latin1(i)));
     if (call.argc === 1) return call.fail(errors.wrongArity('sentinel'));
@@ -37,7 +40,7 @@ export const sentinel = doorRow('sentinel', {
     const [answer, isNamed] = subcommands.get(word) ?? [];
     if (answer === undefined) return call.fail(forwardErrors.noSentinelSubcommand(call.latin1(1)));
     if (call.argc !== (isNamed ? 3 : 2)) return call.fail(errors.wrongArity(`sentinel|${word}`));
-    const view = group.view();
+    const view = { ...group.view(), timeoutMs: config.values['group-timeout'], lastHeard: (name: string) => group.lastHeard(name) };
     if (!isNamed || call.latin1(2) === view.name) return answer(call.reply, view);
     return answer === address ? call.reply.nilArray() : call.fail(forwardErrors.noSuchMaster);
   },
@@ -55,22 +58,10 @@ function address(reply: ReplyWriter, { primary }: GroupView): void {
   return reply.bulkString(String(primary.port));
 }
 
-function memberFields({ name, host, port, isReachable }: MemberView, role: string, isDown = !isReachable): Fields {
-  return { name, ip: host, port, runid: '', flags: isDown ? `s_down,${role},disconnected` : role };
-}
-
-function primaryFields({ name, epoch, members }: GroupView, primary: MemberView): Fields {
-  return {
-    ...memberFields(primary, 'master', false), name, 'role-reported': 'master', 'config-epoch': epoch,
-    'num-slaves': members.filter(({ role }) => role === 'replica').length, 'num-other-sentinels': members.length - 1, quorum: (members.length >> 1) + 1,
-  };
-}
-
-function replicaFields({ primary }: GroupView, member: MemberView): Fields {
-  return {
-    ...memberFields(member, 'slave'), 'role-reported': 'slave', 'master-link-status': member.isInSync || member.lagBytes !== undefined ? 'ok' : 'err',
-    'master-host': primary?.host ?? '?', 'master-port': primary?.port ?? 0,
-  };
+function checkQuorum(reply: ReplyWriter, view: GroupView): void {
+  const count = view.members.filter(({ isReachable, canVote }) => isReachable && canVote !== false).length;
+  if (count < quorumOf(view) || view.state === 'no-majority') return reply.error(forwardErrors.noQuorum(count));
+  return reply.simple(`OK ${count} usable Sentinels. Quorum and failover authorization can be reached`);
 }
 
 function writeList(reply: ReplyWriter, list: readonly Fields[]): void {

@@ -1,5 +1,9 @@
 /** INFO: what the node tells about itself (src/observe/info/ has the sections). */
+import { presentsAsPrimary } from '../call/presented-role.ts';
 import { doorRow } from './family.ts';
+
+/** Whoever names one of these monitors the member itself, as probes, exporters and the CLI do, and is told its own role. */
+const monitoringSections = /^(?:all|everything|group)$/i;
 
 export const info = doorRow('info', {
   arity: -1, flags: ['loading', 'stale'], acl: ['dangerous'],
@@ -8,12 +12,13 @@ export const info = doorRow('info', {
   execute(call) {
     const wanted = Array.from({ length: call.argc - 1 }, (_, i) => call.latin1(i + 1));
     const { observer, clock, replication, door, keySurveys } = call.server;
-    const { db } = call.session.modes;
+    const viewer = { db: call.session.modes.db, seesPrimary: presentsAsPrimary(call) && !wanted.some((word) => monitoringSections.test(word)) };
     const answer = (text: string): void => call.reply.verbatim('txt', text);
     if (call.mayTakeTime && !door.loading && wanted.some((word) => word.toLowerCase() === 'keysizes')) {
-      return keySurveys.countSizes(() => !call.session.connection.isClosed).then(() => observer.infoInSlices(wanted, clock, db)).then(answer);
+      return keySurveys.countSizes(() => !call.session.connection.isClosed).then(() => observer.infoInSlices(wanted, clock, viewer)).then(answer);
     }
     // Under synchronous replication the replies to all writes wait for this thread.
-    return replication.sync.isOn && call.mayTakeTime ? observer.infoInSlices(wanted, clock, db).then(answer) : answer(observer.info(wanted, clock.now(), db));
+    if (replication.sync.isOn && call.mayTakeTime) return observer.infoInSlices(wanted, clock, viewer).then(answer);
+    return answer(observer.info(wanted, clock.now(), viewer));
   },
 });

@@ -12,6 +12,7 @@ export const groupOptions = {
   'group-timeout': integer(1000, 100, 3_600_000, atStart),
   'group-settings': oneOf('auto', ['auto', 'yes', 'no']),
   'group-transient': yesNo(false),
+  'group-present-as-primary': yesNo(false),
   'sync-replication': oneOf('auto', ['auto', 'yes', 'no'], atStart),
   'sync-eligible': yesNo(true),
   'min-sync-replicas': integer(0, 0, int32Max, groupWide),

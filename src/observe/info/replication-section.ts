@@ -2,9 +2,10 @@
 import { type FollowingFigures, goodReplicaCount, lagSeconds, type ReplicationFigures } from '../replication-figures.ts';
 import { hundredths, nothingOf, type Field, type InfoContext } from './section.ts';
 
-export function replicationFields({ source, replication, nowMs }: InfoContext): readonly Field[] {
+export function replicationFields({ source, replication, nowMs, seesPrimary }: InfoContext): readonly Field[] {
   const { values } = source.config;
-  const { history, following, replicas, backlog, failover } = replication;
+  const { history, replicas, backlog, failover } = replication;
+  const following = seesPrimary === true ? undefined : replication.following;
   const goodCount = goodReplicaCount(values, replicas, nowMs);
   return [
     ['role', following === undefined ? 'master' : 'slave'],

@@ -20,7 +20,11 @@ export interface InfoContext {
   readonly nowMs: number;
   /** The database of the client that asks. */
   readonly db: number;
+  /** Whether a member of a group presents itself to that client as the primary. */
+  readonly seesPrimary?: boolean;
 }
+
+export type Viewer = Pick<InfoContext, 'db' | 'seesPrimary'>;
 
 export interface Section {
   readonly title: string;

@@ -1,7 +1,7 @@
 /** Runs this node's membership of a group: it gives the state machine its ticks, links and file, and has replication do what that decides. */
 import { randomHexId } from '../../base/random-hex.ts';
 import type { Client } from '../../commands/call/client.ts';
-import type { Group, GroupView, Handover, Words } from '../../commands/call/group.ts';
+import type { Group, GroupView, Handover, LastHeard, Words } from '../../commands/call/group.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Member } from '../../group/member.ts';
 import { addressOf, type Holdings, type Kept, omitSettings, parseStatus, restoreSettings, type Status } from '../../group/status.ts';
@@ -22,7 +22,7 @@ import { TransientMember } from './transient-member.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node. */
-export type GroupHost = ChangesHost & Pick<Host, 'pool' | 'logControl' | 'persistence'>;
+export type GroupHost = ChangesHost & Pick<Host, 'pool' | 'logControl' | 'persistence' | 'runId'>;
 
 /** How a member begins. */
 export interface Seat {
@@ -63,6 +63,8 @@ export class GroupNode implements Group {
   readonly #failingDisk: FailingDisk;
   readonly #links = new Map<string, MemberLink>();
   readonly #callbacks = new Set<() => void>();
+  /** The uptime at which each member last began or ceased to be the primary. */
+  readonly #roleChangesMs = new Map<string, number>();
   #situation: Situation = { state: 'electing', trouble: errors.electing, primary: undefined };
   #reportedTrouble = '';
   #timer: NodeJS.Timeout | undefined;
@@ -86,7 +88,7 @@ export class GroupNode implements Group {
     this.#failingDisk = new FailingDisk(host);
     this.#hasBackup = (host.persistence.dump?.keyCount ?? 0) > 0 && (seat.kept === undefined || host.config.values.appendonly || replication.sync.reach.reach === undefined);
     const member = new Member({
-      name: seat.name, run: randomHexId(), list: seat.list, kept: seat.kept, logger: host.logger,
+      name: seat.name, run: host.runId, list: seat.list, kept: seat.kept, logger: host.logger,
       holdings: () => this.#holdings(),
       isPromised: () => host.clock.uptimeMs() < replication.sync.replica.promisedUntilMs,
       isStopping: () => host.door.pause.has('stop'),
@@ -148,6 +150,19 @@ export class GroupNode implements Group {
 
   view(): GroupView {
     return viewOf(this.#viewed, this.#host.config.values['group-name'], this.#situation);
+  }
+
+  lastHeard(name: string): LastHeard {
+    const { clock, config } = this.#host;
+    const { status, silentTicks } = this.#member.lastStatusOf(name);
+    return {
+      runId: status?.run ?? '',
+      silentMs: Math.round(silentTicks * config.values['group-timeout'] / timeoutTicks),
+      roleMs: Math.round(clock.uptimeMs() - (this.#roleChangesMs.get(name) ?? 0)),
+      offset: Math.max(0, status?.offset ?? 0),
+      epoch: status?.kept?.epoch ?? 0,
+      votedFor: status?.kept?.votedFor ?? '',
+    };
   }
 
   onChange(callback: () => void): () => void {
@@ -254,6 +269,9 @@ export class GroupNode implements Group {
     const login = now.primary === undefined ? '' : this.loginAt(now.primary).join(' ');
     const isNew = now.state !== before.state || now.primary !== before.primary || login !== this.#login;
     this.#login = login;
+    if (now.primary !== before.primary) {
+      for (const name of [before.primary, now.primary]) if (name !== undefined) this.#roleChangesMs.set(name, this.#host.clock.uptimeMs());
+    }
     if (isNew) for (const callback of this.#callbacks) callback();
     if (now.trouble === before.trouble && now.primary === before.primary) return;
     this.#replication.sync.trouble = now.trouble || (this.#host.config.values.witness ? errors.witnessWithoutData : errors.notLinked(now.primary!));
