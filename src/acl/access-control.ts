@@ -54,6 +54,8 @@ export class AccessControl implements Access {
   readonly denials = new Denials();
   readonly categories = aclCategories;
   readonly judge = new Judge();
+  /** Grows with every change of users or roles. */
+  changeCount = 0;
   #users: ReadonlyMap<string, User> = new Map([[defaultName, this.defaultUser]]);
   #roles: Roles = new Map();
   readonly #parts: AccessParts;
@@ -174,6 +176,7 @@ export class AccessControl implements Access {
     const roles = new Map(this.#roles);
     const count = names.filter((name) => roles.delete(name)).length;
     this.#roles = roles;
+    this.changeCount++;
     return count;
   }
 
@@ -295,6 +298,7 @@ export class AccessControl implements Access {
     const named = changed.map((user) => users.get(user.name) ?? user);
     const rights = changed.map((user, i) => ({ ...user.copyRights(), version: named[i]!.version + 1 }));
     for (const user of named) users.set(user.name, user);
+    this.changeCount++;
     this.#users = users;
     this.#roles = roles;
     this.#areRulesNew = true;

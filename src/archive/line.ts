@@ -168,6 +168,12 @@ export class Line {
     return header.marks === undefined ? header.slots : header.marks.findLast((mark) => mark.atMs <= atMs)?.slots;
   }
 
+  /** Resolves with the users and settings of a point; '' if it has none. */
+  async settingsAt({ source, atMs }: Point): Promise<string> {
+    const { header } = await this.#vault.get<Partial<SegmentHeader & SnapshotHeader>>(source);
+    return header.settings ?? header.marks?.findLast((mark) => mark.atMs <= atMs && mark.settings !== undefined)?.settings ?? '';
+  }
+
   /** Resolves with the segments that have the stream from an offset in a term of the point's chain up to the point, each with the range that counts. */
   async route(from: Pick<Snapshot, 'term' | 'offset'>, to: Point): Promise<{ readonly segment: Segment; readonly from: number; readonly to: number }[]> {
     const chain = this.chainOf(to.term).filter(({ id }) => id >= from.term);

@@ -28,6 +28,8 @@ export interface Mark {
   offset: number;
   /** Only in a cluster. */
   slots?: Slots | undefined;
+  /** The users and settings (persistence/rdb/saved-settings.ts); '' for none. A segment leaves them out where the mark before has the same. */
+  settings?: string | undefined;
 }
 
 /** The place in an earlier term from which a term goes on without a snapshot. */
@@ -98,6 +100,7 @@ export interface SnapshotHeader {
   /** The length of the RDB file. */
   readonly bytes: number;
   readonly slots?: Slots | undefined;
+  readonly settings?: string | undefined;
   readonly log?: LogSize | undefined;
 }
 

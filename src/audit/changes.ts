@@ -50,6 +50,7 @@ export const changeCommands: Readonly<Record<string, Shown>> = {
   'cluster|forget': behindSubcommand,
   'cluster|reset': behindSubcommand,
   'group|add': behindSubcommand,
+  'group|apply': behindSubcommand,
   'group|remove': behindSubcommand,
   'group|failover': behindSubcommand,
 };

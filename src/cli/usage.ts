@@ -67,6 +67,8 @@ export const groupUsage = `Usage: tessera group create --dir DIR [--members 3] [
        tessera group start --dir DIR
        tessera group add | remove SERVER MEMBER:PORT
        tessera group failover SERVER [MEMBER:PORT]
+       tessera group diff SERVER [--json]
+       tessera group apply SERVER [--prune] [--json]
        tessera group backup | restore SERVER FILE
        tessera group restart SERVER
 
@@ -82,7 +84,10 @@ status    draws who leads, who is in sync, and the lag. Exit code 0: it is healt
 add       makes a server a member. Start it first, with a --group that names all members and itself.
 remove    takes a member out, also one that is gone.
 failover  has the primary hand its role to the member, or to any that is in sync.
-backup    saves all keys, functions and indexes of the primary into an RDB file. - is standard output.
+diff      compares each member's configuration files with what runs. Exit code 0: all that they name is in force.
+apply     puts the users and the group's directives in that member's files in force now, also over CONFIG SET.
+          --prune removes the users and resets the directives that the files do not name.
+backup    saves all keys, functions, indexes, users and settings into an RDB file. - is standard output.
 restore   loads an RDB file, or the directory of a cluster's backup, while the group serves clients.
           Files may be gzipped, and - is standard input.
 restart   stops one member after the other, the primary last, and waits until its supervisor has started it again
@@ -100,6 +105,7 @@ Options of create:
 Options of backup, restore and restart:
       --replace        backup: replace FILE once the new one is complete; restore: overwrite keys that the group has too
       --keep           restore: leave keys that the group has too. Without one of these two the group has to be empty
+      --settings MODE  restore: add the users and settings that the group lacks (add), overwrite its own too (replace), or skip
       --start-over     restart: also the members that an interrupted run has restarted
       --timeout N      restart: give up after waiting N seconds for a member (300)
       --dry-run        show the plan, and change nothing

@@ -19,7 +19,7 @@ import type { Option } from './option.ts';
 import { defaultValues, findOption, isSensitive, options, optionsByName } from './options.ts';
 import type { ConfigValues, NamedOption, OptionName } from './options.ts';
 import { replaceFile } from './replace-file.ts';
-import { readSecret, SecretFileError, secretPaths } from './secret-files.ts';
+import { readSecret, readUserPasswords, SecretFileError, secretPaths } from './secret-files.ts';
 import { systemReason } from './system-reason.ts';
 import { opensWhatIsClosed, plainPassword } from './user-lines.ts';
 import type { UserLine, WrittenUser } from './user-lines.ts';
@@ -54,6 +54,8 @@ interface Origin {
   readonly commandNames?: ReadonlyMap<string, string>;
   readonly userLines?: readonly UserLine[];
   readonly included?: Included;
+  readonly givenNames?: ReadonlySet<string>;
+  readonly readAgain?: () => Config;
 }
 
 /** What included files have that CONFIG REWRITE must not copy: secrets with their values, and users and roles as `KIND NAME`. */
@@ -65,6 +67,11 @@ interface Included {
 export class Config {
   /** The current values. CONFIG SET changes the object in place. It can be cloned to other threads. */
   readonly values: ConfigValues;
+  /** The values as they were read, and the directives that were given then, also by files with secrets. */
+  readonly readValues: ConfigValues;
+  readonly givenNames: ReadonlySet<string>;
+  /** Returns the configuration that a start with the same command line would have now. Throws ConfigFileError. */
+  readonly readAgain: () => Config;
   /** The absolute path of the configuration file; undefined if the server runs without one. */
   readonly filePath: string | undefined;
   /**
@@ -85,9 +92,15 @@ export class Config {
 
   constructor(
     values: ConfigValues = defaultValues(),
-    { filePath, startDirectory = process.cwd(), commandNames = new Map(), userLines = [], included = { secrets: [], users: [] } }: Origin = {},
+    {
+      filePath, startDirectory = process.cwd(), commandNames = new Map(), userLines = [], included = { secrets: [], users: [] },
+      givenNames = new Set(), readAgain,
+    }: Origin = {},
   ) {
     this.values = values;
+    this.readValues = { ...values };
+    this.givenNames = givenNames;
+    this.readAgain = readAgain ?? (() => new Config(this.readValues));
     this.filePath = filePath;
     this.commandNames = commandNames;
     this.userLines = userLines;
@@ -97,18 +110,26 @@ export class Config {
 
   /** Reads the file, then standard input, then the options of the command line. Throws ConfigFileError. */
   static load({ commandLine, readStandardInput }: LoadInput): LoadedConfig {
-    const startDirectory = process.cwd();
+    let input: string | Uint8Array | undefined;
+    const loaded = Config.#load({ commandLine, readStandardInput: () => (input ??= readStandardInput()) }, process.cwd());
+    checkLogFile(loaded.config.values);
+    return loaded;
+  }
+
+  static #load(input: LoadInput, startDirectory: string): LoadedConfig {
+    const { commandLine, readStandardInput } = input;
     const state = new ReadState(defaultValues(), startDirectory);
     const filePath = commandLine.configFile === undefined ? undefined : resolve(startDirectory, commandLine.configFile);
     if (filePath !== undefined) readConfigFile(filePath, state);
     if (commandLine.readsStandardInput) readConfigText('standard input', readStandardInput(), state);
     readConfigText('command line', commandLine.lines.join('\n'), state);
     const values = completeValues(state);
-    checkLogFile(values);
-    return {
-      config: new Config(values, { filePath, startDirectory, commandNames: state.renames.changed, userLines: state.userLines, included: includedIn(state) }),
-      warnings: ignoredTexts(state),
-    };
+    const config = new Config(values, {
+      filePath, startDirectory, commandNames: state.renames.changed, userLines: state.userLines, included: includedIn(state),
+      givenNames: new Set([...state.places.keys(), ...secretPaths(values).keys(), ...values.requirepass === '' ? [] : ['requirepass']]),
+      readAgain: () => Config.#load(input, startDirectory).config,
+    });
+    return { config, warnings: ignoredTexts(state) };
   }
 
   /** Runs `hook` once whenever CONFIG SET has changed any of `names`. Hooks run in the order in which they were added. */
@@ -304,6 +325,7 @@ function completeValues({ values: read, userLines, places }: ReadState): ConfigV
   const values = read as unknown as ConfigValues;
   try {
     for (const [name, path] of secretPaths(values)) read[name] = readSecret(name, path);
+    addFilePasswords(values, userLines);
   } catch (error) {
     throw error instanceof SecretFileError ? fatal(error.message) : error;
   }
@@ -317,6 +339,16 @@ function completeValues({ values: read, userLines, places }: ReadState): ConfigV
   const misfit = misfitOf(values['database-maxmemory'], values.databases);
   if (misfit !== undefined) throw fatal(`database-maxmemory: ${misfit}`);
   return values;
+}
+
+/** The passwords of user-password-file replace those in the users' lines. */
+function addFilePasswords(values: ConfigValues, lines: UserLine[]): void {
+  for (const [user, ...paths] of values['user-password-file']) {
+    const at = lines.findIndex(({ kind, name }) => kind === 'user' && name === user);
+    if (at < 0) throw fatal(`user-password-file names '${user}', who has no user line in the configuration`);
+    const rules = readUserPasswords(values.dir, paths).filter((password) => password !== '').map((password) => `>${password}`);
+    lines[at] = { ...lines[at]!, rules: [...lines[at]!.rules, 'resetpass', ...rules] };
+  }
 }
 
 function checkLogFile({ dir, logfile }: ConfigValues): void {

@@ -23,15 +23,23 @@ export class SecretFileError extends Error {
 }
 
 /** Returns the paths of the files that are named. */
-export function secretPaths(values: ConfigValues): Map<SecretName, string> {
+export function secretPaths(values: ConfigValues, dir = values.dir): Map<SecretName, string> {
   const names = (Object.keys(secretFiles) as SecretName[]).filter((name) => values[secretFiles[name]] !== '');
-  return new Map(names.map((name) => [name, resolve(values.dir, values[secretFiles[name]])]));
+  return new Map(names.map((name) => [name, resolve(dir, values[secretFiles[name]])]));
 }
 
 /** Returns the file's only line. Throws SecretFileError, also for an empty file, which must not let everybody in. Only a second password may be absent. */
 export function readSecret(name: SecretName, path: string): string {
-  const isOptional = name === 'requirepass-second';
-  const refusal = (reason: string): Error => new SecretFileError(`${secretFiles[name]} ${path} cannot be used: ${reason}`);
+  return readLine(secretFiles[name], path, name === 'requirepass-second');
+}
+
+/** Reads the files of a user-password-file line in the same way. */
+export function readUserPasswords(dir: string, paths: readonly string[]): string[] {
+  return paths.map((path, i) => readLine('user-password-file', resolve(dir, path), i > 0));
+}
+
+function readLine(directive: string, path: string, isOptional: boolean): string {
+  const refusal = (reason: string): Error => new SecretFileError(`${directive} ${path} cannot be used: ${reason}`);
   let content: string | undefined;
   try {
     const facts = statSync(path);
@@ -48,8 +56,8 @@ export function readSecret(name: SecretName, path: string): string {
 }
 
 /** Returns a warning if a file's secret is probably not the one that was meant. The warning does not quote it. */
-export function secretWarning(name: SecretName, path: string, secret: string): string | undefined {
-  const file = `${secretFiles[name]} ${path}`;
+export function secretWarning(directive: string, path: string, secret: string): string | undefined {
+  const file = `${directive} ${path}`;
   if (!secret.isWellFormed()) return `${file} is not valid UTF-8 or UTF-16. It is used as it is, and may not match the password as it is typed`;
   return /[ \t]$/.test(secret) ? `${file} ends in a blank, which counts as part of the password` : undefined;
 }

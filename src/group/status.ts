@@ -37,6 +37,9 @@ export interface Settings {
   readonly users: readonly string[];
   /** The values by their names, as CONFIG GET gives them. */
   readonly directives: Readonly<Record<string, string>>;
+  /** The digests of the items that were last taken from files, and the number of changes so far. Earlier releases only pass these on. */
+  readonly declared?: Readonly<Record<string, string>> | undefined;
+  readonly revision?: number;
 }
 
 /** What a member has on disk before it tells anybody of it. */
@@ -66,6 +69,9 @@ export interface Holdings {
   /** Its directive group-settings, and the stamp of the settings that are in force there, or ''. Earlier releases tell neither. */
   readonly wantsSettings?: string;
   readonly appliedSettings?: string;
+  /** The digest of the users and directives in its files, and the memory of its host or container. Earlier releases tell neither. */
+  readonly filesDigest?: string;
+  readonly memoryBytes?: number;
   /** On the primary, the bytes that each replica has not acknowledged. */
   readonly lags: Readonly<Record<string, number>>;
 }
@@ -130,6 +136,15 @@ export function fitsList(list: readonly string[], status: Status): boolean {
   return status.list.every((member) => list.includes(member)) && (isFormed || status.list.length === list.length);
 }
 
+/** Statuses are ASCII, so other bytes are written as in a URL. */
+export function escaped(bytes: string): string {
+  return bytes.replaceAll(/[^ -$&-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
+}
+
+export function unescaped(text: string): string {
+  return text.replaceAll(/%([\da-f]{2})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)));
+}
+
 type Check = (value: unknown) => boolean;
 
 const isText: Check = (value) => typeof value === 'string' && /^[!-~]{0,2000}( [!-~]{1,300})*$/.test(value);
@@ -142,11 +157,13 @@ const isObject = (value: unknown): value is Record<string, unknown> => typeof va
 const shaped = <T>(checks: Record<keyof T, Check>): Check => (value) => isObject(value) && Object.entries<Check>(checks).every(([key, check]) => check(value[key]));
 
 const isTextOrAbsent: Check = (value) => value === undefined || isText(value);
+const isNumberOrAbsent: Check = (value) => value === undefined || isNumber(value);
 const isLine: Check = (value) => typeof value === 'string' && !/[^ -~]/.test(value);
 
 const isSettings = shaped<Settings>({
   stamp: (value) => isText(value) && value !== '', key: isText, nextKey: isTextOrAbsent, formerKey: isTextOrAbsent,
   users: (value) => Array.isArray(value) && value.every(isLine), directives: (value) => isObject(value) && Object.values(value).every(isLine),
+  declared: (value) => value === undefined || (isObject(value) && Object.entries(value).flat().every(isLine)), revision: isNumberOrAbsent,
 });
 
 const isKept = shaped<Kept>({
@@ -164,6 +181,7 @@ const isStatus = shaped<Status>({
   role: (value) => roles.includes(value as Role), hearsPrimary: isFlag, successor: isText, cannotVote: isFlagOrAbsent, cannotWrite: isFlagOrAbsent,
   copyId: isText, isEligible: isFlag, offset: isNumber, hasKeys: isFlag, isFromLog: isFlag, lags: (value) => isObject(value) && Object.values(value).every(isNumber),
   evidence: (value) => value === undefined || isEvidence(value), wantsSettings: isTextOrAbsent, appliedSettings: isTextOrAbsent, omittedSettings: isTextOrAbsent,
+  filesDigest: isTextOrAbsent, memoryBytes: isNumberOrAbsent,
 });
 
 /** Returns undefined if the text is no status. Fields that a later release may add are passed over. */

@@ -51,7 +51,7 @@ export function healthOf({ info, cluster, watch }: HealthFacts): Health {
   ];
   return {
     isReady: found.every(({ level }) => level !== 'down'),
-    isWell: found.every(({ level }) => !needsRepair(level)),
+    isWell: found.every(({ level, code }) => !needsRepair(level, code)),
     problems: worstFirst(found),
   };
 }

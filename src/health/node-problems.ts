@@ -1,6 +1,6 @@
 /** Finds what is wrong with a node itself, in the fields of its INFO. A field that a server does not have finds nothing. */
 import { type Fields, rowsNamed } from './info-fields.ts';
-import type { Level, Problem } from './problem.ts';
+import { filesDiffer, type Level, type Problem } from './problem.ts';
 
 type Finding = Problem | false;
 
@@ -16,7 +16,7 @@ const seeLog = 'The log of the server says why.';
 export function nodeProblems(info: Fields): Problem[] {
   const rejections = (info.get('rejecting_commands') ?? '').split(',');
   return [...ofFiles(info, rejections), ...ofReplication(info, rejections), ...ofMemory(info, rejections), ...ofClients(info, rejections), ...ofThreads(info)]
-    .concat(ofCertificates(info), ofIncidents(info)).filter((found) => found !== false);
+    .concat(ofCertificates(info), ofIncidents(info), ofConfiguration(info)).filter((found) => found !== false);
 }
 
 function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {
@@ -53,6 +53,14 @@ function ofReplication(info: Fields, rejections: readonly string[]): Finding[] {
     ...rowsNamed(info, /^slave\d+$/).map((row) => row.get('state') === 'online' && Number(row.get('lag')) > lagSecondsMax
       && problem('replica-silent', 'warning', `the replica ${row.get('ip')}:${row.get('port')} has been silent for ${row.get('lag')} seconds`, '')),
   ];
+}
+
+function ofConfiguration(info: Fields): Finding[] {
+  if (info.get('group_files_unreadable') === '1') {
+    return [problem(filesDiffer, 'warning', 'the configuration files cannot be read', 'The next start would fail. "tessera group diff" says why.')];
+  }
+  return [Number(info.get('group_files_differences')) > 0 && problem(filesDiffer, 'warning', 'the configuration files differ from what runs',
+    '"tessera group diff" shows how, and "tessera group apply" puts them in force.')];
 }
 
 function ofMemory(info: Fields, rejections: readonly string[]): Finding[] {

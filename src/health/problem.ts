@@ -26,7 +26,10 @@ export interface Problem {
   readonly nodeId?: string;
 }
 
+/** The code of a warning that fails nothing: files differ during every rollout, and a restart is one way to apply them. */
+export const filesDiffer = 'files-differ';
+
 /** Whether a problem fails the `status` commands, and holds up a rolling restart. Slowness does not: a restart may be its remedy. */
-export function needsRepair(level: Level): boolean {
-  return level !== 'slow' && level !== 'advice';
+export function needsRepair(level: Level, code = ''): boolean {
+  return level !== 'slow' && level !== 'advice' && code !== filesDiffer;
 }

@@ -2,6 +2,10 @@
 export const noGroup = 'ERR This server is not a member of a group';
 export const replicaofInGroup = 'ERR REPLICAOF not allowed in a group.';
 export const failoverInGroup = 'ERR FAILOVER not allowed in a group. Use GROUP FAILOVER command instead.';
+export const noSharedSettings = 'ERR The group has not formed yet, or each member has its own users and directives (group-settings)';
+export const earlierPrimary = 'ERR The primary is of a release that cannot apply files: upgrade it first';
+export const malformedDeclaration = 'ERR Malformed declaration';
+export const unreadableFiles = (reason: string): string => `ERR The files cannot be read, so nothing was applied: ${reason}`;
 export const malformedStatus = 'ERR Malformed status of a group member';
 export const primaryChanged = 'ERR This member has stopped being the primary. GROUP STATUS tells whether the change was made';
 export const notLeading = 'ERR This member is not the primary';

@@ -96,8 +96,9 @@ export async function openServer(
   followSettings(server, logger);
   services.guard.open(config);
   await node.auditLog.open();
-  const secrets = new SecretWatch(node, groupMembership);
+  const secrets = new SecretWatch({ config, logger, access: services.guard.access }, groupMembership);
   await groupMembership.recall();
+  persistence.snapshots.savedSettings = () => groupMembership.backup.text();
   await limitClients(config, openFilesMax(), logger);
   door.loading = true;
   doors.open();
@@ -118,7 +119,8 @@ export async function openServer(
   onLoading();
   await loading;
   await replication.begin(groupMembership.name || membership.syncName);
-  const archiver = values['archive-url'] === '' || values.witness ? undefined : await (await import('./archive/archiver.ts')).openArchiver(node, replication);
+  const archiver = values['archive-url'] === '' || values.witness ? undefined
+    : await (await import('./archive/archiver.ts')).openArchiver(node, replication, groupMembership.backup);
   let groupClients: GroupClients | undefined;
   await groupMembership.start((group, scouted) => { groupClients = group.handover = new GroupClients(node, group, scouted); });
   if (values['cluster-enabled']) await membership.join();
@@ -140,7 +142,7 @@ export async function openServer(
     replication.everySecond(nowMs);
     services.everySecond(nowMs);
     void certificates.everySecond();
-    void secrets.everySecond();
+    secrets.everySecond().catch(onFault);
   }, 1000);
   const eviction = new ClientEviction(node);
   const sampling = setInterval(() => {

@@ -1,115 +1,101 @@
 /**
- * Looks at the files with secrets every second, and sets what has changed in them as CONFIG SET would. In a group a new password so becomes
- * that of all members, whichever reads it first. A file that has not changed sets nothing, so a member with an old one takes no password back.
- * The exception is a group without any password: it gets the one that a member was started with.
+ * Looks at the files with secrets every second, and sets what has changed in them as CONFIG SET or ACL SETUSER would. The passwords of a group
+ * go its way instead (group/member-files.ts). A group without any password gets the one that a member was started with.
  */
-import { findOption } from '../config/options.ts';
-import { readSecret, type SecretName, secretPaths, secretWarning } from '../config/secret-files.ts';
-import { errorOf } from '../forward/replies.ts';
-import { AppliedFiles } from './group/applied-files.ts';
+import { byteText } from '../base/text-file.ts';
+import { readSecret, readUserPasswords, secretFiles, secretPaths, secretWarning } from '../config/secret-files.ts';
 import type { GroupMembership } from './group/group-membership.ts';
-import type { Host } from './host.ts';
+import type { SettingsHost } from './group/group-settings.ts';
+import { hashesOf, isDirective, namesText, passwordDirectives } from './settings/items.ts';
+import { changeItems, setDirectives } from './settings/running-items.ts';
 
-type Surroundings = Pick<Host, 'config' | 'disk' | 'logger'>;
-type Secret = readonly [name: SecretName, value: string];
+type Membership = Pick<GroupMembership, 'files' | 'node' | 'settings'>;
 
-const setter = { isLocal: true, isLoading: false };
+/** The value of a directive, or the hashes of a user's passwords. */
+interface Secret {
+  readonly name: string;
+  readonly value: string;
+  readonly warning: string | undefined;
+}
 
 export class SecretWatch {
-  readonly #host: Surroundings;
-  readonly #group: Pick<GroupMembership, 'node' | 'settings'>;
-  readonly #paths: ReadonlyMap<SecretName, string>;
-  /** What the files had when they were last put in force. */
-  readonly #applied: AppliedFiles;
-  readonly #sharedNames: readonly SecretName[];
-  #lastSeen = '';
-  #failure = '';
-  #isSetting = false;
+  readonly #host: SettingsHost;
+  readonly #group: Membership;
+  /** What the files had when they last counted, and at the last look. */
+  readonly #taken = new Map<string, string>();
+  readonly #seen = new Map<string, string>();
+  #warnings = new Set<string>();
+  #isLooking = false;
 
-  /** Has to be made before the group's settings are put in force. */
-  constructor(host: Surroundings, group: Pick<GroupMembership, 'node' | 'settings'>) {
-    const { values } = host.config;
+  constructor(host: SettingsHost, group: Membership) {
+    const { readValues } = host.config;
     this.#host = host;
     this.#group = group;
-    this.#paths = secretPaths(values);
-    this.#sharedNames = [...this.#paths.keys()].filter(isShared);
-    this.#applied = new AppliedFiles(values);
-    for (const name of this.#paths.keys()) this.#note(name, values[name]);
-    if (values.group.length === 0) return;
-    this.#applied.recall(this.#sharedNames);
-    group.settings.insistOnPassword();
-    this.#save();
+    const paths = [...secretPaths(readValues)];
+    for (const [name] of paths) this.#taken.set(name, readValues[name]);
+    this.#warn(paths.flatMap(([name, path]) => secretWarning(secretFiles[name], path, readValues[name]) ?? []));
   }
 
   async everySecond(): Promise<void> {
-    if ((this.#paths.size === 0 && this.#group.node === undefined) || this.#isSetting) return;
-    this.#isSetting = true;
-    try {
-      await this.#giveGroupPassword();
-      await this.#look();
-      this.#save();
-      this.#failure = '';
-    } catch (error) {
-      const { message } = error as Error;
-      if (message !== this.#failure) this.#host.logger.warning(`The former secrets stay for now: ${message}`);
-      this.#failure = message;
-    } finally {
-      this.#isSetting = false;
+    if (this.#isLooking) return;
+    this.#isLooking = true;
+    const warnings: string[] = [];
+    for (const read of this.#readers()) {
+      try {
+        const secrets = read();
+        warnings.push(...secrets.flatMap(({ warning }) => warning ?? []));
+        await this.#take(secrets);
+      } catch (error) {
+        warnings.push(`The former secrets stay for now: ${(error as Error).message}`);
+      }
     }
+    this.#warn(warnings);
+    await this.#giveGroupPassword();
+    await this.#group.files.everySecond();
+    this.#isLooking = false;
+  }
+
+  /** Returns a function for each set of files that count together. */
+  #readers(): (() => Secret[])[] {
+    const { values, readValues: { dir } } = this.#host.config;
+    const readDirectives = (): Secret[] => Array.from(secretPaths(values, dir), ([name, path]) => {
+      const value = readSecret(name, path);
+      return { name, value, warning: secretWarning(secretFiles[name], path, value) };
+    });
+    return [readDirectives, ...values['user-password-file'].map(([user, ...paths]) => (): Secret[] => {
+      const passwords = readUserPasswords(dir, paths);
+      const [warning] = passwords.flatMap((password, i) => secretWarning('user-password-file', paths[i]!, password) ?? []);
+      return [{ name: `passwords ${byteText(user)}`, value: hashesOf(passwords.map(byteText)), warning }];
+    })];
+  }
+
+  async #take(secrets: readonly Secret[]): Promise<void> {
+    const { files, settings } = this.#group;
+    // Files that are being written, or exchanged one after the other, count once they have been the same twice.
+    const isSteady = secrets.every(({ name, value }) => this.#seen.get(name) === value);
+    for (const { name, value } of secrets) this.#seen.set(name, value);
+    const changed = secrets.filter(({ name, value }) => (isDirective(name) ? this.#taken : files.items).get(name) !== value);
+    if (!isSteady || changed.length === 0) return;
+    const shared = changed.filter(({ name }) => !isDirective(name) || passwordDirectives.includes(name));
+    const own = changed.filter((secret) => settings.applied === '' || !shared.includes(secret)).map(({ name, value }) => [name, value] as const);
+    if (own.every(([name]) => isDirective(name))) await setDirectives(this.#host.config, own);
+    else await changeItems(this.#host, new Map(own));
+    files.noteSecrets(new Map(shared.map(({ name, value }) => [name, byteText(value)])));
+    for (const { name, value } of changed) this.#taken.set(name, value);
+    this.#host.logger.notice(`Read anew from its file: ${namesText(changed.map(({ name }) => name))}`);
   }
 
   async #giveGroupPassword(): Promise<void> {
-    const { config: { values }, logger } = this.#host;
-    const { node, settings } = this.#group;
-    if (!settings.lacksPassword || node?.view().primary === undefined) return;
-    await this.#change([['requirepass', values.requirepass], ['requirepass-second', values['requirepass-second']]], true);
-    logger.warning("The group had no password, and now has that of this member's configuration");
-  }
-
-  async #look(): Promise<void> {
-    const secrets = Array.from(this.#paths, ([name, path]): Secret => [name, readSecret(name, path)]);
-    // Files that are being written, or exchanged one after the other, count once they have been the same twice.
-    const [before, seen] = [this.#lastSeen, JSON.stringify(secrets)];
-    this.#lastSeen = seen;
-    if (seen !== before) return;
-    const changed = secrets.filter(([name, value]) => this.#applied.hasChanged(name, value));
-    const isForGroup = ([name]: Secret): boolean => this.#group.settings.applied !== '' && isShared(name);
-    await this.#set(changed.filter((secret) => !isForGroup(secret)), false);
-    await this.#set(changed.filter(isForGroup), true);
-  }
-
-  async #set(secrets: readonly Secret[], isForGroup: boolean): Promise<void> {
     const { config, logger } = this.#host;
-    const { node } = this.#group;
-    // Without a primary this member may not know the group's values, and cannot change them.
-    if (isForGroup && node?.view().primary === undefined) return;
-    const due = secrets.filter(([name, value]) => config.values[name] !== value);
-    if (due.length > 0) {
-      await this.#change(due, isForGroup);
-      logger.notice(`Read anew from its file: ${due.map(([name]) => name).join(', ')}`);
-    }
-    for (const [name, value] of secrets) this.#note(name, value);
+    const { files, node, settings } = this.#group;
+    if (!settings.lacksPassword || node?.view().primary === undefined) return;
+    const refusal = await files.setPasswords(config.configGet(passwordDirectives));
+    if (refusal === undefined) logger.warning("The group had no password, and now has that of this member's configuration");
   }
 
-  #note(name: SecretName, value: string): void {
-    this.#applied.note(name, value);
-    const warning = secretWarning(name, this.#paths.get(name)!, value);
-    if (warning !== undefined) this.#host.logger.warning(warning);
+  /** Logs the warnings that the last look did not have. */
+  #warn(warnings: readonly string[]): void {
+    for (const warning of warnings) if (!this.#warnings.has(warning)) this.#host.logger.warning(warning);
+    this.#warnings = new Set(warnings);
   }
-
-  async #change(secrets: readonly Secret[], isForGroup: boolean): Promise<void> {
-    const set = (): Promise<void> => this.#host.config.configSet(secrets, setter);
-    const reply = await (isForGroup ? this.#group.node!.changeSettings(undefined, ['CONFIG', 'SET', ...secrets.flat()], set) : set());
-    const refusal = reply instanceof Uint8Array ? errorOf(reply) : undefined;
-    if (refusal !== undefined) throw new Error(refusal);
-  }
-
-  #save(): void {
-    const { config, disk } = this.#host;
-    if (config.values.group.length > 0 && !disk.isStalled) this.#applied.save(this.#sharedNames);
-  }
-}
-
-function isShared(name: SecretName): boolean {
-  return findOption(name)!.option.groupWide;
 }

@@ -73,7 +73,7 @@ describe('nodes that forward', () => {
   });
 });
 
-test.each([['high-availability.md', ofGroup], ['forwarding.md', ofCluster]])('%s or guarantees.md names each exception', (page, exceptions) => {
+test.each([['group-clients.md', ofGroup], ['forwarding.md', ofCluster]])('%s or guarantees.md names each exception', (page, exceptions) => {
   const text = [page, 'guarantees.md'].map((name) => readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8')).join('').replaceAll(/\s+/g, ' ');
   expect(exceptions.map(({ says }) => says).filter((says) => !text.includes(says))).toEqual([]);
 });

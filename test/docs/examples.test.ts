@@ -94,7 +94,7 @@ test.runIf(isLong)('high-availability.md: a group on three hosts, and a client m
   const [member, witness] = blocksOf('docs/high-availability.md')[0]!.text.split('\n');
   for (const [command, host] of [[witness, '10.0.0.3'], [member, '10.0.0.1'], [member, '10.0.0.2']]) await reader.run(command!, host);
   await reader.waitFor('tessera group status c:6379 --pass PASSWORD', '3 members · 2 of 2 copies in sync');
-  const client: Redis = await evaluate(`return ${reader.here(blocksOf('docs/high-availability.md', 'Clients')[0]!.text)}`, { Redis: RedisWithPassword });
+  const client: Redis = await evaluate(`return ${reader.here(blocksOf('docs/group-clients.md', 'Clients made for Sentinel')[0]!.text)}`, { Redis: RedisWithPassword });
   // On a busy machine the group may be electing.
   await expect.poll(() => client.set('key', 'value')).toBe('OK');
   client.disconnect();

@@ -2,11 +2,20 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ConfigValues } from '../../src/config/options.ts';
 import { AppliedFiles } from '../../src/server/group/applied-files.ts';
+import { differingNames, digestsOf } from '../../src/server/settings/items.ts';
 
-test('a member knows by group-PORT.applied which of its files have changed or are new', () => {
-  const applied = new AppliedFiles({ dir: join(import.meta.dirname, 'group-applied'), port: 6379 } as ConfigValues);
-  const files = [['requirepass', 'old'], ['requirepass', 'new'], ['requirepass-second', 'next']] as const;
-  for (const [name, value] of files) applied.note(name, value);
-  applied.recall(['requirepass', 'requirepass-second']);
-  expect(files.map(([name, value]) => applied.hasChanged(name, value))).toEqual([false, true, true]);
+function changedAmong(folder: string, files: Record<string, string>) {
+  const present = digestsOf(new Map(Object.entries(files)));
+  const values = { dir: join(import.meta.dirname, folder), port: 6379 } as ConfigValues;
+  return differingNames(present, new AppliedFiles(values, present, ['requirepass', 'requirepass-second']).digests);
+}
+
+test('version 1 of group-PORT.applied tells which password files have changed or are new', () => {
+  expect(changedAmong('group-applied', { requirepass: 'old', timeout: '1' })).toEqual([]);
+  expect(changedAmong('group-applied', { requirepass: 'new', 'requirepass-second': 'next' })).toEqual(['requirepass', 'requirepass-second']);
+});
+
+test('version 2 tells that of all items, and which are gone', () => {
+  const files = { requirepass: 'old', timeout: '2', 'passwords \xC3\xA9': 'nopass' };
+  expect(changedAmong('group-declared', files)).toEqual(['timeout', 'user \xC3\xA9']);
 });

@@ -8,6 +8,7 @@ import { accessOptions, integer, inWords, wholeServerOf } from '../arguments.ts'
 import type { Access, Address } from '../connect.ts';
 import { serverUsage } from '../server-usage.ts';
 import { pathForChildren } from '../standard-streams.ts';
+import { type SettingsMode, settingsModeOf } from '../move/settings-mode.ts';
 import { UsageError } from '../usage.ts';
 import { parseMoment } from './parse-moment.ts';
 
@@ -39,6 +40,7 @@ export interface RestoreRequest {
   readonly pattern: string | undefined;
   readonly to: { readonly path: string } | { readonly address: Address; readonly access: Access };
   readonly replaces: boolean;
+  readonly settings: SettingsMode;
   readonly isDryRun: boolean;
   readonly allowsMissingSlots: boolean;
 }
@@ -74,6 +76,8 @@ Restores the data of one moment from a server's archive-url: s3://BUCKET/PATH or
   --output FILE     writes an RDB file; - is standard output
   --into SERVER     sends the keys to a server, a member of a group, or a cluster of any size
   --replace         overwrites keys, functions and indexes that are there, or the file
+  --settings MODE   add the users and settings that the target lacks (add), overwrite its own too (replace), or skip.
+                    With --match the default is skip
   --dry-run         says what would be done, and changes nothing
   --partial         restores a cluster even if the archive lacks some slots, or the last writes of a shard
 ${placeHelp}
@@ -109,13 +113,17 @@ export function parseArchiveArguments(argv: readonly string[], nowMs = Date.now(
 export function parseRestoreArguments(argv: readonly string[], environment: Environment, nowMs: number): RestoreRequest {
   const { values, positionals } = inWords(() => parseArgs({
     args: [...argv], allowPositionals: true,
-    options: { ...placeOptions, ...accessOptions, at: { type: 'string' }, match: { type: 'string' }, output: text, into: text, replace: flag, 'dry-run': flag, partial: flag },
+    options: {
+      ...placeOptions, ...accessOptions, at: { type: 'string' }, match: { type: 'string' }, settings: { type: 'string' }, output: text, into: text,
+      replace: flag, 'dry-run': flag, partial: flag,
+    },
   }));
   const place = placeOf(values, positionals);
   if ((values.output === '') === (values.into === '')) throw new UsageError('where to? Give one of --output FILE and --into HOST:PORT');
   return {
     place, atMs: parseMoment(values.at ?? 'latest', nowMs), pattern: values.match, replaces: values.replace, isDryRun: values['dry-run'], allowsMissingSlots: values.partial,
     to: values.into === '' ? { path: values.output } : wholeServerOf('restore', values.into, values, environment),
+    settings: settingsModeOf(values.settings ?? (values.match === undefined ? 'add' : 'skip')),
   };
 }
 

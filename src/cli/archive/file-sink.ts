@@ -6,6 +6,7 @@ import { Crc64 } from '../../persistence/rdb/crc64.ts';
 import { writeDefinitions } from '../../persistence/rdb/index-definitions.ts';
 import { blessedFact, Opcode, type RdbFile, type RdbKey } from '../../persistence/rdb/rdb-file.ts';
 import { RdbWriter } from '../../persistence/rdb/rdb-writer.ts';
+import { settingsFact } from '../../persistence/rdb/saved-settings.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import type { Sink } from './read-moment.ts';
@@ -26,7 +27,7 @@ export class FileSink implements Sink {
   #db = -1;
 
   /** Throws CommandError. */
-  constructor(path: string, replaces: boolean) {
+  constructor(path: string, replaces: boolean, settings = '') {
     this.#path = path;
     this.#temporary = `${path}.part-${process.pid}`;
     const found = this.#attempt(() => statSync(path, { throwIfNoEntry: false }));
@@ -34,6 +35,9 @@ export class FileSink implements Sink {
     if (found !== undefined && !replaces) throw new CommandError(`${path} is there already: --replace overwrites it`);
     this.#descriptor = this.#attempt(() => openSync(this.#temporary, 'w', 0o600));
     this.#out.raw(Buffer.from('REDIS0010'), 0, 9);
+    if (settings === '') return;
+    this.#out.byte(Opcode.auxiliary);
+    for (const bytes of [Buffer.from(settingsFact), Buffer.from(settings)]) this.#out.blob(bytes, 0, bytes.length);
   }
 
   define(functions: readonly Uint8Array[], definitions: RdbFile['definitions']): void {

@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import type { Catalog } from '../../archive/catalog.ts';
 import type { Moment } from '../../archive/moment.ts';
 import { timeText } from '../../archive/objects.ts';
+import { parseSavedSettings } from '../../persistence/rdb/saved-settings.ts';
 import { formatAmount, plural } from '../amounts.ts';
 import { type RestoreCounts, Restorer } from '../move/restorer.ts';
 import { isStandardOutput, temporaryPath, writeOutput } from '../standard-streams.ts';
@@ -22,16 +23,18 @@ export async function restore(request: RestoreRequest, catalog: Catalog, signal:
   }
   for (const warning of [...lacks, ...warnings]) say(`WARNING: ${warning}.`);
   const read = async (sink: Sink): Promise<void> => say(contentsText(moment, await readMoment({ place, moment, pattern, sink, signal }), pattern));
+  const texts = request.settings === 'skip' ? [] : await Promise.all(moment.shares.map(({ line, point }) => line.settingsAt(point)));
   if ('address' in to) {
+    const settings = { saved: texts.flatMap((text) => parseSavedSettings(text) ?? []), mode: request.settings };
     const note = (text: string): void => say(`Note: ${text}`);
-    say(outcomeText(request, await Restorer.run({ ...to, name: 'the target', replaces, isDryRun, signal, note }, read)));
+    say(outcomeText(request, await Restorer.run({ ...to, name: 'the target', replaces, settings, isDryRun, signal, note }, read)));
   } else if (isDryRun) {
     await read(nowhere);
     say(`Dry run: ${to.path} is not written.`);
   } else {
     const isPiped = isStandardOutput(to.path);
     const path = isPiped ? temporaryPath('dump.rdb') : to.path;
-    const sink = new FileSink(path, replaces);
+    const sink = new FileSink(path, replaces, texts[0]);
     await read(sink).then(() => sink.commit()).finally(() => sink.close());
     if (isPiped) await writeOutput(createReadStream(path), signal);
     say(`${isPiped ? 'Standard output' : to.path}: ${formatAmount(sink.byteCount)}`);

@@ -16,6 +16,7 @@ import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { LeftOut } from '../../persistence/rdb/left-out.ts';
 import { RdbFile } from '../../persistence/rdb/rdb-file.ts';
 import type { RdbKey, RdbKeyName } from '../../persistence/rdb/rdb-file.ts';
+import { parseSavedSettings, type SavedSettings, settingsFact } from '../../persistence/rdb/saved-settings.ts';
 import { reasonOf } from '../reason.ts';
 import { countSlots, slotsIn, slotsOutside } from '../slot-ranges.ts';
 import type { SlotRange } from '../slot-ranges.ts';
@@ -43,6 +44,7 @@ export interface Contents {
   readonly foreignKeys: number;
   readonly functions: readonly Uint8Array[];
   readonly definitions: Readonly<RdbFile['definitions']>;
+  readonly saved: SavedSettings | undefined;
   /** What modules have left beside the keys that cannot be taken over. */
   readonly leftOut: readonly string[];
 }
@@ -92,7 +94,8 @@ export async function survey(directory: string, part: BackupPart, signal: AbortS
       return ++keys % keysPerTurn === 0;
     };
     while (file.next(count, false) !== undefined) await nextTurn(undefined, { signal });
-    return { keys, foreignKeys, functions: file.functions, definitions: file.definitions, leftOut: [...file.leftOut.modules] };
+    const saved = parseSavedSettings(file.facts[settingsFact]);
+    return { keys, foreignKeys, saved, functions: file.functions, definitions: file.definitions, leftOut: [...file.leftOut.modules] };
   });
 }
 

@@ -4,6 +4,7 @@ import { accessOf, accessOptions, integer, inWords, nodeNameOf, parseAddress, wh
 import type { Environment } from '../arguments.ts';
 import type { Access, Address } from '../connect.ts';
 import { parseServerUrl, splitServers } from '../server-url.ts';
+import { type SettingsMode, settingsModeOf } from '../move/settings-mode.ts';
 import { UsageError } from '../usage.ts';
 
 const measures = ['memory', 'load', 'keys', 'slots'] as const;
@@ -19,7 +20,7 @@ export type AddTask = { action: 'add'; primaries: readonly HostPort[]; replicas:
 export type RemoveTask = { action: 'remove'; names: readonly string[] };
 export type RebalanceTask = { action: 'rebalance'; measure: Measure; tolerance: number; sampleMs: number };
 export type BackupTask = { action: 'backup'; path: string; replaces: boolean };
-export type RestoreTask = { action: 'restore'; path: string; existingKeys: 'refuse' | 'keep' | 'replace' };
+export type RestoreTask = { action: 'restore'; path: string; existingKeys: 'refuse' | 'keep' | 'replace'; settings: SettingsMode };
 export type RestartTask = { action: 'restart'; allowsDowntime: boolean; isPrimariesFirst: boolean; startsOver: boolean };
 export type Task = AddTask | RemoveTask | RebalanceTask | BackupTask | RestoreTask | RestartTask;
 export type FleetAction = Task['action'];
@@ -40,10 +41,11 @@ const flag = { type: 'boolean' } as const;
 const sharedOptions = { ...accessOptions, dir: { ...text, short: 'd' }, 'dry-run': flag, json: flag, timeout: text } as const;
 const options = {
   ...sharedOptions, replica: { ...text, multiple: true }, of: text, by: text, threshold: text, seconds: text, replace: flag, keep: flag,
+  settings: text,
   'allow-downtime': flag, 'primaries-first': flag, 'start-over': flag,
 } as const;
 const ownOptions: Readonly<Record<FleetAction, readonly (keyof typeof options)[]>> = {
-  add: ['replica', 'of'], remove: [], rebalance: ['by', 'threshold', 'seconds'], backup: ['replace'], restore: ['keep', 'replace'],
+  add: ['replica', 'of'], remove: [], rebalance: ['by', 'threshold', 'seconds'], backup: ['replace'], restore: ['keep', 'replace', 'settings'],
   restart: ['allow-downtime', 'primaries-first', 'start-over'],
 };
 const secondsMax = 86_400;
@@ -92,7 +94,7 @@ function taskOf(action: FleetAction, values: Values, words: readonly string[], n
   const { keep = false, replace = false } = values;
   if (action === 'backup') return { action, path, replaces: replace };
   if (keep && replace) throw new UsageError('--keep and --replace exclude each other');
-  return { action, path, existingKeys: keep ? 'keep' : replace ? 'replace' : 'refuse' };
+  return { action, path, existingKeys: keep ? 'keep' : replace ? 'replace' : 'refuse', settings: settingsModeOf(values.settings) };
 }
 
 function addTask({ replica = [], of }: Values, words: readonly string[], nameOf: NameOf): AddTask {

@@ -32,7 +32,8 @@ Loads a backup into an empty cluster with any number of nodes. BACKUP is a direc
 Files may be gzipped, and - is standard input.
 
       --keep           the cluster may have keys; where the backup has the same key or search index, the cluster's stays
-      --replace        the cluster may have keys; where the backup has the same key or search index, the backup's replaces it`,
+      --replace        the cluster may have keys; where the backup has the same key or search index, the backup's replaces it
+      --settings MODE  add the users that nodes lack (add), overwrite theirs too (replace), or skip`,
   restart: `CLUSTER [--allow-downtime [--primaries-first]] [--start-over]
 
 Stops one node after the other, replicas first, and waits until its supervisor has started it again and it has caught up. A primary

@@ -22,7 +22,7 @@ import type { Plan } from './report.ts';
 const marker = Buffer.from(restoreMarker);
 const keysPerHeartbeat = 1000;
 
-export async function planRestore(fleet: Fleet, { path, existingKeys }: RestoreTask): Promise<Plan> {
+export async function planRestore(fleet: Fleet, { path, existingKeys, settings: mode }: RestoreTask): Promise<Plan> {
   fleet.report.progress(`Checking ${path}`);
   const { directory, parts } = await readBackup(path, fleet.signal);
   const contents: Contents[] = [];
@@ -53,7 +53,8 @@ export async function planRestore(fleet: Fleet, { path, existingKeys }: RestoreT
     ],
     async run() {
       await fleet.call(markerNode, 'SET', marker, backupId);
-      const counts = await Restorer.run(await targetOf(fleet, members, existingKeys === 'replace'), async (restorer) => {
+      const settings = { saved: contents.flatMap(({ saved }) => saved ?? []), mode };
+      const counts = await Restorer.run({ ...await targetOf(fleet, members, existingKeys === 'replace'), settings }, async (restorer) => {
         await restorer.define(contents.flatMap(({ functions }) => functions), definitions);
         for (const part of parts) {
           await eachKey(directory, part, (key) => {

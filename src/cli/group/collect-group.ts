@@ -1,6 +1,6 @@
 /** Collects what `tessera group status` shows: the group as its primary sees it, or else the member that was named, and each member's own figures. */
 import type { GroupMember, GroupState } from '../../health/group-state.ts';
-import { needsRepair, type Problem } from '../../health/problem.ts';
+import { filesDiffer, needsRepair, type Problem } from '../../health/problem.ts';
 import { parseAddress, type StatusRequest } from '../arguments.ts';
 import { type Seed, seedName } from '../cluster/collect-cluster.ts';
 import { type Access, type Address, isErrorReply, memberAccess } from '../connect.ts';
@@ -18,6 +18,8 @@ export interface GroupStatus extends Pick<GroupState, 'name' | 'epoch' | 'primar
   readonly seenBy: string;
   readonly members: readonly MemberStatus[];
   readonly problems: readonly string[];
+  /** The members whose files differ from what runs. That leaves the group well. */
+  readonly warnings: readonly string[];
   /** Where members differ in their versions or settings. */
   readonly differences: readonly string[];
 }
@@ -95,12 +97,15 @@ export function statusOf(first: Answer, answers: ReadonlyMap<string, Answer | st
       if (typeof answer === 'string') return isReachable || answer.startsWith(wrongPassword) ? [`${address} cannot be asked from here: ${answer}`] : [];
       if (/WRONGPASS|NOAUTH/.test(answer.group.error)) return [`${address} cannot log in at other members: ${wrongPassword}. Give all the same requirepass and masterauth`];
       // What it says of the group only matters if it serves no clients although there is a primary.
-      const own = answer.health.problems.filter(({ scope, level }) => needsRepair(level) && (scope === 'node' || (level === 'down' && primary !== null)));
+      const own = answer.health.problems.filter(({ scope, level, code }) => needsRepair(level, code)
+        && (scope === 'node' || (level === 'down' && primary !== null)));
       return own.map(({ summary }) => `${address}: ${summary}`);
     }),
   ];
   return {
     name, isWell: problems.length === 0, epoch, primary, seenBy: myself, problems, differences: differencesFrom(seen, answered),
+    warnings: answered.flatMap(({ group, health }) =>
+      health.problems.filter(({ code }) => code === filesDiffer).map(({ summary }) => `${group.myself}: ${summary} ("tessera group diff")`)),
     members: members.map((member) => {
       const answer = answers.get(member.address);
       return typeof answer === 'object' ? { ...member, figures: figuresOf(answer.info), runId: answer.info.get('run_id') ?? '' } : { ...member, figures: null, runId: null };

@@ -14,7 +14,8 @@ const columns: readonly Column[] = [
 export function drawGroup(status: GroupStatus, { width, paint }: Pick<Terminal, 'width' | 'paint'>): string[] {
   const rows = status.members.toSorted((a, b) => roles.indexOf(a.role) - roles.indexOf(b.role)).map(rowOf);
   const hasZones = status.members.some(({ figures }) => figures?.zone !== undefined);
-  const notes = status.differences.length === 0 ? [] : ['', ...status.differences.map((text) => `  Note: ${text}`)];
+  const remarks = [...status.warnings.map((text) => `  ${paint('yellow', 'Warning')}: ${text}`), ...status.differences.map((text) => `  Note: ${text}`)];
+  const notes = remarks.length === 0 ? [] : ['', ...remarks];
   return [paintParts(headLine(status), paint), '', ...tableLines(hasZones ? [...columns, { title: 'ZONE' }] : columns, rows, width, paint), ...problemLines(status.problems, paint), ...notes];
 }
 

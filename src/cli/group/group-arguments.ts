@@ -23,19 +23,27 @@ export interface ChangeRequest extends Source {
   readonly member: string | undefined;
 }
 
+export interface FilesRequest extends Source {
+  readonly action: 'diff' | 'apply';
+  readonly prunes: boolean;
+  readonly asJson: boolean;
+}
+
 export type GroupRequest =
   | { readonly action: 'help' }
   | CreateGroupRequest
   | (Source & { readonly action: 'status'; readonly asJson: boolean })
   | ChangeRequest
+  | FilesRequest
   | OperateRequest
   | { readonly action: 'start' | 'stop'; readonly dir: string };
 
 /** Reads `argv`, the words after `tessera group`. Throws UsageError. */
 export function parseGroupArguments(argv: readonly string[], environment: Environment): GroupRequest {
-  return parseDirAction(argv, ['failover'], (action, words, directives) => {
+  return parseDirAction(argv, ['failover', 'diff', 'apply'], (action, words, directives) => {
     if (action === 'create') return parseCreate(words, directives);
     if (action === 'status') return parseStatus(words, environment);
+    if (action === 'diff' || action === 'apply') return parseFiles(action, words, environment);
     if (action === 'backup' || action === 'restore' || action === 'restart') return parseOperate(action, words, environment);
     return action === 'add' || action === 'remove' || action === 'failover' ? parseChange(action, words, environment) : undefined;
   });
@@ -57,6 +65,14 @@ function parseStatus(words: readonly string[], environment: Environment): GroupR
     args: [...words], allowPositionals: true, options: { ...sourceOptions, json: { type: 'boolean', default: false } },
   }));
   return { action: 'status', ...sourceOf('status', values, positionals, environment), asJson: values.json };
+}
+
+function parseFiles(action: FilesRequest['action'], words: readonly string[], environment: Environment): FilesRequest {
+  const flag = { type: 'boolean', default: false } as const;
+  const options = { ...sourceOptions, json: flag, prune: flag };
+  const { values, positionals } = inWords(() => parseArgs({ args: [...words], allowPositionals: true, options }));
+  if (action === 'diff' && values.prune) throw new UsageError('diff has no option --prune');
+  return { action, ...sourceOf(action, values, positionals, environment), prunes: values.prune, asJson: values.json };
 }
 
 function parseChange(action: ChangeRequest['action'], words: readonly string[], environment: Environment): ChangeRequest {

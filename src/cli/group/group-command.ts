@@ -9,6 +9,7 @@ import { CommandError, groupUsage } from '../usage.ts';
 import { collectGroup, contact, primaryOf, seedsOf, wayTo } from './collect-group.ts';
 import { drawGroup } from './draw-group.ts';
 import { type ChangeRequest, parseGroupArguments } from './group-arguments.ts';
+import { compareFiles } from './group-files.ts';
 import { createGroup, startGroup } from './local-group.ts';
 
 /** How long the members get to follow a new primary before the group is drawn as it is. */
@@ -29,6 +30,7 @@ export async function runGroupCommand(argv: readonly string[]): Promise<void> {
       const { operateGroup } = await import('./operate-group.ts');
       return await operateGroup(request, terminal);
     }
+    if ('prunes' in request) return await compareFiles(request, terminal);
     if (request.action === 'help') terminal.say(groupUsage.trimEnd());
     else if (request.action === 'create') await createGroup(request, terminal);
     else if ('member' in request) await changeGroup(request, terminal);

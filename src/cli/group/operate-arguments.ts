@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util';
 import { type Environment, integer, inWords, sourceOf, sourceOptions, type StatusRequest } from '../arguments.ts';
 import type { BackupTask, RestoreTask } from '../cluster/fleet-arguments.ts';
+import { settingsModeOf } from '../move/settings-mode.ts';
 import { UsageError } from '../usage.ts';
 
 export interface OperateRequest extends Pick<StatusRequest, 'from' | 'access'> {
@@ -15,12 +16,13 @@ export interface OperateRequest extends Pick<StatusRequest, 'from' | 'access'> {
 
 const flag = { type: 'boolean' } as const;
 const sharedOptions = { ...sourceOptions, 'dry-run': flag, json: flag, timeout: { type: 'string' } } as const;
-const ownOptions: Readonly<Record<OperateRequest['task']['action'], readonly string[]>> = { backup: ['replace'], restore: ['keep', 'replace'], restart: ['start-over'] };
+const ownOptions: Readonly<Record<OperateRequest['task']['action'], readonly string[]>> = { backup: ['replace'], restore: ['keep', 'replace', 'settings'], restart: ['start-over'] };
 const secondsMax = 86_400;
 
 /** Throws UsageError. */
 export function parseOperate(action: OperateRequest['task']['action'], words: readonly string[], environment: Environment): OperateRequest {
-  const { values, positionals } = inWords(() => parseArgs({ args: [...words], allowPositionals: true, options: { ...sharedOptions, keep: flag, replace: flag, 'start-over': flag } }));
+  const options = { ...sharedOptions, keep: flag, replace: flag, settings: { type: 'string' }, 'start-over': flag } as const;
+  const { values, positionals } = inWords(() => parseArgs({ args: [...words], allowPositionals: true, options }));
   const foreign = Object.keys(values).find((name) => !(name in sharedOptions) && !ownOptions[action].includes(name));
   if (foreign !== undefined) throw new UsageError(`${action} has no option --${foreign}`);
   const source = sourceOf(action, values, positionals.splice(0, values.dir === undefined && values.socket === undefined ? 1 : 0), environment);
@@ -31,7 +33,7 @@ export function parseOperate(action: OperateRequest['task']['action'], words: re
   if (keep && replace) throw new UsageError('--keep and --replace exclude each other');
   const tasks = {
     backup: { action: 'backup', path, replaces: replace },
-    restore: { action: 'restore', path, existingKeys: keep ? 'keep' : replace ? 'replace' : 'refuse' },
+    restore: { action: 'restore', path, existingKeys: keep ? 'keep' : replace ? 'replace' : 'refuse', settings: settingsModeOf(values.settings) },
     restart: { action: 'restart', startsOver: values['start-over'] === true },
   } as const;
   return {

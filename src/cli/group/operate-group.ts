@@ -59,7 +59,8 @@ function planBackup({ path, replaces }: BackupTask, { name, address, access }: P
   };
 }
 
-async function planRestore({ path, existingKeys }: RestoreTask, { address, access }: Primary, report: Report, signal: AbortSignal): Promise<Plan> {
+async function planRestore(task: RestoreTask, { address, access }: Primary, report: Report, signal: AbortSignal): Promise<Plan> {
+  const { path, existingKeys, settings: mode } = task;
   report.progress(`Checking ${path}`);
   const { directory, parts } = await readBackup(path, signal);
   const contents: Contents[] = [];
@@ -73,7 +74,8 @@ async function planRestore({ path, existingKeys }: RestoreTask, { address, acces
     steps: parts.map(({ file }, at) => ({ step: 'load', file, keys: contents[at]!.keys, text: `load ${plural(contents[at]!.keys, 'key')} of ${file}` })),
     async run() {
       const target = { name: 'the group', address, access, replaces: existingKeys === 'replace', signal, note: (text: string) => report.note(text) };
-      const { restored, kept, expired } = await Restorer.run(target, async (restorer) => {
+      const settings = { saved: contents.flatMap(({ saved }) => saved ?? []), mode };
+      const { restored, kept, expired } = await Restorer.run({ ...target, settings }, async (restorer) => {
         await restorer.define(contents.flatMap(({ functions }) => functions), contents.flatMap(({ definitions }) => definitions));
         for (const part of parts) await eachKey(directory, part, (key) => restorer.add(key));
       });

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { slotOfKey } from '../../base/slot-of-key.ts';
 import { slotTag } from '../../base/slot-tags.ts';
 import type { RdbFile, RdbKey } from '../../persistence/rdb/rdb-file.ts';
+import type { SavedSettings } from '../../persistence/rdb/saved-settings.ts';
 import { plural } from '../amounts.ts';
 import { firstContactReason } from '../reason.ts';
 import { CommandError } from '../usage.ts';
@@ -14,6 +15,8 @@ import { define, indexesOf, isDictionary, shownName, writeIndex } from './indexe
 import type { Endpoint } from '../connect.ts';
 import { Pace } from './pace.ts';
 import { ErrorReply, pairsIn } from './resp-reader.ts';
+import { restoreSettings } from './restore-settings.ts';
+import type { SettingsMode } from './settings-mode.ts';
 import { type Route, Side, StartOver } from './side.ts';
 import { inPieces } from './spool.ts';
 import { TargetWriter } from './target-writer.ts';
@@ -22,6 +25,8 @@ export interface RestoreTarget extends Omit<Endpoint, 'db'> {
   /** The primaries of a cluster, if they are known. */
   readonly routes?: readonly Route[];
   readonly replaces: boolean;
+  /** The backup's users and settings. Of several with the same user, as the nodes of a cluster have, the first counts. */
+  readonly settings?: { readonly saved: readonly SavedSettings[]; readonly mode: SettingsMode };
   readonly isDryRun?: boolean;
   readonly signal: AbortSignal;
   readonly note: (text: string) => void;
@@ -66,11 +71,14 @@ export class Restorer {
     const target = await open(request);
     try {
       const restorer = new Restorer(request, target);
+      const { info } = target;
       const evictions = await Evictions.fromNow(target);
       await restorer.#prepare();
       await fill(restorer);
       await restorer.flush();
       if (request.isDryRun !== true) await restorer.#refuseLoss(evictions);
+      // They come last, since limits and rates among them could hold up the keys.
+      if (request.settings !== undefined) await restoreSettings({ ...request, ...request.settings, info });
       return restorer.#counts;
     } catch (error) {
       throw error instanceof StartOver ? new CommandError(`${error.message}, and may have lost keys: run it again`) : error;

@@ -304,7 +304,7 @@ function load(call: DoorCall): Promise<void> | void {
   const { access } = call.server;
   const content = access.hasFile ? access.readFile() : undefined;
   if (content === undefined || typeof content === 'string') return call.fail(content === undefined ? errors.noFile : `ERR ${content}`);
-  return loadUsers(call, content);
+  return loadUsers(call, content).then(() => call.server.group?.files.refresh());
 }
 
 /** Replaces all users and roles by those of an ACL file's content. */
@@ -317,11 +317,12 @@ export function loadUsers(call: DoorCall, content: Uint8Array): Promise<void> {
   }, ['GROUP', 'USERS', content])(call);
 }
 
-function save(call: DoorCall): void {
+function save(call: DoorCall): Promise<void> | void {
   const { access } = call.server;
   if (!access.hasFile) return call.fail(errors.noFile);
   if (access.save()) call.reply.ok();
   else call.fail(errors.notSaved);
+  return call.server.group?.files.refresh();
 }
 
 function replyOutcome(call: DoorCall, refusal: string | undefined): void {

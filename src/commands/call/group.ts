@@ -17,7 +17,37 @@ export interface Handover {
   end(epoch: number): Promise<void>;
 }
 
+/** A member's configuration, from all its sources (server/group/member-files.ts). */
+export interface GroupFiles {
+  /** Reads the files again. What has changed in them to what runs anyway counts as applied, and nothing else takes effect. */
+  refresh(): Promise<void>;
+  /** Compares the files as they were last read with what runs. Returns undefined while each member has its own settings. */
+  report(): FilesReport | undefined;
+  /** Makes all that the files have now the group's. `prunes` also removes what they do not name. Resolves with the error, if there is one. */
+  apply(by: Client, prunes: boolean): Promise<string | undefined>;
+  /** Has the primary take a member's declaration, which is JSON. Resolves as `apply` does. */
+  take(by: Client, declaration: string): Promise<string | undefined>;
+}
+
+/** Plain data: GROUP DIFF gives it as JSON. */
+export interface FilesReport {
+  /** Why the files cannot be read; else ''. */
+  readonly error: string;
+  readonly differences: readonly Difference[];
+}
+
+export interface Difference {
+  /** A directive, `user NAME`, `passwords NAME` or `role NAME`. */
+  readonly name: string;
+  /** `prune` is for what the files do not name, and `restart` for a member's own directives. */
+  readonly remedy: 'apply' | 'prune' | 'restart';
+  /** Null on the side that lacks it. Secrets are not shown. */
+  readonly files: string | null;
+  readonly running: string | null;
+}
+
 export interface Group {
+  readonly files: GroupFiles;
   readonly handover: Handover | undefined;
   /** Returns the command with which this member logs in at another; no words if there is no password. */
   loginAt(name: string): string[];

@@ -89,7 +89,10 @@ function wordOf(call: DoorCall, i: number): string {
 }
 
 function rewrite(call: DoorCall): Promise<void> {
-  return answer(call, () => call.server.config.rewrite());
+  return answer(call, async () => {
+    call.server.config.rewrite();
+    await call.server.group?.files.refresh();
+  });
 }
 
 /** Makes a change, and answers with what the configuration says against it, or with +OK if it `isLast`. */

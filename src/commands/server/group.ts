@@ -10,6 +10,7 @@ import { containerRow, doorRow, helpRow } from './family.ts';
 
 const since = '8.0.0';
 const force = wordBytes('force');
+const prune = wordBytes('prune');
 const changing: readonly FlagName[] = ['admin', 'noscript', 'stale', 'no_multi'];
 const betweenMembers: readonly FlagName[] = ['admin', 'noscript', 'loading', 'stale', 'allow_busy', 'no_multi', 'skip_slowlog'];
 const begin = wordBytes('begin');
@@ -23,10 +24,34 @@ export const group = containerRow('group', {
       since, summary: 'Adds a member to the group.', syntax: 'GROUP ADD host:port',
       execute: (call) => change(call, (own) => own.add(call.text(2))),
     }),
+    doorRow('apply', {
+      arity: -2, flags: changing,
+      since, summary: "Makes the users and directives in this member's files the group's.", syntax: 'GROUP APPLY [PRUNE]',
+      execute(call) {
+        if (call.argc > 3 || (call.argc === 3 && !call.is(2, prune))) return call.fail(syntax);
+        return change(call, ({ files }) => files.apply(call.session, call.argc === 3));
+      },
+    }),
     doorRow('bind', {
       arity: 3, flags: betweenMembers, isInternal: true,
       since, summary: 'Makes a client of a member known to the primary, which is to send it invalidations.', syntax: 'GROUP BIND client-id',
       execute: async (call) => call.reply.integer(Number((await call.server.doors.ask('bindClient', call.int(2))).includes(true))),
+    }),
+    doorRow('declare', {
+      arity: 3, flags: betweenMembers, isInternal: true,
+      since, summary: "Has the primary take what has changed in another member's files.", syntax: 'GROUP DECLARE declaration',
+      execute: (call) => change(call, ({ files }) => files.take(call.session, call.latin1(2))),
+    }),
+    doorRow('diff', {
+      arity: 2, flags: changing,
+      since, summary: "Tells where this member's files differ from what runs.", syntax: 'GROUP DIFF', tips: ['nondeterministic_output'],
+      async execute(call) {
+        const files = call.server.group?.files;
+        if (files === undefined) return call.fail(withoutGroup(call));
+        await files.refresh();
+        const report = files.report();
+        return report === undefined ? call.fail(errors.noSharedSettings) : call.reply.bulkString(JSON.stringify(report));
+      },
     }),
     doorRow('failover', {
       arity: -2, flags: changing,
@@ -48,6 +73,10 @@ export const group = containerRow('group', {
     helpRow('GROUP', since, [
       'ADD <host:port>',
       '    On the primary: add a server that was started with the members and itself as its group.',
+      'APPLY [PRUNE]',
+      "    Make the users and directives in this member's files the group's. PRUNE also removes those that they do not name.",
+      'DIFF',
+      "    Return where this member's files differ from what runs, as JSON.",
       'FAILOVER [<host:port>]',
       '    On the primary: hand the role to a replica that is in sync.',
       'FAILOVER FORCE',

@@ -1,6 +1,7 @@
 /** The options for access: passwords, users and protected commands. */
 import { int64Max, integer, oneOf, text, yesNo } from '../kinds.ts';
 import { wordList } from '../list-kinds.ts';
+import { passwordFiles } from '../password-files.ts';
 import { atStart, foreign, groupWide } from './traits.ts';
 
 const whoMay = ['no', 'yes', 'local'] as const;
@@ -10,6 +11,7 @@ export const securityOptions = {
   'requirepass-second': text('', { ...groupWide, sensitive: true, takesBytes: true }),
   'requirepass-file': text('', atStart),
   'requirepass-second-file': text('', atStart),
+  'user-password-file': passwordFiles(atStart),
   'masterauth-file': text('', atStart),
   'tls-key-file-pass-file': text('', atStart),
   'tls-client-key-file-pass-file': text('', atStart),

@@ -3,6 +3,7 @@ import type { Field, InfoContext } from './section.ts';
 
 export function groupFields({ source }: InfoContext): readonly Field[] {
   const { name, me, state, trouble, epoch, primary, members } = source.group!.view();
+  const files = source.group!.files.report();
   return [
     ['group_name', name],
     ['group_myself', me],
@@ -18,5 +19,7 @@ export function groupFields({ source }: InfoContext): readonly Field[] {
       `address=${address},role=${role},reachable=${Number(isReachable)},eligible=${Number(isEligible)},in_sync=${Number(isInSync)}${lagBytes === undefined ? '' : `,lag_bytes=${lagBytes}`}` +
         `${canVote === false ? ',can_vote=0' : ''}${canWrite === false ? ',can_write=0' : ''}`,
     ]),
+    ['group_files_differences', files?.differences.filter(({ remedy }) => remedy !== 'prune').length ?? 0],
+    ['group_files_unreadable', Number(Boolean(files?.error))],
   ];
 }

@@ -16,6 +16,7 @@ import type { BadFormatError } from './bad-format.ts';
 import { HashTemplateReferences, PACKED_REFERENCE, STRINGS_REFERENCE } from './hash-template-references.ts';
 import { isDefinitionsId, readDefinitions, versionFact } from './index-definitions.ts';
 import { LeftOut } from './left-out.ts';
+import { settingsFact } from './saved-settings.ts';
 import { moduleIdBytes, moduleName, readModuleId, skipAuxiliaryData, skipKeyMetadata, skipModuleData } from './module-data.ts';
 import { type RdbOrigin, type RdbPlace, RdbScanner, unsupportedAt } from './rdb-scanner.ts';
 import { payloadVersion, RdbType, rdbTypeOf, typeByte, valkeyTypes } from './rdb-types.ts';
@@ -241,7 +242,7 @@ export class RdbFile {
     const scanner = this.#scanner;
     const name = Buffer.from(scanner.string()).toString('latin1');
     if (name === blessedFact) this.#isBlessed = true;
-    if (name.startsWith('repl-') || name === 'ctime') this.facts[name] = Buffer.from(scanner.string()).toString('latin1');
+    if (name.startsWith('repl-') || name === 'ctime' || name === settingsFact) this.facts[name] = Buffer.from(scanner.string()).toString('latin1');
     else if (name === versionFact) this.definitionsVersion = Buffer.from(scanner.string()).toString('latin1');
     else scanner.skip(['string']);
   }

@@ -28,6 +28,8 @@ export class ArchiveSource implements PrimarySource {
   sent: { readonly point: Point; readonly lookedAtMs: number } | undefined;
   /** Called before the node takes writes. */
   onPromotion: () => void = () => undefined;
+  /** Called before the stream up to a new point is sent. */
+  onGoal: (goal: Goal) => Promise<void> | void = () => undefined;
   readonly #host: SourceHost;
   readonly #catalog: Catalog;
   readonly #goal: Goal | undefined;
@@ -95,6 +97,7 @@ export class ArchiveSource implements PrimarySource {
     this.#lookedAtMs = clock.uptimeMs();
     const goal = this.#goal ?? await latestIn(this.#catalog, reached);
     if (goal === undefined) throw new ArchiveError('the archive has no data yet');
+    if (goal.point.source !== reached?.source) await this.onGoal(goal);
     return goal;
   }
 }

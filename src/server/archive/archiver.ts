@@ -17,6 +17,7 @@ import type { ArchiveFigures } from '../../observe/info/archive-section.ts';
 import type { Replication } from '../replication/replication.ts';
 import { saveAside } from '../replication/set-aside.ts';
 import type { ArchivePart } from '../replication/stream-source.ts';
+import type { SettingsBackup } from '../settings/settings-backup.ts';
 import type { Goal } from './archive-link.ts';
 import { ArchiveSource, latestIn } from './archive-source.ts';
 import { logSizeOf } from './file-facts.ts';
@@ -39,8 +40,8 @@ const [flushMsMax, claimMsMax] = [10_000, 20_000];
 const compareMsMax = 10_000;
 
 /** Called when the data is loaded and replication has begun, before clients are served. Throws StartError. */
-export async function openArchiver(host: Surroundings, replication: Replication): Promise<Archiver> {
-  const archiver = replication.archive = new Archiver(host, replication);
+export async function openArchiver(host: Surroundings, replication: Replication, settings: SettingsBackup): Promise<Archiver> {
+  const archiver = replication.archive = new Archiver(host, replication, settings);
   await archiver.open();
   return archiver;
 }
@@ -53,6 +54,7 @@ class Archiver implements ArchivePart {
   };
   readonly #host: Surroundings;
   readonly #replication: Replication;
+  readonly #settings: SettingsBackup;
   readonly #catalog: Catalog;
   readonly #claim: TermClaim;
   readonly #tape: Tape;
@@ -75,10 +77,11 @@ class Archiver implements ArchivePart {
   /** Since when this node has led without having a moment in the archive. */
   #exposedSinceMs: number | undefined;
 
-  constructor(host: Surroundings, replication: Replication) {
+  constructor(host: Surroundings, replication: Replication, settings: SettingsBackup) {
     const { values } = host.config;
     this.#host = host;
     this.#replication = replication;
+    this.#settings = settings;
     this.#catalog = new Catalog(vaultInThread({
       url: values['archive-url'], endpoint: values['archive-endpoint'], region: values['archive-region'],
       usesInstanceMetadata: values['archive-instance-metadata'], secret: secretOf(values),
@@ -95,11 +98,12 @@ class Archiver implements ArchivePart {
     }
     this.#awaitsPromotion = values['archive-standby'];
     try {
-      if (values['archive-standby']) await this.#follow(new ArchiveSource(this.#host, this.#catalog, await this.#pinnedGoal()));
+      if (values['archive-standby']) await this.#standBy();
       else if (values.group.length === 0 && values.replicaof === undefined && await this.#restore(true)) await this.#replication.lead();
     } catch (error) {
       throw new StartError(this.#restoreFailure(error), { cause: error });
     }
+    this.#tape.noteSettings(this.#settings.text());
     if (cluster !== undefined) followSlots(cluster, this.#replication, this.#tape);
     setInterval(() => this.#watch(), lookMs).unref();
     void this.#run();
@@ -140,7 +144,9 @@ class Archiver implements ArchivePart {
     if (!this.#isLeading()) return;
     await this.#replication.settle();
     this.#flushTo = Math.min(this.#replication.history.offset, this.#commitOffset());
-    const isDone = (): boolean => this.#keeper?.uploader.isGrounded === true && this.#keeper.uploader.offset >= this.#flushTo;
+    this.#tape.noteSettings(this.#settings.text());
+    const isDone = (): boolean => this.#keeper?.uploader.isGrounded === true && this.#keeper.uploader.offset >= this.#flushTo
+      && this.#keeper.uploader.hasSettings;
     const mayCome = (): boolean => this.#failure === undefined && this.#isLeading() && (!this.#isClosing || this.#keeper !== undefined);
     for (let sinceMs = startMs; !isDone() && mayCome() && clock.uptimeMs() < sinceMs + flushMsMax; await delay(lookMs / 10)) {
       if (this.#claim.isWaiting) sinceMs = Math.min(clock.uptimeMs(), startMs + claimMsMax);
@@ -194,6 +200,18 @@ class Archiver implements ArchivePart {
     return { line, point: found.point };
   }
 
+  async #standBy(): Promise<void> {
+    const pinned = await this.#pinnedGoal();
+    const source = new ArchiveSource(this.#host, this.#catalog, pinned);
+    if (pinned === undefined) source.onGoal = (goal) => this.#restoreSettings(goal, false);
+    await this.#follow(source);
+  }
+
+  async #restoreSettings({ line, point }: Goal, isOwn: boolean): Promise<void> {
+    if (!await this.#settings.restore(await line.settingsAt(point), isOwn)) throw new ArchiveError('the group has not stored its users and settings');
+    this.#tape.noteSettings(this.#settings.text());
+  }
+
   async #follow(source: ArchiveSource): Promise<void> {
     this.#source = source;
     source.isOnlySource = !this.#claim.hasKeys;
@@ -230,6 +248,8 @@ class Archiver implements ArchivePart {
     const lack = age === undefined ? 'no data' : 'files that are older than its archive';
     logger.notice(`This server has ${lack}, and restores ${values['archive-url']} as of ${timeText(goal.point.atMs)}`);
     if (age === 'older' && this.#claim.hasKeys) await saveAside(this.#host, "The archive's data", this.#claim.keyCount, 'are older');
+    // The settings come first, since a server that has its data does not restore again.
+    if (isWanted()) await this.#restoreSettings(goal, true);
     if (!isWanted()) return false;
     // The dump of a server of its own stays as it is, so it still counts if the restore fails.
     if (age === undefined || values.appendonly || !isAtStart) this.#claim.noteRestoring();
@@ -280,6 +300,7 @@ class Archiver implements ArchivePart {
     }
     const isExposed = this.#isLeading() && this.#keeper?.uploader.isGrounded !== true;
     this.#exposedSinceMs = isExposed ? this.#exposedSinceMs ?? this.#tape.time.now() : undefined;
+    this.#tape.noteSettings(this.#settings.text());
     this.#tape.trim();
     const error = this.#source === undefined && !this.#lacksData ? this.#error : this.#loggedFailure;
     if (error === this.#loggedFailure) return;
@@ -350,11 +371,13 @@ class Archiver implements ArchivePart {
     const claimed = backlog === undefined ? undefined : await this.#claim.claim(tape, isLeading);
     if (this.#claim.isWaiting && !wasWaiting) logger.notice('Uploads wait until it is clear that the last process of the archive has ended');
     if (claimed === undefined) await delay(this.#claim.isWaiting ? retryMs : 2 * lookMs);
+    // Settings that cannot be read are uploaded again.
+    const settings = claimed?.header.base === undefined ? tape.settings : await claimed.line.settingsAt(claimed.tip!).catch(() => '?');
     if (claimed === undefined || !isLeading()) return;
     const { term, header: { base }, tip } = claimed;
     const uploader = new Uploader({
       host: this.#host, vault: this.#catalog.vault, tape, term, isLeading, isGrounded: base !== undefined,
-      start: { offset: base?.offset ?? history.offset, atMs: base?.atMs ?? tape.now(), slots: base === undefined ? tape.slots : undefined },
+      start: { offset: base?.offset ?? history.offset, atMs: base?.atMs ?? tape.now(), slots: base === undefined ? tape.slots : undefined, settings },
       commitOffset: () => this.#commitOffset(),
       logSize: () => logSizeOf(this.#host.persistence.neededExtent),
       onUploaded: (byteCount) => {

@@ -27,6 +27,7 @@ export class Tape implements StreamReader {
   /** The offset up to which the stream is uploaded; undefined while this node uploads nothing. */
   uploadedTo: number | undefined;
   slots: Slots | undefined;
+  settings = '';
   /** The clock of an earlier primary may have been ahead. */
   earliestMs = 0;
   readonly #host: TapeHost;
@@ -67,9 +68,15 @@ export class Tape implements StreamReader {
     this.#unmarkedTo = this.backlog?.end ?? 0;
   }
 
+  noteSettings(settings: string): void {
+    if (settings === this.settings) return;
+    this.settings = settings;
+    this.mark();
+  }
+
   /** Notes where the stream ends now. */
   mark(): void {
-    const { backlog, marks, slots } = this;
+    const { backlog, marks, slots, settings } = this;
     if (backlog === undefined || backlog.end < backlog.wholeFrom) return;
     const [atMs, last] = [this.now(), marks.at(-1)];
     this.#markedEnd = backlog.end;
@@ -77,8 +84,9 @@ export class Tape implements StreamReader {
       last.atMs = atMs;
       last.offset = backlog.end;
       last.slots = slots;
+      last.settings = settings;
     } else {
-      marks.push({ atMs, offset: backlog.end, slots });
+      marks.push({ atMs, offset: backlog.end, slots, settings });
       this.#stepEndMs = Math.ceil(atMs / stepMs) * stepMs;
       this.trim();
     }

@@ -74,6 +74,11 @@ export class Uploader {
     return this.#done.offset;
   }
 
+  /** Whether the present users and settings are uploaded. */
+  get hasSettings(): boolean {
+    return (this.#done.settings ?? '') === this.#parts.tape.settings;
+  }
+
   /** Whether the stream that is still to be uploaded has been let go. */
   get isOverrun(): boolean {
     return this.#parts.tape.backlog === this.#backlog && !this.#parts.tape.has(this.#done.offset);
@@ -108,7 +113,7 @@ export class Uploader {
     const waitingBytes = this.#backlog!.end - this.#done.offset;
     if (this.#done.offset < Math.max(flushTo, this.#awaitedTo) || waitingBytes >= Math.min(objectBytes, values['archive-buffer-size']) / 2) return true;
     const isChanged = this.waitingSinceMs() !== undefined;
-    if (JSON.stringify(tape.slots) === JSON.stringify(this.#done.slots)) {
+    if (this.hasSettings && JSON.stringify(tape.slots) === JSON.stringify(this.#done.slots)) {
       // While keys move between shards, a restore has to know up to when each of them is whole.
       const isMoving = Boolean(tape.slots?.importing || tape.slots?.migrating);
       if (!(isChanged || isMoving) || clock.uptimeMs() - this.#uploadedAtMs < values['archive-interval'] * 1000 - lookMs) return false;
@@ -128,7 +133,10 @@ export class Uploader {
     const marks = waiting.slice(0, marksPerSegmentMax).filter(({ offset }) => offset <= done.offset + objectBytes)
       .map((mark) => ({ ...mark, atMs: Math.max(mark.atMs, done.atMs) }));
     const end = marks.at(-1) ?? { ...done, offset: done.offset + objectBytes };
-    const header: SegmentHeader = { marks, isGrounded: this.isGrounded, log: marks.length === waiting.length ? logSize() : undefined };
+    const header: SegmentHeader = {
+      marks: marks.map((mark, i) => (mark.settings === (marks[i - 1]?.settings ?? '') ? { ...mark, settings: undefined } : mark)),
+      isGrounded: this.isGrounded, log: marks.length === waiting.length ? logSize() : undefined,
+    };
     if (!await this.#copy(done.offset, end.offset)) return false;
     const name = segmentName(term, { from: done.offset, to: end.offset, atMs: marks.length === 0 ? 0 : end.atMs });
     onUploaded(await vault.put(name, header, this.#memory.subarray(0, end.offset - done.offset)));
@@ -147,7 +155,8 @@ export class Uploader {
     const log = logSize();
     let at!: Mark;
     const stream = await replication.atMoment(
-      (offset) => { at = { offset, atMs: tape.now(), slots: tape.slots }; }, () => snapshots.stream({ aux: { 'repl-stream-db': '0' } }),
+      (offset) => { at = { offset, atMs: tape.now(), slots: tape.slots, settings: tape.settings }; },
+      () => snapshots.stream({ aux: { 'repl-stream-db': '0' } }),
     );
     const name = snapshotName(term, at.offset, at.atMs);
     let [partCount, bytes, isWhole] = [0, 0, false];
@@ -163,7 +172,7 @@ export class Uploader {
     } finally {
       if (!isWhole) for (let index = 0; index < partCount; index++) vault.remove(partName(name, index)).catch(() => undefined);
     }
-    onUploaded(await vault.put(name, { partCount, bytes, slots: at.slots, log } satisfies SnapshotHeader));
+    onUploaded(await vault.put(name, { partCount, bytes, slots: at.slots, settings: at.settings, log } satisfies SnapshotHeader));
     this.isGrounded = true;
     return { name, offset: at.offset, atMs: at.atMs, bytes };
   }

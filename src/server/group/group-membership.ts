@@ -10,8 +10,10 @@ import { attempt, StartError } from '../../lifecycle/start-error.ts';
 import { loginWords } from '../../socket/node-connection.ts';
 import type { Host } from '../host.ts';
 import type { Replication } from '../replication/replication.ts';
+import { SettingsBackup } from '../settings/settings-backup.ts';
 import { type GroupHost, GroupNode, type Seat } from './group-node.ts';
 import { GroupSettings, type SettingsHost } from './group-settings.ts';
+import { MemberFiles } from './member-files.ts';
 import { surveyMember } from './member-link.ts';
 import { findOwnName, listedNames } from './member-names.ts';
 import { awaitScout, scout } from './scout.ts';
@@ -26,6 +28,8 @@ export class GroupMembership {
   /** Undefined outside a group. */
   node: GroupNode | undefined;
   readonly settings: GroupSettings;
+  readonly files: MemberFiles;
+  readonly backup: SettingsBackup;
   /** The addresses of the members' hosts, as far as they are known. */
   readonly hosts = new Set<string>();
   readonly #host: Surroundings;
@@ -38,7 +42,9 @@ export class GroupMembership {
   #onJoin: (node: GroupNode) => void = () => {};
 
   constructor(host: Surroundings, replication: Replication) {
-    this.settings = new GroupSettings(host);
+    this.settings = new GroupSettings(host, () => this.files.digests);
+    this.files = new MemberFiles(host, this);
+    this.backup = new SettingsBackup(host, this);
     this.#configuredLogin = loginWords(host.config.values);
     this.#host = host;
     this.#replication = replication;
@@ -58,7 +64,9 @@ export class GroupMembership {
   /** Puts the settings of the member's file in force. Called before any client can connect. Throws StartError. */
   async recall(): Promise<void> {
     const { values } = this.#host.config;
+    await attempt('read the users of the configuration', () => this.files.open());
     if (values.group.length === 0) return;
+    this.settings.insistOnPassword();
     const path = stateFilePath(values);
     await attempt(`read ${path}`, () => moveAsideIfDamaged(values, this.#host.logger, this.#host.clock.now()));
     const { settings } = (await attempt(`read ${path}`, () => readStateFile(path)))?.roster ?? {};
@@ -116,7 +124,9 @@ export class GroupMembership {
 
   #join(seat: Seat): GroupNode {
     this.#seat = seat;
-    this.node = new GroupNode(this.#host, { replication: this.#replication, settings: this.settings, logins: this.#logins, hosts: this.hosts }, seat);
+    const { settings, files, backup, hosts } = this;
+    this.node = new GroupNode(this.#host, { replication: this.#replication, settings, files, backup, logins: this.#logins, hosts }, seat);
+    this.node.onChange(() => void files.look().catch(this.#host.onFault));
     this.#onJoin(this.node);
     return this.node;
   }

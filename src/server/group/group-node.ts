@@ -1,21 +1,26 @@
 /** Runs this node's membership of a group: it gives the state machine its ticks, links and file, and has replication do what that decides. */
+import { hostLimits } from '../../base/host-limits.ts';
 import { randomHexId } from '../../base/random-hex.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { Group, GroupView, Handover, LastHeard, Words } from '../../commands/call/group.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Member } from '../../group/member.ts';
 import { addressOf, type Holdings, type Kept, omitSettings, parseStatus, restoreSettings, type Status } from '../../group/status.ts';
+import { settingsFact } from '../../persistence/rdb/saved-settings.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
 import type { Reach } from '../../replication/reach.ts';
 import { cannotWrite, FailingDisk } from '../replication/failing-disk.ts';
 import type { Replication } from '../replication/replication.ts';
+import type { SettingsBackup } from '../settings/settings-backup.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { GroupChanges, type ChangesHost } from './group-changes.ts';
 import { type Situation, situationOf, type Viewed, viewOf } from './group-view.ts';
 import type { GroupSettings } from './group-settings.ts';
 import { MemberCalls } from './member-calls.ts';
+import type { MemberFiles } from './member-files.ts';
 import { type Logins, MemberLink } from './member-link.ts';
+import { PeerFiles } from './peer-files.ts';
 import { SettingsKeeper } from './settings-keeper.ts';
 import { writeStateFile } from './state-file.ts';
 import { TransientMember } from './transient-member.ts';
@@ -38,6 +43,8 @@ export interface Seat {
 export interface NodeParts {
   readonly replication: Replication;
   readonly settings: GroupSettings;
+  readonly files: MemberFiles;
+  readonly backup: SettingsBackup;
   readonly logins: Logins;
   /** The addresses of the members' hosts, as far as they are known. */
   readonly hosts: Set<string>;
@@ -51,6 +58,8 @@ export class GroupNode implements Group {
   readonly changes: GroupChanges;
   readonly calls: MemberCalls;
   readonly transient: TransientMember;
+  readonly files: MemberFiles;
+  readonly peers: PeerFiles;
   handover: Handover | undefined;
   readonly #parts: NodeParts;
   readonly #keeper: SettingsKeeper;
@@ -77,16 +86,20 @@ export class GroupNode implements Group {
   #floor: Reach | undefined;
   /** Whether its data is a snapshot that somebody may have put there to restore it. */
   #hasBackup: boolean;
+  /** Whether its data has been that of a server or a group that served. */
+  #hasFollowedOrLed: boolean;
 
   constructor(host: GroupHost, parts: NodeParts, seat: Seat) {
     const { replication, settings, logins } = parts;
     this.#parts = parts;
+    this.files = parts.files;
     this.#host = host;
     this.#replication = replication;
     this.#seat = seat;
     this.#disk = new DiskWatch(seat.path, host);
     this.#failingDisk = new FailingDisk(host);
     this.#hasBackup = (host.persistence.dump?.keyCount ?? 0) > 0 && (seat.kept === undefined || host.config.values.appendonly || replication.sync.reach.reach === undefined);
+    this.#hasFollowedOrLed = seat.hasServed || (seat.kept?.roster.epoch ?? 0) > 0;
     const member = new Member({
       name: seat.name, run: host.runId, list: seat.list, kept: seat.kept, logger: host.logger,
       holdings: () => this.#holdings(),
@@ -103,6 +116,7 @@ export class GroupNode implements Group {
     this.changes = new GroupChanges(host, { member, replication, logins, group: this, failureOf: this.#viewed.failureOf });
     this.calls = new MemberCalls(host, seat.name, member);
     this.transient = new TransientMember(host, member, this.calls);
+    this.peers = new PeerFiles(member);
     this.#keeper = new SettingsKeeper(host, {
       member, settings, calls: this.calls, group: this,
       isLinked: (name) => this.#links.get(name)?.failure === '',
@@ -131,6 +145,10 @@ export class GroupNode implements Group {
 
   changeSettings(by: Client | undefined, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined> {
     return this.#keeper.change(by, words, execute);
+  }
+
+  changeBeforeServing(execute: () => Promise<void>): Promise<boolean> {
+    return this.#keeper.changeBeforeServing(execute);
   }
 
   /** Called once the data is loaded and replication is synchronous. */
@@ -236,6 +254,8 @@ export class GroupNode implements Group {
       evidence: values.witness ? { ...sync.evidence, floor: this.#floor } : sync.evidence,
       wantsSettings: values['group-settings'],
       appliedSettings: this.#parts.settings.applied,
+      filesDigest: this.files.digest,
+      memoryBytes: hostLimits().memoryBytes,
       lags: sync.primary?.lags() ?? {},
     };
   }
@@ -249,6 +269,7 @@ export class GroupNode implements Group {
     if (this.#timer === undefined) return;
     this.#floor = this.#member.primary?.evidence?.floor ?? this.#floor;
     this.#followSituation();
+    this.#hasFollowedOrLed ||= this.#situation.primary !== undefined;
     this.#reportTrouble();
     this.#followDuty();
     this.#followMembers();
@@ -313,6 +334,9 @@ export class GroupNode implements Group {
     const { sync } = this.#replication;
     const { id, epoch, inSync: [, ...inSync] } = member.kept!.roster;
     this.handover?.prepareTerm(epoch);
+    const saved = this.#host.persistence.dump?.facts[settingsFact];
+    // A new group that begins with a backup gets its users and settings too.
+    if (saved !== undefined && !this.#hasFollowedOrLed) await this.#parts.backup.restore(saved, false);
     if (member.mayLackWrites && this.#replication.archive?.wantsRestore === true) await this.#replication.archive.healGroup(() => this.#duty === duty);
     if (this.#duty !== duty) return;
     await this.#replication.lead();

@@ -12,8 +12,10 @@ import { byteText, fromBytes } from '../../base/text-file.ts';
 import type { Client } from '../../commands/call/client.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { Config } from '../../config/config.ts';
-import { findOption, groupWideNames } from '../../config/options.ts';
-import type { Settings } from '../../group/status.ts';
+import { groupWideNames } from '../../config/options.ts';
+import { escaped, type Settings, unescaped } from '../../group/status.ts';
+import { type Digests, namesText } from '../settings/items.ts';
+import { setDirectives } from '../settings/running-items.ts';
 
 export interface SettingsHost {
   readonly config: Config;
@@ -22,21 +24,25 @@ export interface SettingsHost {
 }
 
 const stampDigits = 16;
-const shownNamesMax = 10;
 
 export class GroupSettings {
   /** The stamp of the settings that are in force here; '' while each member has its own. */
   applied = '';
+  /** These parts of the settings in force are changed here, as users and directives are in the server. */
+  declared: Digests | undefined;
+  revision: number | undefined;
   /** The clients that wait for their changes. If one is closed by its own change, it gets the reply first. */
   readonly callers = new Set<Client>();
   /** Whether the group lets anybody in, so that this member keeps the password of its configuration in force until the group has it. */
   lacksPassword = false;
   readonly #host: SettingsHost;
+  readonly #ownFiles: () => Digests;
   /** The settings of this member's configuration, while it insists on their password. */
   #configured: Settings | undefined;
 
-  constructor(host: SettingsHost) {
+  constructor(host: SettingsHost, ownFiles: () => Digests) {
     this.#host = host;
+    this.#ownFiles = ownFiles;
   }
 
   /** Keeps the group's settings from opening a member that was started with a password. Called before the first `apply`. */
@@ -55,11 +61,15 @@ export class GroupSettings {
     const { config, access } = this.#host;
     const users = access.lines().map(escaped);
     const directives = { ...former?.directives, ...Object.fromEntries(config.configGet(groupWideNames).map(([name, text]) => [name, escaped(byteText(text))])) };
-    if (former === undefined) return { stamp: newStamp(), key: randomHexId(), users, directives };
-    if (JSON.stringify([users, directives]) === JSON.stringify([former.users, former.directives])) return former;
+    const digests = former === undefined ? this.#ownFiles() : this.declared;
+    const declared = digests && Object.fromEntries([...digests.keys()].toSorted().map((name) => [escaped(name), digests.get(name)!]));
+    if (former === undefined) return { stamp: newStamp(), key: randomHexId(), users, directives, declared, revision: 0 };
+    const before = JSON.stringify([former.users, former.directives, former.declared, former.revision]);
+    if (JSON.stringify([users, directives, declared, this.revision]) === before) return former;
+    const revision = (this.revision ?? 0) + 1;
     const kept = new Set(users.flatMap(passwordsOf));
     const hasLostPassword = former.users.flatMap(passwordsOf).some((password) => !kept.has(password));
-    return { ...former, stamp: newStamp(), users, directives, ...(hasLostPassword && { nextKey: randomHexId() }) };
+    return { ...former, stamp: newStamp(), users, directives, declared, revision, ...(hasLostPassword && { nextKey: randomHexId() }) };
   }
 
   /** Puts the group's settings in force. What this release does not know is left out with a warning. */
@@ -76,11 +86,13 @@ export class GroupSettings {
       const directives = await this.#setDirectives(settings.directives);
       const { changed, errors } = access.become(settings.users.map(unescaped));
       for (const error of errors) logger.warning(`One of the group's users cannot be made here: ${error}`);
-      // A name that looks like a password rule is probably one, from an ACL SETUSER without a name.
-      const names = [...directives, ...changed.map((name) => `user ${/^[<>#!]/.test(name) ? '(redacted)' : fromBytes(name)}`)];
-      const shown = `${names.slice(0, shownNamesMax).join(', ')}${names.length > shownNamesMax ? ' and more' : ''}`;
-      if (isFirst && names.length > 0) logger.warning(`The group's settings replace those of this member's configuration: ${shown}. Change them with CONFIG SET and ACL`);
+      const names = [...directives, ...changed.map((name) => `user ${name}`)];
+      if (isFirst && names.length > 0) {
+        logger.notice(`The group's settings replace those of this member's configuration: ${namesText(names)}. What has changed in it is applied next`);
+      }
     }
+    this.declared = settings?.declared && new Map(Object.entries(settings.declared).map(([name, digest]) => [unescaped(name), digest]));
+    this.revision = settings?.revision;
     this.applied = settings?.stamp ?? '';
   }
 
@@ -93,8 +105,7 @@ export class GroupSettings {
       if (text === own) continue;
       changed.push(name);
       try {
-        // A list would be merged with the present one, unless it begins with an empty word.
-        await config.configSet([[name, findOption(name)!.option.variadic ? ` ${text}`.trimEnd() : text]], { isLocal: true, isLoading: false });
+        await setDirectives(config, [[name, text]]);
       } catch (error) {
         if (!(error instanceof ConfigError)) throw error;
         logger.warning(`The group's ${name} cannot be set here: ${error.message}`);
@@ -135,13 +146,4 @@ function newStamp(): string {
 function passwordsOf(line: string): string[] {
   const [kind, name, ...rules] = line.split(' ');
   return kind === 'user' && rules.includes('on') ? rules.filter((rule) => rule === 'nopass' || rule.startsWith('#')).map((rule) => `${name} ${rule}`) : [];
-}
-
-/** Statuses are ASCII, so other bytes are written as in a URL. */
-function escaped(bytes: string): string {
-  return bytes.replaceAll(/[^ -$&-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
-}
-
-function unescaped(text: string): string {
-  return text.replaceAll(/%([\da-f]{2})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)));
 }

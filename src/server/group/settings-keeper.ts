@@ -5,7 +5,7 @@ import type { Client } from '../../commands/call/client.ts';
 import type { Group, Words } from '../../commands/call/group.ts';
 import { errorOf, errorReply } from '../../forward/replies.ts';
 import type { Member } from '../../group/member.ts';
-import type { Settings, Status } from '../../group/status.ts';
+import type { Role, Settings, Status } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { waitMsMaxOf } from '../doors/forwarding.ts';
 import type { Host } from '../host.ts';
@@ -86,11 +86,16 @@ export class SettingsKeeper {
     }
   }
 
+  /** Makes a change on a member that has been elected, and does not serve yet. Resolves with whether it is stored. */
+  async changeBeforeServing(execute: () => Promise<void>): Promise<boolean> {
+    return await this.#changes.use(() => this.#changeHere(execute, 'elected')) === undefined;
+  }
+
   /** Resolves once the change is stored, and in force on the members that answer. */
-  async #changeHere(execute: () => Promise<void>): Promise<Buffer | undefined> {
+  async #changeHere(execute: () => Promise<void>, role: Role = 'leading'): Promise<Buffer | undefined> {
     const { clock, config: { values } } = this.#host;
     const { member, settings, isLinked, onApplied } = this.#parts;
-    if (member.role !== 'leading') return errorReply(errors.notLeading);
+    if (member.role !== role) return errorReply(errors.notLeading);
     await this.#apply();
     const former = this.#stored();
     await execute();

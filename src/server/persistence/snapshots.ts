@@ -15,6 +15,7 @@ import type { FilePlace } from '../../persistence/snapshot/file-output.ts';
 import { LateFacts } from '../../persistence/snapshot/late-facts.ts';
 import type { SnapshotResult, SnapshotTask } from '../../persistence/snapshot/snapshot-thread.ts';
 import type { ShardOrder } from '../../shard/shard-orders.ts';
+import { settingsFact } from '../../persistence/rdb/saved-settings.ts';
 import type { Host } from '../host.ts';
 import { SnapshotThreads } from '../threads/snapshot-threads.ts';
 
@@ -65,6 +66,8 @@ export interface SnapshotOptions {
 }
 
 export class Snapshots {
+  /** Returns the users and settings that are saved with all keys; '' if there are none. */
+  savedSettings: () => string = () => '';
   readonly #server: SnapshotsHost;
   #pool: SnapshotThreads | undefined;
   #begun = 0;
@@ -195,7 +198,7 @@ export class Snapshots {
     return { notes: notesOf(end), databaseNotes: Array.from({ length: end }, (_, db) => notesOf(db)) };
   }
 
-  #form({ aux, isCommands = false, dialect = 'redis' }: SnapshotOptions): SnapshotTask['form'] {
+  #form({ aux, shard, isCommands = false, dialect = 'redis' }: SnapshotOptions): SnapshotTask['form'] {
     const { clock, config: { values }, pool: { keyspaces }, version } = this.#server;
     const usedBytes = keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0);
     const sizes = Array.from({ length: Math.min(values.databases, keyspaces[0]!.databaseCount) }, (_, db) => ({
@@ -206,7 +209,10 @@ export class Snapshots {
     const facts = {
       'redis-ver': version, 'redis-bits': '64', ctime: `${Math.floor(clock.now() / 1000)}`, 'used-mem': `${usedBytes}`, 'aof-base': '0',
     };
-    return { isCommands, dialect, checksum: values.rdbchecksum, aux: Object.entries({ ...facts, ...aux }), sizes };
+    const settings = shard === undefined ? this.savedSettings() : '';
+    // The settings may be long, so they come behind the facts that replicas look for in the first bytes.
+    const all = { ...facts, ...aux, ...(settings !== '' && { [settingsFact]: settings }) };
+    return { isCommands, dialect, checksum: values.rdbchecksum, aux: Object.entries(all), sizes };
   }
 }
 

@@ -2,10 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { byteText } from '../../../src/base/text-file.ts';
-import type { GroupMembership } from '../../../src/server/group/group-membership.ts';
-import type { Host } from '../../../src/server/host.ts';
-import { SecretWatch } from '../../../src/server/secret-watch.ts';
-import { directoryWith, loadText } from '../config/support.ts';
+import { directoryWith } from '../config/support.ts';
+import { serverWith } from './played-settings.ts';
 
 test.each([
   ['sesame ', 'ends in a blank'],
@@ -13,10 +11,7 @@ test.each([
 ])('the password %j is kept, with one warning at the start and one after a change', async (password, reason) => {
   const path = join(directoryWith({}), 'password');
   writeFileSync(path, `${password}\r\n`, 'latin1');
-  const { config } = loadText(`requirepass-file ${path}`);
-  const warnings: string[] = [];
-  const logger = { warning: (line: string) => warnings.push(line), notice: () => undefined };
-  const watch = new SecretWatch({ config, logger } as unknown as Host, { settings: { applied: '' } } as GroupMembership);
+  const { config, warnings, watch } = serverWith(`requirepass-file ${path}`);
   for (const line of [password, byteText('open sésame'), password]) {
     writeFileSync(path, `${line}\r\n`, 'latin1');
     for (let second = 0; second < 3; second++) await watch.everySecond();

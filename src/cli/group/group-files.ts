@@ -1,0 +1,86 @@
+/** `tessera group diff` and `apply`. Each member reads its own files, so these work from any machine. */
+import type { Difference, FilesReport } from '../../commands/call/group.ts';
+import { Client } from '../connect.ts';
+import { reasonOf } from '../reason.ts';
+import type { Terminal } from '../terminal.ts';
+import { CommandError } from '../usage.ts';
+import { type Contact, contact, seedsOf, wayTo } from './collect-group.ts';
+import type { FilesRequest } from './group-arguments.ts';
+
+interface MemberReport extends FilesReport {
+  readonly member: string;
+}
+
+const headings: Readonly<Record<Difference['remedy'], string>> = {
+  apply: 'Different in the files ("tessera group apply" puts them in force)',
+  restart: "Changed in the files, and in force after that member's restart",
+  prune: 'Not in the files ("tessera group apply --prune" removes them)',
+};
+
+/** Resolves with whether all that the members' files name is in force. */
+export async function compareFiles(request: FilesRequest, terminal: Terminal): Promise<boolean> {
+  const first = await contact(seedsOf(request));
+  const { myself, members } = first.answer.group;
+  const names = [myself, ...members.map(({ address }) => address).filter((name) => name !== myself)];
+  // All connections log in first, since the files may bring another password.
+  const { applied, reports } = await withMembers(first, names, async (clients) => ({
+    applied: request.action === 'apply' ? await apply(myself, clients[0]!, request.prunes) : undefined,
+    reports: await Promise.all(clients.map((client, i) => askReport(names[i]!, client))),
+  }));
+  const isInForce = reports.every(({ error, differences }) => error === '' && differences.every(({ remedy }) => remedy === 'prune'));
+  const lines = [
+    ...applied === undefined ? [] : [`Applied the files of ${myself}${applied.length === 0 ? ', which changed nothing.' : ':'}`],
+    ...applied?.map(({ name, running, files }) => `  ${name}: ${valueText(running)} → ${valueText(files)}`) ?? [],
+    ...reportLines(reports),
+    ...isInForce ? ["All that the members' files name is in force."] : [],
+  ];
+  for (const line of request.asJson ? [JSON.stringify({ isInForce, applied, members: reports }, undefined, 2)] : lines) terminal.say(line);
+  return isInForce;
+}
+
+/** Calls `use` with a connection to each member, or the reason why there is none. */
+async function withMembers<T>(first: Contact, names: readonly string[], use: (clients: readonly (Client | string)[]) => Promise<T>): Promise<T> {
+  const clients = await Promise.all(names.map((name) => {
+    const [address, access] = wayTo(name, first);
+    return Client.connect(address, access).catch(reasonOf);
+  }));
+  try {
+    return await use(clients);
+  } finally {
+    for (const client of clients) if (typeof client !== 'string') client.close();
+  }
+}
+
+/** Resolves with the differences that are gone. */
+async function apply(member: string, client: Client | string, prunes: boolean): Promise<Difference[]> {
+  if (typeof client === 'string') throw new CommandError(`${member}: ${client}`);
+  const { differences } = await askReport(member, client);
+  await client.call('GROUP', 'APPLY', ...prunes ? ['PRUNE'] : []).catch((error: unknown) => {
+    throw new CommandError(`${member}: ${reasonOf(error)}`, { cause: error });
+  });
+  return differences.filter(({ remedy }) => remedy === 'apply' || (remedy === 'prune' && prunes));
+}
+
+async function askReport(member: string, client: Client | string): Promise<MemberReport> {
+  const report = typeof client === 'string' ? client : await client.text('GROUP', 'DIFF').then((text) => JSON.parse(text) as FilesReport, reasonOf);
+  if (typeof report !== 'string') return { member, ...report };
+  return { member, error: /unknown subcommand/i.test(report) ? 'it runs a release that cannot compare them' : report, differences: [] };
+}
+
+/** A difference that several members have is shown once. */
+function reportLines(reports: readonly MemberReport[]): string[] {
+  const all = reports.flatMap(({ member, differences }) => differences.map((difference) => ({ member, ...difference })));
+  const sections = Object.entries(headings).flatMap(([remedy, heading]) => {
+    const alike = Map.groupBy(all.filter((each) => each.remedy === remedy), ({ name, files, running }) => JSON.stringify([name, files, running]));
+    return alike.size === 0 ? [] : [`${heading}:`, ...[...alike.values()].flatMap((same) => {
+      const { name, files, running } = same[0]!;
+      const where = same.length === reports.length ? '' : ` (${same.map(({ member }) => member).join(', ')})`;
+      return [`  ${name}${where}`, `    running: ${valueText(running)}`, ...remedy === 'prune' ? [] : [`    files:   ${valueText(files)}`]];
+    })];
+  });
+  return [...sections, ...reports.filter(({ error }) => error !== '').map(({ member, error }) => `The files of ${member} cannot be compared: ${error}`)];
+}
+
+function valueText(value: string | null): string {
+  return value === null ? '(not set)' : value || '""';
+}

@@ -1,0 +1,35 @@
+/** The files of a running group: restarts, `tessera group diff` and `apply`, and the warning. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, test } from 'vitest';
+import { tessera } from '../archive/support.ts';
+import { say } from '../forward/support.ts';
+import { open } from '../group-clients/support.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+import { ask, killMembers, nameOf, restart, settled, startMembers } from './members.ts';
+
+afterEach(killMembers);
+
+test('edited files are a warning until apply or a restart puts them in force', async () => {
+  const include = join(makeTempDir(), 'shared.conf');
+  writeFileSync(include, 'maxmemory 1gb\narchive-retention 7d\n');
+  const [primary, replica] = await startMembers({ include, shards: '1', 'group-timeout': '5000' }, { witness: 'yes' });
+  const setting = async (name: string) => (await ask(primary, 'CONFIG', 'GET', name) as string[])[1];
+
+  writeFileSync(include, 'maxmemory 2gb\narchive-retention 90d\nuser gone on\n');
+  await replica.kill();
+  const restarted = await restart(replica);
+  await until('the group has the new retention', async () => await setting('archive-retention') === '90d');
+  expect(await setting('maxmemory')).toBe('2147483648');
+
+  writeFileSync(include, 'maxmemory 2gb\narchive-retention 30d\nuser äpp on >word +get\nrequirepass sesame\n');
+  const diff = await tessera('group', 'diff', nameOf(primary));
+  expect(diff).toEqual({ code: 1, text: expect.stringContaining('  archive-retention\n    running: 90d\n    files:   30d\n') });
+  expect(diff.text).not.toContain('sesame');
+  await settled([primary, restarted]);
+  expect(await tessera('group', 'status', nameOf(primary))).toEqual({ code: 0, text: expect.stringMatching(/Warning: .* files differ from what runs/) });
+  expect(await tessera('group', 'apply', nameOf(restarted))).toEqual({ code: 0, text: expect.stringContaining('archive-retention: 90d → 30d') });
+  expect(await say(await open(primary), 'AUTH sesame', 'INFO group', 'ACL GETUSER gone', 'AUTH äpp word'))
+    .toEqual(['+OK', expect.stringContaining('group_files_differences:0'), '$-1', '+OK']);
+});

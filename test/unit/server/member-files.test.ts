@@ -1,0 +1,132 @@
+/** What has changed in a member's files takes effect in its group, and nothing else. */
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { makeTempDir } from '../../support/temp-dir.ts';
+import { PlayedSettings, serverWith } from './played-settings.ts';
+
+const anybody = undefined as never;
+
+function fileWith(text: string) {
+  const path = join(makeTempDir(), 'file');
+  writeFileSync(path, text);
+  return path;
+}
+
+test('a change counts once, with the first member that has it, and so does its rollback', async () => {
+  const group = await PlayedSettings.with('timeout 1');
+  await group.start(2, 'timeout 2');
+  await group.start(1, 'timeout 1');
+  expect([group.get('timeout'), await group.diff(1), await group.diff(2)]).toEqual(['2', ['apply timeout'], []]);
+  await group.start(2, 'timeout 1');
+  expect(group.get('timeout')).toBe('1');
+  await group.start(2, 'timeout 2');
+  await group.set({ timeout: '3' });
+  await group.roll('timeout 2');
+  expect(group.get('timeout')).toBe('3');
+});
+
+test('what is removed from the files goes, and what commands have made stays until it is pruned', async () => {
+  const group = await PlayedSettings.with('database-maxmemory 1 1gb noeviction\nrole r +get\nuser é% on >pw role=r');
+  await group.set({ timeout: '5', 'user made': 'on +get' });
+  await group.roll('');
+  expect(await group.diff()).toEqual(['prune timeout', 'prune user made']);
+  await group.members[1]!.files.apply(anybody, false);
+  expect(group.get('timeout')).toBe('5');
+  await group.members[1]!.files.apply(anybody, true);
+  expect(await group.diff()).toEqual([]);
+});
+
+test('an empty or old volume takes nothing back, and members without volumes count together', async () => {
+  const [group, old] = [await PlayedSettings.with('timeout 1'), makeTempDir()];
+  cpSync(group.members[1]!.dir, old, { recursive: true });
+  await group.roll('timeout 2');
+  await group.set({ timeout: '3' });
+  await group.start(2, 'timeout 1', makeTempDir());
+  await group.start(1, 'timeout 1', old);
+  await group.start(1, 'timeout 2', old);
+  expect(group.get('timeout')).toBe('3');
+  await group.roll('timeout 4', makeTempDir);
+  expect(group.get('timeout')).toBe('4');
+});
+
+test('a rewritten file is no change, and to undo the rewrite is one', async () => {
+  const group = await PlayedSettings.with('timeout 1');
+  const { config, configFile } = group.members[1]!;
+  await group.set({ timeout: '2' });
+  config.rewrite();
+  expect(await group.diff(1)).toEqual([]);
+  await group.set({ timeout: '3' });
+  await group.start(1, readFileSync(configFile, 'utf8'));
+  expect(group.get('timeout')).toBe('3');
+  await group.start(1, 'timeout 1');
+  expect(group.get('timeout')).toBe('1');
+});
+
+test('an edit waits for apply, which changes nothing if a file is wrong', async () => {
+  const aclfile = fileWith('user app on >one +get');
+  const group = await PlayedSettings.with(`aclfile ${aclfile}`);
+  const { files, configFile } = group.members[0]!;
+  writeFileSync(configFile, 'timeout 2\nrequirepass open sesame');
+  expect(await files.apply(anybody, false)).toMatch(/nothing was applied: .* line 2 \([^ ]+\): wrong number of arguments$/);
+  writeFileSync(configFile, `aclfile ${aclfile}\ntimeout 2\nloglevel debug`);
+  writeFileSync(aclfile, 'user app on >two +get');
+  await group.passSeconds(6);
+  expect(await group.diff()).toEqual(['apply passwords app', 'apply timeout', 'restart loglevel']);
+  expect(JSON.stringify(files.report())).not.toContain('#');
+  await files.apply(anybody, false);
+  await group.passSeconds(6);
+  expect([group.accepts('app', 'one', 'two'), await group.diff()]).toEqual([['two'], ['restart loglevel']]);
+});
+
+test.each(['requirepass pw', 'user default off nopass'])('only apply opens a group that %j has closed', async (line) => {
+  const group = await PlayedSettings.with(`${line}\ntimeout 1`);
+  await group.roll('');
+  expect([group.accepts('default', 'any'), group.get('timeout')]).toEqual([[], '0']);
+  expect(await group.diff()).toContainEqual(expect.stringMatching(/^apply /));
+  await group.members[0]!.files.apply(anybody, false);
+  expect(group.accepts('default', 'any')).toEqual(['any']);
+});
+
+test('a higher maxmemory waits for the member with the least memory, and a lower one does not', async () => {
+  const group = await PlayedSettings.with('maxmemory 75');
+  for (const i of [2, 1, 0]) {
+    expect(group.get('maxmemory')).toBe('75');
+    await group.start(i, 'maxmemory 300', undefined, { memoryBytes: 400 });
+  }
+  expect(group.get('maxmemory')).toBe('300');
+  await group.start(2, 'maxmemory 75', undefined, { memoryBytes: 800 });
+  expect(group.get('maxmemory')).toBe('75');
+});
+
+test("a user's password follows its files, in a group and outside, also while another change is refused", async () => {
+  const [first, second] = [fileWith('old\n'), join(makeTempDir(), 'absent')];
+  const text = `user app on >unused +get\nuser-password-file app ${first} ${second}`;
+  const [group, single] = [await PlayedSettings.with(`${text}\nrole r +get`), serverWith(text)];
+  await group.set({ 'user app': 'on role=r' });
+  await group.roll(text);
+  expect(group.members[0]!.warnings).toEqual([expect.stringMatching(/has not taken .* user app: Error in the rule 'role=r'/)]);
+  expect(group.accepts('app', 'old', 'unused')).toEqual(['old']);
+  writeFileSync(first, 'néw');
+  writeFileSync(second, 'next');
+  await group.passSeconds(2);
+  expect([group.accepts('app', 'old', 'néw', 'next'), group.get('user app')]).toEqual([['néw', 'next'], expect.stringContaining('role=r')]);
+  for (let look = 0; look < 2; look++) await single.watch.everySecond();
+  expect(single.access.find('app')!.passwords).toEqual(group.members[0]!.access.find('app')!.passwords);
+  expect(() => serverWith(`user-password-file app ${first}`)).toThrow("names 'app', who has no user line");
+  rmSync(first);
+  expect(() => serverWith(text)).toThrow(`user-password-file ${first} cannot be used`);
+});
+
+test('an upgrade keeps what runs, and under an earlier primary only the password changes', async () => {
+  const group = await PlayedSettings.with('requirepass old\ntimeout 1');
+  await group.set({ timeout: '2' });
+  Object.assign(group, { hasEarlierPrimary: true, stored: { ...group.stored, declared: undefined } });
+  const rest = `timeout 1\nrole r +get\nuser app on role=r\nuser-password-file app ${fileWith('pw')}`;
+  await group.roll(`requirepass old\n${rest}`, makeTempDir);
+  await group.roll(`requirepass new\ngroup-name shop\n${rest}`);
+  expect([group.get('requirepass'), group.get('group-name')]).toEqual(['new', 'mymaster']);
+  group.hasEarlierPrimary = false;
+  await group.passSeconds(2);
+  expect([await group.diff(), group.accepts('app', 'pw')]).toEqual([['apply timeout'], ['pw']]);
+});
