@@ -99,7 +99,7 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
   const chunks = output.filter((part) => part.type === 'chunk');
   const libraries = await bundleLateLibraries(rolldown, chunks.map(({ code }) => code));
   for (const part of output) {
-    if (part.type === 'chunk') writeFileSync(`${next}/${part.fileName}`, escapeBeyondAscii(takeBuiltins(takeLateLibraries(part.code, dirname(part.fileName)))));
+    if (part.type === 'chunk') writeFileSync(`${next}/${part.fileName}`, escapeBeyondAscii(bindAsConstants(takeBuiltins(takeLateLibraries(part.code, dirname(part.fileName))))));
     else if (part.fileName.endsWith('.map')) writeFileSync(`${next}/${part.fileName}`, withoutSources(String(part.source)));
   }
   // The live page is sent as it is (src/http/live/page.ts).
@@ -314,6 +314,21 @@ function threadEntries(): Record<string, string> {
 function takeBuiltins(code: string): string {
   return code.replaceAll(/^import (?:\* as (\w+)|(\{.*\})) from ("node:.*");$/gm, (_, whole: string | undefined, names: string | undefined, module: string) =>
     `const ${whole ?? names!.replaceAll(' as ', ': ')} = process.getBuiltinModule(${module});`);
+}
+
+/**
+ * Gives all that a file imports or exports a constant of its own. V8 compiles the value of a constant into the code, but loads and checks
+ * an imported or exported name at each use. No module may assign to what it exports. Lines stay where they are, for the source maps.
+ */
+function bindAsConstants(code: string): string {
+  const pairsOf = (list: string): string[][] => list.split(', ').map((item) => (item.includes(' as ') ? item.split(' as ') : [item, item]));
+  return code.replaceAll(/^import \{ (.*) \} (from ".*";)$/gm, (_, list: string, from: string) => {
+    const pairs = pairsOf(list);
+    return `import { ${pairs.map(([outer, name]) => `${outer} as ${name}$in`)} } ${from} const ${pairs.map(([, name]) => `${name} = ${name}$in`)};`;
+  }).replace(/^export \{ (.*) \};$/m, (_, list: string) => {
+    const pairs = pairsOf(list);
+    return `const ${pairs.map(([name, outer]) => `${outer}$out = ${name}`)}; export { ${pairs.map(([, outer]) => `${outer}$out as ${outer}`)} };`;
+  });
 }
 
 /** A source of ASCII alone is read without decoding, and takes half the memory. What is beyond stands in strings only. */
