@@ -43,7 +43,7 @@ export interface Completion {
   result: number;
   /** Whether there will be further completions of the same kind. */
   hasMore: boolean;
-  /** The number of the buffer that holds what was received. */
+  /** The number of the buffer that holds what was received. More bytes than it has room for go on in the next ones. */
   buffer: number;
 }
 

@@ -45,6 +45,8 @@ const entryCount = 2048;
 const completionCount = 8192;
 const bufferCount = 128;
 const bufferBytes = 16 * 1024;
+/** The most buffers that are handed on as one. That stays below the lowest limit of a client's input. */
+const joinedMax = 16;
 
 export class Uring implements SocketDriver {
   readonly name = 'io_uring';
@@ -65,6 +67,7 @@ export class Uring implements SocketDriver {
   #tail = 0;
   #pending = 0;
   readonly #completion: Completion = { purpose: 0, position: 0, result: 0, hasMore: false, buffer: 0 };
+  readonly #later: Completion = { purpose: 0, position: 0, result: 0, hasMore: false, buffer: 0 };
   /** The time after which the thread wakes, as the kernel reads it. */
   readonly #time: Int32Array;
   readonly #timeLow: number;
@@ -228,12 +231,28 @@ export class Uring implements SocketDriver {
   next(): Completion | undefined {
     const completion = this.#peek(0);
     if (completion !== undefined) {
-      Atomics.store(this.#words, this.#completionHead, (this.#words[this.#completionHead]! + 1) | 0);
+      const count = completion.result === bufferBytes && completion.purpose === Purpose.receive ? this.#joinReceived(completion) : 1;
+      Atomics.store(this.#words, this.#completionHead, (this.#words[this.#completionHead]! + count) | 0);
       return completion;
     }
     if (!this.hasOverflown) return undefined;
     this.submit();
     return this.next();
+  }
+
+  /**
+   * Extends a full buffer by those behind it in memory that the same socket has filled, so that a large command is executed where it lies.
+   * Returns the number of completions that make it up.
+   */
+  #joinReceived(first: Completion): number {
+    let count = 1;
+    for (; count < joinedMax && first.hasMore && first.result === count * bufferBytes; count++) {
+      const next = this.#peek(count, this.#later);
+      if (next?.purpose !== Purpose.receive || next.position !== first.position || next.result <= 0 || next.buffer !== first.buffer + count) break;
+      first.result += next.result;
+      first.hasMore = next.hasMore;
+    }
+    return count;
   }
 
   takeShort(take: (position: number, result: number) => void): void {
@@ -246,12 +265,11 @@ export class Uring implements SocketDriver {
   }
 
   /** Returns a completion of those in the queue, the next one being 0, and leaves it there. */
-  #peek(index: number): Completion | undefined {
+  #peek(index: number, completion = this.#completion): Completion | undefined {
     const words = this.#words;
     const head = (words[this.#completionHead]! + index) | 0;
     if (head === Atomics.load(words, this.#completionTail)) return undefined;
     const at = this.#completions + (head & this.#completionMask) * completionWords;
-    const completion = this.#completion;
     const flags = words[at + 3]!;
     completion.position = words[at]!;
     completion.purpose = words[at + 1]!;

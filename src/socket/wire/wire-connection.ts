@@ -48,7 +48,7 @@ export class WireConnection extends Connection {
     this.#wire.follow(this);
   }
 
-  /** Takes what the kernel has received into one of the wire's buffers. */
+  /** Takes what the kernel has received into the wire's buffers, from this one on. */
   take(buffer: number, length: number): void {
     const { bytes, bufferBytes } = this.#wire.buffers;
     const start = buffer * bufferBytes;

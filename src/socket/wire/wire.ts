@@ -309,7 +309,7 @@ export class Wire implements ConnectionWire {
       this.#isHandingOut = true;
       if (!connection.isClosed) connection.take(buffer, result);
       this.#isHandingOut = false;
-      this.buffers.giveBack(buffer);
+      for (let i = 0; i * this.buffers.bufferBytes < result; i++) this.buffers.giveBack(buffer + i);
     } else if (result === 0) {
       connection.takeEnd();
     } else if (result !== noBuffers && result !== cancelled && result !== tryAgain) {

@@ -22,8 +22,14 @@ export class TlsConnection extends WireConnection {
     this.tls = tls;
   }
 
+  /** OpenSSL's memory never shrinks, so it gets one buffer at a time. */
   override take(buffer: number, length: number): void {
-    if (this.hasEnded || this.tls.failure !== undefined) return;
+    const { bufferBytes } = this.#wire.buffers;
+    for (let i = 0; i * bufferBytes < length; i++) this.#takeBuffer(buffer + i, Math.min(bufferBytes, length - i * bufferBytes));
+  }
+
+  #takeBuffer(buffer: number, length: number): void {
+    if (this.isClosed || this.hasEnded || this.tls.failure !== undefined) return;
     this.tls.feed(this.#wire.bufferAddresses[buffer]!, length);
     if (this.onHandshakeBytes === undefined) this.decrypt();
     else this.onHandshakeBytes();

@@ -95,6 +95,22 @@ function behaveAsWire(wire: Wire): void {
     return { client, owner: find()! };
   }
 
+  it('hands on a large request in one piece where the driver can, all around its ring of buffers', async () => {
+    const { client, owner } = await join();
+    const random = new Random(7);
+    let wholeCount = 0;
+    for (let round = 0; round < 100; round++) {
+      const request = Buffer.from(Uint8Array.from({ length: 32 * 1024 + (round % 3) - 1 }, () => random.below(256)));
+      owner.received.length = 0;
+      client.write(request);
+      await until(() => Buffer.concat(owner.received).length >= request.length);
+      expect(Buffer.concat(owner.received).equals(request)).toBe(true);
+      if (owner.received.length === 1) wholeCount++;
+    }
+    expect(wholeCount > 50).toBe(wire.driverName === 'io_uring');
+    client.destroy();
+  });
+
   it('has the kernel read files, or leaves that to threads', async () => {
     const directory = makeTempDir('wire');
     writeFileSync(`${directory}/data`, Buffer.alloc(3 * fileBytesMax, 'x'));
