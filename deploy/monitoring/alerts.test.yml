@@ -14,6 +14,23 @@ tests:
         exp_samples:
           - { labels: '{alertname="TesseraDown",instance="a"}', value: 1 }
 
+  - name: a node that is down and a job without targets are reported for over a day, or until they are back
+    interval: 5m
+    input_series:
+      - { series: 'up{job="down",instance="a"}', values: '1 0x310' }
+      - { series: 'tessera_disk_size_bytes{job="down",instance="a"}', values: '100 stale' }
+      - { series: 'up{job="gone",instance="a"}', values: '1 stale' }
+      - { series: 'tessera_disk_size_bytes{job="gone",instance="a"}', values: '100 stale' }
+      - { series: 'up{job="back",instance="a"}', values: '1 stale _x10 1x300' }
+      - { series: 'tessera_disk_size_bytes{job="back",instance="a"}', values: '100 stale' }
+      - { series: 'up{job="other",instance="a"}', values: '1 stale' }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 25h
+        exp_samples:
+          - { labels: '{alertname="TesseraDown",job="down"}', value: 1 }
+          - { labels: '{alertname="TesseraGone",job="gone"}', value: 1 }
+
   - name: full memory matters only where nothing makes room
     interval: 1m
     input_series:
@@ -41,6 +58,7 @@ tests:
   - name: a disk is nearly full, and then fails
     interval: 1m
     input_series:
+      - { series: 'up{job="shop",instance="a"}', values: '1x20' }
       - { series: 'tessera_disk_free_bytes{job="shop",instance="a"}', values: '5x20' }
       - { series: 'tessera_disk_size_bytes{job="shop",instance="a"}', values: '100x20' }
       - { series: 'redis_aof_last_write_status{job="shop",instance="a"}', values: '1x5 0x15' }

@@ -2,11 +2,21 @@
 groups:
   - name: tessera-node
     rules:
+      # A target is known as a Tessera by its metrics of the last day. After that, these two alerts know it by themselves.
       - alert: TesseraDown
-        expr: up == 0 and on (namespace, job, instance) max_over_time(tessera_disk_size_bytes[1d])
+        expr: |
+          up == 0 and on (namespace, job, instance)
+          (last_over_time(tessera_disk_size_bytes[1d]) or last_over_time(ALERTS{alertname="TesseraDown"}[1d]))
         for: 1m
         labels: { severity: critical }
         annotations: { summary: '{{ $labels.instance }} does not answer, or refuses the password of Prometheus.' }
+      - alert: TesseraGone
+        expr: |
+          group by (namespace, job) (last_over_time(tessera_disk_size_bytes[1d]) or last_over_time(ALERTS{alertname=~"TesseraDown|TesseraGone"}[1d]))
+          unless on (namespace, job) up
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: 'Prometheus finds no node of {{ $labels.job }}.' }
       - alert: TesseraMemoryNearlyFull
         expr: |
           redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9

@@ -1,15 +1,19 @@
 /** The Helm chart, as helm and a real API server see it. */
-import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { execFile, execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { tesseraVersion } from '../../src/config/version.ts';
 import { isLong } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { canIsolate, chart, has, helm, isolated, render } from './tools.ts';
+import { canIsolate, chart, has, helm, isolated, render, root } from './tools.ts';
 
 test('the chart has the version of the program', () => {
   expect(readFileSync(`${chart}/Chart.yaml`, 'utf8')).toContain(`\nversion: ${tesseraVersion}\nappVersion: ${tesseraVersion}\n`);
+});
+
+test.each(['alerts.yml', 'dashboard.json'])('the chart, which can read only its own files, has a copy of deploy/monitoring/%s', (name) => {
+  expect(readFileSync(`${chart}/files/${name}`, 'utf8')).toBe(readFileSync(`${root}/deploy/monitoring/${name}`, 'utf8'));
 });
 
 describe.runIf(isLong && has('helm'))('with helm', () => {
@@ -21,6 +25,7 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
     ['cores=2', 'maxmemory 1306mb'], ['resources.limits.memory=1.5G', 'maxmemory 843mb'], ['cores=4', 'maxmemory 1081mb'], ['config.maxmemory=0', 'maxmemory 0'],
     ['config.appendonly=false', 'appendonly no'], ['config.save=', 'save ""'], ['config.maxmemory=null', 'maxmemory 1306mb'],
     ['archive.url=s3://bucket/shop,config.archive-buffer-size=1gb', 'maxmemory 538mb'], ['config.maxmemory=1000000000', 'maxmemory 1000000000'],
+    ['mode=group', 'group-present-as-primary yes'], ['group.presentAsPrimary=false', 'group-present-as-primary no'],
   ])('%s gives %s', (setting, line) => {
     expect(render(setting).find(({ kind }) => kind === 'ConfigMap').data['tessera.conf'].split('\n')).toContain(line);
   });
@@ -29,7 +34,9 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
     ['mode=sentinel', 'mode'], ['group.members=4', 'members'], ['resources.limits.memory=256Mi', 'has to be at least 370Mi'], ['mode=single,witness=true', 'witness needs'],
     ['mode=cluster,cluster.primaries=2', 'needs witness=true'], ['config.port=7000', 'the chart decides it'], ['config.requirepass-file=/x', 'the chart decides it'],
     ['mode=cluster,persistence.enabled=false', 'would lose all data'], ['cluster.primaries=5', 'need mode=cluster'], ['archive.keySecret=key', 'need archive.url'],
-    ['archive.url=file:///backups', 'a volume of its own'], ['config.shards=16', 'set cores'], ['config.user=app', 'ACL SETUSER'], ['config.maxmemory=4gb', 'has to be below'],
+    ['archive.url=file:///backups', 'a volume of its own'], ['config.shards=16', 'set cores'], ['config.maxmemory=4gb', 'has to be below'],
+    ['users.app.rules=+@all', 'existingSecret'], ['users.app.existingSecret=app,users.app.rules=+get >secret', 'cannot have a password'],
+    ['alerts.enabled=true', 'need serviceMonitor.enabled'], ['preflight.enabled=false', 'no password is generated'],
   ])('%s is refused', (setting, reason) => {
     expect(() => render(setting)).toThrow(reason);
   });
@@ -44,13 +51,31 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
     expect(spec.template.spec.affinity.podAntiAffinity[kind]).toMatchObject([{ topologyKey: 'rack' }, { topologyKey: 'kubernetes.io/hostname' }]);
   });
 
-  test.runIf(has('kubectl', 'kube-apiserver', 'etcd') && canIsolate())('an API server accepts each mode as restricted, and upgrades that would lose data are refused', async () => {
-    const { stdout } = await promisify(execFile)('unshare', [...isolated, 'bash', `${import.meta.dirname}/api-server.sh`, chart, makeTempDir('api')]);
-    expect(stdout.match(/^accepted/gm)).toHaveLength(6);
-    for (const text of [
-      'the password is kept', 'the mode cannot change from cluster to group', 'with and without TLS', 'upgraded after scaling',
-      'cluster add localhost:6379 shop-tessera-6.shop-tessera-pods:6379 --replica shop-tessera-7.shop-tessera-pods:6379\n',
-      'cluster remove localhost:6379 shop-tessera-3.shop-tessera-pods:6379 shop-tessera-4',
-    ]) expect(stdout).toContain(text);
+  test('without lookup the same values give the same objects', () => {
+    expect(render('serviceMonitor.enabled=true')).toEqual(render('serviceMonitor.enabled=true'));
+  });
+
+  test.runIf(has('promtool'))("a release's alerts miss its pods without ever having seen them, and leave other releases alone", () => {
+    const { spec } = render('serviceMonitor.enabled=true,alerts.enabled=true').find(({ kind }) => kind === 'PrometheusRule');
+    const tests = Object.entries({ other: ['TesseraGone'], default: ['TesseraDown', 'TesseraPodsMissing'] }).map(([namespace, alerts]) => ({
+      interval: '1m',
+      input_series: [{ series: `up{namespace="${namespace}",job="shop-tessera-pods"}`, values: '0x20' }],
+      promql_expr_test: [{
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: '15m',
+        exp_samples: alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+      }],
+    }));
+    const dir = makeTempDir('rules');
+    writeFileSync(`${dir}/rules.yml`, JSON.stringify(spec));
+    writeFileSync(`${dir}/test.yml`, JSON.stringify({ rule_files: ['rules.yml'], tests }));
+    expect(execFileSync('promtool', ['test', 'rules', `${dir}/test.yml`], { encoding: 'utf8' })).toContain('SUCCESS');
+  });
+
+  const hasKubernetes = has('kubectl', 'kube-apiserver', 'kube-controller-manager', 'etcd') && canIsolate();
+
+  test.runIf(hasKubernetes)('releases on an API server keep their passwords and their data', { timeout: 600_000 }, async () => {
+    const { stdout } = await promisify(execFile)('unshare', [...isolated, 'bash', `${import.meta.dirname}/releases.sh`, chart, makeTempDir('api')]);
+    expect(stdout).toContain('all checks have passed');
   });
 });

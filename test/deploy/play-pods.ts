@@ -1,4 +1,4 @@
-/** Takes a release through its life while a client writes: `play-pods.ts group | witness-tls | cluster`. pods.test.ts gives it a network of its own. */
+/** Takes a release through its life while a client writes: `play-pods.ts group | witness-tls | cluster | growing`. pods.test.ts gives it a network of its own. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -36,8 +36,9 @@ async function play(): Promise<void> {
     const { certFile, keyFile, caFile } = certificates();
     set.write('tls', { 'tls.crt': readFileSync(certFile, 'utf8'), 'tls.key': readFileSync(keyFile, 'utf8'), 'ca.crt': readFileSync(caFile, 'utf8') });
   }
-  await set.apply(...settings);
+  await set.apply(...settings, ...(kind === 'growing' ? ['mode=single'] : []));
   void write();
+  if (kind === 'growing') return await grow();
   if (kind === 'cluster') {
     assert.deepEqual(await primariesBesideReplicas(), []);
     assert.match(await cluster('status'), /ZONE +NODES[^]*zone-2 +\S+:6379/);
@@ -57,6 +58,32 @@ async function play(): Promise<void> {
   await step('rotated password', rotate);
   if (kind === 'cluster') return await changeCluster();
   return await step('killed primary with a lost volume', async () => await set.replace(await findRole('master'), 'killed', true));
+}
+
+/** Makes a group of one server, with users and other directives in the same upgrade, and changes its size. */
+async function grow(): Promise<void> {
+  set.write('app', { password: 'of-app' });
+  set.write('shop-tessera-metrics', { password: 'of-metrics' });
+  settings.push('users.app.rules=~app:* +@all', 'users.app.existingSecret=app', 'serviceMonitor.enabled=true');
+  for (const [count, policy] of [[3, 'volatile-lru'], [5, 'volatile-ttl'], [3, 'volatile-lru']]) {
+    await step(`${count} members`, async () => {
+      await set.apply(...settings, `group.members=${count}`, `config.maxmemory-policy=${policy}`);
+      const status = await set.pods[0]!.exec('sh', '/etc/tessera/cli.sh', 'group', 'status', 'localhost:6379');
+      assert.match(status, new RegExp(`${count} of ${count} copies in sync`));
+      assert.equal(await ask(0, 'CONFIG', 'GET', 'maxmemory-policy'), `maxmemory-policy,${policy}`);
+      for (const ordinal of set.pods.keys()) await checkUsers(ordinal);
+    });
+  }
+  await step('deleted pod with a lost volume', () => set.replace(1, 'deleted', true));
+}
+
+async function checkUsers(ordinal: number): Promise<void> {
+  const get = async (login: string, path: string): Promise<string> =>
+    await (await fetch(`http://${set.pods[ordinal]!.plan.ip}:8080/${path}`, { headers: { Authorization: `Bearer ${login}` } })).text();
+  assert.match(await ask(ordinal, 'ROLE'), /^master/);
+  assert.match(await get('app:of-app', 'set/app:1/value'), /"OK"/);
+  assert.match(await get('tessera-metrics:of-metrics', 'metrics'), /tessera_group_has_primary 1/);
+  for (const path of ['get/app:1', 'slowlog/get', 'config/get/requirepass']) assert.match(await get('tessera-metrics:of-metrics', path), /NOPERM/);
 }
 
 /** Goes through the three steps of docs/deployment.md. */
@@ -138,7 +165,7 @@ async function primariesBesideReplicas(): Promise<string[]> {
 }
 
 async function findRole(role: 'master' | 'slave'): Promise<number> {
-  return (await Promise.all(set.pods.map((_, ordinal) => ask(ordinal, 'INFO', 'replication')))).findIndex((info) => info.includes(`role:${role}`));
+  return (await Promise.all(set.pods.map((_, ordinal) => ask(ordinal, 'INFO', 'replication', 'group')))).findIndex((info) => info.includes(`role:${role}`));
 }
 
 function addressOf(ordinal: number): string {

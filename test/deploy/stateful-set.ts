@@ -40,13 +40,16 @@ export class StatefulSet {
     }
   }
 
-  /** Installs or upgrades. Pods that are there are replaced from the last to the first, each when all are available. */
+  /** Installs or upgrades. Pods that are there are replaced from the last to the first, each when all are available. Surplus pods stop meanwhile. */
   async apply(...settings: readonly string[]): Promise<void> {
     const objects = render(...settings);
     for (const { metadata, data } of objects.filter(({ kind }) => kind === 'ConfigMap')) this.write(metadata.name, data);
     this.#spec = objects.find(({ kind }) => kind === 'StatefulSet').spec;
-    if (this.pods.length === 0) await this.scale(this.#spec.replicas);
-    else for (const ordinal of [...this.pods.keys()].toReversed()) await this.replace(ordinal, 'deleted');
+    const outdated = [...this.pods.keys()].slice(0, this.#spec.replicas).toReversed();
+    const surplus = this.pods.splice(this.#spec.replicas).map((pod) => pod.delete(true));
+    await this.scale(this.#spec.replicas);
+    for (const ordinal of outdated) await this.replace(ordinal, 'deleted');
+    await Promise.all(surplus);
   }
 
   async scale(count: number): Promise<void> {

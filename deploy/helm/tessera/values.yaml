@@ -1,5 +1,5 @@
 # single: one pod. group: a primary and replicas that fail over, and are one plain server to clients. cluster: slots over several primaries.
-# It cannot change after the install.
+# After the install it can change only from single to group.
 mode: group
 
 image:
@@ -12,6 +12,8 @@ image:
 group:
   # 3 or 5, with the witness if there is one.
   members: 3
+  # Whether every pod tells clients that it is the primary, as valkey-glide and StackExchange.Redis need behind the Service.
+  presentAsPrimary: true
 
 cluster:
   primaries: 3
@@ -24,11 +26,15 @@ cluster:
 witness: false
 
 auth:
-  # A Secret with the password. Without one the chart generates a password at the install, and keeps it at upgrades.
+  # A Secret with the password. Without one the chart generates a password at the install, which upgrades and rollbacks leave alone.
   existingSecret: ''
   passwordKey: password
-  # While the Secret has this key, its password is accepted too.
+  # While this Secret or that of a user has this key, its password is accepted too.
   secondPasswordKey: second-password
+
+# Users beside `default`, each with ACL rules and a Secret that has the password:
+#   app: { rules: '~app:* &* +@all -@admin', existingSecret: app, passwordKey: password }
+users: {}
 
 tls:
   # A Secret with tls.crt, tls.key and ca.crt, which turns TLS on. Pods show the certificate to each other as clients too.
@@ -52,6 +58,7 @@ maxmemoryPercent: 75
 persistence:
   # Without it the files last as long as their pod. A cluster needs it.
   enabled: true
+  # An upgrade that raises it is refused with the commands that grow the volumes.
   size: 8Gi
   storageClass: ''
 
@@ -99,6 +106,22 @@ serviceMonitor:
   enabled: false
   interval: 15s
   labels: {}
+  # A Secret with `username: tessera-metrics` and `password`, for a user that can only read metrics. Without one the chart generates it.
+  existingSecret: ''
+
+# A PrometheusRule with the alerts for this release. It needs the ServiceMonitor.
+alerts:
+  enabled: false
+  labels: {}
+
+# A ConfigMap with the dashboard, for Grafana's sidecar. Without other labels it has `grafana_dashboard: '1'`.
+dashboard:
+  enabled: false
+  labels: {}
+
+# A Job with a Role of its own, which checks rollbacks. Under Argo CD it checks every change, and generates the passwords.
+preflight:
+  enabled: true
 
 # How long a pod that is to stop may wait for others to catch up, and save its data.
 terminationGracePeriodSeconds: 3600

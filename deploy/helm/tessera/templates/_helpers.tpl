@@ -40,6 +40,37 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 kubectl exec -n {{ .Release.Namespace }} {{ include "tessera.name" . }}-0 -- sh /etc/tessera/cli.sh
 {{- end }}
 
+{{/* Not empty if `lookup` reaches an API server, from which even an empty list has some fields. */}}
+{{- define "tessera.canLookUp" -}}
+{{ if lookup "v1" "ServiceAccount" .Release.Namespace "" }}true{{ end }}
+{{- end }}
+
+{{/* What all pods of the chart have in common, and what all containers have. */}}
+{{- define "tessera.pod" -}}
+securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ . | quote }}
+  {{- end }}
+{{- end }}
+{{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $.Values $field }}
+{{ $field }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "tessera.container" -}}
+{{- $tag := ternary (toJson .Values.image.tag) .Values.image.tag (kindIs "float64" .Values.image.tag) -}}
+image: {{ printf "%s:%v" .Values.image.repository ($tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
 {{/* A size of cluster.conf in MiB. */}}
 {{- define "tessera.mebibytes" -}}
 {{- $size := ternary . (toJson .) (kindIs "string" .) | lower }}
@@ -47,11 +78,15 @@ kubectl exec -n {{ .Release.Namespace }} {{ include "tessera.name" . }}-0 -- sh 
 {{- divf (mulf (regexFind "[0-9]+" $size) (get $units (regexFind "[a-z]+" $size) | default 1)) 1048576 | floor | int }}
 {{- end }}
 
+{{/* A quantity of Kubernetes in MiB. The API server may give it back in another unit. */}}
+{{- define "tessera.quantity" -}}
+{{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- divf (mulf (regexFind "^[0-9.]+" .) (get $units (regexFind "[A-Za-z]+$" .))) 1048576 | floor | int }}
+{{- end }}
+
 {{/* The memory limit in MiB. */}}
 {{- define "tessera.limit" -}}
-{{- $limit := .Values.resources.limits.memory }}
-{{- $units := dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
-{{- divf (mulf (regexFind "^[0-9.]+" $limit) (get $units (regexFind "[A-Za-z]+$" $limit))) 1048576 | floor | int }}
+{{ include "tessera.quantity" .Values.resources.limits.memory }}
 {{- end }}
 
 {{/* maxmemory in MiB. The process takes 256 with one shard, 50 for each further thread, and the archive's buffer. */}}
@@ -66,7 +101,7 @@ kubectl exec -n {{ .Release.Namespace }} {{ include "tessera.name" . }}-0 -- sh 
 {{- div (mul (sub $limitMiB $ownMiB) .Values.maxmemoryPercent) 100 }}
 {{- end }}
 
-{{/* The directives that may differ between upgrades, as a JSON list of names and values. YAML reads yes and no as booleans, and large integers as floats. */}}
+{{/* maxmemory and the directives of `config`, as a JSON list of names and values. YAML reads yes and no as booleans, and large integers as floats. */}}
 {{- define "tessera.settings" -}}
 {{- $settings := list }}
 {{- $config := dict "maxmemory" (printf "%smb" (include "tessera.maxmemory" .)) }}

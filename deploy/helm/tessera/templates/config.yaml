@@ -1,13 +1,20 @@
-{{- $name := include "tessera.name" . }}
-{{- $domain := include "tessera.domain" . }}
-{{- $values := .Values -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}
+  name: {{ include "tessera.configName" . }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "tessera.labels" . | nindent 4 }}
-data:
+data: {{- include "tessera.files" . }}
+
+{{- /* The name follows the content, so a pod only ever sees the files that were made for its limits, image and volumes. */}}
+{{- define "tessera.configName" -}}
+{{ include "tessera.name" . }}-{{ include "tessera.files" . | sha256sum | trunc 10 }}
+{{- end }}
+
+{{- define "tessera.files" }}
+{{- $name := include "tessera.name" . }}
+{{- $domain := include "tessera.domain" . }}
+{{- $values := .Values }}
   tessera.conf: |
     dir /data
     appendonly yes
@@ -33,6 +40,7 @@ data:
     {{- range until (int $values.group.members) }}
     group {{ $name }}-{{ . }}.{{ $domain }}:6379
     {{- end }}
+    group-present-as-primary {{ ternary "yes" "no" (dig "presentAsPrimary" true $values.group) }}
     {{- else if eq $values.mode "cluster" }}
     cluster-enabled yes
     cluster-seeds {{ $domain }}:6379
@@ -59,6 +67,11 @@ data:
     {{- end }}
     {{- end }}
     {{- end }}
+    {{- range $user, $_ := include "tessera.users" . | fromJson }}
+    {{- $files := printf "/secrets/users/%s" $user }}
+    user {{ $user }} on {{ regexReplaceAll `\s*\n\s*` (trim .rules) " " }}
+    user-password-file {{ $user }} {{ $files }}/{{ .passwordKey | default "password" }} {{ $files }}/{{ $values.auth.secondPasswordKey }}
+    {{- end }}
     {{- range include "tessera.settings" . | fromJsonArray }}
     {{ first . }} {{ last . | default "\"\"" }}
     {{- end }}
@@ -66,8 +79,13 @@ data:
     set -- /etc/tessera/tessera.conf
     {{- if eq $values.mode "group" }}
     set -- "$@" --replica-announce-ip "$POD_NAME.{{ $domain }}" --availability-zone "$ZONE"
-    # A rollout ends with pod 0, so by then all pods have the limits that the settings are made for.
-    [ "$POD_NAME" != {{ $name }}-0 ] || node /etc/tessera/hooks.mjs share-settings &
+    # Pods 3 and 4 are members only while they run, so the group's size follows the StatefulSet's.
+    [ "${POD_NAME##*-}" -lt 3 ] || set -- "$@" --group-transient yes
+    # Pod 0 may still be a single server. The rollout reaches it only when the others are ready, so it has to found the group as it runs.
+    first="timeout 30 sh /etc/tessera/cli.sh redis-cli -h {{ $name }}-0.{{ $domain }}"
+    [ "$POD_NAME" != {{ $name }}-1 ] || while sleep 2 && [ ! -e /data/group-6379.json ]; do
+      [ "$($first PING 2>&1)" != PONG ] || $first CONFIG SET group "$(sed -n 's/^group //p' /etc/tessera/tessera.conf | tr '\n' ' ')"
+    done &
     {{- else if eq $values.mode "cluster" }}
     # Where Kubernetes does not tell pods their zones, a primary and its replicas are at least kept on different hosts.
     set -- "$@" --cluster-announce-hostname "$POD_NAME.{{ $domain }}" --availability-zone "${ZONE:-$NODE_NAME}"
@@ -84,6 +102,7 @@ data:
     if [ "$1" = redis-cli ]; then shift; exec redis-cli $tls "$@"; fi
     exec tessera "$@" $tls${tls:+ --sni $POD_NAME.{{ $domain }}}
   hooks.json: |
-    {{ dict "scheme" (include "tessera.httpScheme" .) "port" 8080 "sharedFile" "/data/chart-settings.json" "passwordFile" (printf "/secrets/auth/%s" $values.auth.passwordKey) "settings" (include "tessera.settings" . | fromJsonArray) | toJson }}
+    {{ dict "scheme" (include "tessera.httpScheme" .) "port" 8080 | toJson }}
   hooks.mjs: |
     {{- .Files.Get "files/hooks.mjs" | nindent 4 }}
+{{- end }}

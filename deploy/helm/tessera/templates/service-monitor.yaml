@@ -14,8 +14,14 @@ spec:
     - port: http
       interval: {{ .Values.serviceMonitor.interval }}
       scheme: {{ include "tessera.httpScheme" . }}
+      {{- with include "tessera.metricsSecret" . }}
+      basicAuth:
+        username: { name: {{ quote . }}, key: username }
+        password: { name: {{ quote . }}, key: password }
+      {{- else }}
       authorization:
         credentials: { name: {{ include "tessera.secret" . | quote }}, key: {{ .Values.auth.passwordKey | quote }} }
+      {{- end }}
       {{- if eq (include "tessera.httpScheme" .) "https" }}
       tlsConfig:
         serverName: {{ include "tessera.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}

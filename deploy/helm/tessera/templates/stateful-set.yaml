@@ -1,4 +1,6 @@
 {{- include "tessera.checks" . }}
+{{- include "tessera.checkChanges" . }}
+{{- $users := include "tessera.users" . | fromJson }}
 {{- $name := include "tessera.name" . }}
 {{- $values := .Values }}
 {{- $scheme := include "tessera.httpScheme" . | upper -}}
@@ -9,10 +11,9 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "tessera.labels" . | nindent 4 }}
   annotations:
-    tessera/mode: {{ $values.mode }}
-    tessera/pods: {{ include "tessera.podCount" . | quote }}
-    tessera/witness: {{ $values.witness | quote }}
-    tessera/tls: {{ ne $values.tls.existingSecret "" | quote }}
+    {{- range $fact, $value := include "tessera.shape" . | fromYaml }}
+    tessera/{{ $fact }}: {{ quote $value }}
+    {{- end }}
 spec:
   replicas: {{ include "tessera.podCount" . }}
   serviceName: {{ $name }}-pods
@@ -25,25 +26,14 @@ spec:
     metadata:
       labels: {{- include "tessera.labels" . | nindent 8 }}
         {{- with $values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
-      annotations:
-        tessera/config: {{ include (print .Template.BasePath "/config.yaml") . | sha256sum | quote }}
-        {{- with $values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- with $values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       serviceAccountName: {{ $name }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ $values.terminationGracePeriodSeconds | int }}
-      securityContext: {{- toYaml $values.podSecurityContext | nindent 8 }}
-      {{- with $values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      {{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
-      {{- with get $values $field }}
-      {{ $field }}: {{ toJson . }}
-      {{- end }}
-      {{- end }}
+      {{- include "tessera.pod" . | nindent 6 }}
       {{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "tessera.selector" . | fromYaml)) }}
       {{- $kind := printf "%sDuringSchedulingIgnoredDuringExecution" $values.spread.hosts }}
       {{- $term := ternary $apart (dict "weight" 100 "podAffinityTerm" $apart) (eq $values.spread.hosts "required") }}
@@ -57,9 +47,7 @@ spec:
             matchLabels: {{- include "tessera.selector" . | nindent 14 }}
       containers:
         - name: tessera
-          {{- $tag := ternary (toJson $values.image.tag) $values.image.tag (kindIs "float64" $values.image.tag) }}
-          image: {{ printf "%s:%v" $values.image.repository ($tag | default .Chart.AppVersion) | quote }}
-          imagePullPolicy: {{ $values.image.pullPolicy }}
+          {{- include "tessera.container" . | nindent 10 }}
           command: [sh, /etc/tessera/start.sh]
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
@@ -96,12 +84,8 @@ spec:
           lifecycle:
             preStop:
               exec:
-                command: [node, /etc/tessera/hooks.mjs, before-stop]
+                command: [node, /etc/tessera/hooks.mjs]
           resources: {{- toYaml $values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
@@ -113,14 +97,20 @@ spec:
             {{- if $values.archive.keySecret }}
             - { name: archive, mountPath: /secrets/archive, readOnly: true }
             {{- end }}
+            {{- range $user, $_ := $users }}
+            - { name: user-{{ sha256sum $user | trunc 8 }}, mountPath: /secrets/users/{{ $user }}, readOnly: true }
+            {{- end }}
             {{- with $values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - { name: tmp, emptyDir: {} }
-        - { name: config, configMap: { name: {{ $name }} } }
+        - { name: config, configMap: { name: {{ include "tessera.configName" . }} } }
         {{- range $volume, $secret := dict "auth" (include "tessera.secret" .) "tls" $values.tls.existingSecret "archive" $values.archive.keySecret }}
         {{- if $secret }}
         - { name: {{ $volume }}, secret: { secretName: {{ $secret | quote }}, defaultMode: 288 } }
         {{- end }}
+        {{- end }}
+        {{- range $user, $_ := $users }}
+        - { name: user-{{ sha256sum $user | trunc 8 }}, secret: { secretName: {{ .existingSecret | quote }}, defaultMode: 288 } }
         {{- end }}
         {{- if not $values.persistence.enabled }}
         - { name: data, emptyDir: {} }

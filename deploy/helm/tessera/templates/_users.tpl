@@ -1,0 +1,33 @@
+{{/* The Secret of the user for Prometheus; empty if there is no such user. An aclfile leaves no room for one. */}}
+{{- define "tessera.metricsSecret" -}}
+{{- if and .Values.serviceMonitor.enabled (not .Values.config.aclfile) }}
+{{- .Values.serviceMonitor.existingSecret | default (printf "%s-metrics" (include "tessera.name" .)) }}
+{{- end }}
+{{- end }}
+
+{{/* The users by their names, as JSON. The one for Prometheus lacks SLOWLOG GET, which shows keys and values. */}}
+{{- define "tessera.users" -}}
+{{- $users := dict }}
+{{- range $name, $user := .Values.users }}{{ if $user }}{{ $_ := set $users $name $user }}{{ end }}{{ end }}
+{{- with include "tessera.metricsSecret" . }}
+{{- $rules := "+info +slowlog|len +latency|latest +latency|histogram +cluster|info +cluster|slot-stats" }}
+{{- $_ := set $users "tessera-metrics" (dict "existingSecret" . "rules" $rules) }}
+{{- end }}
+{{- toJson $users }}
+{{- end }}
+
+{{/* The Secrets whose passwords the chart generates, as a YAML list. `key` is the entry of the password. */}}
+{{- define "tessera.generatedSecrets" -}}
+{{- $kept := dict "helm.sh/resource-policy" "keep" }}
+{{- $_ := set $kept "argocd.argoproj.io/sync-options" "Prune=false" }}
+{{- $_ := set $kept "argocd.argoproj.io/compare-options" "IgnoreExtraneous" }}
+{{- if not .Values.auth.existingSecret }}
+- metadata: { name: {{ include "tessera.secret" . }}, annotations: {{ toJson $kept }} }
+  key: {{ .Values.auth.passwordKey | quote }}
+{{- end }}
+{{- if and (include "tessera.metricsSecret" .) (not .Values.serviceMonitor.existingSecret) }}
+- metadata: { name: {{ include "tessera.metricsSecret" . }}, annotations: {{ toJson $kept }} }
+  key: password
+  entries: { username: tessera-metrics }
+{{- end }}
+{{- end }}
