@@ -1,10 +1,10 @@
 /** The users of a node, their roles and their rights. It checks logins and commands, and keeps what was refused. */
-import { readFileSync } from 'node:fs';
 import { aclCategories } from '../commands/server/acl-categories.ts';
 import { type Access, memberUser } from '../commands/acl/access.ts';
 import type { Client } from '../commands/call/client.ts';
 import { fullNames, rows } from '../commands/table/table.ts';
 import { replaceFile } from '../config/replace-file.ts';
+import { readSourceFileAnew } from '../config/source-file.ts';
 import { systemReason } from '../config/system-reason.ts';
 import * as errors from '../protocol/acl-errors.ts';
 import { Request } from '../protocol/request.ts';
@@ -235,7 +235,7 @@ export class AccessControl implements Access {
 
   readFile(): Uint8Array | string {
     try {
-      return readFileSync(this.#parts.filePath);
+      return readSourceFileAnew(this.#parts.filePath);
     } catch (error) {
       return `Error loading ACLs, opening file '${this.#parts.filePath}': ${systemReason(error)}`;
     }

@@ -3,7 +3,7 @@
  * `include` with wildcards; later lines replace earlier ones. An unknown directive or a bad value throws ConfigFileError with the
  * source, the line, the directive and the reason. A directive that has no effect here leaves a note.
  */
-import { globSync, readFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { textLines } from '../base/text-file.ts';
 import { CommandRenames } from './command-renames.ts';
@@ -13,6 +13,7 @@ import { checkModule, readForeign } from './foreign-directives.ts';
 import { OptionError } from './option.ts';
 import { findOption } from './options.ts';
 import type { ConfigValues, OptionName } from './options.ts';
+import { readSourceFile } from './source-file.ts';
 import { systemReason } from './system-reason.ts';
 import { addUserLine } from './user-lines.ts';
 import type { UserLine } from './user-lines.ts';
@@ -48,7 +49,7 @@ export function readConfigFile(path: string, state: ReadState, depth = 0): void 
   if (depth > 0) state.included.add(absolutePath);
   let content: Buffer;
   try {
-    content = readFileSync(absolutePath);
+    content = readSourceFile(absolutePath);
   } catch (error) {
     throw new ConfigFileError(`Fatal error, can't open config file '${absolutePath}': ${systemReason(error)}`, { cause: error });
   }

@@ -1,10 +1,10 @@
 /** Finds the items that a configuration names, in any of its sources. */
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { readRole, readUser, readUsers, UserLineError } from '../../acl/user-lines.ts';
 import { byteText } from '../../base/text-file.ts';
 import type { Config } from '../../config/config.ts';
 import { groupWideNames } from '../../config/options.ts';
+import { readSourceFile } from '../../config/source-file.ts';
 import { defaultPasswords, type Items, itemsOfUsers } from './items.ts';
 
 /** `config` has to be as it was read. Throws if its users cannot be read. */
@@ -20,7 +20,7 @@ function userLinesIn({ values, userLines }: Config): string[] {
   const hasAllChannels = values['acl-pubsub-default'] === 'allchannels';
   if (values.aclfile !== '') {
     const path = resolve(values.dir, values.aclfile);
-    const { users, roles, errors } = readUsers(path, readFileSync(path), hasAllChannels);
+    const { users, roles, errors } = readUsers(path, readSourceFile(path), hasAllChannels);
     if (errors.length > 0) throw new UserLineError(errors.join('. '));
     return [...roles.values(), ...users.values()].map(({ line }) => line);
   }

@@ -1,4 +1,5 @@
 /** What has changed in a member's files takes effect in its group, and nothing else. */
+import { execFileSync, spawn } from 'node:child_process';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -77,6 +78,15 @@ test('an edit waits for apply, which changes nothing if a file is wrong', async 
   await files.apply(anybody, false);
   await group.passSeconds(6);
   expect([group.accepts('app', 'one', 'two'), await group.diff()]).toEqual([['two'], ['restart loglevel']]);
+});
+
+test('a pipe is read only once', () => {
+  const pipe = join(makeTempDir(), 'pipe');
+  execFileSync('mkfifo', [pipe]);
+  spawn('sh', ['-c', 'echo timeout 7 > "$0"', pipe], { stdio: 'ignore' });
+  const { config } = serverWith(`include ${pipe}`);
+  rmSync(pipe);
+  expect(config.readAgain().values.timeout).toBe(7);
 });
 
 test.each(['requirepass pw', 'user default off nopass'])('only apply opens a group that %j has closed', async (line) => {
