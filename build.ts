@@ -321,7 +321,6 @@ function takeBuiltins(code: string): string {
  * an imported or exported name at each use. No module may assign to what it exports. Lines stay where they are, for the source maps.
  */
 function bindAsConstants(code: string): string {
-  const pairsOf = (list: string): string[][] => list.split(', ').map((item) => (item.includes(' as ') ? item.split(' as ') : [item, item]));
   return code.replaceAll(/^import \{ (.*) \} (from ".*";)$/gm, (_, list: string, from: string) => {
     const pairs = pairsOf(list);
     return `import { ${pairs.map(([outer, name]) => `${outer} as ${name}$in`)} } ${from} const ${pairs.map(([, name]) => `${name} = ${name}$in`)};`;
@@ -329,6 +328,11 @@ function bindAsConstants(code: string): string {
     const pairs = pairsOf(list);
     return `const ${pairs.map(([name, outer]) => `${outer}$out = ${name}`)}; export { ${pairs.map(([, outer]) => `${outer}$out as ${outer}`)} };`;
   });
+}
+
+/** Returns the two names of each item in a list such as `a as b, c`. */
+function pairsOf(list: string): string[][] {
+  return list.split(', ').map((item) => (item.includes(' as ') ? item.split(' as ') : [item, item]));
 }
 
 /** A source of ASCII alone is read without decoding, and takes half the memory. What is beyond stands in strings only. */
