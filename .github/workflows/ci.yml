@@ -23,6 +23,35 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: .ci/run
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      # The system's openssl is LibreSSL, and its listen queue of 128 is too short for the tests with many clients.
+      - run: brew install openssl@3 && echo "$(brew --prefix openssl@3)/bin" >> "$GITHUB_PATH"
+      - run: sudo sysctl -w kern.ipc.somaxconn=4096
+      - run: npm ci --no-audit --no-fund
+      - run: npm test
+  release:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - uses: azure/setup-helm@v4
+      - run: npm install --global npm@12
+      - run: npm ci --no-audit --no-fund
+      - run: npm run test:long -- test/packaging/git-install.test.ts
+      - run: |
+          tag=v$(node --print 'require("./package.json").version')
+          .ci/build-release "$tag" "$GITHUB_REPOSITORY" release
+          node_modules/.bin/node test/packaging/rehearse-release.ts "$tag" release
   cores:
     # These runners have four cores in a public repository.
     runs-on: ubuntu-latest

@@ -57,7 +57,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools
       - run: npm ci --no-audit --no-fund
-      - run: SEED=$((GITHUB_RUN_NUMBER * 100000)) && npm run ${{ matrix.run }}
+      - run: export SEED=$((GITHUB_RUN_NUMBER * 100000)) && npm run ${{ matrix.run }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -1,6 +1,7 @@
 name: Release
 
-# A tag such as v1.2.3 publishes both npm packages, the image and the chart. docs/development.md says what has to be set up first.
+# A tag such as v1.2.3 or v1.2.3-rc.1 publishes both npm packages, the image and the chart. Only the last job can write anywhere, and it builds
+# nothing. docs/development.md says what has to be set up first.
 on:
   push:
     tags: ['v*']
@@ -15,39 +16,10 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - name: The tag is the version of the package
-        run: test "$GITHUB_REF_NAME" = "v$(node --print 'require("./package.json").version')"
       - run: .ci/run
-  image:
-    needs: test
-    strategy:
-      matrix:
-        include:
-          - { arch: amd64, runner: ubuntu-latest }
-          - { arch: arm64, runner: ubuntu-24.04-arm }
-    runs-on: ${{ matrix.runner }}
-    timeout-minutes: 20
-    permissions:
-      contents: read
-      packages: write
-    env:
-      ARCH: ${{ matrix.arch }}
-      TOKEN: ${{ github.token }}
-    steps:
-      - uses: actions/checkout@v4
-      - run: |
-          image="ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}-$ARCH"
-          docker build --build-arg "TESSERA_COMMIT=$GITHUB_SHA" --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --tag "$image" .
-          docker run --rm --read-only --user 999 "$image" --version | grep -F "sha=${GITHUB_SHA::8}"
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-          docker push "$image"
-  publish:
-    needs: image
+  packages:
     runs-on: ubuntu-latest
     timeout-minutes: 20
-    permissions:
-      contents: write
-      packages: write
     env:
       TESSERA_COMMIT: ${{ github.sha }}
     steps:
@@ -55,29 +27,75 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
-          registry-url: https://registry.npmjs.org
       - uses: azure/setup-helm@v4
-      - name: Make the packages and the chart
+      - run: npm install --global npm@12
+      - run: npm ci --no-audit --no-fund
+      - run: .ci/build-release "$GITHUB_REF_NAME" "$GITHUB_REPOSITORY" release
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: release
+          if-no-files-found: error
+      - run: node_modules/.bin/node test/packaging/rehearse-release.ts "$GITHUB_REF_NAME" release
+  image:
+    strategy:
+      matrix:
+        include:
+          - { arch: amd64, runner: ubuntu-latest }
+          - { arch: arm64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 20
+    env:
+      ARCH: ${{ matrix.arch }}
+    steps:
+      - uses: actions/checkout@v4
+      - run: |
+          image="ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}-$ARCH"
+          docker build --build-arg "TESSERA_COMMIT=$GITHUB_SHA" --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --tag "$image" .
+          docker run --rm --read-only --user 999 "$image" --version | grep -F "v=${GITHUB_REF_NAME#v} sha=${GITHUB_SHA::8}"
+          docker save --output image.tar "$image"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: image-${{ matrix.arch }}
+          path: image.tar
+          if-no-files-found: error
+  publish:
+    needs: [test, packages, image]
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    permissions:
+      contents: write
+      packages: write
+      # npm exchanges this job's identity for the right to publish.
+      id-token: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - uses: azure/setup-helm@v4
+      - uses: actions/download-artifact@v4
+      - name: Load the images and log in
         run: |
-          mkdir release
-          npm ci --no-audit --no-fund
-          npm pack --pack-destination release
-          npm run build:testing
-          npm pack ./dist-testing --pack-destination release
-          sed -i "s|^  repository: tessera$|  repository: ghcr.io/${GITHUB_REPOSITORY,,}|" deploy/helm/tessera/values.yaml
-          helm lint --strict deploy/helm/tessera
-          helm package deploy/helm/tessera --destination release
-      - name: Publish them
-        env:
-          GH_TOKEN: ${{ github.token }}
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+          npm install --global npm@12
+          for arch in amd64 arm64; do docker load --input "image-$arch/image.tar"; done
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+      # This comes first, since only npm depends on settings outside the repository.
+      - run: .ci/publish-packages "$GITHUB_REF_NAME" release https://registry.npmjs.org
+      - name: Push the image and the chart
         run: |
           version=${GITHUB_REF_NAME#v}
           image="ghcr.io/${GITHUB_REPOSITORY,,}:$version"
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+          for arch in amd64 arm64; do docker push "$image-$arch"; done
           docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
-          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
           helm push "release/tessera-$version.tgz" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
-          npm publish "./release/tessera-server-$version.tgz"
-          npm publish "./release/tessera-testing-$version.tgz"
-          gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'CHANGELOG.md says what has changed.' release/*
+      - name: Create the release on GitHub
+        env:
+          IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
+        run: |
+          gh release view "$GITHUB_REF_NAME" > /dev/null 2>&1 ||
+            gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$IS_PRERELEASE" --notes 'CHANGELOG.md says what has changed.'
+          gh release upload "$GITHUB_REF_NAME" --clobber release/*

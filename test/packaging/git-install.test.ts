@@ -31,7 +31,7 @@ test.runIf(hasGit)('installs what the tools of development have built', () => {
     write('tool/index.js', `module.exports = '${release}';`);
     run('git', 'add', '.');
     run('git', '-c', 'user.name=test', '-c', 'user.email=test@localhost', '-c', 'commit.gpgsign=false', 'commit', '--message', release);
-    run('npm', 'install', '--global', '--prefix', prefix, '--no-audit', '--no-fund', `git+file://${source}`);
+    run('npm', 'install', '--global', '--allow-git=root', '--prefix', prefix, '--no-audit', '--no-fund', `git+file://${source}`);
     expect(run(join(prefix, 'bin/example'))).toBe(`${release}\n`);
   }
 });

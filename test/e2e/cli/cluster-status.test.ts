@@ -44,7 +44,7 @@ describe('one node of Tessera', () => {
     const views = [await look({ host, port }), await look({ host, port: tlsPort! }, { tls: tls() }), await look({ socketPath: unixSocket! })];
     for (const { nodes, problems, isWell, slotsWithoutNode } of views) {
       expect({ isWell, problems, slotsWithoutNode }).toEqual({ isWell: false, problems: ['no node has slots 100-199'], slotsWithoutNode: [{ start: 100, end: 199 }] });
-      expect(nodes).toMatchObject([{ role: 'primary', state: 'ok', slotCount: 16_284, figures: { keys: 1, server: expect.stringMatching(/^Tessera 0\.1\.0\+\w/), processId: expect.any(Number) as number } }]);
+      expect(nodes).toMatchObject([{ role: 'primary', state: 'ok', slotCount: 16_284, figures: { keys: 1, server: expect.stringMatching(/^Tessera \d\S+\+\w/), processId: expect.any(Number) as number } }]);
       expect(nodes[0]!.figures!.shards!.map(({ keys }) => keys).toSorted()).toEqual([0, 1]);
     }
   });
@@ -84,7 +84,7 @@ test.skipIf(!isLong || !hasRedis())('redis-server beside Tessera, a replica, and
       `primary 127.0.0.1:${first.port}`, `replica 127.0.0.1:${spare.port}`, `primary 127.0.0.1:${second.port}`, `primary 127.0.0.1:${cluster.members[2]!.port}`,
     ]);
     expect(view.nodes.map(({ figures }) => [figures?.server, figures?.shards !== undefined])).toEqual([
-      ['redis 7.0.15', false], ['redis 7.0.15', false], [expect.stringMatching(/^Tessera 0\.1\.0\+\w/), true], ['redis 7.0.15', false],
+      ['redis 7.0.15', false], ['redis 7.0.15', false], [expect.stringMatching(/^Tessera \d\S+\+\w/), true], ['redis 7.0.15', false],
     ]);
     const [from, to] = [first, second].map(({ port }) => `127.0.0.1:${port}`);
     expect(view.moves).toEqual([

@@ -1,6 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { tesseraVersion } from '../../../src/config/version.ts';
 import { directoryWith, load, loadText, messageOf } from './support.ts';
 
 describe('loading a configuration', () => {
@@ -81,7 +82,7 @@ describe('a start that is refused', () => {
     const directory = directoryWith({ 'a.conf': 'port 1\nmaxmemory 1x\n' });
     const path = join(directory, 'a.conf');
     expect(messageOf(() => load([path]))).toBe(`
-*** FATAL CONFIG FILE ERROR (Tessera 0.1.0) ***
+*** FATAL CONFIG FILE ERROR (Tessera ${tesseraVersion}) ***
 Reading the configuration file, at line 2 (${path})
 >>> 'maxmemory 1x'
 argument must be a memory value`);
