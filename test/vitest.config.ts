@@ -1,4 +1,4 @@
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, realpathSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { LongFilesFirst } from './support/long-files-first.ts';
@@ -9,6 +9,8 @@ const root = new URL('..', import.meta.url).pathname;
 process.env['NODE_COMPILE_CACHE'] ??= `${root}node_modules/.cache/tessera`;
 /** The tests' processes and their servers inherit this (src/base/assert.ts). */
 process.env['TESSERA_ASSERT_ALL'] ??= 'yes';
+/** The temporary directory of macOS is behind a symbolic link, and its name leaves little room for that of a unix socket. */
+if (process.platform === 'darwin') process.env['TMPDIR'] = realpathSync('/tmp');
 /** What unit tests name that start processes or threads, that listen to signals, or that play the tests of other files, which a process loads only once. */
 const leavesTraces = /\.test\.ts'|node:(child_process|worker_threads)|piscina|process\.(on|once|exit|kill)\(/;
 const withTraces = globSync('test/{unit,agreement}/**/*.test.ts', { cwd: root })
@@ -20,6 +22,8 @@ const withTraces = globSync('test/{unit,agreement}/**/*.test.ts', { cwd: root })
 const alone = ['test/{generator,lua,acl}/**/*.test.ts', 'test/unit/socket/**/*.test.ts', 'test/unit/effects/effect-writer.test.ts'];
 /** These are run by test/e2e/clients/own-network.test.ts, in a network where they disturb nobody. */
 const elsewhere = process.env['OWN_NETWORK'] === undefined ? ['test/own-network/**'] : [];
+/** Where nothing waits, each further worker would only load and compile the sources once more. */
+const busyWorkers = Math.min(6, availableParallelism());
 
 export default defineConfig({
   test: {
@@ -29,9 +33,8 @@ export default defineConfig({
     hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
     // Many tests wait for servers most of their time. With fewer workers two processors would not always be busy.
-    // Without servers nothing waits, and each further worker would only load and compile the sources once more.
-    maxWorkers: withoutServers ? Math.min(6, availableParallelism()) : 6,
-    sequence: { sequencer: LongFilesFirst },
+    maxWorkers: withoutServers ? busyWorkers : 6,
+    sequence: { sequencer: LongFilesFirst, groupOrder: 2 },
     // Node imports the files itself, as it does for the server. In Vite's copies each use of an import is a call, which slowed them by a quarter.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     globalSetup: 'test/support/build-program.ts',
@@ -40,7 +43,10 @@ export default defineConfig({
     coverage: { include: ['src/**/*.ts'], exclude: ['**/*.d.ts'], reporter: ['text-summary', 'html'], reportOnFailure: true },
     projects: [
       // A process for each file takes a second of processor time, which is more than most tests need.
-      { extends: true, test: { name: 'unit', include: ['test/{unit,agreement}/**/*.test.ts'], exclude: [...withTraces, ...alone], isolate: false } },
+      { extends: true, test: {
+        name: 'unit', include: ['test/{unit,agreement}/**/*.test.ts'], exclude: [...withTraces, ...alone], isolate: false,
+        maxWorkers: busyWorkers, sequence: { groupOrder: 1 },
+      } },
       { extends: true, test: { name: 'servers', include: ['test/!(unit|agreement)/**/*.test.ts', ...withTraces], exclude: [...alone, ...elsewhere], isolate: false } },
       { extends: true, test: { name: 'process', include: alone } },
     ],

@@ -1,7 +1,7 @@
 /**
  * Runs a program of one file for the server of a test, and keeps beside it what V8 has compiled. Node's own cache has only what is
  * compiled before a module runs, so each start would compile all functions that it calls once more. This one is made when a start is
- * over, and has them.
+ * over and again when that server ends, and has them.
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
@@ -22,11 +22,11 @@ const optionsAt = 12;
 /** Returns what the program `name` exports, which build.ts has put into `directory`. */
 export function runKeptProgram(directory: string, name: string): unknown {
   const program = `${directory}/${name}`;
-  const compiled = `${program}.${process.version}-${process.arch}`;
+  const options = new Script('').createCachedData().readUInt32LE(optionsAt);
+  const compiled = `${program}.${process.version}-${process.arch}-${options.toString(16)}`;
   const script = new Script(readFileSync(program, 'latin1'), {
     filename: program, cachedData: readIfThere(compiled), importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   });
-  const options = new Script('').createCachedData().readUInt32LE(optionsAt);
   const exported = (script.runInThisContext() as Program)(directory, pathToFileURL(program).href);
   if (script.cachedDataRejected !== false) keepSoon(script, options, compiled);
   return exported;
@@ -41,12 +41,11 @@ function readIfThere(path: string): Buffer | undefined {
 }
 
 function keepSoon(script: Script, options: number, compiled: string): void {
-  const timer = setTimeout(keep, firstCommandsMs).unref();
+  setTimeout(keep, firstCommandsMs).unref();
+  // On a busy machine the start is not over by then.
   process.once('exit', keep);
 
   function keep(): void {
-    clearTimeout(timer);
-    process.off('exit', keep);
     // Several threads of several servers may do this at the same time.
     const own = `${compiled}.${process.pid}-${threadId}`;
     try {

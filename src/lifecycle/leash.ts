@@ -15,6 +15,7 @@ import { existsSync, readSync, rmSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { advanceClocks, holdClocks } from '../base/clock.ts';
+import { isAlive } from '../base/is-alive.ts';
 
 const holdPollMs = 5;
 const ownerPollMs = 300;
@@ -37,7 +38,7 @@ export class Leash {
     } else {
       socket.on('error', () => {});
       process.on('exit', () => this.#removeFiles());
-      setInterval(() => { if (!isRunning(owner)) this.#endWithRun(); }, ownerPollMs).unref();
+      setInterval(() => { if (!isAlive(owner)) this.#endWithRun(); }, ownerPollMs).unref();
     }
     socket.unref();
   }
@@ -111,12 +112,4 @@ export class Leash {
 /** Removes a folder that other servers may be removing too. rmSync stops without an error at an entry that another process has just removed. */
 export function removeSharedFolder(path: string): void {
   while (existsSync(path)) rmSync(path, { recursive: true, force: true });
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
 }

@@ -6,7 +6,7 @@
  * those against redis-server itself.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { redisVersion } from '../support/redis-binary.ts';
 import { startSubject, subjectIsRedis } from '../support/start-server.ts';
@@ -41,7 +41,7 @@ export function describeConformance(shardCount: number): void {
       let server: Server;
       beforeAll(async () => {
         const config = { 'io-threads': shardCount === 1 ? '1' : '2', ...group[0]!.config };
-        server = await startSubject({ shards: shardCount, tls: true, config, asOperatorsDo: shardCount === 1 });
+        server = await startSubject({ shards: shardCount, tls: true, config, asOperatorsDo: isLong && shardCount === 1 });
       });
       afterAll(async () => {
         await server.stop();

@@ -14,6 +14,7 @@ interface Node {
   client?: RespClient;
 }
 
+const isLinux = process.platform === 'linux';
 const nodes: Node[] = [];
 
 async function start(node: Node): Promise<void> {
@@ -52,7 +53,7 @@ async function agree(all: readonly Node[]): Promise<void> {
 
 afterAll(() => Promise.all(nodes.map(({ server }) => server?.kill())));
 
-test('nodes form a cluster, take in a later one, find each other at new addresses, and serve plain clients through a failover', async () => {
+test.runIf(isLinux)('nodes form a cluster, take in another, meet at new addresses, and serve plain clients through a failover', async () => {
   for (const host of [2, 3, 4, 2, 3, 4, 2]) nodes.push({ host: `127.0.0.${host}`, port: await claimPort() });
   const [first, later, six] = [nodes[0]!, nodes[6]!, nodes.slice(0, 6)];
   await Promise.all(six.slice(1).map(start));

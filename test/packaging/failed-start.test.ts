@@ -104,7 +104,7 @@ describe('a start fails', () => {
     expect(await startTls(certFile, clientKeyFile)).toEqual({ status: 1, lines: [expect.stringContaining(`Failed to load private key: ${clientKeyFile}: `), summary] });
   });
 
-  it('with fewer open files than it needs itself', async () => {
+  it.runIf(process.platform === 'linux')('with fewer open files than it needs itself', async () => {
     expect(await start([], ['sh', '-c', 'ulimit -n 40 && exec "$@"', 'sh'])).toEqual({
       status: 1, lines: ["Your current 'ulimit -n' of 40 is not enough for the server to start. Please increase your open file limit to at least 10056. Exiting."],
     });

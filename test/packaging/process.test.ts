@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { isAlive } from '../../src/base/is-alive.ts';
 import { claimPort } from '../support/free-port.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
 import { RespClient } from '../support/resp-client.ts';
@@ -22,12 +23,10 @@ function messages(log: string): string[] {
   return log.split('\n').filter((line) => line.startsWith('{')).map((line) => (JSON.parse(line) as { msg: string }).msg);
 }
 
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
+function titleOf(pid: number): string {
+  if (process.platform === 'linux') return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')[0]!;
+  // What was left of the arguments may follow behind blanks.
+  return spawnSync('ps', ['-ww', '-o', 'command=', '-p', String(pid)], { encoding: 'utf8' }).stdout.trim().split('  ')[0]!;
 }
 
 describe('the process', () => {
@@ -37,8 +36,7 @@ describe('the process', () => {
     } });
     expect(server.log).toMatch(new RegExp(` PID: ${server.pid}\\b[^]*Server initialized`));
     expect(messages(server.log).filter((message) => message === 'Ready to accept connections')).toHaveLength(1);
-    const title = readFileSync(`/proc/${server.pid}/cmdline`, 'utf8').split('\0')[0];
-    expect(title).toBe(`tessera 127.0.0.1:${server.address.port} [cluster]`);
+    expect(titleOf(server.pid)).toBe(`tessera 127.0.0.1:${server.address.port} [cluster]`);
     // It warns once of each directive without effect.
     expect(messages(server.log).filter((message) => message.includes('lookahead'))).toEqual([
       expect.stringMatching(/^'lookahead' is accepted without effect: a shard takes whatever has arrived as one batch \(command line, line \d+\)$/),
@@ -110,7 +108,7 @@ describe('the process', () => {
     expect(pid).toBeGreaterThan(1);
     expect(readFileSync(logPath, 'utf8')).toContain(` PID: ${pid}"`);
     process.kill(pid, 'SIGTERM');
-    await until('the server has gone', () => !isRunning(pid));
+    await until('the server has gone', () => !isAlive(pid));
     expect(existsSync(pidPath)).toBe(false);
   });
 });

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { isAlive } from '../../src/cli/local/local-process.ts';
+import { isAlive } from '../../src/base/is-alive.ts';
 import { claimPort } from '../support/free-port.ts';
 import { listenForNotices } from '../support/notify-socket.ts';
 import { makeTempDir } from '../support/temp-dir.ts';

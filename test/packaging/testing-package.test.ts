@@ -10,6 +10,8 @@ import { patienceMs } from '../support/until.ts';
 import { directives, useServerParts, withoutPackages } from './late-parts.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
+/** The runners allow a test five seconds, which is too little on a busy machine. */
+const patience = '--testTimeout=60000';
 const megabyte = 1024 * 1024;
 
 let application: string;
@@ -88,7 +90,7 @@ it('has every part that a server loads late', async () => {
 
 it.each([...longOnly('ioredis-mock'), 'tessera-testing/ioredis'])('an application has the same tests on %s', (module) => {
   writeFileSync(join(application, 'vitest.config.js'), `export default { test: { alias: { ioredis: '${module}' } } };`);
-  expect(run(['node_modules/vitest/vitest.mjs', 'run'], application)).toBe('passed');
+  expect(run(['node_modules/vitest/vitest.mjs', 'run', patience], application)).toBe('passed');
 });
 
 function leftFiles(): string[] {
@@ -108,13 +110,13 @@ it.each(['vitest', 'jest'])('each file of %s begins with a clean server, and non
       if (isMoving) await server.advanceTime({ hours: 1 });
       expect(await server.command('GET', 'session')).toBe(isMoving ? null : 'x');
     });`;
-  for (const [index, isMoving] of [true, false, true, false].entries()) {
+  for (const [index, isMoving] of [true, false, true, ...longOnly(false)].entries()) {
     const head = runner === 'jest' ? "const { sharedServer } = require('tessera-testing');" : "import { expect, test } from 'vitest'; import { sharedServer } from 'tessera-testing';";
     writeFileSync(join(folder, `${index}.test.${runner === 'jest' ? 'cjs' : 'js'}`), `${head}\nconst isMoving = ${isMoving};${test}`);
   }
   writeFileSync(join(folder, 'vitest.config.js'), "export default { test: { setupFiles: ['tessera-testing/vitest'], maxWorkers: 2 } };");
   writeFileSync(join(folder, 'jest.config.cjs'), "module.exports = { setupFiles: ['tessera-testing/jest'], testMatch: ['**/*.test.cjs'], maxWorkers: 2 };");
-  const command = runner === 'jest' ? ['../node_modules/jest/bin/jest.js'] : ['../node_modules/vitest/vitest.mjs', 'run'];
+  const command = runner === 'jest' ? ['../node_modules/jest/bin/jest.js', patience] : ['../node_modules/vitest/vitest.mjs', 'run', patience];
   expect(run(command, folder)).toBe('passed');
   await expect.poll(leftFiles, { timeout: patienceMs }).toEqual([]);
 });

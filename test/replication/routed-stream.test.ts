@@ -86,6 +86,26 @@ it('counts the commands, and logs one that fails', async () => {
   await writer.call('DEL', 'list');
 }, timeoutMs);
 
+it.each([1, 2])('keeps no part of a transaction that is torn in the files of %d shards', async (shards) => {
+  const config = { appendonly: 'yes' };
+  const torn = await startTessera({ shards, config: { ...config, replicaof: ['127.0.0.1', String(primary.address.port)] } });
+  onTestFinished(() => torn.kill());
+  await writer.call('SET', 'before', shards);
+  expect(await writer.call('WAITAOF', 0, 2, 0)).toEqual([0, 2]);
+  await writer.call('EVAL', "for i = 1, 100 do redis.call('SET', 'torn' .. ARGV[1] .. ':' .. i, i) end", 0, shards);
+  expect(await writer.call('WAITAOF', 0, 2, 0)).toEqual([0, 2]);
+  await torn.kill();
+  const [log] = globSync(`${torn.dir}/appendonlydir/gen-*/shard-0/*.incr.aof`);
+  truncateSync(log!, statSync(log!).size - 200);
+
+  const again = await startTessera({ shards, config, dir: torn.dir });
+  onTestFinished(() => again.kill());
+  const client = await connect(again);
+  expect(await client.pipeline([['GET', 'before'], ['KEYS', `torn${shards}:*`]])).toEqual([`${shards}`, []]);
+  client.close();
+}, timeoutMs);
+
+// This comes last, since each later replica would have to copy its data.
 it('has the same data in memory and in its files after commands of all kinds and sizes', async () => {
   const random = new Random(60);
   const key = (): string => `key:${random.below(500)}`;
@@ -104,24 +124,5 @@ it('has the same data in memory and in its files after commands of all kinds and
   const digest = await writer.call('DEBUG', 'DIGEST');
   expect(await reader.call('DEBUG', 'DIGEST')).toBe(digest);
   expect(await reader.pipeline([['DEBUG', 'LOADAOF'], ['DEBUG', 'DIGEST']])).toEqual(['OK', digest]);
-  expect(String(await writer.call('INFO', 'stats'))).toContain('sync_full:1\r');
-}, timeoutMs);
-
-it.each([1, 2])('keeps no part of a transaction that is torn in the files of %d shards', async (shards) => {
-  const config = { appendonly: 'yes' };
-  const torn = await startTessera({ shards, config: { ...config, replicaof: ['127.0.0.1', String(primary.address.port)] } });
-  onTestFinished(() => torn.kill());
-  await writer.call('SET', 'before', shards);
-  expect(await writer.call('WAITAOF', 0, 2, 0)).toEqual([0, 2]);
-  await writer.call('EVAL', "for i = 1, 100 do redis.call('SET', 'torn' .. ARGV[1] .. ':' .. i, i) end", 0, shards);
-  expect(await writer.call('WAITAOF', 0, 2, 0)).toEqual([0, 2]);
-  await torn.kill();
-  const [log] = globSync(`${torn.dir}/appendonlydir/gen-*/shard-0/*.incr.aof`);
-  truncateSync(log!, statSync(log!).size - 200);
-
-  const again = await startTessera({ shards, config, dir: torn.dir });
-  onTestFinished(() => again.kill());
-  const client = await connect(again);
-  expect(await client.pipeline([['GET', 'before'], ['KEYS', `torn${shards}:*`]])).toEqual([`${shards}`, []]);
-  client.close();
+  expect(replica.log.match(/Finished with success/g), 'full syncs').toHaveLength(1);
 }, timeoutMs);

@@ -1,5 +1,6 @@
 /** Long pipelines through several doors, which put their batches in order for the stream. */
 import { expect, it, onTestFinished } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 import type { Word } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
@@ -10,7 +11,7 @@ function write(i: number, db: number, key: string): Word[] {
   return i % 50 === 3 ? ['PUBLISH', `__keyevent@${db}__:set`, key] : ['SET', key, 'x'.repeat(i % 97 === 0 ? 3000 : 20)];
 }
 
-it.each(['1', '2'])("a replica gets each client's writes and messages in the order sent, and in their databases, from %s doors", async (doors) => {
+it.each([...longOnly('1'), '2'])("a replica gets each client's writes and messages in the order sent, and in their databases, from %s doors", async (doors) => {
   const primary = await startTessera({ shards: 4, config: { 'io-threads': doors } });
   const replica = await startTessera({ shards: 1, config: { replicaof: ['127.0.0.1', String(primary.address.port)], 'notify-keyspace-events': 'E$' } });
   const [listener, ...writers] = await Promise.all([replica, primary, primary, primary, primary].map((server) => connect(server)));

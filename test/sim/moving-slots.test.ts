@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ImportTask } from '../../src/cluster/migration/import-task.ts';
 import { maxEpoch } from '../../src/cluster/state.ts';
+import { sized } from '../support/long-run.ts';
 import { MovingNode } from './moving-node.ts';
 import { playMoves } from './moving-slots.ts';
 import type { NodeClass } from './world.ts';
@@ -18,10 +19,12 @@ class TakesAsReplica extends MovingNode {
 }
 
 describe('slots that move while replicas take places, nodes crash and networks break', () => {
-  test(`have one owner with their keys afterwards, for ${seedCount} seeds`, () => {
+  const playedCount = sized(10, seedCount);
+
+  test(`have one owner with their keys afterwards, for ${playedCount} seeds`, () => {
     let movedCount = 0;
-    for (let seed = 1; seed <= seedCount; seed++) movedCount += played(seed, MovingNode);
-    expect(movedCount).toBeGreaterThan(seedCount);
+    for (let seed = 1; seed <= playedCount; seed++) movedCount += played(seed, MovingNode);
+    expect(movedCount).toBeGreaterThan(playedCount);
   }, 300_000);
 
   test('would be seen to have none if a node took them as a replica', () => {

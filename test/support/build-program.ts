@@ -1,7 +1,14 @@
 /** Bundles the program once before all tests, since the servers of tests run the bundle. One that is newer than the sources is left alone. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { withoutServers } from './redis-binary.ts';
 
+const root = new URL('../..', import.meta.url).pathname;
+
 export default function setup(): void {
-  if (!withoutServers) execFileSync(process.execPath, ['build.ts'], { cwd: new URL('../..', import.meta.url).pathname, stdio: 'inherit' });
+  if (withoutServers) return;
+  execFileSync(process.execPath, ['build.ts'], { cwd: root, stdio: 'inherit' });
+  const hasCodeCache = globSync('dist/src/shared/program-*.js.*', { cwd: root }).some((path) => !path.endsWith('.map'));
+  // If no server can start, the tests say why.
+  if (!hasCodeCache) spawnSync(process.execPath, ['test/support/warm-up.ts'], { cwd: root });
 }

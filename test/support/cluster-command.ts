@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isAlive } from '../../src/cli/local/local-process.ts';
+import { isAlive } from '../../src/base/is-alive.ts';
 import { atExit } from './at-exit.ts';
 import { makeTempDir } from './temp-dir.ts';
 

@@ -5,13 +5,17 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** The folders with files that take half a minute or more beside others. */
-const long = /\/test\/(conformance|crash|defects|docs|fleet|formats|forming|group|large|packaging|sim\/nodes|testing)\//;
+const long = /\/test\/(archive|conformance|crash|defects|docs|e2e\/memory|fleet|formats|forming|group|large|move|packaging|sim\/nodes|testing)\//;
+/** These take a few seconds at most, and keep the processors busy while the last others end. */
+const short = /\/test\/(unit|agreement)\//;
+
+const weightOf = ({ moduleId }: TestSpecification): number => Number(long.test(moduleId)) - Number(short.test(moduleId));
 
 export class LongFilesFirst extends BaseSequencer {
   /** The files of a project stay together, since they share processes. */
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     // oxlint-disable-next-line unicorn/no-array-sort
     const projects = Map.groupBy(await super.sort(files), ({ project }) => project);
-    return [...projects.values()].flatMap((own) => own.toSorted((a, b) => Number(long.test(b.moduleId)) - Number(long.test(a.moduleId))));
+    return [...projects.values()].flatMap((own) => own.toSorted((a, b) => weightOf(b) - weightOf(a)));
   }
 }

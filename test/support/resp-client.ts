@@ -157,12 +157,15 @@ function open(target: Target): Socket {
   return connectTls({ host: target.host, port: target.tlsPort, secureContext: contextOf(target.tls, target.withoutCert === true) });
 }
 
+/** OpenSSL's SSL_OP_NO_TX_CERTIFICATE_COMPRESSION. Otherwise a client spends most of each handshake in Brotli. */
+const noCertificateCompression = 2 ** 33;
+
 /** A context takes longer to make than a handshake. They are kept by the contents of their files, since tests renew certificates. */
 const contexts = new Map<string, SecureContext>();
 
 function contextOf({ caFile, clientCertFile, clientKeyFile }: Certificates, withoutCert: boolean): SecureContext {
   const own = withoutCert ? {} : { cert: readFileSync(clientCertFile, 'utf8'), key: readFileSync(clientKeyFile, 'utf8') };
-  const options = { ca: readFileSync(caFile, 'utf8'), ...own };
+  const options = { ca: readFileSync(caFile, 'utf8'), secureOptions: noCertificateCompression, ...own };
   const name = JSON.stringify(options);
   if (!contexts.has(name)) contexts.set(name, createSecureContext(options));
   return contexts.get(name)!;

@@ -5,7 +5,7 @@
  * outlives the test process: the exit hook kills it, and where the host has setpriv the kernel
  * does so too when the test process itself was killed.
  */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { atExit } from './at-exit.ts';
@@ -132,8 +132,9 @@ export class Server {
     await this.#exited;
   }
 
-  /** Resident memory now, as the kernel counts it; Linux only. */
+  /** Resident memory now, as the kernel counts it. */
   residentBytes(): number {
+    if (process.platform !== 'linux') return Number(execFileSync('ps', ['-o', 'rss=', '-p', String(this.pid)], { encoding: 'utf8' })) * 1024;
     const status = readFileSync(`/proc/${this.pid}/status`, 'utf8');
     return Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1] ?? Number.NaN) * 1024;
   }

@@ -45,6 +45,8 @@ export type Transport = 'tcp' | 'tls' | 'unix';
 export const everyTessera: { config?: StartOptions['config']; onStarted?: (server: Server) => void } = {};
 
 const root = new URL('../..', import.meta.url).pathname;
+/** Most servers of tests end before optimized code or a full garbage collection has paid. */
+const shortLifeOptions = ['--invocation-count-for-maglev=2000', '--invocation-count-for-turbofan=10000', '--initial-old-space-size=64'];
 
 /** redis-server of this host, ready. */
 export async function startRedis(options: StartOptions = {}): Promise<Server> {
@@ -88,7 +90,9 @@ export async function startFromFile(path: string, port: number, ...directives: r
 
 /** While vitest runs, there is a bundle as new as the sources (build-program.ts). The launcher finds out what there is. */
 function tesseraCommand(asOperatorsDo = process.env['VITEST'] === undefined): LaunchCommand {
-  return asOperatorsDo ? { program: 'sh', words: [join(root, 'src/launch.sh')], environment: {} } : quickCommand(root);
+  if (asOperatorsDo) return { program: 'sh', words: [join(root, 'src/launch.sh')], environment: {} };
+  const command = quickCommand(root);
+  return { ...command, words: [...shortLifeOptions, ...command.words] };
 }
 
 /** The server a suite is about: Tessera unless TEST_SUBJECT says otherwise. */

@@ -3,7 +3,9 @@ import { expect, test } from 'vitest';
 import { longOnly } from './long-run.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
-const tools = ['test/fuzz/main.ts', ...longOnly('bench/load/main.ts', 'test/crash/main.ts', 'test/generator/main.ts', 'test/sim/main.ts', 'bench/micro/request-path.ts')];
+const tools = ['test/soak/main.ts', ...longOnly(
+  'test/fuzz/main.ts', 'bench/load/main.ts', 'test/crash/main.ts', 'test/generator/main.ts', 'test/sim/main.ts', 'bench/micro/request-path.ts',
+)];
 
 function run(tool: string, option: string): { status: number | null; stdout: string; stderr: string } {
   return spawnSync(process.execPath, [root + tool, option], { encoding: 'utf8' });

@@ -1,9 +1,10 @@
 /** Servers and clusters for tests: their clocks, their faults, and that nothing is left of them. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readlinkSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
+import { isAlive } from '../../src/base/is-alive.ts';
 import { startServer } from '../../src/testing/library.ts';
 import type { Duration, TestServer } from '../../src/testing/library.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
@@ -169,16 +170,22 @@ test.runIf(isLong)('starts side by side have ports of their own, and leave neith
 
 test('nothing is left of a test that dies', async () => {
   const library = new URL('../../src/testing/library.ts', import.meta.url).pathname;
-  const program = `import { startServer } from '${library}'; const server = await startServer(); await server.pause(); console.log(server.pid); setInterval(() => {}, 1000);`;
+  const program = `
+    import { startServer } from '${library}';
+    const server = await startServer();
+    const [, directory] = await server.command('CONFIG', 'GET', 'dir');
+    await server.pause();
+    console.log(JSON.stringify([server.pid, directory]));
+    setInterval(() => {}, 1000);`;
   const child = spawn(process.execPath, ['--input-type=module', '--eval', program], { stdio: ['ignore', 'pipe', 'inherit'] });
   const [line] = (await once(child.stdout, 'data')) as [Buffer];
-  const pid = Number(line.toString());
-  const directory = readlinkSync(`/proc/${pid}/cwd`);
+  const [pid, directory] = JSON.parse(line.toString()) as [number, string];
+  expect(existsSync(directory)).toBe(true);
   child.kill('SIGKILL');
-  await until('the server has ended', () => !existsSync(`/proc/${pid}`));
+  await until('the server has ended', () => !isAlive(pid));
   expect(existsSync(directory)).toBe(false);
 });
 
 function descriptorCount(): number {
-  return readdirSync('/proc/self/fd').length;
+  return readdirSync('/dev/fd').length;
 }

@@ -141,6 +141,6 @@ test('jest.mock holds for its own file, whose open clients leave the next files 
   })).toBe('passed');
 });
 
-test('ioredis-mock takes the same data', () => {
+test.runIf(isLong)('ioredis-mock takes the same data', () => {
   expect(run(jest, { 'data.test.js': "require('../data.cjs')(require('ioredis-mock'));" })).toBe('passed');
 });

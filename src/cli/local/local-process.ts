@@ -1,6 +1,7 @@
 /** Finds out which process a node of a directory is. Signals are only sent to a process that has proved to be that node. */
-import { existsSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import { existsSync, readlinkSync, realpathSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { isAlive } from '../../base/is-alive.ts';
 import { withClient } from '../connect.ts';
 import { keptLine, notedPid } from './local-nodes.ts';
 import type { LocalNode } from './local-nodes.ts';
@@ -37,21 +38,6 @@ export async function stateOfNode(node: LocalNode): Promise<LocalState> {
 function nodeAsKept(node: LocalNode): LocalNode | undefined {
   const line = keptLine(node);
   return line === undefined ? undefined : { ...node, host: line.host || node.host, port: line.port };
-}
-
-/** Whether the process is running. One that has ended and waits for its parent to notice is not. */
-export function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
-  const path = `/proc/${pid}/stat`;
-  try {
-    return !existsSync(path) || !/\) Z/.test(readFileSync(path, 'utf8'));
-  } catch {
-    return false;
-  }
 }
 
 /** Waits for a process to end. Returns whether it ended within the time. */

@@ -8,6 +8,8 @@ import type { Server } from '../../support/server.ts';
 import { freeze, pass } from '../../support/server-time.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 
+/** Other systems have no loopback addresses beyond 127.0.0.1. */
+const hasAddresses = process.platform === 'linux';
 const tooFast = '-ERR max number of commands per second reached\r\n';
 
 describe.each(['1', '2'])('with io-threads %s', (threads) => {
@@ -63,7 +65,7 @@ describe.each(['1', '2'])('with io-threads %s', (threads) => {
     for (const client of [slow, other]) client.close();
   });
 
-  test('with beyond-rates refuse the commands of an address beyond its rate are refused, also within a transaction', async () => {
+  test.runIf(hasAddresses)('with beyond-rates refuse the commands of an address beyond its rate are refused, also within a transaction', async () => {
     await freeze(admin);
     await admin.call('CONFIG', 'SET', 'commands-per-second-per-address', '5', 'beyond-rates', 'refuse');
     const [one, other] = [await connectFrom('127.0.0.2'), await connectFrom('127.0.0.3')];
@@ -78,7 +80,7 @@ describe.each(['1', '2'])('with io-threads %s', (threads) => {
     for (const client of [one, other]) client.close();
   });
 
-  test('an address that connects too often is told so, or served a little later', async () => {
+  test.runIf(hasAddresses)('an address that connects too often is told so, or served a little later', async () => {
     const ask = async (): Promise<string> => {
       const socket = connectTcp({ host: '127.0.0.1', port: server.address.port, localAddress: '127.0.0.4' });
       socket.write('PING\r\n');

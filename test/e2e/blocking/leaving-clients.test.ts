@@ -43,7 +43,9 @@ describe.each([{ isCold: false }, { isCold: true }])('values on disk: $isCold', 
     await server.kill();
   });
 
+  /** Only Linux tells. */
   function socketCount(): number {
+    if (process.platform !== 'linux') return 0;
     const folder = `/proc/${server.pid}/fd`;
     return readdirSync(folder).filter((name) => {
       try {

@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { isAlive } from '../../../src/cli/local/local-process.ts';
+import { isAlive } from '../../../src/base/is-alive.ts';
 import { claimPortRow } from '../../support/free-port.ts';
 import { isLong } from '../../support/long-run.ts';
 import { redisVersion } from '../../support/redis-binary.ts';

@@ -86,7 +86,7 @@ test('running out of open files does not stop it from accepting', async () => {
   await server.stop();
 });
 
-test('all threads can start beside as many clients as the open files allow', async () => {
+test.runIf(process.platform === 'linux')('all threads can start beside as many clients as the open files allow', async () => {
   const server = await startTessera({ openFilesMax: 300, shards: 2, config: { 'io-threads': '16', 'io-threads-always-active': 'no', appendonly: 'yes' } });
   onTestFinished(() => server.kill());
   const first = await connect(server);

@@ -33,7 +33,7 @@ test.runIf(memoryReturn() !== undefined)('INFO accounts for most of the process'
   expect(share).toBeLessThan(1.1);
 });
 
-test('snapshots leave nothing behind', async () => {
+test.runIf(process.platform === 'linux')('snapshots leave nothing behind', async () => {
   await client.pipeline(Array.from({ length: 600 }, (_, i) => ['SET', `key:${i}`, randomBytes(10_000)]));
   await client.call('SAVE');
   const beforeBytes = server.residentBytes();

@@ -6,6 +6,8 @@ import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
+/** Elsewhere freed pages may count as resident until the system needs them. */
+const isLinux = process.platform === 'linux';
 const MB = 1024 * 1024;
 const large = Buffer.alloc(80 * MB, 'x');
 
@@ -21,7 +23,7 @@ afterAll(() => server.stop());
 /** Waits until less is left than a single large request takes. */
 const untilSmall = (): Promise<boolean> => until('the system has the memory back', () => server.residentBytes() < atStartBytes + 60 * MB);
 
-test.runIf(isLong)('after large requests, transactions, waits that timed out, and replies that were read late', async () => {
+test.runIf(isLong && isLinux)('after large requests, transactions, waits that timed out, and replies that were read late', async () => {
   const [asker, queuer, reader] = [await connect(server), await connect(server), await connect(server)];
   expect(await asker.call('EXISTS', large)).toBe(0);
   expect(await queuer.pipeline([['MULTI'], ['EXISTS', large], ['EXEC']])).toEqual(['OK', 'QUEUED', [0]]);
@@ -36,7 +38,7 @@ test.runIf(isLong)('after large requests, transactions, waits that timed out, an
   for (const client of [asker, queuer, reader]) client.close();
 });
 
-test('after clients were closed in the middle of a request, which keeps the process within maxmemory-clients', async () => {
+test.runIf(isLinux)('after clients were closed in the middle of a request, which keeps the process within maxmemory-clients', async () => {
   const other = await connect(server);
   await other.call('CONFIG', 'SET', 'maxmemory-clients', '16mb');
   const half = encodeCommand(['SET', 'k', large]).subarray(0, 30 * MB);

@@ -1,5 +1,6 @@
 /** A client's commands take effect in the order sent, and each at its own time, whichever shards have their keys and whoever looks. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { roundsOf } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
 import { decodeReply } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
@@ -53,7 +54,9 @@ test('messages to channels of different shards keep their places among keyspace 
 test('a write to a value on disk is done before a worker gets the job that was pushed behind it', async () => {
   const [document, queue] = keys as [string, string];
   await client.call('DEBUG', 'SET-ALL-COLD', 1);
-  for (let round = 0; round < rounds; round++) {
+  // Each round waits about a second for the value to go to disk.
+  const coldRounds = roundsOf(rounds);
+  for (let round = 0; round < coldRounds; round++) {
     await client.call('SET', document, 'x'.repeat(8000));
     other.write(Buffer.concat([['BLPOP', queue, 0], ['SET', document, 'done']].map(encodeCommand)));
     await until('the value is on disk', async () => /cold_keys:[1-9]/.test(String(await client.call('INFO', 'memory'))));
@@ -61,7 +64,7 @@ test('a write to a value on disk is done before a worker gets the job that was p
     expect([await read(other), await read(other)]).toEqual([[queue, 'job'], 'OK']);
     expect(await other.call('GET', document)).toBe('done');
   }
-  expect(Number(/cold_reads_from_disk:(\d+)/.exec(String(await client.call('INFO', 'memory')))![1])).toBeGreaterThanOrEqual(rounds);
+  expect(Number(/cold_reads_from_disk:(\d+)/.exec(String(await client.call('INFO', 'memory')))![1])).toBeGreaterThanOrEqual(coldRounds);
 });
 
 test.each([['its', keys[0]!], ['another', keys[1]!]])('the clock has moved on behind a slow command on %s shard', async (_, slowKey) => {

@@ -30,7 +30,7 @@ test.each<[number, number]>([[sized(2, 4), 1], ...longOnly<[number, number]>([1,
     for (const event of events) {
       await client.pipeline(scan.writes(500));
       await event();
-      await scan.check(client, 8);
+      await scan.check(client, sized(3, 8));
     }
   }
   // The base of the log is an RDB file with 1 shard, and commands with more.

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { isLong, longOnly } from '../../support/long-run.ts';
+import { isLong, longOnly, sized } from '../../support/long-run.ts';
 import { applyPatch } from '../platform/program.ts';
 import { brokenRules } from './broken-rules.ts';
 import { orderBugs } from './order-bugs.ts';
@@ -13,11 +13,14 @@ const root = new URL('../../../', import.meta.url);
 /** A few seeds take half a minute of CPU time, and on a busy machine many times that. */
 const patience = { timeout: 900_000 };
 
+/** As `npm run sim` has them. */
+const nodeOptions = ['--no-turbofan', '--single-threaded', '--min-semi-space-size=32'];
+
 type Case = [title: string, words: string[]];
 
 function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: string }> {
   return new Promise((resolve) => {
-    execFile(process.execPath, ['--no-turbofan', '--single-threaded', 'test/sim/nodes/main.ts', ...words], { cwd: root }, (error, output, errors) => {
+    execFile(process.execPath, [...nodeOptions, 'test/sim/nodes/main.ts', ...words], { cwd: root }, (error, output, errors) => {
       resolve({ hasFailed: error !== null, output: output + errors });
     });
   });
@@ -26,7 +29,7 @@ function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: str
 test.each<Case>([
   ['a node with all kinds of clients survives its faults, and the same seed gives the same trace',
     ['--topology', 'single', '--runs', '1', '--with', 'doors,subscribers,caches,monitors', '--twice']],
-  ['a node with 4 doors and 16 shards serves applications', ['--topology', 'steady', '--runs', '1', '--rounds', '4', '--with', 'subscribers']],
+  ['a node with 4 doors and 16 shards serves applications', ['--topology', 'steady', '--runs', '1', '--rounds', sized('2', '4'), '--with', 'subscribers']],
   ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],
   ['no copy with wrong files wins', ['--topology', 'group', '--runs', '1', '--faults', 'older files,cut files']],
   ...longOnly<Case>(

@@ -9,6 +9,7 @@ const library = new URL('../../../src/lifecycle/daemonize.ts', import.meta.url).
 
 /** A program that goes to the background and leaves a note there of what it found. */
 const program = `
+  import { execFileSync } from 'node:child_process';
   import { readFileSync, renameSync, writeFileSync } from 'node:fs';
   import { startDaemon, takeDaemonMark } from ${JSON.stringify(library)};
   if (!takeDaemonMark()) {
@@ -16,7 +17,10 @@ const program = `
     console.log(await startDaemon(input));
     process.exit(0);
   }
-  const [session] = readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ').slice(3, 4);
+  // Only Linux tells the session. A session begins with a process group of the same number.
+  const session = process.platform === 'linux'
+    ? readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ')[3]
+    : execFileSync('ps', ['-o', 'pgid=', '-p', String(process.pid)], { encoding: 'utf8' });
   writeFileSync('note.tmp', JSON.stringify({
     pid: process.pid, session: Number(session), arguments: process.argv.slice(2), input: readFileSync(0, 'utf8'),
     again: takeDaemonMark(),
