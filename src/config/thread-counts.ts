@@ -1,6 +1,6 @@
 /**
  * Decides how many doors a host may get, and how many shards. Front doors do nearly all the work of short commands, so there may be one for each core.
- * There is a shard for each door, since pipelines keep a door in a shard for most of its time (docs/performance.md). The load decides how many threads run (server/threads/thread-rule.ts).
+ * There is a shard for each door, since pipelines keep a door in a shard for most of its time (bench/results/notes.md). The load decides how many threads run (server/threads/thread-rule.ts).
  */
 import { type HostLimits, hostLimits } from '../base/host-limits.ts';
 
