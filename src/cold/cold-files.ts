@@ -114,7 +114,12 @@ export class ColdFiles {
 
   /** Whether values may go to disk now, as far as is known. */
   takesMore(nowMs: number): boolean {
-    return this.restsUntilMs <= nowMs && this.#hasRoom(headerBytes + this.#words[Word.unfitting]!);
+    return this.restsUntilMs <= nowMs && !this.isFull;
+  }
+
+  /** Whether the room of all shards is too small for the value that this one was refused last, or for any. */
+  get isFull(): boolean {
+    return !this.#hasRoom(headerBytes + this.#words[Word.unfitting]!);
   }
 
   /** Stores the value of a key and notes its place; false if there is no room or the disk refuses it. */

@@ -84,6 +84,11 @@ export class ColdShift implements Ranking {
       if (entry <= 0 && candidates.isExhausted && this.countIn(this.#keyspace) > 0) cold.restsUntilMs = nowMs + searchAgainMs;
       if (entry <= 0) return entry === elsewhere ? 'asked' : this.#askTheRest(insists);
     }
+    if (cold.isFull) {
+      // Other shards find that out when they try. Eviction does not wait for them, or it would before nearly every key.
+      this.#askTheRest(insists);
+      return 'nothing';
+    }
     return candidates.askOthers(nowMs, insists) ? 'asked' : this.#askTheRest(insists);
   }
 

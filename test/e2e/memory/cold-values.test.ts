@@ -109,10 +109,11 @@ test.runIf(isLong)('when the disk is full as well writes are refused, or keys go
 
   await client.call('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru');
   expect(await fill(client)).toEqual([]);
-  const { evicted_keys: evicted, cold_file_bytes: fileBytes, used_memory: used } = await figures(client);
+  // A pipeline is half of this limit, and its shard does not wait for the other's evictions.
+  await until('memory is within its limit', async () => (await figures(client))['used_memory']! <= memory);
+  const { evicted_keys: evicted, cold_file_bytes: fileBytes } = await figures(client);
   expect(evicted).toBeGreaterThan(1000);
   expect(fileBytes).toBeLessThanOrEqual(2 * mib);
-  expect(used).toBeLessThan(memory * 1.05);
   expect(await client.call('DBSIZE')).toBeGreaterThan(1500);
 
   await client.call('FLUSHALL');

@@ -3,7 +3,7 @@ import { keySlot } from '../../../src/base/crc16.ts';
 import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Setting, SlotMark } from '../../../src/channel/control.ts';
 import { clockOfFrequency, clockOfSecond } from '../../../src/keyspace/access-clock.ts';
-import { makeColdFiles } from '../cold/cold-fixture.ts';
+import { makeColdFiles, makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from './eviction-rig.ts';
 
 const keyNames = Array.from({ length: 20 }, (_, i) => `key:${i}`);
@@ -240,6 +240,18 @@ describe('eviction from several shards', () => {
     locks.setBusySince(1, rig.bench.nowMs - 200);
     rig.free(0);
     expect([rig.evictedCount, rig.evictions[0]!.isNeeded()]).toEqual([0, false]);
+  });
+
+  it('does not wait for a slow shard once the disk of all is full', () => {
+    const fixtures = makeColdShards(1000, 2);
+    const rig = new EvictionRig('allkeys-lru', 2, { coldFilesOf: (shard) => fixtures[shard]!.files });
+    const { locks } = rig.bench.control;
+    for (let i = 0; i < 200; i++) rig.bench.run(`SET key:${i} ${'x'.repeat(1000)}`);
+    rig.limitBytes = rig.usedBytes - 5000;
+    locks.tryLock(1);
+    locks.setBusySince(1, rig.bench.nowMs - 200);
+    rig.evictions[0]!.free();
+    expect(rig.evictedCount).toBeGreaterThan(0);
   });
 
   it('takes no key while another shard has a removed value to free', () => {
