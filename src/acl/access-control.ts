@@ -229,6 +229,10 @@ export class AccessControl implements Access {
     return denial === Denial.none ? '' : refusalText(denial, name, fullNames[id]!, request).replace(/^[A-Z]+ /, '');
   }
 
+  mayListUsers(name: string): boolean {
+    return this.#users.has(name) && this.judgeCall(name, fullNames.indexOf('acl|list'), [Buffer.from('acl'), Buffer.from('list')], 0) === '';
+  }
+
   get hasFile(): boolean {
     return this.#parts.filePath !== '';
   }

@@ -98,7 +98,7 @@ export async function openServer(
   await node.auditLog.open();
   const secrets = new SecretWatch({ config, logger, access: services.guard.access }, groupMembership);
   await groupMembership.recall();
-  persistence.snapshots.savedSettings = () => groupMembership.backup.text();
+  persistence.snapshots.savedSettings = () => groupMembership.node?.founding.text ?? groupMembership.backup.text();
   await limitClients(config, openFilesMax(), logger);
   door.loading = true;
   doors.open();

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { fetchSnapshot } from '../../src/cli/fetch-snapshot.ts';
 import { ask, claimPorts, killMembers, nameOf, settled, startMember, startMembers } from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
@@ -43,6 +44,17 @@ test('a group that heals itself has what was set after the last write, and so ha
   const other = await startAlone({});
   expect(await tessera('group', 'restore', nameOf(other), file)).toEqual({ code: 0, text: expect.stringContaining('has got role reader, user app') });
   expect(await settingsOf(other)).toEqual(settings);
+});
+
+test('only a user who may run ACL LIST gets the users, also beside another who waits for a snapshot', async () => {
+  const server = await startAlone({ 'repl-diskless-sync-delay': '600', 'repl-diskless-sync-max-replicas': '2' });
+  const haveUsers = await Promise.all(['-acl|list', '+acl|list'].map(async (rule, i) => {
+    const [login, path] = [{ user: `saver${i}`, password: 'word' }, join(makeTempDir(), 'backup.rdb')];
+    await ask(server, 'ACL', 'SETUSER', login.user, 'on', '>word', '+sync', '+replconf', rule);
+    await fetchSnapshot({ from: server.address, access: { login }, path, signal: new AbortController().signal });
+    return readFileSync(path).includes('tessera-settings');
+  }));
+  expect(haveUsers).toEqual([false, true]);
 });
 
 test.runIf(isLong)('a moment has the users that it had, in a file, a running group, a standby and each node of a cluster', async () => {

@@ -1,10 +1,11 @@
 /** The users and settings that a roster, a snapshot and an archive of an earlier release have. */
-import { copyFileSync, cpSync } from 'node:fs';
+import { copyFileSync, cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { readStateFile } from '../../src/server/group/state-file.ts';
 import { digestsOf } from '../../src/server/settings/items.ts';
-import { ask, claimPorts, killMembers, settled, startMember } from '../group/members.ts';
+import { ask, claimPorts, killMembers, restart, settled, startMember } from '../group/members.ts';
+import { isLong } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 
 afterEach(killMembers);
@@ -25,4 +26,15 @@ test.each(['snapshot', 'archive'])('a new group gets them from the %s', async (s
   await settled([member]);
   expect([await ask(member, 'GET', 'a'), await ask(member, 'CONFIG', 'GET', 'archive-retention'), await ask(member, 'AUTH', 'app', 'word')])
     .toEqual(['1', ['archive-retention', '90d'], 'OK']);
+});
+
+test.each(isLong ? ['yes', 'no'] : ['yes'])('they outlast a restart before the group has formed, with appendonly %s', async (appendonly) => {
+  const [ports, dir] = [await claimPorts(2), makeTempDir()];
+  const kept = join(dir, 'appendonlydir', 'tessera.settings');
+  copyFileSync(join(folder, 'dump.rdb'), join(dir, 'dump.rdb'));
+  const first = await startMember(ports[0]!, ports, { appendonly, save: '3600 1' }, { dir, shards: 1 });
+  await first.stop();
+  expect(existsSync(kept) && readFileSync(kept, 'latin1')).toBe(appendonly === 'yes' && readFileSync(join(folder, 'tessera.settings'), 'latin1'));
+  const [primary] = await settled(await Promise.all([restart(first), startMember(ports[1]!, ports, { appendonly }, { shards: 1 })]));
+  expect([await ask(primary!, 'GET', 'a'), await ask(primary!, 'AUTH', 'app', 'word'), existsSync(kept)]).toEqual(['1', 'OK', false]);
 });

@@ -75,6 +75,8 @@ export interface Access {
   commandsIn(category: string): readonly string[] | undefined;
   /** Returns what speaks against a call by the user; '' if nothing does. */
   judgeCall(user: string, id: number, words: readonly Uint8Array[], db: number): string;
+  /** Whether the user may run ACL LIST, and so see the hashes of all passwords. */
+  mayListUsers(user: string): boolean;
 
   /** Whether there is an ACL file. */
   readonly hasFile: boolean;

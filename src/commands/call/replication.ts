@@ -26,7 +26,7 @@ export interface Replication {
    * Makes the client a replica, which has the history `id` up to the byte before `next`, counted from 1; without `id` it has nothing,
    * and only asks for the data. What it gets follows by itself. Returns an error instead if there is nothing to give.
    */
-  serve(client: Client, id: string | undefined, next: number): string | undefined;
+  serve(client: Client, id: string | undefined, next: number, mayListUsers: boolean): string | undefined;
   /** Closes the link to the primary. The node connects again, and asks for the stream from where it is. */
   disconnectPrimary(): void;
   /** The primary, whose data has the history `id`, asks this node to take its place. Resolves with an error, or nothing once it leads. */

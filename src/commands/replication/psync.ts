@@ -34,6 +34,6 @@ async function takePlace(call: DoorCall, id: string, next: number): Promise<void
 
 /** Makes the client a replica. What it gets follows by itself, behind this command's empty reply. */
 function serve(call: DoorCall, id: string | undefined, next: number): void {
-  const refusal = call.server.replication.serve(call.session, id, next);
+  const refusal = call.server.replication.serve(call.session, id, next, call.server.access.mayListUsers(call.session.who.user));
   if (refusal !== undefined) call.fail(refusal);
 }

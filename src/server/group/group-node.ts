@@ -6,7 +6,6 @@ import type { Group, GroupView, Handover, LastHeard, Words } from '../../command
 import type { Session } from '../../door/clients/session.ts';
 import { Member } from '../../group/member.ts';
 import { addressOf, type Holdings, type Kept, omitSettings, parseStatus, restoreSettings, type Status } from '../../group/status.ts';
-import { settingsFact } from '../../persistence/rdb/saved-settings.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
 import type { Reach } from '../../replication/reach.ts';
@@ -14,6 +13,7 @@ import { cannotWrite, FailingDisk } from '../replication/failing-disk.ts';
 import type { Replication } from '../replication/replication.ts';
 import type { SettingsBackup } from '../settings/settings-backup.ts';
 import { DiskWatch } from './disk-watch.ts';
+import { FoundingSettings } from './founding-settings.ts';
 import { GroupChanges, type ChangesHost } from './group-changes.ts';
 import { type Situation, situationOf, type Viewed, viewOf } from './group-view.ts';
 import type { GroupSettings } from './group-settings.ts';
@@ -60,6 +60,7 @@ export class GroupNode implements Group {
   readonly transient: TransientMember;
   readonly files: MemberFiles;
   readonly peers: PeerFiles;
+  readonly founding: FoundingSettings;
   handover: Handover | undefined;
   readonly #parts: NodeParts;
   readonly #keeper: SettingsKeeper;
@@ -86,8 +87,6 @@ export class GroupNode implements Group {
   #floor: Reach | undefined;
   /** Whether its data is a snapshot that somebody may have put there to restore it. */
   #hasBackup: boolean;
-  /** Whether its data has been that of a server or a group that served. */
-  #hasFollowedOrLed: boolean;
 
   constructor(host: GroupHost, parts: NodeParts, seat: Seat) {
     const { replication, settings, logins } = parts;
@@ -99,7 +98,7 @@ export class GroupNode implements Group {
     this.#disk = new DiskWatch(seat.path, host);
     this.#failingDisk = new FailingDisk(host);
     this.#hasBackup = (host.persistence.dump?.keyCount ?? 0) > 0 && (seat.kept === undefined || host.config.values.appendonly || replication.sync.reach.reach === undefined);
-    this.#hasFollowedOrLed = seat.hasServed || (seat.kept?.roster.epoch ?? 0) > 0;
+    this.founding = new FoundingSettings(host, !seat.hasServed && (seat.kept?.roster.epoch ?? 0) === 0);
     const member = new Member({
       name: seat.name, run: host.runId, list: seat.list, kept: seat.kept, logger: host.logger,
       holdings: () => this.#holdings(),
@@ -269,7 +268,7 @@ export class GroupNode implements Group {
     if (this.#timer === undefined) return;
     this.#floor = this.#member.primary?.evidence?.floor ?? this.#floor;
     this.#followSituation();
-    this.#hasFollowedOrLed ||= this.#situation.primary !== undefined;
+    if (this.#situation.primary !== undefined) this.founding.forget();
     this.#reportTrouble();
     this.#followDuty();
     this.#followMembers();
@@ -334,9 +333,9 @@ export class GroupNode implements Group {
     const { sync } = this.#replication;
     const { id, epoch, inSync: [, ...inSync] } = member.kept!.roster;
     this.handover?.prepareTerm(epoch);
-    const saved = this.#host.persistence.dump?.facts[settingsFact];
+    const saved = this.founding.text;
     // A new group that begins with a backup gets its users and settings too.
-    if (saved !== undefined && !this.#hasFollowedOrLed) await this.#parts.backup.restore(saved, false);
+    if (saved !== undefined) await this.#parts.backup.restore(saved, false);
     if (member.mayLackWrites && this.#replication.archive?.wantsRestore === true) await this.#replication.archive.healGroup(() => this.#duty === duty);
     if (this.#duty !== duty) return;
     await this.#replication.lead();

@@ -63,6 +63,8 @@ export interface SnapshotOptions {
   readonly isCommands?: boolean;
   /** Who reads the file, where a value needs a newer type: Redis by default. */
   readonly dialect?: SnapshotHandle['dialect'];
+  /** Whether the users and settings are left out. */
+  readonly omitsSettings?: boolean;
 }
 
 export class Snapshots {
@@ -198,7 +200,7 @@ export class Snapshots {
     return { notes: notesOf(end), databaseNotes: Array.from({ length: end }, (_, db) => notesOf(db)) };
   }
 
-  #form({ aux, shard, isCommands = false, dialect = 'redis' }: SnapshotOptions): SnapshotTask['form'] {
+  #form({ aux, shard, omitsSettings = false, isCommands = false, dialect = 'redis' }: SnapshotOptions): SnapshotTask['form'] {
     const { clock, config: { values }, pool: { keyspaces }, version } = this.#server;
     const usedBytes = keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0);
     const sizes = Array.from({ length: Math.min(values.databases, keyspaces[0]!.databaseCount) }, (_, db) => ({
@@ -209,7 +211,7 @@ export class Snapshots {
     const facts = {
       'redis-ver': version, 'redis-bits': '64', ctime: `${Math.floor(clock.now() / 1000)}`, 'used-mem': `${usedBytes}`, 'aof-base': '0',
     };
-    const settings = shard === undefined ? this.savedSettings() : '';
+    const settings = shard === undefined && !omitsSettings ? this.savedSettings() : '';
     // The settings may be long, so they come behind the facts that replicas look for in the first bytes.
     const all = { ...facts, ...aux, ...(settings !== '' && { [settingsFact]: settings }) };
     return { isCommands, dialect, checksum: values.rdbchecksum, aux: Object.entries(all), sizes };

@@ -31,7 +31,7 @@ export async function takeDataSet(host: Pick<Host, 'persistence' | 'pool'>, sour
   const { persistence: { snapshots }, pool } = host;
   const { wantsNoData, wantsFunctions, isValkey } = replicas[0]!;
   const libraries = wantsFunctions ? pool.control.scripts.functions.sources() : [];
-  const dialect = isValkey ? 'valkey' : 'redis';
+  const form = { dialect: isValkey ? 'valkey' : 'redis', omitsSettings: replicas.some(({ mayListUsers }) => !mayListUsers) } as const;
   // The thread is started first, since commands that write would otherwise have to wait for it.
   if (!wantsNoData) await snapshots.inThread('prepare');
   let offset = 0;
@@ -40,7 +40,7 @@ export async function takeDataSet(host: Pick<Host, 'persistence' | 'pool'>, sour
     for (const replica of replicas) replica.position = position;
   };
   const bytes = await source.atMoment(
-    hold, (db) => (wantsNoData ? dataSetWithoutKeys(libraries) : snapshots.stream({ aux: { 'repl-stream-db': String(db) }, dialect })),
+    hold, (db) => (wantsNoData ? dataSetWithoutKeys(libraries) : snapshots.stream({ aux: { 'repl-stream-db': String(db) }, ...form })),
   );
   return { id: source.history.id, offset, bytes };
 }

@@ -42,6 +42,8 @@ export class Replica {
   /** Whether it wants a data set without keys, and whether that is to hold the libraries of functions. */
   wantsNoData = false;
   wantsFunctions = false;
+  /** Whether its user may run ACL LIST. Only then does its data set have the users and settings. */
+  mayListUsers = false;
   /** `loading`: it has been sent all data, and is to say when it is ready for what follows. */
   state: ReplicaFigures['state'] | 'new' | 'loading' = 'new';
   /** The position in the stream of the next byte to send; -1 before that is known. */

@@ -223,12 +223,13 @@ export class Replication implements Commands, StreamSource {
     Object.assign(this.#replicaFor(client), facts);
   }
 
-  serve(client: Client, id: string | undefined, next: number): string | undefined {
+  serve(client: Client, id: string | undefined, next: number, mayListUsers: boolean): string | undefined {
     if (this.isReplicaOf(client)) return undefined;
     if (this.follower !== undefined && !this.follower.isConnected) return errors.notInSync;
     if (this.#failover.state !== 'no-failover') return errors.failingOver;
     const replica = this.#replicaFor(client);
     if (replica.syncName !== '' && this.sync.primary === undefined) return errors.notInTerm;
+    replica.mayListUsers = mayListUsers;
     // An earlier link of the same replica may not have been found dead yet.
     for (const { syncName, session } of this.#feed.replicas) if (syncName !== '' && syncName === replica.syncName) this.#dropReplica(session);
     if (!this.#intake.take(replica, id, next)) this.sync.primary?.giveUp(replica);

@@ -49,10 +49,9 @@ export class SyncQueue {
     if (waiting.length === 0 || !this.#isTime()) return;
     this.#waiting = [];
     // Replicas of different kinds cannot share a data set: some get a stream, some a file whose length they are told, some no data or functions
-    // alone, and Valkey's get types of its own.
+    // alone, Valkey's get types of its own, and not all may see the users.
     for (const isAlike of [takesNothing, takesFunctions, takesStream, takesFile, takesValkeyTypes]) {
-      const replicas = waiting.filter(isAlike);
-      if (replicas.length > 0) this.#parts.begin(replicas);
+      for (const replicas of Map.groupBy(waiting.filter(isAlike), ({ mayListUsers }) => mayListUsers).values()) this.#parts.begin(replicas);
     }
   }
 
