@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 import { parseCommandLine } from '../config/command-line.ts';
 import { suggestion } from '../config/nearest-name.ts';
 import type { Access, Address, Endpoint } from './connect.ts';
-import { type AccessValues, parseHostPort, parseServerUrl } from './server-url.ts';
+import { type AccessValues, isUrl, parseHostPort, parseServerUrl } from './server-url.ts';
 import { UsageError } from './usage.ts';
 
 /** The paths of the nodes' certificate, its key, and the certificate of the authority that signs all certificates. */
@@ -184,7 +184,7 @@ export function accessOf({ user, pass, tls, cert, key, cacert, sni, insecure }: 
   if ((cert === undefined) !== (key === undefined)) throw new UsageError('--cert and --key belong together');
   const password = pass ?? usualPassword;
   return {
-    ...(tls ? { tls: { insecure, certFile: cert, keyFile: key, caFile: cacert, serverName: sni } } : {}),
+    ...(tls ? { tls: { insecure, certFile: cert, keyFile: key, caFile: cacert, serverName: sni || undefined } } : {}),
     ...(password === undefined ? {} : { login: { user, password } }),
   };
 }
@@ -201,14 +201,17 @@ export function endpointOf(word: string, options: AccessValues, usualPassword: s
 
 /** The same for an action on a whole server. An application's URL will do, unless its database would seem to select keys. */
 export function wholeServerOf(action: string, word: string, options: AccessValues, environment: Environment): Pick<Endpoint, 'address' | 'access'> {
-  const { address, access, db = 0 } = endpointOf(word, options, environment['REDISCLI_AUTH']);
+  const usualPassword = environment['REDISCLI_AUTH'];
+  // Beside an address, --user without a password is no login, as for redis-cli.
+  const user = isUrl(word) || (options.pass ?? usualPassword) !== undefined ? options.user : undefined;
+  const { address, access, db = 0 } = endpointOf(word, { ...options, user }, usualPassword);
   if (db !== 0 && (action === 'backup' || action === 'restore')) throw new UsageError(`${action} is for all databases: leave /${db} out of the URL`);
   return { address, access };
 }
 
 /** Returns HOST:PORT for the URL of a further node, which is reached like the first. Other words stay as they are. */
 export function nodeNameOf(word: string, { login, tls }: Access): string {
-  if (!/:\/\/|@/.test(word)) return word;
+  if (!isUrl(word)) return word;
   const { name, values } = parseServerUrl(word);
   const first: AccessValues = {
     user: login?.user, pass: login?.password, tls: tls !== undefined,

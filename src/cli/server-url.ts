@@ -28,6 +28,8 @@ const forms = 'a server is written HOST[:PORT], redis://[USER:PASSWORD@]HOST[:PO
 export function parseServerUrl(word: string): ServerUrl {
   const plain = parseHostPort(word);
   if (plain !== undefined) return { name: nameOf(plain), address: plain, db: undefined, values: {} };
+  // The system would take the number for an IP address.
+  if (/^[1-9]\d{0,4}$/.test(word)) throw new UsageError(`'${word}' is no host; that port of this machine is :${word}`);
   const url = URL.parse(word.includes('://') ? word : `redis://${word}`);
   if (url === null || url.hash !== '') throw new UsageError(forms);
   if (url.protocol === 'unix:' && url.pathname !== '') {
@@ -36,6 +38,10 @@ export function parseServerUrl(word: string): ServerUrl {
   if (!/^(?:redis|valkey)s?:$/.test(url.protocol) || url.hostname === '' || !/^\/?\d{0,6}$/.test(url.pathname)) throw new UsageError(forms);
   const address = parseHostPort(`${url.hostname}:${url.port || usualPort}`)!;
   return { name: nameOf(address), address, db: url.pathname.length > 1 ? Number(url.pathname.slice(1)) : undefined, values: valuesOf(url) };
+}
+
+export function isUrl(word: string): boolean {
+  return /:\/\/|@/.test(word);
 }
 
 /** Returns undefined for anything but HOST:PORT. Without a host it is this machine, and an IPv6 address needs no brackets. */

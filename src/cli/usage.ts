@@ -4,6 +4,11 @@ import { serverUsage } from './server-usage.ts';
 /** The arguments make no sense. The message is shown with a hint at --help, and the exit code is 2. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
+
+  /** A word in quotes may be a URL in the wrong place, so its login is left out. */
+  constructor(message: string, options?: ErrorOptions) {
+    super(message.replace(/'(\w+:\/\/|(?=[^' ]*:)).*@/s, "'$1***@"), options);
+  }
 }
 
 /** The command cannot do what was asked for. The message is shown as it is, and the exit code is 1. */

@@ -95,7 +95,7 @@ async function untilAnswers(node: LocalNode, child: ChildProcess, signal: AbortS
 
 /**
  * Returns why the node is not ready, or undefined if it is. It is asked only once it has written its pid file, which it does when
- * it listens: an earlier attempt to connect could take its port away from it (see `isOwnEcho` in connect.ts).
+ * it listens: an earlier attempt to connect could take its port away from it (see `isOwnEcho` in connection.ts).
  */
 async function whyNotReady(node: LocalNode, pid: number): Promise<string | undefined> {
   if (notedPid(node) !== pid) return 'it has not noted its process';

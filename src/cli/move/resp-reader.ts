@@ -69,7 +69,7 @@ export class RespReader {
     this.#neededBytes = 0;
     for (let at = 0; ;) {
       const lineEnd = text.indexOf('\n', at);
-      if (lineEnd < 0 && text.length - at > lineBytesMax) throw new ProtocolError();
+      if (lineEnd < 0 && text.length - at > lineBytesMax && !this.#keepsLongLine(text.charCodeAt(at))) throw new ProtocolError();
       if (lineEnd < 0) return at;
       const type = text.charCodeAt(at);
       if (type !== dollar) {
@@ -90,6 +90,11 @@ export class RespReader {
         at = end;
       }
     }
+  }
+
+  /** A script's status or error may be as long as any string. */
+  #keepsLongLine(type: number): boolean {
+    return this.#openSink === keepingSink && (type === plus || type === minus);
   }
 
   #readLine(type: number, line: string): void {

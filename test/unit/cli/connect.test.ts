@@ -24,6 +24,12 @@ it('gives replies in order, and errors as errors', async () => {
   expect(replies).toMatchObject([{ value: 'PONG' }, { reason: { message: 'ERR no' } }, { value: [1, null, 'ab'] }]);
 });
 
+it('takes statuses and errors of any length, as scripts give them', async () => {
+  const long = 'a'.repeat(300_000);
+  const client = await clientOf((_, socket) => socket.write(`+${long}\r\n-${long}\r\n`));
+  expect(await client.pipeline([['one'], ['two']])).toMatchObject([{ value: long }, { reason: { message: long } }]);
+});
+
 it('logs in first', async () => {
   const heard: string[] = [];
   await clientOf((text, socket) => {

@@ -31,6 +31,9 @@ describe.each(Object.entries(parsers))('tessera %s', (_, parse) => {
     ['::1:2', { host: '::1', port: 2 }, {}],
     ['unix:///run/a%20b', { socketPath: '/run/a b' }, {}],
     ['db:1 --user ann -a p@,s --tls --cacert ca', { host: 'db', port: 1 }, secure],
+    ['db:1 --tls --sni=', { host: 'db', port: 1 }, { tls: { serverName: undefined } }],
+    ['db:1 --user ann --pass=', { host: 'db', port: 1 }, { login: { user: 'ann', password: '' } }],
+    ['redis://ann@db:1', { host: 'db', port: 1 }, { login: { user: 'ann', password: '' } }],
     ['rediss://ann:p%40,s@[::1]:1/0?cacert=ca&insecure=false -a other', { host: '::1', port: 1 }, secure],
   ])('takes %s', (line, address, access) => {
     expect(parse(line.split(' '))).toMatchObject({ address, access });
@@ -39,6 +42,19 @@ describe.each(Object.entries(parsers))('tessera %s', (_, parse) => {
   test.each(['http://:secret@a', 'redis://ann:1/secret@a', 'redis://ann:?secret@a', 'redis://:secret%@a'])('refuses %s quietly', (word) => {
     expect(() => parse([word])).toThrow(expect.objectContaining({ name: 'UsageError', message: expect.not.stringContaining('secret') }));
   });
+
+  test.each(['redis://:secret@a', "rediss://ann:it's@ secret@a", 'ann:secret@a'])('does not show the password of a surplus %s', (word) => {
+    expect(() => parse([':1', word, word, word])).toThrow(expect.objectContaining({ message: expect.not.stringContaining('secret') }));
+  });
+
+  test('does not take a port for a host', () => {
+    expect(() => parse(['7000'])).toThrow('is :7000');
+  });
+});
+
+test.each(Object.keys(parsers))('what --user without a password means to %s', (command) => {
+  const access = command === 'keys' || command === 'import' ? { login: { user: 'ann', password: '' } } : {};
+  expect(parsers[command]!([':1', '--user', 'ann'])).toHaveProperty('access', access);
 });
 
 test.each(['cluster restore', 'group restore', 'backup', 'restore'])('%s refuses a database, which it would not keep to', (command) => {
