@@ -224,7 +224,9 @@ export class Member {
   #hearsEnoughOf(members: readonly string[]): boolean {
     const others = members.filter((name) => name !== this.#parts.name).map((name) => this.statusOf(name));
     const fileCount = others.filter((status) => status?.kept !== undefined).length;
-    return !others.includes(undefined) || (this.#ageTicks >= 2 * timeoutTicks && fileCount > members.length - majorityOf(members));
+    // A roster that is shorter than the list may be outdated. Only a majority of it meets each majority of the next one; half of it does not.
+    const neededCount = members.length < this.#parts.list.length ? majorityOf(members) : members.length - majorityOf(members) + 1;
+    return !others.includes(undefined) || (this.#ageTicks >= 2 * timeoutTicks && fileCount >= neededCount);
   }
 
   /** Stands only if a majority has no primary either, so that a member that is cut off does not depose one. */

@@ -17,9 +17,22 @@ it.each([[['b:1', 'd:1', 'e:1'], false], [['a:1', 'b:1', 'd:1'], true]])('counts
   expect(member.kept !== undefined).toBe(votes);
 });
 
-function memberNamed(name: string, kept: Kept | undefined): Member {
+// With c, d may have added e and stored further rosters, of which the others know nothing. Those would elect a second primary with c's vote.
+it.each([['abfg', false], ['abdf', true]])('hears a majority of a group that may have grown: %s', (heard, votes) => {
+  const all = [...list, 'f:1', 'g:1'];
+  const member = memberNamed('c:1', undefined, all);
+  const kept = { epoch: 1, votedFor: 'd:1', roster: { ...roster, primary: 'd:1', members: list.slice(0, 4) } };
+  const others = heard.split('').map((host) => memberNamed(`${host}:1`, kept, all));
+  for (let tick = 0; tick < 3 * timeoutTicks; tick++) {
+    for (const other of others) member.hear(other.status());
+    member.tick();
+  }
+  expect(member.kept !== undefined).toBe(votes);
+});
+
+function memberNamed(name: string, kept: Kept | undefined, given = list): Member {
   return new Member({
-    name, run: name, list, kept, logger: { notice() {}, warning() {} },
+    name, run: name, list: given, kept, logger: { notice() {}, warning() {} },
     holdings: () => ({ copyId: '', isEligible: true, offset: 0, hasKeys: false, isFromLog: false, lags: {} }),
     isPromised: () => false, isStopping: () => false, isLoading: () => false, newId: () => '1', save: () => true, onStep() {},
   });
