@@ -3,6 +3,6 @@ import { nameThread } from '../src/base/thread-name.ts';
 import { ShardThread, type ShardTask } from '../src/shard/shard-thread.ts';
 
 export default function run(task: ShardTask): Promise<void> {
-  nameThread(`worker-${task.index}`);
+  nameThread(`shard-${task.index}`);
   return new ShardThread(task).run();
 }
