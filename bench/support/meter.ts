@@ -1,6 +1,6 @@
 /** Adds up what the watched servers use in each step of a part, for load/by-cores.ts. */
 import type { Server } from '../../test/support/server.ts';
-import { ioCount, threadTimes, wholeProcessSeconds } from './processor-time.ts';
+import { ioCount, threadSeconds, threadTimes, wholeProcessSeconds } from './processor-time.ts';
 import { SystemCalls } from './system-calls.ts';
 
 export interface Usage {
@@ -37,9 +37,10 @@ export function countRequests(count: number): void {
 /** Counts from now until the server is told to end. */
 export function watch(server: Server): void {
   const calls = new SystemCalls(server.pid);
-  let before = totalsOf(server, calls);
+  const background = threadTimes(server.pid).filter(({ name }) => name.includes('V8')).map(({ id }) => Number(id));
+  let before = totalsOf(server, calls, background);
   const sample = (): void => {
-    const after = totalsOf(server, calls);
+    const after = totalsOf(server, calls, background);
     if (after === undefined) return;
     for (const field of ['seconds', 'bytes', 'calls'] as const) current[field] += after[field] - (before ?? after)[field];
     current.residentBytes = Math.max(current.residentBytes, after.residentBytes || 0);
@@ -68,13 +69,11 @@ function usageOf(name: string | undefined): Usage {
   return usageByStep.get(name)!;
 }
 
-/** Returns undefined if the process or one of its threads is just ending. */
-function totalsOf(server: Server, calls: SystemCalls): Omit<Usage, 'requestCount'> | undefined {
+/** Returns undefined if the process has ended. */
+function totalsOf(server: Server, calls: SystemCalls, background: readonly number[]): Omit<Usage, 'requestCount'> | undefined {
   const { pid } = server;
   try {
-    const background = threadTimes(pid).filter(({ name }) => name.includes('V8'));
-    if (background.length === 0) return undefined;
-    const seconds = background.reduce((left, thread) => left - thread.seconds, wholeProcessSeconds(pid));
+    const seconds = background.reduce((left, thread) => left - threadSeconds(pid, thread), wholeProcessSeconds(pid));
     return { seconds, bytes: ioCount(pid, 'rchar', 'wchar'), calls: calls.count, residentBytes: server.residentBytes() };
   } catch {
     return undefined;

@@ -26,7 +26,11 @@ export function wholeProcessSeconds(pid: number): number {
 }
 
 export function mainThreadSeconds(pid: number): number {
-  return Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e9;
+  return threadSeconds(pid, pid);
+}
+
+export function threadSeconds(pid: number, thread: number): number {
+  return Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]) / 1e9;
 }
 
 export interface ThreadTime {
