@@ -8,6 +8,9 @@ import { Wait } from './clients/wait.ts';
 
 /** The milliseconds that the end of the node waits for clients to take their last replies. */
 const closingMs = 500;
+/** The number of blocked commands that are withdrawn at once, each of which may take a connection. */
+const withdrawnCountMax = 32;
+const withdrawAgainMs = 10;
 
 /**
  * Takes up no command of any client from here on: neither what is still to be read, nor what has had to wait, nor what new clients
@@ -27,6 +30,21 @@ export async function answerAll(isSomeAnswering: () => boolean): Promise<void> {
 
 export function isAnswering(door: Door): boolean {
   return door.alone.session !== undefined || [...door.sessions].some(isOwed);
+}
+
+/**
+ * Ends the commands that block on other nodes, where they could still take an element, and resolves when the outcome of each has come.
+ * It asks repeatedly, since a command may not have arrived there yet.
+ */
+export async function withdrawBlocked(door: Door): Promise<void> {
+  const waiting = door.waiting.for(Wait.remote);
+  while (waiting.size > 0) {
+    const sessions = [...waiting];
+    while (sessions.length > 0) {
+      await Promise.all(sessions.splice(0, withdrawnCountMax).flatMap(({ replies }) => replies.forwarded?.blocked?.withdraw() ?? []));
+    }
+    await delay(withdrawAgainMs);
+  }
 }
 
 /** Closes all connections once their replies are out, or those of clients that do not read after a moment. */

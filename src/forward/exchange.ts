@@ -40,6 +40,7 @@ export class Exchange implements RemoteBlock {
   readonly #number: number;
   readonly #blockingCalls = new Set<BlockingCall>();
   #unblockError: string | undefined;
+  #isWithdrawn = false;
 
   /** `number` is the command's in the pipeline, and `blockedBy` the command itself if it may block. */
   constructor(pipeline: Pipeline, number: number, blockedBy?: Request) {
@@ -55,7 +56,8 @@ export class Exchange implements RemoteBlock {
 
   /** Ends the exchange. Without a reply the client is closed. */
   answer(reply: Buffer | undefined): void {
-    this.pipeline.answer(this.#number, this.#unblockError !== undefined && errorOf(reply) === unblocked ? errorReply(this.#unblockError) : reply);
+    if (this.#unblockError === undefined || errorOf(reply) !== unblocked) this.pipeline.answer(this.#number, reply);
+    else this.pipeline.answer(this.#number, this.#isWithdrawn ? undefined : errorReply(this.#unblockError));
   }
 
   /** Answers with the reply of the command's owner. A blocked command whose node stops being a primary is taken up anew. */
@@ -124,9 +126,17 @@ export class Exchange implements RemoteBlock {
 
   async unblock(errorText: string | undefined): Promise<boolean> {
     this.#unblockError = errorText;
-    const replies = await Promise.all([...this.#blockingCalls].filter(({ link }) => link.clientId !== '').map(({ link }) =>
-      this.parts.router.ask(link.peer, ['CLIENT', 'UNBLOCK', link.clientId, errorText === undefined ? 'TIMEOUT' : 'ERROR'])));
-    return replies.some((reply) => reply !== undefined && valueOf(reply) === 1);
+    return (await Promise.all(Array.from(this.#blockingCalls, ({ link }) => this.#askToUnblock(link)))).includes(true);
+  }
+
+  /**
+   * At the end of a link the other node drops a reply that still waits for the disk or for replicas. So the link is ended only if that node
+   * cannot be asked, as when it stops too.
+   */
+  async withdraw(): Promise<void> {
+    this.#isWithdrawn = true;
+    this.#unblockError = unblocked;
+    for (const call of this.#blockingCalls) if (call.link.isReady && await this.#askToUnblock(call.link) === undefined) call.cancel();
   }
 
   /** The other node decides, as for a client of its own, whether the command is still answered. */
@@ -136,6 +146,13 @@ export class Exchange implements RemoteBlock {
 
   abandon(): void {
     for (const call of this.#blockingCalls) call.abandon();
+  }
+
+  /** Resolves with whether the command on a link was blocked; undefined if its node does not tell. */
+  async #askToUnblock({ peer, clientId }: Link): Promise<boolean | undefined> {
+    if (clientId === '') return undefined;
+    const reply = await this.parts.router.ask(peer, ['CLIENT', 'UNBLOCK', clientId, this.#unblockError === undefined ? 'TIMEOUT' : 'ERROR']);
+    return reply === undefined || isError(reply) ? undefined : valueOf(reply) === 1;
   }
 
   #attempt(command: Command): Attempt {

@@ -2,6 +2,7 @@
  * Puts a node together in this order: shared memory, shards, data, cluster, door, listeners. If something cannot be opened, the
  * start ends with the lines to log, and whatever was opened before is closed again.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import { join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Piscina } from 'piscina';
@@ -41,6 +42,7 @@ const effectLogBytes = 64 * 1024 * 1024;
 const spareMs = 10_000;
 /** How long an election may take when a replica is to have the slots, with some time to spare. */
 const handOverMsMax = 10_000;
+const withdrawMsMax = 5000;
 /**
  * The longest time that saving may take when the server stops. It is long enough that no data is lost only because there is much
  * of it.
@@ -167,6 +169,7 @@ export async function openServer(
       { name: 'take up no more commands', timeoutMs: 100, run: () => endCommands(door) },
       { name: 'end what other servers are waited for', timeoutMs: 100, run: () => server.keyMigrations.stop() },
       { name: 'answer what was asked', timeoutMs: 10_000, run: () => answerAll(() => doors.each('isAnswering').includes(true)) },
+      { name: 'end the commands that block on other nodes', timeoutMs: withdrawMsMax + spareMs, run: () => withdrawBlocked(server) },
       { name: 'close the links to the primary', timeoutMs: 100, run: () => groupClients?.stop() },
       { name: 'stop the timers', timeoutMs: 100, run: () => { [everySecond, sampling].forEach(clearInterval); server.keyWindows.end(); } },
       { name: 'close the links for forwarded commands', timeoutMs: 1000, run: () => void doors.each('stopForwarding') },
@@ -202,6 +205,12 @@ function leavingSteps({ node: { cluster, config: { values } }, replication, grou
     { name: 'wait for replicas', timeoutMs: values['shutdown-timeout'] * 1000 + spareMs, run: () => replication.end.prepare() },
     ...(handsOver ? [{ name: 'hand the slots to a replica', timeoutMs: values['shutdown-timeout'] * 1000 + handOverMsMax, run: () => replication.handSlotsOver() }] : []),
   ];
+}
+
+/** Another node's silence is no failure of this one, so it does not change the exit code. */
+async function withdrawBlocked({ node: { doors, logger } }: Server): Promise<void> {
+  const outcome = await Promise.race([doors.ask('withdrawBlocked'), delay(withdrawMsMax)]);
+  if (outcome === undefined) logger.warning('Another node has not confirmed the end of blocked commands. What they still pop there is lost');
 }
 
 /** Logs why the listeners refuse a change. The client that asked for it gets a short reason, or `summary`. */

@@ -20,6 +20,8 @@ export interface RemoteBlock {
   readonly blockedBy: Request | undefined;
   /** Ends the wait of a blocked client, as if its time were over or with an error. Resolves with whether it has waited. */
   unblock(error: string | undefined): Promise<boolean>;
+  /** The same for a node that stops. The client gets the reply if its command has been served, and is otherwise closed without one. */
+  withdraw(): Promise<void>;
   /** Called, maybe several times, when the client sends no more. */
   onEnd(): void;
 }

@@ -19,6 +19,8 @@ import type { StreamHandle } from '../../shard/stream-output.ts';
 export interface NodeTasks extends DoorTasks, ForwardingTasks {
   /** Whether some command that the door has taken up is not answered yet. */
   isAnswering(): boolean;
+  /** Ends the commands that block on other nodes, and resolves when their outcomes have come. */
+  withdrawBlocked(): Promise<void>;
   /** Closes all connections once their replies are out. */
   closeAll(): Promise<void>;
   /** Ends the waits of all blocked clients with an error. */

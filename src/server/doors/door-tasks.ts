@@ -4,7 +4,7 @@ import type { ClientFilter } from '../../commands/call/doors.ts';
 import { matchesFilter } from '../../commands/connection/client-filter.ts';
 import { clientBytes, clientLine } from '../../commands/connection/client-line.ts';
 import type { Session } from '../../door/clients/session.ts';
-import { closeAll, isAnswering } from '../../door/closing.ts';
+import { closeAll, isAnswering, withdrawBlocked } from '../../door/closing.ts';
 import { Behind } from '../../door/deliveries.ts';
 import type { NewsDesk } from '../../messages/news-desk.ts';
 import type { DoorForwarding } from './forwarding.ts';
@@ -65,6 +65,7 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
     flushCaches: () => inOrder(() => tracking.noteFlush(), Behind.batches),
     confirm() {},
     isAnswering: () => isAnswering(node.door),
+    withdrawBlocked: () => withdrawBlocked(node.door),
     closeAll: () => closeAll(node.door),
     stopWaits: (error) => node.door.keyWaits.stopAll(error),
     endTimedWaits: () => node.door.local.patience.endAll(),

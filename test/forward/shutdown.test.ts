@@ -1,0 +1,54 @@
+/** The graceful shutdown of a node whose clients are blocked on another one. */
+import { afterEach, expect, test } from 'vitest';
+import { next, open } from '../group-clients/support.ts';
+import { killMembers, startMembers } from '../group/members.ts';
+import type { RespClient } from '../support/resp-client.ts';
+import type { Server } from '../support/server.ts';
+import { until } from '../support/until.ts';
+import { blockedCount, join, plainClient, startMember } from './support.ts';
+
+afterEach(killMembers);
+
+/** Stops the workers' server while jobs are pushed. There are enough workers for some to be blocked until the end. */
+async function expectNoLoss(server: Server, connect: () => Promise<RespClient>, producer: RespClient): Promise<void> {
+  const idle = await connect();
+  idle.write('BRPOP nothing 0\r\n');
+  const workers = await Promise.all(Array.from({ length: 100 }, connect));
+  let [pushedCount, deliveredCount] = [0, 0];
+  const working = Promise.all(workers.map(async (worker) => {
+    for (; ; deliveredCount++) {
+      worker.write('BRPOP queue 0\r\n');
+      const reply = await next(worker);
+      if (reply === 'closed') return;
+      expect(reply).toBe('*2 $5 queue $3 job');
+    }
+  }));
+  const stopped = new AbortController();
+  const stopping = until('jobs are delivered', () => deliveredCount > 100).then(() => server.stop()).finally(() => stopped.abort());
+  for (; !stopped.signal.aborted; pushedCount++) expect(await producer.call('LPUSH', 'queue', 'job')).toBeTypeOf('number');
+  await Promise.all([stopping, working]);
+  expect(deliveredCount + Number(await producer.call('LLEN', 'queue'))).toBe(pushedCount);
+  expect(await next(idle)).toBe('closed');
+  expect(await server.lastWords()).not.toContain('has not confirmed');
+}
+
+test.each([['primary', 0], ['replica', 1]] as const)("a group's %s delivers every job that it has popped", async (_, at) => {
+  const servers = await startMembers({ appendonly: 'yes', 'group-timeout': '3000', shards: '1' });
+  await expectNoLoss(servers[at], () => open(servers[at]), await open(servers[1 - at]!));
+});
+
+test('a forwarding node of a cluster delivers every job that it has popped', async () => {
+  const [owner, proxy] = await Promise.all([startMember(), startMember({ 'io-threads': '2', 'io-threads-always-active': 'yes' })]);
+  await join([owner], [proxy]);
+  await expectNoLoss(proxy.server, () => plainClient(proxy), owner.own);
+});
+
+test('two nodes whose clients are blocked on each other stop at once', async () => {
+  const members = await Promise.all([startMember(), startMember()]);
+  await join(members);
+  (await plainClient(members[0])).write('BRPOP a 0\r\n');
+  (await plainClient(members[1])).write('BRPOP b 0\r\n');
+  for (const member of members) await until('both commands block', async () => await blockedCount(member) === 2);
+  await Promise.all(members.map(({ server }) => server.stop()));
+  for (const { server } of members) expect(await server.lastWords()).not.toContain('has not confirmed');
+});
