@@ -21,6 +21,7 @@ export function nodeProblems(info: Fields): Problem[] {
 
 function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {
   const hasFailed = (name: string): boolean => info.get(name) === 'err';
+  const cause = (name: string): string => (info.has(name) ? `: ${info.get(name)}` : '');
   const stopsWrites = rejections.includes('MISCONF') && !hasFailed('aof_last_write_status');
   // A member that follows passes commands on without its disk.
   const holdsClients = info.get('disk_holds_replies') === '1' && info.get('group_state') !== 'following';
@@ -28,8 +29,10 @@ function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {
     info.get('loading') === '1' && problem('loading', 'down', 'the data is being loaded', 'Clients get LOADING until that is done.'),
     info.get('disk_stalled') === '1' && problem('disk-stalled', holdsClients ? 'down' : 'error', 'the disk does not answer',
       `A write or a sync has taken longer than disk-timeout. ${holdsClients ? 'Commands wait for it.' : 'New writes are not safe on this disk.'}`),
-    hasFailed('aof_last_write_status') && problem('aof-failed', 'error', 'the append-only files cannot be written', `Writes are rejected. ${seeLog}`),
-    hasFailed('rdb_last_bgsave_status') && problem('snapshot-failed', stopsWrites ? 'error' : 'warning', 'the last snapshot could not be written',
+    hasFailed('aof_last_write_status') && problem('aof-failed', 'error',
+      `the append-only files cannot be written${cause('aof_last_write_error')}`, `Writes are rejected. ${seeLog}`),
+    hasFailed('rdb_last_bgsave_status') && problem('snapshot-failed', stopsWrites ? 'error' : 'warning',
+      `the last snapshot could not be written${cause('rdb_last_bgsave_error')}`,
       stopsWrites ? `Writes are rejected until one succeeds (stop-writes-on-bgsave-error). ${seeLog}` : seeLog),
     info.get('aof_enabled') === '1' && hasFailed('aof_last_bgrewrite_status')
       && problem('rewrite-failed', 'warning', 'the append-only files could not be rewritten', `They go on growing. ${seeLog}`),

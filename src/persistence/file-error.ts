@@ -1,7 +1,7 @@
 /** Turns errors of the operating system into sentences for the operator, who would otherwise see a stack when loading data fails. */
 import { ColdReadError } from '../cold/cold-files.ts';
 import { ArenaFullError } from '../memory/arena.ts';
-import { errnoText } from './errno-text.ts';
+import { errnoText } from '../base/errno-text.ts';
 import { DamageError, PersistenceError } from './persistence-error.ts';
 
 /** A PersistenceError as plain data for another thread. */

@@ -1,6 +1,6 @@
 /** Tells a full disk from other failures: a node that has its data starts on one, and serves reads. */
 import { constants } from 'node:os';
-import { errnoText } from './errno-text.ts';
+import { errnoText } from '../base/errno-text.ts';
 import { PersistenceError } from './persistence-error.ts';
 
 const fullErrnos = [constants.errno.ENOSPC, constants.errno.EDQUOT, constants.errno.EFBIG];

@@ -14,7 +14,7 @@ import type { Logger } from '../base/logger.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import { errnoOf } from './errno-of.ts';
-import { errnoText } from './errno-text.ts';
+import { errnoText } from '../base/errno-text.ts';
 import { shardDirectory } from './layout.ts';
 import { type LogDisk, LogFile } from './log-file.ts';
 import { incrementName } from './manifest.ts';

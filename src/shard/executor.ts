@@ -15,7 +15,7 @@ import { payer } from '../keyspace/accounts.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
 import { hasGrown, setGrown } from '../keyspace/compressed-values.ts';
 import { ArenaFullError } from '../memory/arena.ts';
-import { errnoText } from '../persistence/errno-text.ts';
+import { errnoText } from '../base/errno-text.ts';
 import { defect } from '../protocol/defect-errors.ts';
 import * as errors from '../protocol/errors.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';

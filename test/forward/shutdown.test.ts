@@ -10,7 +10,7 @@ import { blockedCount, join, plainClient, startMember } from './support.ts';
 afterEach(killMembers);
 
 /** Stops the workers' server while jobs are pushed. There are enough workers for some to be blocked until the end. */
-async function expectNoLoss(server: Server, connect: () => Promise<RespClient>, producer: RespClient): Promise<void> {
+async function lostJobs(server: Server, connect: () => Promise<RespClient>, producer: RespClient): Promise<number> {
   const idle = await connect();
   idle.write('BRPOP nothing 0\r\n');
   const workers = await Promise.all(Array.from({ length: 100 }, connect));
@@ -27,20 +27,20 @@ async function expectNoLoss(server: Server, connect: () => Promise<RespClient>, 
   const stopping = until('jobs are delivered', () => deliveredCount > 100).then(() => server.stop()).finally(() => stopped.abort());
   for (; !stopped.signal.aborted; pushedCount++) expect(await producer.call('LPUSH', 'queue', 'job')).toBeTypeOf('number');
   await Promise.all([stopping, working]);
-  expect(deliveredCount + Number(await producer.call('LLEN', 'queue'))).toBe(pushedCount);
   expect(await next(idle)).toBe('closed');
   expect(await server.lastWords()).not.toContain('has not confirmed');
+  return pushedCount - deliveredCount - Number(await producer.call('LLEN', 'queue'));
 }
 
 test.each([['primary', 0], ['replica', 1]] as const)("a group's %s delivers every job that it has popped", async (_, at) => {
   const servers = await startMembers({ appendonly: 'yes', 'group-timeout': '3000', shards: '1' });
-  await expectNoLoss(servers[at], () => open(servers[at]), await open(servers[1 - at]!));
+  expect(await lostJobs(servers[at], () => open(servers[at]), await open(servers[1 - at]!))).toBe(0);
 });
 
 test('a forwarding node of a cluster delivers every job that it has popped', async () => {
   const [owner, proxy] = await Promise.all([startMember(), startMember({ 'io-threads': '2', 'io-threads-always-active': 'yes' })]);
   await join([owner], [proxy]);
-  await expectNoLoss(proxy.server, () => plainClient(proxy), owner.own);
+  expect(await lostJobs(proxy.server, () => plainClient(proxy), owner.own)).toBe(0);
 });
 
 test('two nodes whose clients are blocked on each other stop at once', async () => {

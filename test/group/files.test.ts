@@ -33,3 +33,17 @@ test('edited files are a warning until apply or a restart puts them in force', a
   expect(await say(await open(primary), 'AUTH sesame', 'INFO group', 'ACL GETUSER gone', 'AUTH äpp word'))
     .toEqual(['+OK', expect.stringContaining('group_files_differences:0'), '$-1', '+OK']);
 });
+
+test("apply succeeds while other members' files differ, and says where a wrong user is", async () => {
+  const include = join(makeTempDir(), 'own.conf');
+  writeFileSync(include, 'maxmemory 2gb\n');
+  const stale = join(makeTempDir(), 'stale.conf');
+  writeFileSync(stale, 'maxmemory 2gb\n');
+  const [primary] = await startMembers({ include, shards: '1', 'group-timeout': '5000' }, { include: stale, witness: 'yes' });
+  writeFileSync(include, 'maxmemory 1gb\nuser x on +nonsense\n');
+  expect(await tessera('group', 'apply', nameOf(primary))).toEqual({ code: 1, text: expect.stringContaining(`user 'x' at line 2 of ${include}`) });
+  writeFileSync(include, 'maxmemory 1gb\nuser x on +get\n');
+  const applied = await tessera('group', 'apply', nameOf(primary));
+  expect(applied).toEqual({ code: 0, text: expect.stringContaining("Other members' files still differ") });
+  expect(applied.text).not.toContain('tessera group apply');
+});

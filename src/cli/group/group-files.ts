@@ -17,7 +17,10 @@ const headings: Readonly<Record<Difference['remedy'], string>> = {
   prune: 'Not in the files ("tessera group apply --prune" removes them)',
 };
 
-/** Resolves with whether all that the members' files name is in force. */
+/** After `apply`, what still differs is in other members' files, and to apply those would undo it. */
+const headingsAfterApply = { ...headings, apply: "Other members' files still differ (edit them to match what runs)" };
+
+/** Resolves with whether the files were applied, or for `diff` whether all that the members' files name is in force. */
 export async function compareFiles(request: FilesRequest, terminal: Terminal): Promise<boolean> {
   const first = await contact(seedsOf(request));
   const { myself, members } = first.answer.group;
@@ -31,11 +34,11 @@ export async function compareFiles(request: FilesRequest, terminal: Terminal): P
   const lines = [
     ...applied === undefined ? [] : [`Applied the files of ${myself}${applied.length === 0 ? ', which changed nothing.' : ':'}`],
     ...applied?.map(({ name, running, files }) => `  ${name}: ${valueText(running)} → ${valueText(files)}`) ?? [],
-    ...reportLines(reports),
+    ...applied === undefined ? reportLines(reports, headings) : reportLines(afterApply(reports), headingsAfterApply),
     ...isInForce ? ["All that the members' files name is in force."] : [],
   ];
   for (const line of request.asJson ? [JSON.stringify({ isInForce, applied, members: reports }, undefined, 2)] : lines) terminal.say(line);
-  return isInForce;
+  return applied !== undefined || isInForce;
 }
 
 /** Calls `use` with a connection to each member, or the reason why there is none. */
@@ -67,10 +70,17 @@ async function askReport(member: string, client: Client | string): Promise<Membe
   return { member, error: /unknown subcommand/i.test(report) ? 'it runs a release that cannot compare them' : report, differences: [] };
 }
 
+/** What the first member's files name and another's lack is to be added there, not pruned. */
+function afterApply(reports: readonly MemberReport[]): MemberReport[] {
+  const unnamed = new Set(reports[0]!.differences.filter(({ remedy }) => remedy === 'prune').map(({ name }) => name));
+  const corrected = (each: Difference): Difference => (each.remedy === 'prune' && !unnamed.has(each.name) ? { ...each, remedy: 'apply' } : each);
+  return reports.map((report) => ({ ...report, differences: report.differences.map(corrected) }));
+}
+
 /** A difference that several members have is shown once. */
-function reportLines(reports: readonly MemberReport[]): string[] {
+function reportLines(reports: readonly MemberReport[], titles: typeof headings): string[] {
   const all = reports.flatMap(({ member, differences }) => differences.map((difference) => ({ member, ...difference })));
-  const sections = Object.entries(headings).flatMap(([remedy, heading]) => {
+  const sections = Object.entries(titles).flatMap(([remedy, heading]) => {
     const alike = Map.groupBy(all.filter((each) => each.remedy === remedy), ({ name, files, running }) => JSON.stringify([name, files, running]));
     return alike.size === 0 ? [] : [`${heading}:`, ...[...alike.values()].flatMap((same) => {
       const { name, files, running } = same[0]!;

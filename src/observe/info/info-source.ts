@@ -140,7 +140,13 @@ export interface InfoSource {
     /** The load that is under way; undefined if there is none. */
     readonly loading: { readonly startMs: number; readonly totalBytes: number; readonly loadedBytes: number } | undefined;
     /** The writing of snapshots, and the compaction of append-only files. */
-    readonly saves: DiskWork & { readonly lastSavedMs: number; readonly hasFailed: boolean; readonly failureCount: number; readonly changesSince: number };
+    readonly saves: DiskWork & {
+      readonly lastSavedMs: number;
+      readonly hasFailed: boolean;
+      readonly lastError: string;
+      readonly failureCount: number;
+      readonly changesSince: number;
+    };
     readonly compaction: DiskWork & { readonly failureCount: number };
     readonly backup: { readonly isRunning: boolean };
     /** Whether append-only files are in force. */

@@ -1,4 +1,5 @@
 /** Writes the section `persistence` of INFO: snapshots, the append-only files and their compaction, and how far data is loaded. */
+import { errnoText } from '../../base/errno-text.ts';
 import { memoryFigures } from '../memory-figures.ts';
 import { hundredths, nothingOf, type Field, type InfoContext } from './section.ts';
 
@@ -8,6 +9,7 @@ const never = -1;
 export function persistenceFields(context: InfoContext): readonly Field[] {
   const { source } = context;
   const { appendonly } = source.config.values;
+  const errno = source.logControl.refusal;
   return [
     ['loading', source.door.loading ? 1 : 0],
     ['async_loading', !source.door.loading && source.persistence?.loading !== undefined ? 1 : 0],
@@ -20,7 +22,8 @@ export function persistenceFields(context: InfoContext): readonly Field[] {
     ['aof_enabled', appendonly ? 1 : 0],
     ...compactionFields(context),
     ['backup_in_progress', source.persistence?.backup.isRunning === true ? 1 : 0],
-    ['aof_last_write_status', source.logControl.refusal === 0 ? 'ok' : 'err'],
+    ['aof_last_write_status', errno === 0 ? 'ok' : 'err'],
+    ...(errno === 0 ? [] : [['aof_last_write_error', errnoText(errno)] as const]),
     ...nothingOf('aof_last_cow_size', 'module_fork_in_progress', 'module_fork_last_cow_size'),
     ...(appendonly ? logFields(context) : []),
     ['disk_stalled', Number(source.disk?.isStalled === true)],
@@ -36,6 +39,7 @@ function saveFields({ source, nowMs }: InfoContext): readonly Field[] {
     ['rdb_bgsave_in_progress', saves?.startedMs === undefined ? 0 : 1],
     ['rdb_last_save_time', Math.floor((saves?.lastSavedMs ?? source.startedMs) / 1000)],
     ['rdb_last_bgsave_status', saves?.hasFailed === true ? 'err' : 'ok'],
+    ...(saves?.hasFailed === true ? [['rdb_last_bgsave_error', saves.lastError.replace(/[\r\n]+/g, ' ')] as const] : []),
     ['rdb_last_bgsave_time_sec', seconds(saves?.lastDurationMs)],
     ['rdb_current_bgsave_time_sec', seconds(since(saves?.startedMs, nowMs))],
     ['rdb_saves', saves?.count ?? 0],

@@ -8,7 +8,6 @@ import type { NewDenial } from '../../acl/denials.ts';
 import { Denial } from '../../acl/judge.ts';
 import type { Role } from '../../acl/role.ts';
 import { ordinaryUser, type User } from '../../acl/user.ts';
-import { UserLineError } from '../../acl/user-lines.ts';
 import { byteText, fromBytes } from '../../base/text-file.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Client } from '../../commands/call/client.ts';
@@ -17,6 +16,7 @@ import type { Config } from '../../config/config.ts';
 import type { UserLine, WrittenUser } from '../../config/user-lines.ts';
 import { quoteReadably } from '../../base/words.ts';
 import { StartError } from '../../lifecycle/start-error.ts';
+import { readUserLine } from '../settings/declared-items.ts';
 import type { Session } from '../../door/clients/session.ts';
 import type { DoorAudit } from '../../door/door-audit.ts';
 import type { DoorNode } from './door-node.ts';
@@ -106,13 +106,8 @@ export class Guard {
     this.#parts.audit()?.login(client as Session, user === undefined ? 'login-failed' : 'login', 'certificate', user?.name ?? names.at(-1)!);
   }
 
-  #add({ kind, name, rules, place }: UserLine): void {
-    try {
-      this.access.addLine(kind, [name, ...rules].map(byteText));
-    } catch (error) {
-      if (!(error instanceof UserLineError)) throw error;
-      throw new StartError(`The ${kind} '${name}' at line ${place.lineNumber} of ${place.source} cannot be made: ${error.message}`, { cause: error });
-    }
+  #add(line: UserLine): void {
+    readUserLine(line, (words) => this.access.addLine(line.kind, words));
   }
 
   /**

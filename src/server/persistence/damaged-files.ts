@@ -5,7 +5,7 @@
 import { join, resolve } from 'node:path';
 import { hasWrongRdbChecksum } from '../../persistence/checksums.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
-import { errnoText } from '../../persistence/errno-text.ts';
+import { errnoText } from '../../base/errno-text.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { DamageError, PersistenceError } from '../../persistence/persistence-error.ts';
 import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';

@@ -3,6 +3,7 @@
  * replaced only when the new one is complete and synced, so that there always is a good one.
  */
 import { join } from 'node:path';
+import { errnoText } from '../../base/errno-text.ts';
 import { isDefect } from '../../base/assert.ts';
 import type { Logger } from '../../base/logger.ts';
 import { Counter } from '../../channel/shard-stats.ts';
@@ -30,6 +31,8 @@ export class RdbSaves implements Saves {
   begun: Promise<void> = Promise.resolve();
   lastSavedMs: number;
   hasFailed = false;
+  /** The cause of the last failure. */
+  lastError = '';
   /** The number of snapshots that have failed since the last that succeeded. */
   failureCount = 0;
   /** The number of snapshots that succeeded. */
@@ -143,6 +146,8 @@ export class RdbSaves implements Saves {
       this.#logger.notice(`DB saved on disk: ${values.dbfilename}`, { byteCount, seconds: (clock.now() - startedMs) / 1000 });
     } catch (error) {
       this.hasFailed = true;
+      const { errno } = error as NodeJS.ErrnoException;
+      this.lastError = errno === undefined ? (readableError(error) as Error).message : errnoText(Math.abs(errno));
       this.failureCount++;
       const stack = isDefect(error) ? { error } : {};
       this.#logger.warning(`Could not save the DB on disk; ${values.dbfilename} stays as it was: ${(readableError(error) as Error).message}`, stack);

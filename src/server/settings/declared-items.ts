@@ -5,6 +5,8 @@ import { byteText } from '../../base/text-file.ts';
 import type { Config } from '../../config/config.ts';
 import { groupWideNames } from '../../config/options.ts';
 import { readSourceFile } from '../../config/source-file.ts';
+import type { UserLine } from '../../config/user-lines.ts';
+import { StartError } from '../../lifecycle/start-error.ts';
 import { defaultPasswords, type Items, itemsOfUsers } from './items.ts';
 
 /** `config` has to be as it was read. Throws if its users cannot be read. */
@@ -24,7 +26,18 @@ function userLinesIn({ values, userLines }: Config): string[] {
     if (errors.length > 0) throw new UserLineError(errors.join('. '));
     return [...roles.values(), ...users.values()].map(({ line }) => line);
   }
-  const wordsOf = (wanted: string): string[][] => userLines.filter(({ kind }) => kind === wanted).map(({ name, rules }) => [name, ...rules].map(byteText));
-  const roles = new Map(wordsOf('role').map((words) => [words[0]!, readRole(words, hasAllChannels)]));
-  return [...roles.values(), ...wordsOf('user').map((words) => readUser(words, hasAllChannels, roles))].map(({ line }) => line);
+  const linesOf = (wanted: string): UserLine[] => userLines.filter(({ kind }) => kind === wanted);
+  const roles = new Map(linesOf('role').map((line) => [byteText(line.name), readUserLine(line, (words) => readRole(words, hasAllChannels))]));
+  const users = linesOf('user').map((line) => readUserLine(line, (words) => readUser(words, hasAllChannels, roles)));
+  return [...roles.values(), ...users].map(({ line }) => line);
+}
+
+/** Calls `read` with the words of a line. If they are wrong, the error names the user, the file and the line. */
+export function readUserLine<T>({ kind, name, rules, place }: UserLine, read: (words: string[]) => T): T {
+  try {
+    return read([name, ...rules].map(byteText));
+  } catch (error) {
+    if (!(error instanceof UserLineError)) throw error;
+    throw new StartError(`The ${kind} '${name}' at line ${place.lineNumber} of ${place.source} cannot be made: ${error.message}`, { cause: error });
+  }
 }

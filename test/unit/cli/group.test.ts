@@ -101,6 +101,8 @@ test('a server that has not been added yet is told so', () => {
 test.each<[string, Record<string, Answer | string>, string[]]>([
   ['is gone', { 'a:1': answerOf('a:1', 'member2:address=b:1,role=replica,reachable=0,in_sync=0'), 'b:1': 'Connection refused' }, ['the replica b:1 does not answer']],
   ['answers the primary only', { 'b:1': 'Connection refused' }, ['b:1 cannot be asked from here: Connection refused']],
+  ['tells why its disk fails', { 'b:1': answerOf('b:1', 'aof_last_write_status:err\r\naof_last_write_error:No space left on device') },
+    ['b:1: the append-only files cannot be written: No space left on device']],
   ['has a full disk', { 'b:1': answerOf('b:1', 'aof_last_write_status:err') }, ['b:1: the append-only files cannot be written']],
   ['serves nobody', { 'b:1': answerOf('b:1', 'group_state:electing', 'group_primary:') }, ['b:1: the group has no primary']],
 ])('a group is not well if a member %s', (_, changes, problems) => {

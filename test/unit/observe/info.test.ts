@@ -210,7 +210,7 @@ describe('figures', () => {
     const work = { startedMs: undefined, lastDurationMs: undefined, count: 0, failureCount: 0 };
     node.persistence = {
       loading: { startMs: nowMs - tookMs, totalBytes: 1000, loadedBytes }, compaction: work, backup: { isRunning: false }, isLogging: false, dump: undefined,
-      saves: { ...work, lastSavedMs: 0, hasFailed: false, changesSince: 0 },
+      saves: { ...work, lastSavedMs: 0, hasFailed: false, lastError: '', changesSince: 0 },
     };
     expect(fields('persistence')).toMatchObject({ loading_eta_seconds: seconds });
   });
