@@ -26,6 +26,6 @@ export function readableError(error: unknown): unknown {
   if (error instanceof ColdReadError) return new PersistenceError(`The value of a key cannot be read from cold-directory: ${error.message}`, { cause: error });
   const { errno, syscall, path } = error as NodeJS.ErrnoException;
   if (errno === undefined || error instanceof PersistenceError) return error;
-  const what = path === undefined ? "Can't read or write the append only files" : `Cannot ${syscall === 'scandir' ? 'list' : syscall} ${path}`;
+  const what = path === undefined ? "Can't read or write the data files" : `Cannot ${syscall === 'scandir' ? 'list' : syscall} ${path}`;
   return new PersistenceError(`${what}: ${errnoText(-errno)}`, { cause: error });
 }

@@ -3,7 +3,6 @@
  * replaced only when the new one is complete and synced, so that there always is a good one.
  */
 import { join } from 'node:path';
-import { errnoText } from '../../base/errno-text.ts';
 import { isDefect } from '../../base/assert.ts';
 import type { Logger } from '../../base/logger.ts';
 import { Counter } from '../../channel/shard-stats.ts';
@@ -146,11 +145,10 @@ export class RdbSaves implements Saves {
       this.#logger.notice(`DB saved on disk: ${values.dbfilename}`, { byteCount, seconds: (clock.now() - startedMs) / 1000 });
     } catch (error) {
       this.hasFailed = true;
-      const { errno } = error as NodeJS.ErrnoException;
-      this.lastError = errno === undefined ? (readableError(error) as Error).message : errnoText(Math.abs(errno));
+      this.lastError = (readableError(error) as Error).message;
       this.failureCount++;
       const stack = isDefect(error) ? { error } : {};
-      this.#logger.warning(`Could not save the DB on disk; ${values.dbfilename} stays as it was: ${(readableError(error) as Error).message}`, stack);
+      this.#logger.warning(`Could not save the DB on disk; ${values.dbfilename} stays as it was: ${this.lastError}`, stack);
       throw error;
     } finally {
       begin();
