@@ -2,9 +2,8 @@
  * Puts a node together in this order: shared memory, shards, data, cluster, door, listeners. If something cannot be opened, the
  * start ends with the lines to log, and whatever was opened before is closed again.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { join, resolve } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import type { Piscina } from 'piscina';
 import { Clock } from '../base/clock.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
