@@ -416,7 +416,7 @@ export class Dispatcher {
 
   /** Ends what holds for one command only: ASKING, CLIENT REPLY SKIP and CLIENT CACHING. */
   #endOneCommand(session: Session): void {
-    session.modes.asking = session.wait.isShown = false;
+    session.modes.asking = session.modes.isShown = false;
     if (!session.modes.hasPassingMode) return;
     this.#send.closeRun();
     session.endCommand();

@@ -47,11 +47,11 @@ export class Monitors {
 
   /** Shows a command that is about to be sent to a shard. Returns what its client has to wait for first, or `Wait.nothing`. */
   note(session: Session, request: Request, shard: number): Wait {
-    if (session.wait.isShown) return Wait.nothing;
+    if (session.modes.isShown) return Wait.nothing;
     const { id, argc } = request;
     const lines = id === execId ? this.#linesOfTransaction(session, request) : this.#line(session, session.modes.db, id, Array.from({ length: argc }, (_, i) => request.text(i)));
     const wait = lines === '' ? Wait.nothing : this.#parts.send.beside(publishing(lines), shard);
-    session.wait.isShown = wait === Wait.nothing;
+    session.modes.isShown = wait === Wait.nothing;
     return wait;
   }
 
@@ -90,7 +90,7 @@ export class Monitors {
   /** Commands of the door never wait for a shard. If none is free, their lines do without a place. */
   #showApart(session: Session, line: string): void {
     const { send, refusals, services } = this.#parts;
-    if (line === '') return;
+    if (line === '' || session.modes.isShown) return;
     const isSent = !refusals.isLoading && !session.connection.isClosed && send.notice(session, publishing(line));
     if (!isSent) services.showAtOnce(line);
   }

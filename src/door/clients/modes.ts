@@ -30,6 +30,8 @@ export class Modes {
   /** Whether the client sees what others do (MONITOR), and whether somebody sees what the client does. */
   isMonitor = false;
   isMonitored = false;
+  /** Whether monitors have been shown the command in hand. If it has to wait after that, the main thread or another node may yet get it. */
+  isShown = false;
   /** Whether something is to be done behind each command: CLIENT REPLY SKIP or CLIENT CACHING ends. */
   hasPassingMode = false;
   #replyMode: number = ReplyMode.on;
@@ -56,6 +58,7 @@ export class Modes {
   endCommand(keepsCaching: boolean): void {
     if (this.#replyMode === ReplyMode.skipNext) this.#replyMode = ReplyMode.skip;
     else if (this.#replyMode === ReplyMode.skip) this.#replyMode = ReplyMode.on;
+    this.isShown = false;
     if (!keepsCaching) this.isCachingSwitched = false;
     this.hasPassingMode = this.#replyMode === ReplyMode.skip || this.isCachingSwitched;
   }

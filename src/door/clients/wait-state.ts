@@ -16,8 +16,6 @@ export class WaitState {
   isPrefetched = false;
   /** The bytes that the client had sent when its last roll call ended. */
   calledAtBytes = -1;
-  /** Whether monitors have been shown the command in hand. */
-  isShown = false;
   /** Whether the audit log has been told of it. */
   isAudited = false;
   /** The client's wait for keys, or what is known of a command that may lead to one. */

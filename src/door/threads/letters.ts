@@ -26,7 +26,7 @@ export interface MainCall {
   readonly name: string;
   readonly relayedAddress: string | undefined;
   readonly isSilent: boolean;
-  readonly modes: Pick<Modes, 'db' | 'resp' | 'noTouch' | 'readonlyMode' | 'redirects' | 'asking'>;
+  readonly modes: Pick<Modes, 'db' | 'resp' | 'noTouch' | 'readonlyMode' | 'redirects' | 'asking' | 'isShown'>;
 }
 
 export type SocketFacts = Addresses & Pick<Connection, 'descriptor'>;
