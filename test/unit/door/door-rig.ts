@@ -53,6 +53,7 @@ export class DoorRig {
   /** Connections that are on their way to a door. */
   readonly arrivals = { arePending: (): boolean => false, gather: (): Promise<void> => Promise.resolve() };
   /** Called with what shards have others told. */
+  onShownAtOnce: (line: string) => void = () => undefined;
   onNews: (news: NewsReader, door: number) => void = () => undefined;
 
   constructor(shardCount = 2, options: DoorRigOptions = {}) {
@@ -126,7 +127,7 @@ export class DoorRig {
       authenticationRequired: () => node.access.needsPassword,
       onConnect: () => undefined,
       onDisconnect: () => undefined,
-      onDoorCommand: () => undefined,
+      onDoorCommand: (session, call) => this.doors[door]!.monitors.noteDoorCommand(session, call),
       queryBufferLimitBytes: () => Infinity,
       onQueryBufferLimit: () => undefined,
       onForeignProtocol: (session) => {
@@ -142,7 +143,7 @@ export class DoorRig {
       beforeTurn: () => undefined,
       afterReplies: () => undefined,
       onSlots: () => undefined,
-      showAtOnce: () => undefined,
+      showAtOnce: (line) => this.onShownAtOnce(line),
     };
   }
 }
