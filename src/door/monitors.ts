@@ -89,9 +89,11 @@ export class Monitors {
 
   /** Commands of the door never wait for a shard. If none is free, their lines do without a place. */
   #showApart(session: Session, line: string): void {
-    const { send, refusals, services } = this.#parts;
+    const { send, refusals, services, sessions } = this.#parts;
     if (line === '' || session.modes.isShown) return;
-    const isSent = !refusals.isLoading && !session.connection.isClosed && send.notice(session, publishing(line));
+    // A client that has gone keeps its position while earlier lines of it are on their way.
+    const hasPosition = (sessions.at(session.index) ?? sessions.departures.at(session.index)) === session;
+    const isSent = !refusals.isLoading && hasPosition && send.notice(session, publishing(line));
     if (!isSent) services.showAtOnce(line);
   }
 

@@ -19,3 +19,17 @@ it('a command that was shown on its way to a shard is not shown again by the doo
   expect(client.received).toBe(':0\r\n+OK\r\n');
   expect(shown).toEqual(['by a shard', 'SELECT']);
 });
+
+it('the last commands of a client whose connection is lost do not overtake its earlier ones', async () => {
+  const rig = new DoorRig(2);
+  const shown: string[] = [];
+  rig.control.audience.setInterest(Interest.commands, 0, true);
+  rig.onNews = () => shown.push('in order');
+  rig.onShownAtOnce = () => shown.push('at once');
+  const client = rig.connect();
+  client.send(`GET ${rig.keyOf(0)}`, 'ECHO last');
+  await rig.settle();
+  client.disconnect();
+  for (let i = 0; i < 4; i++) await rig.drain();
+  expect(shown).toEqual(['in order', 'in order']);
+});
