@@ -175,13 +175,19 @@ export class Feed {
       const isOver = this.isForReadersAlone || (ttlMs > 0 && nowMs - this.#lonelySinceMs > ttlMs);
       return isLeading && this.backlog !== undefined && this.#readers.size === 0 && isOver;
     }
-    if (isLeading && this.mayAdd() && nowMs - this.#pingedMs >= values['repl-ping-replica-period'] * 1000 - pingToleranceMs) {
+    if (isLeading && this.mayAdd() && nowMs - this.#pingedMs >= this.#pingSeconds() * 1000 - pingToleranceMs) {
       this.#pingedMs = nowMs;
       this.append(ping, 0, ping.length);
     }
     for (const replica of this.#replicas.values()) this.#judge(replica, nowMs);
     this.pump();
     return false;
+  }
+
+  /** FAILOVER waits until a replica has acknowledged the end of the stream, which each ping moves. So it has only the pings that keep links alive. */
+  #pingSeconds(): number {
+    const { config: { values }, door } = this.#host;
+    return Math.max(values['repl-ping-replica-period'], door.pause.has('failover') ? values['repl-timeout'] / 2 : 0);
   }
 
   /** Sends a replica what is new. Returns false if there is more than it takes at the moment. */
