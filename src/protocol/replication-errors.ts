@@ -30,6 +30,7 @@ export const failoverForcedWithoutTarget = 'ERR FAILOVER with force option requi
 export const failoverTargetUnknown = 'ERR FAILOVER target HOST and PORT is not a replica.';
 export const failoverTargetOffline = 'ERR FAILOVER target replica is not online.';
 export const failoverTimeout = 'ERR FAILOVER timeout must be greater than 0';
+export const replicaofByReplica = 'ERR Command is not valid when client is a replica.';
 export const replicaofWhileFailingOver = 'ERR REPLICAOF not allowed while failing over.';
 export const failoverToPrimary = "ERR PSYNC FAILOVER can't be sent to a master.";
 export const failoverOfOtherData = 'ERR PSYNC FAILOVER replid must match my replid.';

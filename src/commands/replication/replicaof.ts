@@ -34,6 +34,7 @@ function execute(call: DoorCall): void | Promise<void> {
     logger.notice('MASTER MODE enabled', { client });
     return settled(call, replication.lead());
   }
+  if (replication.isReplicaOf(call.session)) return call.fail(errors.replicaofByReplica);
   const [host, port] = [call.text(1), call.int(2)];
   if (!(port >= 0 && port <= portMax)) return call.fail(errors.invalidPrimaryPort);
   if (following?.primary.host.toLowerCase() === host.toLowerCase() && following.primary.port === port) {

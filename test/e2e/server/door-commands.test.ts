@@ -53,7 +53,9 @@ beforeAll(async () => {
   [alone, primary, member] = servers as [Server, Server, Server];
   replica = await startTessera({ shards: 1, readyTimeoutMs, config: { replicaof: `127.0.0.1 ${primary.address.port}` } });
   servers = [...servers, replica];
-  await isFollowed(await connect(primary));
+  const watcher = await connect(primary);
+  await until('the replica follows', () => isFollowed(watcher));
+  watcher.close();
 }, 2 * readyTimeoutMs);
 
 afterAll(async () => {
@@ -82,16 +84,21 @@ test.each([
     client.write(inTransaction(['SET', 'k', 1], words, ['GET', 'k']));
     client.write(Buffer.concat([inTransaction(words), encodeCommand(['EVAL', 'return redis.call(unpack(ARGV))', 0, ...words]), encodeCommand(words)]));
     expect(await troubleAfter(name, watcher)).toBe('');
-    // The last of these commands must not change the role after it has been restored.
-    if (changesRole.test(name)) {
-      client.socket.end();
-      await client.readToEnd();
-    }
+    if (changesRole.test(name)) await finish(client);
     client.close();
     if (server === primary) await restore(watcher, name);
   }
   watcher.close();
 }, 120_000);
+
+test('a replica cannot make its primary follow another server', async () => {
+  const [link, watcher] = [await connect(primary!), await connect(primary!)];
+  link.write(Buffer.concat([encodeCommand(['PSYNC', '?', '-1']), encodeCommand(['REPLICAOF', '127.0.0.1', replica!.address.port])]));
+  link.socket.end();
+  expect(String(await link.readToEnd())).toContain('-ERR Command is not valid when client is a replica.');
+  expect(String(await watcher.call('INFO', 'replication'))).toContain('role:master');
+  watcher.close();
+});
 
 test('a server survives them on the link of a replica', async () => {
   const watcher = await connect(primary!, 'tcp', 20_000);
@@ -104,6 +111,7 @@ test('a server survives them on the link of a replica', async () => {
     }
     link.write(Buffer.concat([encodeCommand(words), inTransaction(words)]));
     expect(await troubleAfter(name, watcher)).toBe('');
+    if (changesRole.test(name)) await finish(link);
     await restore(watcher, name);
   }
   link!.close();
@@ -130,17 +138,26 @@ async function troubleAfter(name: string, watcher: RespClient): Promise<string> 
   return await until('it answers', answers, 20_000).then(() => '', (error: Error) => `${name}: ${error.message}`);
 }
 
+/** Waits until the server executes nothing more of a client. Otherwise a command behind slow ones could change the role after `restore`. */
+async function finish(client: RespClient): Promise<void> {
+  client.socket.end();
+  await client.readToEnd();
+}
+
 /** Makes the server lead again, and its replica follow it. */
 async function restore(watcher: RespClient, name: string): Promise<void> {
   if (!changesRole.test(name)) return;
   await watcher.call('FAILOVER', 'ABORT');
   await watcher.call('REPLICAOF', 'NO', 'ONE');
   const other = await connect(replica!);
-  await other.call('REPLICAOF', '127.0.0.1', primary!.address.port);
+  // The aborted failover's request to lead may reach the replica after the first REPLICAOF.
+  await until('the replica follows again', async () => {
+    await other.call('REPLICAOF', '127.0.0.1', primary!.address.port);
+    return await isFollowed(watcher);
+  });
   other.close();
-  await isFollowed(watcher);
 }
 
-async function isFollowed(watcher: RespClient): Promise<void> {
-  await until('the replica follows', async () => await watcher.call('WAIT', 1, 100) === 1, 30_000);
+async function isFollowed(watcher: RespClient): Promise<boolean> {
+  return await watcher.call('WAIT', 1, 100) === 1;
 }
