@@ -26,6 +26,7 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
     ['config.appendonly=false', 'appendonly no'], ['config.save=', 'save ""'], ['config.maxmemory=null', 'maxmemory 1306mb'],
     ['archive.url=s3://bucket/shop,config.archive-buffer-size=1gb', 'maxmemory 538mb'], ['config.maxmemory=1000000000', 'maxmemory 1000000000'],
     ['mode=group', 'group-present-as-primary yes'], ['group.presentAsPrimary=false', 'group-present-as-primary no'],
+    ['users.a.rules=,users.a.existingSecret=all,users.a.passwordKey=k', 'user-password-file a /secrets/users/a/k /secrets/users/a/second-k'],
   ])('%s gives %s', (setting, line) => {
     expect(render(setting).find(({ kind }) => kind === 'ConfigMap').data['tessera.conf'].split('\n')).toContain(line);
   });
@@ -37,6 +38,7 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
     ['archive.url=file:///backups', 'a volume of its own'], ['config.shards=16', 'set cores'], ['config.maxmemory=4gb', 'has to be below'],
     ['users.app.rules=+@all', 'existingSecret'], ['users.app.existingSecret=app,users.app.rules=+get >secret', 'cannot have a password'],
     ['alerts.enabled=true', 'need serviceMonitor.enabled'], ['preflight.enabled=false', 'no password is generated'],
+    ['auth.existingSecret=all,auth.passwordKey=admin,users.app.rules=+get,users.app.existingSecret=all', 'app could log in as default'],
   ])('%s is refused', (setting, reason) => {
     expect(() => render(setting)).toThrow(reason);
   });
@@ -49,6 +51,12 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
     const kind = 'requiredDuringSchedulingIgnoredDuringExecution';
     const { spec } = render('spread.hosts=required', `affinity.podAntiAffinity.${kind}[0].topologyKey=rack`).find((object) => object.kind === 'StatefulSet');
     expect(spec.template.spec.affinity.podAntiAffinity[kind]).toMatchObject([{ topologyKey: 'rack' }, { topologyKey: 'kubernetes.io/hostname' }]);
+  });
+
+  test('Prometheus can log in as a user of an aclfile', () => {
+    const objects = render('config.aclfile=/acl/users,serviceMonitor.enabled=true,serviceMonitor.existingSecret=scraper');
+    expect(objects.find(({ kind }) => kind === 'ServiceMonitor').spec.endpoints[0].basicAuth.password.name).toBe('scraper');
+    expect(objects.find(({ kind }) => kind === 'ConfigMap').data['tessera.conf']).not.toMatch(/^user/m);
   });
 
   test('without lookup the same values give the same objects', () => {

@@ -74,12 +74,17 @@ presync one mode=group
 upgrade one mode=group,group.members=5
 both_refuse one mode=single 'the mode cannot change from group to single'
 both_refuse one tls.existingSecret=tls 'with and without TLS'
-kubectl annotate statefulset/one-tessera tessera/transient-
+kubectl annotate statefulset/one-tessera tessera/transient- tessera/primaries- tessera/replicas-
 both_refuse one group.members=3 'would not leave the group'
+kubectl scale statefulset/one-tessera --replicas 0
+upgrade one tls.existingSecret=tls
+[ "$(field statefulset/one-tessera .spec.replicas)" = 5 ]
 
 echo '== neither an upgrade nor a rollback cuts off pods of a cluster'
 helm install big "$chart" --set mode=cluster
 refused 'cluster add localhost:6379 big-tessera-6.big-tessera-pods:6379 --replica big-tessera-7' upgrade big cluster.primaries=4
+refused 'cluster add localhost:6379 --replica big-tessera-6' upgrade big cluster.replicas=2
+both_refuse big mode=cluster,cluster.primaries=6,cluster.replicas=0 'cannot change together'
 both_refuse big mode=cluster,cluster.replicas=0 'cluster remove localhost:6379 big-tessera-3.big-tessera-pods:6379'
 kubectl scale statefulset/big-tessera --replicas 8
 upgrade big cluster.primaries=4

@@ -29,11 +29,12 @@ auth:
   # A Secret with the password. Without one the chart generates a password at the install, which upgrades and rollbacks leave alone.
   existingSecret: ''
   passwordKey: password
-  # While this Secret or that of a user has this key, its password is accepted too.
+  # While the Secret has this key, its password is accepted too.
   secondPasswordKey: second-password
 
 # Users beside `default`, each with ACL rules and a Secret that has the password:
 #   app: { rules: '~app:* &* +@all -@admin', existingSecret: app, passwordKey: password }
+# While that Secret also has the key with `second-` before it, that password is accepted too.
 users: {}
 
 tls:
@@ -97,6 +98,7 @@ disruptionBudget:
 networkPolicy:
   enabled: false
   # Who may reach the port for clients, and the HTTP port, as `from` of a NetworkPolicy. An empty list admits nobody.
+  # The defaults admit this namespace only, so add that of Prometheus to `monitoring`.
   clients:
     - podSelector: {}
   monitoring:

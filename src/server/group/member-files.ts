@@ -30,6 +30,7 @@ import {
 } from '../settings/items.ts';
 import { changeItems, runningItems, setDirectives } from '../settings/running-items.ts';
 import { AppliedFiles } from './applied-files.ts';
+import { ChartRecord } from './chart-record.ts';
 import type { GroupMembership } from './group-membership.ts';
 import type { SettingsHost } from './group-settings.ts';
 
@@ -50,6 +51,7 @@ export class MemberFiles implements GroupFiles {
   #items: Items = new Map();
   #hashed: { readonly digests: Digests; readonly digest: string } | undefined;
   #record: AppliedFiles | undefined;
+  #chartRecord: ChartRecord | undefined;
   /** What the files had when they could last be read, and why they cannot be now. */
   #reading!: Reading;
   #readError = '';
@@ -82,7 +84,9 @@ export class MemberFiles implements GroupFiles {
     const { config } = this.#host;
     this.#reading = { items: declaredItems(config), values: config.readValues };
     this.#count(this.#reading.items);
-    if (config.values.group.length > 0) this.#noteApplied([]);
+    if (config.values.group.length === 0) return;
+    this.#noteApplied([]);
+    this.#chartRecord = new ChartRecord(config.values.dir);
   }
 
   /** Takes passwords that have changed in their files. */
@@ -102,7 +106,7 @@ export class MemberFiles implements GroupFiles {
     this.#isLookPlanned = true;
     await this.#turns.use(async () => {
       this.#isLookPlanned = false;
-      const refusal = await this.#declareChanges() ?? '';
+      const refusal = await this.#declareChanges() ?? await this.#declareChartChanges() ?? '';
       if (refusal !== '' && refusal !== this.#refusal) this.#host.logger.warning(`The group has not taken what has changed in this member's files: ${refusal}`);
       this.#refusal = refusal;
     });
@@ -189,6 +193,15 @@ export class MemberFiles implements GroupFiles {
     const refusal = await this.#declare('changed', names);
     // A change that is refused must not hold up a new password.
     if (refusal?.startsWith('ERR') === true && names.some(isSecret)) await this.#declare('changed', this.#safeAmong(names.filter(isSecret), agreed));
+    return refusal;
+  }
+
+  /** A rollout reaches pod 0 last. So all members have their new memory limits, and the group may have recorded these files as applied. */
+  async #declareChartChanges(): Promise<string | undefined> {
+    const record = this.#chartRecord;
+    if (record?.exists !== true || !this.#hasPrimary() || this.#host.disk.isStalled) return undefined;
+    const refusal = await this.#declare('apply', await record.changedNames(this.#items, runningItems(this.#host)));
+    if (refusal === undefined) record.remove();
     return refusal;
   }
 

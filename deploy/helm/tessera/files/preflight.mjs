@@ -25,6 +25,8 @@ function refusalOfPods({ metadata: { annotations }, spec: { replicas } }) {
   if (was('mode') !== wanted.mode && !becomesGroup) return refusals.mode.replace('%s', was('mode'));
   if (was('witness') !== wanted.witness && (wanted.mode === 'cluster' || becomesGroup)) return refusals.witness;
   if (was('tls') !== wanted.tls && wanted.mode !== 'single' && replicas > 0) return refusals.tls;
+  const changesBoth = ['primaries', 'replicas'].every((fact) => was(fact) !== undefined && was(fact) !== wanted[fact]);
+  if (changesBoth && replicas === Number(was('pods'))) return refusals.shape;
   if ((replicas || Number(was('pods'))) <= Number(wanted.pods)) return undefined;
   if (wanted.mode === 'cluster') return refusals.slots;
   return replicas > 0 && was('transient') === 'true' ? undefined : refusals.members;

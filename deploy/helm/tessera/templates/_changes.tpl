@@ -5,6 +5,8 @@ pods: {{ include "tessera.podCount" . | quote }}
 witness: {{ .Values.witness | quote }}
 tls: {{ ne .Values.tls.existingSecret "" | quote }}
 transient: {{ gt (int .Values.group.members) 3 | quote }}
+primaries: {{ .Values.cluster.primaries | quote }}
+replicas: {{ .Values.cluster.replicas | quote }}
 {{- end }}
 
 {{/* Refuses upgrades that would take data or votes away, or stop halfway. Without `lookup`, files/preflight.mjs does. */}}
@@ -20,8 +22,10 @@ transient: {{ gt (int .Values.group.members) 3 | quote }}
   {{- if and (ne $was.mode $wanted.mode) (not $becomesGroup) }}{{ fail (printf $refusals.mode $was.mode) }}{{ end }}
   {{- if and (ne $was.witness $wanted.witness) (or $isCluster $becomesGroup) }}{{ fail $refusals.witness }}{{ end }}
   {{- if and (ne $was.tls $wanted.tls) (ne $wanted.mode "single") $replicas }}{{ fail $refusals.tls }}{{ end }}
+  {{- $changesBoth := and $was.primaries (ne (get $was "primaries") $wanted.primaries) (ne (get $was "replicas") $wanted.replicas) }}
+  {{- if and $changesBoth (eq $replicas (int $was.pods)) }}{{ fail $refusals.shape }}{{ end }}
   {{- if and $isCluster $replicas (ne $replicas (int $wanted.pods)) }}
-    {{- fail (include "tessera.scaling" (dict "root" $ "from" $replicas "to" (int $wanted.pods))) }}
+    {{- fail (include "tessera.scaling" (dict "root" $ "from" $replicas "to" (int $wanted.pods) "primaries" $was.primaries)) }}
   {{- end }}
   {{- if gt ($replicas | default (int $was.pods)) (int $wanted.pods) }}
     {{- if $isCluster }}{{ fail $refusals.slots }}{{ end }}
@@ -47,6 +51,7 @@ transient: {{ gt (int .Values.group.members) 3 | quote }}
 mode: 'the mode cannot change from %s to {{ .Values.mode }}: install a second release, and restore a backup into it'
 witness: witness cannot change in a cluster, or in the upgrade that makes a group of one server
 members: these pods would not leave the group as they stop. Upgrade with group.members=5 first, and with 3 when all five run
+shape: cluster.primaries and cluster.replicas cannot change together. Change one after the other
 storage: 'persistence.enabled and persistence.storageClass cannot change: install a second release, and restore a backup into it'
 shrink: 'volumes cannot shrink: upgrade with persistence.size=%s'
 tls: |-
@@ -54,6 +59,7 @@ tls: |-
     kubectl scale {{ $in }} statefulset/{{ $name }} --replicas 0
 slots: |-
   the pods from {{ $name }}-{{ $pods }} on may own slots. Remove them while all pods run, delete their volumes, and try again:
+    {{ include "tessera.rolesAdvice" . }}
     {{ include "tessera.cli" . }} cluster remove localhost:6379 {{ $name }}-{{ $pods }}.{{ $name }}-pods:6379 ...
     kubectl scale {{ $in }} statefulset/{{ $name }} --replicas {{ $pods }}
 grow: |-
@@ -63,19 +69,28 @@ grow: |-
     kubectl delete {{ $in }} statefulset/{{ $name }} --cascade=orphan
 {{- end }}
 
-{{/* The commands that take a cluster from one number of pods to another. */}}
+{{/* Rollouts change roles, and `cluster remove` promotes no replica. */}}
+{{- define "tessera.rolesAdvice" -}}
+# First check with "cluster status" that {{ .Values.cluster.primaries }} of the pods that stay are primaries. CLUSTER FAILOVER promotes a replica.
+{{- end }}
+
+{{/* The commands that take a cluster from one number of pods to another. `primaries` is the present number, which earlier charts left out. */}}
 {{- define "tessera.scaling" -}}
 {{- $name := include "tessera.name" .root }}
 {{- $cli := include "tessera.cli" .root }}
 {{- $in := printf "-n %s" .root.Release.Namespace }}
-{{- $shard := add1 .root.Values.cluster.replicas | int -}}
+{{- $cluster := .root.Values.cluster }}
+{{- $shard := add1 $cluster.replicas }}
+{{- $newPrimaries := ternary (div (sub .to .from) $shard) 0 (eq (mod (sub .to .from) $shard) 0) }}
+{{- with .primaries }}{{ $newPrimaries = sub $cluster.primaries . }}{{ end -}}
 the cluster has {{ .from }} pods and the values ask for {{ .to }}, so slots have to move. Run this, and repeat the upgrade:
 {{- if gt .to .from }}
   kubectl scale {{ $in }} statefulset/{{ $name }} --replicas {{ .to }}
   kubectl rollout status {{ $in }} statefulset/{{ $name }}
   {{ $cli }} cluster add localhost:6379
-  {{- range $i, $pod := untilStep .from .to 1 }}{{ if or (mod $i $shard) (mod (sub $.to $.from) $shard) }} --replica{{ end }} {{ $name }}-{{ $pod }}.{{ $name }}-pods:6379{{ end }}
+  {{- range $i, $pod := untilStep .from .to 1 }}{{ if ge $i $newPrimaries }} --replica{{ end }} {{ $name }}-{{ $pod }}.{{ $name }}-pods:6379{{ end }}
 {{- else }}
+  {{ include "tessera.rolesAdvice" .root }}
   {{ $cli }} cluster remove localhost:6379{{ range untilStep .to .from 1 }} {{ $name }}-{{ . }}.{{ $name }}-pods:6379{{ end }}
   kubectl scale {{ $in }} statefulset/{{ $name }} --replicas {{ .to }}
   {{- if .root.Values.persistence.enabled }}

@@ -29,6 +29,11 @@
 {{- if regexMatch `(?i)(^|\s)["']?([>#]|nopass)` $user.rules }}
 {{- fail (printf "users.%s.rules cannot have a password or nopass: the password comes from existingSecret" $name) }}
 {{- end }}
+{{- range list $user.passwordKey (printf "second-%s" $user.passwordKey) }}
+{{- if and (eq $user.existingSecret (include "tessera.secret" $)) (has . (list $values.auth.passwordKey $values.auth.secondPasswordKey)) }}
+{{- fail (printf "the user %s could log in as default, since both read the entry %s of the Secret %s" $name . $user.existingSecret) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if and (or ($values.alerts).enabled $values.serviceMonitor.existingSecret) (not $values.serviceMonitor.enabled) }}
 {{- fail "alerts.enabled and serviceMonitor.existingSecret need serviceMonitor.enabled=true" }}

@@ -1,6 +1,6 @@
-{{/* The Secret of the user for Prometheus; empty if there is no such user. An aclfile leaves no room for one. */}}
+{{/* The Secret of the user for Prometheus; empty if there is no such user. Beside an aclfile the chart cannot make one. */}}
 {{- define "tessera.metricsSecret" -}}
-{{- if and .Values.serviceMonitor.enabled (not .Values.config.aclfile) }}
+{{- if and .Values.serviceMonitor.enabled (or .Values.serviceMonitor.existingSecret (not .Values.config.aclfile)) }}
 {{- .Values.serviceMonitor.existingSecret | default (printf "%s-metrics" (include "tessera.name" .)) }}
 {{- end }}
 {{- end }}
@@ -8,10 +8,12 @@
 {{/* The users by their names, as JSON. The one for Prometheus lacks SLOWLOG GET, which shows keys and values. */}}
 {{- define "tessera.users" -}}
 {{- $users := dict }}
-{{- range $name, $user := .Values.users }}{{ if $user }}{{ $_ := set $users $name $user }}{{ end }}{{ end }}
-{{- with include "tessera.metricsSecret" . }}
+{{- range $name, $user := .Values.users }}
+{{- if $user }}{{ $_ := set $users $name (merge dict $user (dict "passwordKey" "password")) }}{{ end }}
+{{- end }}
+{{- with and (not .Values.config.aclfile) (include "tessera.metricsSecret" .) }}
 {{- $rules := "+info +slowlog|len +latency|latest +latency|histogram +cluster|info +cluster|slot-stats" }}
-{{- $_ := set $users "tessera-metrics" (dict "existingSecret" . "rules" $rules) }}
+{{- $_ := set $users "tessera-metrics" (dict "existingSecret" . "passwordKey" "password" "rules" $rules) }}
 {{- end }}
 {{- toJson $users }}
 {{- end }}

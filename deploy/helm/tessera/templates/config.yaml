@@ -70,7 +70,7 @@ data: {{- include "tessera.files" . }}
     {{- range $user, $_ := include "tessera.users" . | fromJson }}
     {{- $files := printf "/secrets/users/%s" $user }}
     user {{ $user }} on {{ regexReplaceAll `\s*\n\s*` (trim .rules) " " }}
-    user-password-file {{ $user }} {{ $files }}/{{ .passwordKey | default "password" }} {{ $files }}/{{ $values.auth.secondPasswordKey }}
+    user-password-file {{ $user }} {{ $files }}/{{ .passwordKey }} {{ $files }}/second-{{ .passwordKey }}
     {{- end }}
     {{- range include "tessera.settings" . | fromJsonArray }}
     {{ first . }} {{ last . | default "\"\"" }}
@@ -79,6 +79,8 @@ data: {{- include "tessera.files" . }}
     set -- /etc/tessera/tessera.conf
     {{- if eq $values.mode "group" }}
     set -- "$@" --replica-announce-ip "$POD_NAME.{{ $domain }}" --availability-zone "$ZONE"
+    # The server applies what differs from this record of an earlier chart, and removes it.
+    [ ! -e /data/chart-settings.json ] || mv /data/chart-settings.json /data/chart-settings.upgrade
     # Pods 3 and 4 are members only while they run, so the group's size follows the StatefulSet's.
     [ "${POD_NAME##*-}" -lt 3 ] || set -- "$@" --group-transient yes
     # Pod 0 may still be a single server. The rollout reaches it only when the others are ready, so it has to found the group as it runs.
