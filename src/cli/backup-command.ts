@@ -23,11 +23,12 @@ export async function runBackupCommand(argv: readonly string[]): Promise<void> {
     const request = parseBackupArguments(argv, process.env);
     if (request.action === 'help') return terminal.say(backupUsage.trimEnd());
     const share = request.isNodeOnly ? undefined : await askForShare(request);
+    const warn = (text: string): void => terminal.complain(`WARNING: ${text}.`);
     if (isStandardOutput(request.path)) {
       // There is nothing to clean up, so a signal may end the process at once, also while nobody reads the output.
-      await streamSnapshot({ ...request, signal: new AbortController().signal });
+      await streamSnapshot({ ...request, warn, signal: new AbortController().signal });
     } else {
-      const { bytes } = await interruptible((signal) => fetchSnapshot({ ...request, signal }), interruption(`${request.path} is as it was`));
+      const { bytes } = await interruptible((signal) => fetchSnapshot({ ...request, warn, signal }), interruption(`${request.path} is as it was`));
       terminal.say(`${request.path}: ${formatAmount(bytes)}`);
     }
     if (share === undefined) return;

@@ -4,6 +4,7 @@ import { open, rename, rm, stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { syncDirectory } from '../base/sync-directory.ts';
+import { withheldFact } from '../persistence/rdb/saved-settings.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { Payload } from '../protocol/payload.ts';
 import { openSocket } from './connect.ts';
@@ -21,11 +22,16 @@ export interface SnapshotRequest {
   readonly nodeId?: string;
   /** Called with the size of each piece that has been written. */
   readonly onBytes?: (count: number) => void;
+  /** Called with what a complete snapshot lacks. */
+  readonly warn: (text: string) => void;
 }
 
 /** The longest silence before the command gives up. A node that is making a snapshot says something every few seconds. */
 const silenceMsMax = 60_000;
 const lineBytesMax = 4096;
+/** The start of that auxiliary field, and the number of bytes within which a file has it. */
+const withheldField = Buffer.from([0xfa, withheldFact.length, ...Buffer.from(withheldFact)]);
+const headBytes = 256;
 
 /** The node has answered with an error. */
 export class Refusal extends CommandError {}
@@ -76,7 +82,7 @@ export async function streamSnapshot(request: Omit<SnapshotRequest, 'path'>): Re
   return { bytes, sha256: hash.digest('hex') };
 }
 
-async function* snapshotPieces({ from, access, signal, nodeId }: Omit<SnapshotRequest, 'path'>): AsyncGenerator<Buffer> {
+async function* snapshotPieces({ from, access, signal, nodeId, warn }: Omit<SnapshotRequest, 'path'>): AsyncGenerator<Buffer> {
   signal.throwIfAborted();
   const source = new Source(openSocket(from, access));
   const close = (): void => source.close();
@@ -95,7 +101,13 @@ async function* snapshotPieces({ from, access, signal, nodeId }: Omit<SnapshotRe
       });
     }
     const payload = new Payload(await source.ask('SYNC'));
-    while (!payload.isWhole) yield payload.take(await source.chunk()).file;
+    let head = Buffer.alloc(0);
+    while (!payload.isWhole) {
+      const { file } = payload.take(await source.chunk());
+      if (head.length < headBytes) head = Buffer.concat([head, file.subarray(0, headBytes - head.length)]);
+      yield file;
+    }
+    if (head.includes(withheldField)) warn(`the backup has no users and settings, since the user ${login?.user ?? 'default'} lacks +acl|list`);
   } finally {
     signal.removeEventListener('abort', close);
     close();

@@ -1,11 +1,11 @@
 /** Users and a group's settings come back with the data, from the archive and from files. */
-import { readFileSync } from 'node:fs';
+import { chmodSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { fetchSnapshot } from '../../src/cli/fetch-snapshot.ts';
 import { ask, claimPorts, killMembers, nameOf, settled, startMember, startMembers } from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
+import { startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { makeDirectoryBucket } from './buckets.ts';
@@ -46,15 +46,30 @@ test('a group that heals itself has what was set after the last write, and so ha
   expect(await settingsOf(other)).toEqual(settings);
 });
 
-test('only a user who may run ACL LIST gets the users, also beside another who waits for a snapshot', async () => {
+test('only a user who may run ACL LIST gets the users, and another who waits for a snapshot beside it is warned', async () => {
   const server = await startAlone({ 'repl-diskless-sync-delay': '600', 'repl-diskless-sync-max-replicas': '2' });
-  const haveUsers = await Promise.all(['-acl|list', '+acl|list'].map(async (rule, i) => {
-    const [login, path] = [{ user: `saver${i}`, password: 'word' }, join(makeTempDir(), 'backup.rdb')];
-    await ask(server, 'ACL', 'SETUSER', login.user, 'on', '>word', '+sync', '+replconf', rule);
-    await fetchSnapshot({ from: server.address, access: { login }, path, signal: new AbortController().signal });
-    return readFileSync(path).includes('tessera-settings');
+  const outcomes = await Promise.all(['-acl|list', '+acl|list'].map(async (rule, i) => {
+    const [user, path] = [`saver${i}`, join(makeTempDir(), 'backup.rdb')];
+    await ask(server, 'ACL', 'SETUSER', user, 'on', '>word', '+sync', '+replconf', rule);
+    const { code, text } = await tessera('backup', nameOf(server), path, '--user', user, '--pass', 'word');
+    return [code, readFileSync(path).includes('tessera-settings'), /WARNING: (.*)/.exec(text)?.[1]];
   }));
-  expect(haveUsers).toEqual([false, true]);
+  expect(outcomes).toEqual([[0, false, 'the backup has no users and settings, since the user saver0 lacks +acl|list.'], [0, true, undefined]]);
+  await until('the log says so', () => server.log.includes('without the users and settings'));
+});
+
+test.runIf((process.umask() & 0o044) === 0)('a snapshot with password hashes is world-readable only if the one before it was', async () => {
+  const dir = makeTempDir();
+  const [server, path] = [await startTessera({ shards: 1, dir }), join(dir, 'dump.rdb')];
+  const savedMode = () => ask(server, 'SAVE').then(() => statSync(path).mode & 0o777);
+  expect(await savedMode()).toBe(0o644);
+  await ask(server, 'ACL', 'SETUSER', 'app', '>word');
+  expect(await savedMode()).toBe(0o644);
+  await until('the log warns', () => server.log.includes('is world-readable'));
+  chmodSync(path, 0o600);
+  expect(await savedMode()).toBe(0o600);
+  rmSync(path);
+  expect(await savedMode()).toBe(0o640);
 });
 
 test.runIf(isLong)('a moment has the users that it had, in a file, a running group, a standby and each node of a cluster', async () => {

@@ -65,10 +65,12 @@ async function fetchAll(fleet: Fleet, primaries: readonly Member[], directory: s
   const signal = AbortSignal.any([fleet.signal, failure.signal]);
   let receivedBytes = 0;
   const onBytes = (count: number): void => fleet.report.heartbeat(`  ${formatAmount(receivedBytes += count)} received`);
+  const warn = (text: string): void => fleet.report.note(text);
   const parts = await Promise.all(primaries.map(async (node) => {
     const file = `${stampOf(createdAt)}-${node.id}.rdb`;
     try {
-      const { bytes, sha256 } = await fetchSnapshot({ ...await fleet.routeTo(node), path: join(directory, file), nodeId: node.id, signal, onBytes });
+      const path = join(directory, file);
+      const { bytes, sha256 } = await fetchSnapshot({ ...await fleet.routeTo(node), path, nodeId: node.id, signal, onBytes, warn });
       fleet.report.progress(`Received ${formatAmount(bytes)} from ${node.name}`);
       return [{ file, node: node.name, server: node.figures.server, slots: node.slots, bytes, sha256 }];
     } catch (error) {

@@ -39,10 +39,10 @@ async function makePlan(request: OperateRequest, report: Report, signal: AbortSi
   const { task } = request;
   if (task.action === 'restart') return await planRestart({ ...request, startsOver: task.startsOver, report, signal });
   const primary = await findPrimary(seedsOf(request));
-  return task.action === 'backup' ? planBackup(task, primary, signal) : await planRestore(task, primary, report, signal);
+  return task.action === 'backup' ? planBackup(task, primary, report, signal) : await planRestore(task, primary, report, signal);
 }
 
-function planBackup({ path, replaces }: BackupTask, { name, address, access }: Primary, signal: AbortSignal): Plan {
+function planBackup({ path, replaces }: BackupTask, { name, address, access }: Primary, report: Report, signal: AbortSignal): Plan {
   const isPiped = isStandardOutput(path);
   const [save, place] = isPiped ? [streamSnapshot, 'standard output'] : [fetchSnapshot, path];
   if (!replaces && !isPiped && existsSync(path)) {
@@ -51,7 +51,7 @@ function planBackup({ path, replaces }: BackupTask, { name, address, access }: P
   return {
     steps: [{ step: 'save', node: name, file: path, text: `save a snapshot of ${name} into ${place}` }],
     async run() {
-      const { bytes, sha256 } = await save({ from: address, access, path, signal }).catch((error: unknown) => {
+      const { bytes, sha256 } = await save({ from: address, access, path, signal, warn: (text) => report.note(text) }).catch((error: unknown) => {
         throw error instanceof CommandError ? error : new CommandError(`${name}: ${reasonOf(error)}`, { cause: error });
       });
       return { text: `Saved ${formatAmount(bytes)} into ${place}.`, bytes, sha256 };

@@ -2,6 +2,8 @@
 
 /** Redis passes over this field. */
 export const settingsFact = 'tessera-settings';
+/** Takes its place, in the first bytes of the file, for a client that may not see the users. */
+export const withheldFact = 'tessera-withheld';
 
 /** Texts have one character a byte. Passwords appear only as hashes. */
 export interface SavedSettings {

@@ -19,6 +19,8 @@ export interface FilePlace {
   readonly syncEveryBytes: number;
   /** Whether the caller syncs the complete file and its directory. Only for a file that replaces none. */
   readonly isSyncedLater?: boolean;
+  /** Whether the file has password hashes. */
+  readonly isSensitive?: boolean;
 }
 
 export class FileOutput implements SnapshotOutput {
@@ -71,7 +73,7 @@ export class FileOutput implements SnapshotOutput {
   }
 
   async #write(): Promise<void> {
-    const file = await fileSystem().open(this.#place.temporaryPath, 'w', 0o644);
+    const file = await fileSystem().open(this.#place.temporaryPath, 'w', await modeOf(this.#place));
     this.#file = file;
     for (;;) {
       const block = this.#blocks.shift();
@@ -95,4 +97,9 @@ export class FileOutput implements SnapshotOutput {
     this.#file = undefined;
     await file?.close();
   }
+}
+
+/** A sensitive file gets no new readers, and keeps those of the file that it replaces, such as a backup job. The umask applies as well. */
+async function modeOf({ path, isSensitive = false }: FilePlace): Promise<number> {
+  return isSensitive ? await fileSystem().stat(path).then(({ mode }) => 0o600 | (mode & 0o044), () => 0o640) : 0o644;
 }

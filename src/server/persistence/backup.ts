@@ -162,7 +162,8 @@ export class Backup implements Backups {
     };
     const snapshot: RunningSnapshot = await replication.atMoment((position) => { changes.position = position; }, (db) => {
       changes.db = db;
-      return this.#snapshots.write(place, { aux: { 'aof-base': '1' } });
+      // No start takes users from an AOF, so the programs that fetch these files need not see password hashes.
+      return this.#snapshots.write(place, { aux: { 'aof-base': '1' }, omitsSettings: true });
     });
     signal.addEventListener('abort', snapshot.cancel);
     if (signal.aborted) snapshot.cancel();

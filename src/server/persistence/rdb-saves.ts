@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { isDefect } from '../../base/assert.ts';
+import { fileSystem } from '../../base/lazy-modules.ts';
 import type { Logger } from '../../base/logger.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Saves } from '../../commands/call/saves.ts';
@@ -48,6 +49,7 @@ export class RdbSaves implements Saves {
   #changes = 0;
   #countedChanges = 0;
   #savedChanges = 0;
+  #hasCheckedMode = false;
   #triedMs = 0;
   #running: Promise<void> | undefined;
   /** Whether `appendonly` has been on since the start. Files that CONFIG SET begins may be incomplete, or unknown to the next start. */
@@ -136,7 +138,9 @@ export class RdbSaves implements Saves {
     this.#triedMs = startedMs;
     try {
       const byteCount = await this.#write(values, begin);
-      this.#onSaved(join(values.dir, values.dbfilename));
+      const path = join(values.dir, values.dbfilename);
+      this.#onSaved(path);
+      await this.#checkMode(path);
       this.hasFailed = false;
       this.failureCount = 0;
       this.lastSavedMs = clock.now();
@@ -185,6 +189,14 @@ export class RdbSaves implements Saves {
         if (!(error instanceof SnapshotError) || error.loss !== SnapshotLoss.databasesChanged || tries === triesMax) throw error;
       }
     }
+  }
+
+  /** Warns once if password hashes have gone into a file that was world-readable before, and so still is. */
+  async #checkMode(path: string): Promise<void> {
+    if (this.#hasCheckedMode || this.#snapshots.savedSettings() === '') return;
+    this.#hasCheckedMode = true;
+    const isOpen = await fileSystem().stat(path).then(({ mode }) => (mode & 0o004) !== 0, () => false);
+    if (isOpen) this.#logger.warning(`${path} is world-readable, and has the users with their password hashes. Later snapshots keep a "chmod o-r"`);
   }
 
   /** Returns the number of changes since the start. The shards' counters begin anew with CONFIG RESETSTAT. */

@@ -92,7 +92,7 @@ export class Snapshots {
 
   /** Writes the file. Orders to the shards are sent within this call, and decide the moment. */
   write(place: FilePlace, options: SnapshotOptions = {}): RunningSnapshot {
-    return this.#begin(options, place);
+    return this.#begin(options, { ...place, isSensitive: this.#settingsFor(options) !== '' });
   }
 
   /** Makes one of the snapshot threads do something with files (workers/snapshot.ts). */
@@ -200,7 +200,12 @@ export class Snapshots {
     return { notes: notesOf(end), databaseNotes: Array.from({ length: end }, (_, db) => notesOf(db)) };
   }
 
-  #form({ aux, shard, omitsSettings = false, isCommands = false, dialect = 'redis' }: SnapshotOptions): SnapshotTask['form'] {
+  #settingsFor({ shard, omitsSettings = false }: SnapshotOptions): string {
+    return shard === undefined && !omitsSettings ? this.savedSettings() : '';
+  }
+
+  #form(options: SnapshotOptions): SnapshotTask['form'] {
+    const { aux, isCommands = false, dialect = 'redis' } = options;
     const { clock, config: { values }, pool: { keyspaces }, version } = this.#server;
     const usedBytes = keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0);
     const sizes = Array.from({ length: Math.min(values.databases, keyspaces[0]!.databaseCount) }, (_, db) => ({
@@ -211,7 +216,7 @@ export class Snapshots {
     const facts = {
       'redis-ver': version, 'redis-bits': '64', ctime: `${Math.floor(clock.now() / 1000)}`, 'used-mem': `${usedBytes}`, 'aof-base': '0',
     };
-    const settings = shard === undefined && !omitsSettings ? this.savedSettings() : '';
+    const settings = this.#settingsFor(options);
     // The settings may be long, so they come behind the facts that replicas look for in the first bytes.
     const all = { ...facts, ...aux, ...(settings !== '' && { [settingsFact]: settings }) };
     return { isCommands, dialect, checksum: values.rdbchecksum, aux: Object.entries(all), sizes };

@@ -9,6 +9,7 @@ import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { randomHexId } from '../../base/random-hex.ts';
 import { RdbWriter } from '../../persistence/rdb/rdb-writer.ts';
+import { withheldFact } from '../../persistence/rdb/saved-settings.ts';
 import type { Host } from '../host.ts';
 import type { Replica, SendingHost } from './replica.ts';
 import type { PlaceSource } from './saved-place.ts';
@@ -21,17 +22,24 @@ export interface DataSet {
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
+type Surroundings = Pick<Host, 'logger' | 'persistence' | 'pool'>;
+
 const waitingBytesMax = 1024 * 1024;
 const lookMs = 1;
 
 const libraryOpcode = 245;
 
 /** Takes the data of one moment, from which on the stream is kept for `replicas`. */
-export async function takeDataSet(host: Pick<Host, 'persistence' | 'pool'>, source: PlaceSource, replicas: readonly Replica[]): Promise<DataSet> {
-  const { persistence: { snapshots }, pool } = host;
+export async function takeDataSet(host: Surroundings, source: PlaceSource, replicas: readonly Replica[]): Promise<DataSet> {
+  const { logger, persistence: { snapshots }, pool } = host;
   const { wantsNoData, wantsFunctions, isValkey } = replicas[0]!;
   const libraries = wantsFunctions ? pool.control.scripts.functions.sources() : [];
   const form = { dialect: isValkey ? 'valkey' : 'redis', omitsSettings: replicas.some(({ mayListUsers }) => !mayListUsers) } as const;
+  const withholds = form.omitsSettings && !wantsNoData && snapshots.savedSettings() !== '';
+  const facts = withholds ? { [withheldFact]: 'settings' } : {};
+  if (withholds && replicas.some(({ wantsDataOnly }) => wantsDataOnly)) {
+    logger.warning('A client fetches a snapshot without the users and settings, since its user lacks +acl|list');
+  }
   // The thread is started first, since commands that write would otherwise have to wait for it.
   if (!wantsNoData) await snapshots.inThread('prepare');
   let offset = 0;
@@ -40,7 +48,8 @@ export async function takeDataSet(host: Pick<Host, 'persistence' | 'pool'>, sour
     for (const replica of replicas) replica.position = position;
   };
   const bytes = await source.atMoment(
-    hold, (db) => (wantsNoData ? dataSetWithoutKeys(libraries) : snapshots.stream({ aux: { 'repl-stream-db': String(db) }, ...form })),
+    hold,
+    (db) => (wantsNoData ? dataSetWithoutKeys(libraries) : snapshots.stream({ aux: { 'repl-stream-db': String(db), ...facts }, ...form })),
   );
   return { id: source.history.id, offset, bytes };
 }
