@@ -17,8 +17,8 @@ jobs:
       matrix:
         runner: [ubuntu-latest, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    # .ci/run needs Debian, npm and root.
-    container: node:24-bookworm
+    # .ci/run needs Debian, npm and root. Without privileges it skips the tests of io_uring, full disks and private networks.
+    container: { image: 'node:24-bookworm', options: --privileged }
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
@@ -65,7 +65,7 @@ jobs:
       - run: cat results/cores.md >> "$GITHUB_STEP_SUMMARY"
   chart:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
       - uses: azure/setup-helm@v4

@@ -12,8 +12,8 @@ permissions:
 jobs:
   long:
     runs-on: ubuntu-latest
-    container: node:24-bookworm
-    timeout-minutes: 90
+    container: { image: 'node:24-bookworm', options: --privileged }
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
       - run: .ci/run
@@ -21,6 +21,7 @@ jobs:
           TEST_LONG: '1'
   coverage:
     runs-on: ubuntu-latest
+    # This container forbids io_uring, so the whole suite runs on epoll.
     container: node:24-bookworm
     timeout-minutes: 60
     steps:
@@ -35,7 +36,8 @@ jobs:
   random:
     name: ${{ matrix.name }}
     runs-on: ubuntu-latest
-    container: node:24-bookworm
+    # Partitions need a network namespace and ip.
+    container: { image: 'node:24-bookworm', options: --privileged }
     timeout-minutes: 90
     strategy:
       fail-fast: false
@@ -55,7 +57,7 @@ jobs:
           - { name: fuzz, run: 'fuzz -- --seed $SEED --seconds 1800' }
     steps:
       - uses: actions/checkout@v4
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools iproute2
       - run: npm ci --no-audit --no-fund
       - run: export SEED=$((GITHUB_RUN_NUMBER * 100000)) && npm run ${{ matrix.run }}
       - if: failure()

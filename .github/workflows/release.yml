@@ -12,7 +12,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    container: node:24-bookworm
+    container: { image: 'node:24-bookworm', options: --privileged }
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
