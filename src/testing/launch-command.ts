@@ -27,8 +27,9 @@ export interface LaunchCommand {
 export function launchCommand(): LaunchCommand {
   const root = findRoot();
   const launcher = join(root, 'src/launch.sh');
-  // In a source tree the launcher knows whether what was built is still new.
-  if (existsSync(join(root, 'src/main.ts')) || (!isNewEnough() && existsSync(launcher))) return { program: 'sh', words: [launcher], environment: {} };
+  // In a source tree the launcher knows whether what was built is still new. The tree's own suite has just built it, and says so.
+  const mayBeStale = existsSync(join(root, 'src/main.ts')) && process.env['TESSERA_JUST_BUILT'] !== 'yes';
+  if (mayBeStale || (!isNewEnough() && existsSync(launcher))) return { program: 'sh', words: [launcher], environment: {} };
   if (!isNewEnough()) {
     throw new ServerError(`tessera-testing needs Node 24 or newer, and this is ${process.version}: test with a newer one, or install tessera-server, which fetches one.`);
   }

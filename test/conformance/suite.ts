@@ -21,7 +21,8 @@ import type { Script } from './script.ts';
 
 const modesOfOneShard: readonly Mode[] = [
   { transport: 'tcp', protocol: 3, bursts: false },
-  { transport: 'tls', protocol: 2, bursts: true },
+  // A handshake takes more CPU time than most cases, so the short run has TLS only with several shards.
+  { transport: sized('tcp', 'tls'), protocol: 2, bursts: true },
 ];
 const modesOfSeveral: readonly Mode[] = [
   { transport: 'tcp', protocol: 2, bursts: false },

@@ -11,7 +11,9 @@ import { until } from '../support/until.ts';
 import { has, root } from './tools.ts';
 
 const read = (path: string): string => readFileSync(join(root, 'deploy', path), 'utf8');
-const run = (program: string, ...words: string[]): string => execFileSync(program, words, { cwd: root, encoding: 'utf8' });
+/** Otherwise promtool spends much of its time on garbage collection. */
+const env = { ...process.env, GOGC: '800' };
+const run = (program: string, ...words: string[]): string => execFileSync(program, words, { cwd: root, encoding: 'utf8', env });
 
 afterEach(killMembers);
 

@@ -22,7 +22,6 @@ describe.each(formats)('%s', (format) => {
   const folder = join(import.meta.dirname, format);
 
   test.each([
-    ['shards-1', 1, 'takes writes'],
     ['shards-3', 3, sized('takes writes', 'takes writes and opens again')],
     ...longOnly<[string, number, string]>(['shards-1', 1, 'takes writes and opens again'], ['shards-1', 3, 'takes writes and opens again']),
     // Where there are fewer shards, this version has written all files anew as well.

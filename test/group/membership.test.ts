@@ -1,6 +1,7 @@
 /** How a group begins, and how its members change. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { certificates } from '../support/certificates.ts';
 import { isLong } from '../support/long-run.ts';
@@ -18,7 +19,10 @@ it('makes a running server the first primary, and replaces a member, while a cli
   const client = await connect(first);
   const writing = { count: 0, isOn: true };
   const writer = (async () => {
-    while (writing.isOn) expect(await client.call('INCR', 'count')).toBe(++writing.count);
+    while (writing.isOn) {
+      expect(await client.call('INCR', 'count')).toBe(++writing.count);
+      if (!isLong) await delay(5);
+    }
   })();
   expect((await ask(first, 'CONFIG', 'SET', 'group', listOf([a, b, c])) as ReplyError).text).toContain(`Start the other members first: ${nameAt(b)} does not answer`);
   const [second, third] = await Promise.all([b, c].map((port) => startMember(port, [a, b, c], never)));

@@ -4,7 +4,7 @@ import { Random } from '../../src/base/random.ts';
 import { makeEpisode, perform } from '../generator/episode.ts';
 import type { Command } from '../generator/grammar.ts';
 import { FrayedRelay } from '../support/frayed-relay.ts';
-import { longOnly } from '../support/long-run.ts';
+import { longOnly, sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -82,7 +82,7 @@ describe.runIf(hasRedis())('random commands over links that break', () => {
     const random = new Random(seed + index);
     const primary = members[index]!;
     await followFrayed(primary, random);
-    for (let part = 0; part < 4; part++) await perform(primary.client, makeEpisode(seed * 100 + index * 10 + part, commandCount));
+    for (let part = 0; part < sized(2, 4); part++) await perform(primary.client, makeEpisode(seed * 100 + index * 10 + part, commandCount));
     // A replica that has connected late gets the data set alone, which may be too small for a cut.
     await primary.client.call('SET', 'padding', Buffer.from(Array.from({ length: 60_000 }, () => random.below(256))));
     expect(await whenBroken()).toBe(true);

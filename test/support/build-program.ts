@@ -1,6 +1,7 @@
 /** Bundles the program once before all tests, since the servers of tests run the bundle. One that is newer than the sources is left alone. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { globSync } from 'node:fs';
+import { isLong } from './long-run.ts';
 import { withoutServers } from './redis-binary.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
@@ -8,6 +9,8 @@ const root = new URL('../..', import.meta.url).pathname;
 export default function setup(): void {
   if (withoutServers) return;
   execFileSync(process.execPath, ['build.ts'], { cwd: root, stdio: 'inherit' });
+  // The testing library then starts its servers as an installed package does. The long run has its other way, by the launcher.
+  if (!isLong) process.env['TESSERA_JUST_BUILT'] = 'yes';
   const hasCodeCache = globSync('dist/src/shared/program-*.js.*', { cwd: root }).some((path) => !path.endsWith('.map'));
   // If no server can start, the tests say why.
   if (!hasCodeCache) spawnSync(process.execPath, ['test/support/warm-up.ts'], { cwd: root });

@@ -45,8 +45,14 @@ export type Transport = 'tcp' | 'tls' | 'unix';
 export const everyTessera: { config?: StartOptions['config']; onStarted?: (server: Server) => void } = {};
 
 const root = new URL('../..', import.meta.url).pathname;
-/** Most servers of tests end before optimized code or a full garbage collection has paid. */
-const shortLifeOptions = ['--invocation-count-for-maglev=2000', '--invocation-count-for-turbofan=10000', '--initial-old-space-size=64'];
+/**
+ * Most servers of tests end before optimized code or a full garbage collection has paid. Without the last option, the shared buffers that a thread
+ * gets at its start would cause such a collection.
+ */
+const shortLifeOptions = [
+  '--invocation-count-for-maglev=2000', '--invocation-count-for-turbofan=10000',
+  '--initial-old-space-size=128', '--external-memory-accounted-in-global-limit',
+];
 
 /** redis-server of this host, ready. */
 export async function startRedis(options: StartOptions = {}): Promise<Server> {

@@ -1,5 +1,10 @@
-/** The first server of a new bundle leaves V8's code cache for all later ones (src/boot/kept-program.ts). This one does what most tests do. */
-import { connect, startTessera } from './start-server.ts';
+/** The first server of a new bundle leaves V8's code cache for all later ones (src/boot/kept-program.ts). These do what most tests do. */
+import { globSync } from 'node:fs';
+import { TestServer } from '../../src/testing/test-server.ts';
+import { RespClient } from './resp-client.ts';
+import type { Server, ServerAddress } from './server.ts';
+import { startTessera } from './start-server.ts';
+import { until } from './until.ts';
 
 const commands = [
   'PING', 'SET a 1 EX 100', 'GET a', 'INCR a', 'MSET b 1 c 2', 'HSET h f v', 'RPUSH l x', 'SADD s x', 'ZADD z 1 x', 'XADD x * f v', 'BLPOP l 0',
@@ -7,8 +12,22 @@ const commands = [
   'SAVE', 'DEBUG LOADAOF', 'FLUSHALL',
 ];
 
-const server = await startTessera({ asOperatorsDo: false, shards: 2, config: { appendonly: 'yes', 'io-threads': '1' } });
-const client = await connect(server);
-for (const line of commands) await client.call(...line.split(' '));
-client.close();
-await server.stop();
+const programs = new URL('../../dist/src/shared', import.meta.url).pathname;
+/** Each server has a program for its main thread, and one for its workers. */
+const cacheCount = 4;
+
+process.env['TESSERA_JUST_BUILT'] = 'yes';
+// The library's servers have other options of V8, and so a cache of their own.
+await Promise.all([
+  startTessera({ asOperatorsDo: false, shards: 2, config: { appendonly: 'yes', 'io-threads': '1' } }).then((server) => use(server, server.address)),
+  TestServer.start({ shards: 2, appendonly: true }).then((server) => use(server, server)),
+]);
+
+async function use(server: Pick<Server, 'stop'>, { host, port }: ServerAddress): Promise<void> {
+  const client = await RespClient.connect({ host, port });
+  for (const line of commands) await client.call(...line.split(' '));
+  client.close();
+  // A worker that is stopped early leaves none.
+  await until('all caches are written', () => globSync('program-*.js.v*', { cwd: programs }).length >= cacheCount);
+  await server.stop();
+}

@@ -7,6 +7,7 @@ import { connect as connectTls } from 'node:tls';
 import { expect, test } from 'vitest';
 import { certificates } from '../../support/certificates.ts';
 import { claimPort } from '../../support/free-port.ts';
+import { sized } from '../../support/long-run.ts';
 import { connect, startSubject, startTessera, subjectIsRedis } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
@@ -56,7 +57,7 @@ test.each(drivers)('%s: a renewed pair is shown after CONFIG SET of the same nam
   await server.stop();
 });
 
-test.each(drivers)('%s: a renewed authority is the one that clients are measured by', async (_, driver) => {
+test.each(sized(drivers.slice(0, 1), drivers))('%s: a renewed authority is the one that clients are measured by', async (_, driver) => {
   const { cert, key, ca } = makeFiles();
   const dir = makeTempDir('authority');
   const stranger = { cert: join(dir, 'a.crt'), key: join(dir, 'a.key') };
@@ -87,7 +88,7 @@ async function pong(port: number, who: { readonly cert: string; readonly key: st
   });
 }
 
-test.each(drivers)('%s: renewed files are taken up by themselves, once certificate and key fit', async (_, driver) => {
+test.each(sized(drivers.slice(0, 1), drivers))('%s: renewed files are taken up by themselves, once certificate and key fit', async (_, driver) => {
   const { cert, key, ca } = makeFiles();
   const tlsPort = await claimPort();
   const server = await startTessera({ config: {

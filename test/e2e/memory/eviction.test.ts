@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { isLong } from '../../support/long-run.ts';
+import { isLong, longOnly } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
@@ -51,9 +51,11 @@ test('a full cache evicts keys while it is written, and at once when its limit i
   await again.stop();
 });
 
-test.each([
+type Limit = [name: string, config: Record<string, string>];
+
+test.each<Limit>([
   ['allkeys-lru', { maxmemory: '8mb', 'maxmemory-policy': 'allkeys-lru' }],
-  ['volatile-lru in a database', { 'database-maxmemory': '0 8mb volatile-lru' }],
+  ...longOnly<Limit>(['volatile-lru in a database', { 'database-maxmemory': '0 8mb volatile-lru' }]),
   ['cold values', { maxmemory: '8mb', 'cold-directory': 'cold' }],
 ])('%s: a busy queue and a hot hash tag stay in memory while other shards have idle keys', async (_, config) => {
   const server = await startTessera({ shards: 8, config });

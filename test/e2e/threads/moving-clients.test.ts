@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { linuxFfi } from '../../../src/base/ffi.ts';
-import { longOnly } from '../../support/long-run.ts';
+import { longOnly, sized } from '../../support/long-run.ts';
 import { RespClient } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
@@ -74,7 +74,7 @@ test('pipelines and messages stay whole and in order while doors and workers com
     }
     return count;
   }));
-  for (let round = 0; round < 2; round++) {
+  for (let round = 0; round < sized(1, 2); round++) {
     for (let moved = 0; moved < 12;) moved += Number(await admin.call('DEBUG', 'THREADS', 2, 3));
     await admin.call('DEBUG', 'THREADS', 1, 1);
     await until('the second door has ended', async () => await figure(admin, 'running_doors') === 1);
