@@ -5,7 +5,7 @@
  */
 import { assert } from './assert.ts';
 
-const LOOP_MOST_BYTES = 40;
+const LOOP_MOST_BYTES = 24;
 /** The length from which on `fill` is faster than anything else, even with the view that it needs. */
 export const FILL_LEAST_BYTES = 2048;
 
@@ -32,6 +32,9 @@ export function copyAligned(target: Uint8Array, targetOffset: number, source: Ui
   if (length <= LOOP_MOST_BYTES) copyBytes(target, targetOffset, source, offset, length);
   else nativeCopy.call(source, target, targetOffset, offset, offset + length);
 }
+
+/** The same for any alignment, where one of the two memories is not shared. */
+export const copyUnshared: typeof copyAligned = copyAligned;
 
 /** Returns a copy of [start, end) that shares no memory with its source, as the result of Buffer's own slice does. */
 export function copyOf(source: Uint8Array, start: number, end: number): Uint8Array {

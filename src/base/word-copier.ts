@@ -26,21 +26,16 @@ export class WordCopier {
 
   copy(target: Uint8Array, to: number, source: Uint8Array, from: number, length: number): void {
     if (length < LEAST_BYTES) for (let i = 0; i < length; i++) target[to + i] = source[from + i]!;
-    else if (this.#isForNative(to + target.byteOffset, from + source.byteOffset, length) || !this.#knows(source, target)) {
+    else if ((length > ALIKE_MOST_BYTES && isForNative(to + target.byteOffset, from + source.byteOffset, length)) || !this.#knows(source, target)) {
       copyBytes(target, to, source, from, length);
     } else {
       copyWords(this.#to, to, this.#from, from, length);
     }
   }
 
-  #isForNative(to: number, from: number, length: number): boolean {
-    return length > ALIKE_MOST_BYTES && (length >= FILL_LEAST_BYTES || ((to ^ from) & 7) === 0);
-  }
-
   #knows(source: Uint8Array, target: Uint8Array): boolean {
     if (source !== this.#source || target !== this.#target) return this.#prepare(source, target);
-    this.#nextSource = nothing;
-    this.#nextTarget = nothing;
+    if (this.#nextSource !== nothing) this.#nextSource = this.#nextTarget = nothing;
     return true;
   }
 
@@ -73,6 +68,10 @@ export function copyWords(target: DataView, to: number, source: DataView, from: 
   for (; at <= length - 8; at += 8) target.setBigInt64(to + at, source.getBigInt64(from + at, true), true);
   // The last eight bytes are copied as one word. It may overlap the word before, which does no harm.
   if (at < length) target.setBigInt64(to + length - 8, source.getBigInt64(from + length - 8, true), true);
+}
+
+function isForNative(to: number, from: number, length: number): boolean {
+  return length >= FILL_LEAST_BYTES || ((to ^ from) & 7) === 0;
 }
 
 function viewOf(bytes: Uint8Array): DataView {

@@ -36,8 +36,9 @@ export class DefinitionStore {
     return this.#shared.generation;
   }
 
+  /** Commands ask under a shard's lock. Whoever builds a new index takes that lock too, so they need no atomic read until there has been one. */
   get isEmpty(): boolean {
-    return this.all.length === 0;
+    return this.#shared.isInitial || this.all.length === 0;
   }
 
   /** All definitions, in the order in which they came. The array is the same until they change. */

@@ -3,6 +3,9 @@
  * does that. It has nothing for floats, and its 64-bit integers allocate. A plain access will not do: arm64 may move it past other reads and
  * writes, and x64 may move a write past a later read. So such floats lie in `OrderedFloats`, which puts a fence on both sides of each access.
  *
+ * V8 does not inline `Atomics`: each call takes over a hundred instructions. So a flag that says nothing about other memory is read plainly
+ * under a shard's lock, which has ordered the read already.
+ *
  * Plain floats are for figures, and for what a lock or an atomic word hands over. test/unit/channel/memory-order.test.ts lists them.
  */
 
@@ -14,6 +17,13 @@ const ownWord = 16;
 export function fence(): void {
   Atomics.store(ownLine, ownWord, 0);
   Atomics.load(ownLine, ownWord);
+}
+
+const keepsReadsInOrder = process.arch === 'x64';
+
+/** Keeps a plain read ahead of an atomic one that follows, which x64 does by itself. */
+export function fenceBeforeLoad(): void {
+  if (!keepsReadsInOrder) fence();
 }
 
 /** Floats that are `stride` places apart. They are aligned, so each is read and written whole. */

@@ -46,9 +46,9 @@ export class ShardLocks {
 
   // Any thread.
 
-  /** Takes the lock, unless it is held or the shard's worker wants it. */
+  /** Takes the lock, unless it is held or the shard's worker wants it. A wish that the plain read misses is seen by `unlock`. */
   tryLock(shard: number): boolean {
-    return !this.isWanted(shard) && this.#change(shard, Lock.free);
+    return this.#i32[shard * lineWords + Word.wanted] === 0 && this.#change(shard, Lock.free);
   }
 
   isWanted(shard: number): boolean {

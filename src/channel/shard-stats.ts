@@ -296,7 +296,8 @@ export class ShardStats {
 /** Returns the histogram bucket of a latency in microseconds. */
 export function bucketOf(us: number): number {
   if (us < 1) return 0;
-  const bucket = 1 + Math.floor(Math.log2(us) * 4);
+  // Four times the logarithm is that of the fourth power, whose bits can be counted without a call if it fits a word.
+  const bucket = us < 200 ? 32 - Math.clz32(us * us * us * us) : 1 + Math.floor(Math.log2(us) * 4);
   return bucket < histogramBuckets ? bucket : histogramBuckets - 1;
 }
 

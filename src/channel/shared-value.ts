@@ -25,6 +25,11 @@ export class SharedValue<Value> {
     return Atomics.load(this.#words, Word.generation);
   }
 
+  /** Whether the value has never been set. This is a plain read (memory-order.ts). */
+  get isInitial(): boolean {
+    return this.#words[Word.generation] === 0;
+  }
+
   get usedBytes(): number {
     return Atomics.load(this.#words, Word.length);
   }

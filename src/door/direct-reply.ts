@@ -2,7 +2,7 @@
  * Memory for the reply to a command that the door executes directly. A short reply is copied from here. A longer one moves into a chunk of
  * its client's output, from which it is sent, so a large value is copied once.
  */
-import { copyBytes } from '../base/copy-bytes.ts';
+import { copyUnshared } from '../base/copy-bytes.ts';
 import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
 import { type Chunk, type ChunkPool, smallBytes, wholeBytes } from '../socket/chunk-pool.ts';
 
@@ -18,6 +18,7 @@ export class DirectReply implements ReplySink {
   constructor(writer: ReplyWriter) {
     this.#writer = writer;
     writer.sink = this;
+    writer.isUnshared = true;
   }
 
   begin(pool: ChunkPool): void {
@@ -31,7 +32,7 @@ export class DirectReply implements ReplySink {
 
   makeRoom(writer: ReplyWriter, neededBytes: number): void {
     const chunk = this.#pool!.take(Math.max(writer.pos + neededBytes + spareBytes, writer.end * 2));
-    copyBytes(chunk.bytes, 0, writer.bytes, 0, writer.pos);
+    copyUnshared(chunk.bytes, 0, writer.bytes, 0, writer.pos);
     if (this.#chunk !== undefined) this.#pool!.giveBack(this.#chunk);
     this.#chunk = chunk;
     writer.bytes = chunk.bytes;

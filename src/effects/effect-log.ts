@@ -181,11 +181,6 @@ export class EffectLog {
     return Atomics.load(this.words, LogWord.durable);
   }
 
-  /** The position up to which replies may rely on the file: what is written, and under `appendfsync always` what is synced. */
-  get saved(): number {
-    return this.control.policy === 'always' ? this.durable : this.consumed;
-  }
-
   /** Whether something is missing for good. As it also writes the word, no earlier read can slip behind it. */
   get isLost(): boolean {
     return Atomics.or(this.words, LogWord.lost, 0) === 1;
@@ -240,12 +235,25 @@ export class EffectLog {
     this.save();
   }
 
+  /** Whether replies may rely on the file for all effects so far: they are in it, and under `appendfsync always` synced. */
+  get isSaved(): boolean {
+    const head = this.words[LogWord.head]!;
+    return this.words[LogWord.written] === head && (this.control.policy === 'always' ? this.durable : this.consumed) === head;
+  }
+
+  /** Whether more than so many bytes can be written without waiting. */
+  hasRoom(bytes: number): boolean {
+    const { words } = this;
+    if (((words[LogWord.limit]! - words[LogWord.head]!) | 0) <= bytes) words[LogWord.limit] = (this.consumed + this.capacityBytes) | 0;
+    return ((words[LogWord.limit]! - words[LogWord.head]!) | 0) > bytes;
+  }
+
   /** Writes go on at the beginning of the ring, if everything before is consumed. */
   startOver(): void {
     const { words, capacityBytes } = this;
     const mask = capacityBytes - 1;
     const head = words[LogWord.head]!;
-    if (Atomics.load(words, LogWord.consumed) === head) words[LogWord.shift] = (capacityBytes - (head & mask)) & mask;
+    if (words[LogWord.written] === head && this.consumed === head) words[LogWord.shift] = (capacityBytes - (head & mask)) & mask;
   }
 
   /** Gives the pages that a burst has used back to the system, if everything is consumed. */

@@ -54,9 +54,9 @@ export class JointEffects implements Effects {
     let isLineGone = false;
     empty(named);
     for (const shard of this.#held) {
-      const { log, position } = this.#writers[shard]!;
+      const { log } = this.#writers[shard]!;
       // The batch may have read what a log has not saved yet, and must not survive a crash without it.
-      if (this.#hasPart[shard] === 0 && log.saved === position) continue;
+      if (this.#hasPart[shard] === 0 && log.isSaved) continue;
       this.#partOf(shard);
       named.push(shard);
       isLineGone ||= log.overflowCount !== this.#overflowCounts[shard];

@@ -87,6 +87,11 @@ export class LogControl {
     return this.error || this.staleError;
   }
 
+  /** Whether there is a `refusal`, for the holder of a shard's lock (channel/memory-order.ts). */
+  get hasRefusal(): boolean {
+    return (this.#words[errorWord]! | this.#words[staleWord]!) !== 0;
+  }
+
   /** Whether the node would count as in sync after a restart (server/replication/copy.ts). No reply may show what the files lack then. */
   get areFilesTrusted(): boolean {
     return Atomics.load(this.#words, trustedWord) === 1;

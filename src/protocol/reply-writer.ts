@@ -7,7 +7,7 @@
  * latin1 come back unchanged; a text with characters above 0xff is written as UTF-8.
  */
 import { assert } from '../base/assert.ts';
-import { copyBytes } from '../base/copy-bytes.ts';
+import { copyBytes, copyUnshared } from '../base/copy-bytes.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
 import { WordCopier } from '../base/word-copier.ts';
 import { writeInteger } from './ascii.ts';
@@ -42,6 +42,8 @@ const HEADER_BYTES = 32;
 const SHORT_BYTES = GUARANTEED_ROOM_BYTES - 2 * HEADER_BYTES;
 /** The length up to which a loop over a text's characters is faster than the native encoder. */
 const LOOP_MOST_CHARACTERS = 40;
+/** The length up to which a copy by words is faster than any native one. */
+const WORDS_MOST_BYTES = 128;
 
 const doubleText = new Uint8Array(DOUBLE_TEXT_BYTES_MAX);
 
@@ -72,6 +74,8 @@ export class ReplyWriter {
   end = 0;
   resp: 2 | 3 = 2;
   sink: ReplySink;
+  /** A sink may say that its buffers are never shared memory, for which there is a faster copy. */
+  isUnshared = false;
   readonly #suspended: Suspended[] = [];
   readonly #copier = new WordCopier();
 
@@ -124,7 +128,8 @@ export class ReplyWriter {
     bytes[pos] = CR;
     bytes[pos + 1] = LF;
     pos += 2;
-    this.#copier.copy(bytes, pos, source, offset, length);
+    if (length > WORDS_MOST_BYTES && this.isUnshared) copyUnshared(bytes, pos, source, offset, length);
+    else this.#copier.copy(bytes, pos, source, offset, length);
     pos += length;
     bytes[pos] = CR;
     bytes[pos + 1] = LF;
@@ -266,7 +271,8 @@ export class ReplyWriter {
     while (from < sourceEnd) {
       if (this.pos === this.end) this.sink.makeRoom(this, sourceEnd - from);
       const pieceBytes = Math.min(sourceEnd - from, this.end - this.pos);
-      copyBytes(this.bytes, this.pos, source, from, pieceBytes);
+      if (this.isUnshared) copyUnshared(this.bytes, this.pos, source, from, pieceBytes);
+      else copyBytes(this.bytes, this.pos, source, from, pieceBytes);
       this.pos += pieceBytes;
       from += pieceBytes;
     }

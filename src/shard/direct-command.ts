@@ -29,10 +29,7 @@ export class DirectCommand {
   keepUnsaved(writers: readonly EffectWriter[]): void {
     const { logged } = this;
     let count = 0;
-    for (let i = 0; i < logged.length; i++) {
-      const { log, position } = writers[logged[i]!]!;
-      if (log.saved !== position) logged[count++] = logged[i]!;
-    }
+    for (let i = 0; i < logged.length; i++) if (!writers[logged[i]!]!.log.isSaved) logged[count++] = logged[i]!;
     while (logged.length > count) logged.pop();
   }
 }

@@ -172,11 +172,11 @@ export class DirectExecution {
     const { keyspaces, effectWriters, stream, taps } = this.#parts[this.#shard.index]!;
     for (let i = 0; i < this.#locked.length; i++) {
       const shard = this.#locked[i]!;
-      const { log, enabled, position } = effectWriters[shard]!;
+      const { log, enabled } = effectWriters[shard]!;
       if ((log.tapCount > 0 && !taps.admitDoor(shard)) || this.#control.locks.longCount(shard, false) > 0) return false;
       keyspaces[shard]!.arena.refresh();
       if (!enabled) continue;
-      if (((log.consumed + log.capacityBytes - position) | 0) <= this.#effectBytesMin) return false;
+      if (!log.hasRoom(this.#effectBytesMin)) return false;
       log.startOver();
     }
     stream?.takeOver();

@@ -33,13 +33,14 @@ export class EffectReaders {
   /** The effects into which commands over these shards write: they lead to `log`, past everybody who wants to read them. */
   before(log: Effects, shards: readonly number[]): Effects {
     const { control, keyspaces, taps } = this.#parts;
+    const { newKeys } = this.#keyNews;
     let watches = 0;
     let waits = 0;
     for (let i = 0; i < shards.length; i++) {
       const keyspace = keyspaces[shards[i]!]!;
       watches += keyspace.watches.count;
       waits += keyspace.waits.count;
-      keyspace.newKeys = this.#keyNews.newKeys;
+      keyspace.newKeys = newKeys;
     }
     this.hasWaiters = waits > 0;
     this.keepsKeys = taps.areOpenOn(shards);

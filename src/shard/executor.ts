@@ -11,6 +11,7 @@ import type { Call } from '../commands/call/call.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
 import { CommandFlag, mayWrite, type ShardCommand } from '../commands/table/command.ts';
 import { flagsOf, fullNames, rows } from '../commands/table/table.ts';
+import type { LogControl } from '../effects/log-control.ts';
 import { payer } from '../keyspace/accounts.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
 import { hasGrown, setGrown } from '../keyspace/compressed-values.ts';
@@ -67,6 +68,7 @@ export class Executor {
   readonly #reply: ReplyWriter;
   readonly #stream: ReplyStream;
   readonly #accounting: Accounting;
+  readonly #logControl: LogControl;
 
   constructor(shard: ShardParts, parts: ExecutorParts) {
     this.#shard = shard;
@@ -75,6 +77,7 @@ export class Executor {
     this.#reply = parts.reply;
     this.#stream = parts.stream;
     this.#accounting = parts.accounting;
+    this.#logControl = shard.effectWriters[shard.index]!.log.control;
   }
 
   /** Begins a run of commands. `isBig`: they are not in the ring, and may be large. */
@@ -154,8 +157,9 @@ export class Executor {
 
   /** Returns why effects cannot be saved, as an errno; 0 if they can be, or need not be. */
   #saveError(): number {
-    const { enabled, log: { control } } = this.#shard.effectWriters[this.#shard.index]!;
-    return enabled ? control.refusal : control.staleError;
+    const control = this.#logControl;
+    if (!control.hasRefusal) return 0;
+    return this.#shard.effectWriters[this.#shard.index]!.enabled ? control.refusal : control.staleError;
   }
 
   /** Frees memory if that is due, and answers with an error what must not be executed. */

@@ -2,7 +2,7 @@
  * Replies on their way to a client. `append` collects them in chunks, and `flush` sends them once in each turn of the event loop, over Node's sockets
  * (output-buffer.ts) or the wire (wire/wire-output.ts). Idle connections hold no chunk. What a slow client has yet to get waits here, packed.
  */
-import { copyBytes } from '../base/copy-bytes.ts';
+import { copyUnshared } from '../base/copy-bytes.ts';
 import { type Chunk, type ChunkPool, mediumBytes, smallBytes, wholeBytes } from './chunk-pool.ts';
 
 /** The full chunks of a client that has none, which is one array for all of them. Nothing is put into it. */
@@ -136,14 +136,14 @@ export abstract class Output {
   }
 
   #copy(source: Uint8Array, offset: number, length: number): void {
-    copyBytes(this.#chunk!.bytes, this.#used, source, offset, length);
+    copyUnshared(this.#chunk!.bytes, this.#used, source, offset, length);
     this.#used += length;
   }
 
   /** Moves the replies from a small chunk to a larger one. */
   #widen(small: Chunk): void {
     this.#chunk = this.pool.take(mediumBytes);
-    copyBytes(this.#chunk.bytes, 0, small.bytes, 0, this.#used);
+    copyUnshared(this.#chunk.bytes, 0, small.bytes, 0, this.#used);
     this.pool.giveBack(small);
   }
 }

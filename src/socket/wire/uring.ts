@@ -3,7 +3,8 @@
  * memory that the kernel shares. `enter` is the one system call.
  *
  * The thread that made the ring has to be the one that enters it (IORING_SETUP_SINGLE_ISSUER), and the kernel does its part only
- * then (IORING_SETUP_DEFER_TASKRUN): together they take a quarter off the processor time of a request.
+ * then (IORING_SETUP_DEFER_TASKRUN): together they take a quarter off the processor time of a request. No other thread writes completions
+ * then, so they are read without atomic operations.
  */
 import { assert } from '../../base/assert.ts';
 import { type Ffi, openSocketCalls, openUringEnter, type SocketCalls, uringRegister, uringSetup } from '../../base/ffi.ts';
@@ -232,7 +233,7 @@ export class Uring implements SocketDriver {
     const completion = this.#peek(0);
     if (completion !== undefined) {
       const count = completion.result === bufferBytes && completion.purpose === Purpose.receive ? this.#joinReceived(completion) : 1;
-      Atomics.store(this.#words, this.#completionHead, (this.#words[this.#completionHead]! + count) | 0);
+      this.#words[this.#completionHead] = (this.#words[this.#completionHead]! + count) | 0;
       return completion;
     }
     if (!this.hasOverflown) return undefined;
@@ -256,11 +257,12 @@ export class Uring implements SocketDriver {
   }
 
   takeShort(take: (position: number, result: number) => void): void {
-    for (let i = 0, completion = this.#peek(0); completion !== undefined; completion = this.#peek(++i)) {
-      if (completion.purpose !== Purpose.attempt) continue;
-      const at = this.#completions + ((this.#words[this.#completionHead]! + i) & this.#completionMask) * completionWords;
-      this.#words[at + 1] = Purpose.nothing;
-      take(completion.position, completion.result);
+    const words = this.#words;
+    for (let next = words[this.#completionHead]!; next !== words[this.#completionTail]; next = (next + 1) | 0) {
+      const at = this.#completions + (next & this.#completionMask) * completionWords;
+      if (words[at + 1] !== Purpose.attempt) continue;
+      words[at + 1] = Purpose.nothing;
+      take(words[at]!, words[at + 2]!);
     }
   }
 
@@ -268,7 +270,7 @@ export class Uring implements SocketDriver {
   #peek(index: number, completion = this.#completion): Completion | undefined {
     const words = this.#words;
     const head = (words[this.#completionHead]! + index) | 0;
-    if (head === Atomics.load(words, this.#completionTail)) return undefined;
+    if (head === words[this.#completionTail]) return undefined;
     const at = this.#completions + (head & this.#completionMask) * completionWords;
     const flags = words[at + 3]!;
     completion.position = words[at]!;
