@@ -21,8 +21,8 @@ export function fence(): void {
 
 const keepsReadsInOrder = process.arch === 'x64';
 
-/** Keeps a plain read ahead of an atomic one that follows, which x64 does by itself. */
-export function fenceBeforeLoad(): void {
+/** Stands between a plain read and an atomic operation, in either order, and keeps them so. x64 does that by itself. */
+export function readFence(): void {
   if (!keepsReadsInOrder) fence();
 }
 

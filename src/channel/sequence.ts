@@ -17,7 +17,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { floatsOver, type Layout } from './layout.ts';
-import { fenceBeforeLoad, OrderedFloats } from './memory-order.ts';
+import { OrderedFloats, readFence } from './memory-order.ts';
 import { placeBehind, rankOfPart } from './position.ts';
 import { maxLaneParts } from './records.ts';
 import { lock, unlock } from './shared-lock.ts';
@@ -165,7 +165,7 @@ export class Sequence {
   /** The same without a write to what all doors share: the command stands between the last batch and the next, beside others of its kind. */
   sharePlaceIfIdle(shards: readonly number[], command: { place: number }): boolean {
     const last = this.#f64[lastPlace]!;
-    fenceBeforeLoad();
+    readFence();
     // While the lock is held, a batch may have been executed on one shard and not be in the queue of another yet.
     // Rare: a direct command has its locks, but a batch is queued or on its way.
     if (Atomics.load(this.#i32, lockWord) !== 0 || !this.#areEmpty(shards)) return false;
@@ -176,11 +176,14 @@ export class Sequence {
 
   /** The caller has the lock of the sequence or has seen it free, so plain reads find all parts that were queued before. */
   #areEmpty(shards: readonly number[]): boolean {
-    for (let i = 0; i < shards.length; i++) {
-      const line = this.#lineOf(shards[i]!);
-      if (this.#i32[line + headWord] !== this.#i32[line]) return false;
-    }
+    for (let i = 0; i < shards.length; i++) if (!this.isEmpty(shards[i]!)) return false;
     return true;
+  }
+
+  /** Whether nothing is queued for a shard. The reads are plain, so the caller has to order them. */
+  isEmpty(shard: number): boolean {
+    const line = this.#lineOf(shard);
+    return this.#i32[line + headWord] === this.#i32[line];
   }
 
   /** Returns the rank for the messages of a part that is not crossed. Doors deliver none from its place on until `endMessages`. */

@@ -13,6 +13,7 @@
  */
 import { assert } from '../base/assert.ts';
 import type { Layout } from './layout.ts';
+import { readFence } from './memory-order.ts';
 import { ShardOwners } from './shard-owners.ts';
 
 const Lock = {
@@ -55,9 +56,11 @@ export class ShardLocks {
     return Atomics.load(this.#i32, shard * lineWords + Word.wanted) === 1;
   }
 
+  /** No read that follows is done before the lock is free. */
   unlock(shard: number): void {
     this.#giveUp(shard, Lock.free);
-    if (this.isWanted(shard)) this.owners.call(shard);
+    readFence();
+    if (this.#i32[shard * lineWords + Word.wanted] === 1) this.owners.call(shard);
   }
 
   /** Unlocks a shard so that its worker has it next. */

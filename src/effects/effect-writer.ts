@@ -311,16 +311,17 @@ function writeDigits(target: Uint8Array, end: number, n: number): number {
   // The division is a float's beyond int32, so digits are split off four at a time until the rest is an int32.
   while (rest > 0x7fff_ffff) {
     const quotient = Math.floor(rest / 10_000);
-    let low = rest - quotient * 10_000;
+    let low = (rest - quotient * 10_000) | 0;
     for (let i = 0; i < 4; i++) {
       target[--at] = 0x30 + (low % 10);
       low = (low / 10) | 0;
     }
     rest = quotient;
   }
+  let high = rest | 0;
   do {
-    target[--at] = 0x30 + (rest % 10);
-    rest = (rest / 10) | 0;
-  } while (rest > 0);
+    target[--at] = 0x30 + (high % 10);
+    high = (high / 10) | 0;
+  } while (high > 0);
   return at;
 }

@@ -199,7 +199,7 @@ export class DirectExecution {
     while (locked.length > 0) {
       const shard = locked.pop()!;
       // Rare: a part is queued while a direct command holds its shard.
-      if (sequence.first(shard) >= 0) this.#runner.tryRun(shard);
+      if (!sequence.isEmpty(shard)) this.#runner.tryRun(shard);
     }
   }
 }

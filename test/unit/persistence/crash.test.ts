@@ -82,7 +82,7 @@ function writeShared(rig: LogRig, random: Random, ids: Numbering): Write {
   const keys = shards.map((shard) => keyOf(shard, `shared-${ids.serial}`));
   joint.begin(id, [0, 1, 2]);
   for (const key of keys) set(joint, key, random);
-  const named = [0, 1, 2].filter((shard) => rig.logs[shard]!.saved !== rig.writers[shard]!.position);
+  const named = [0, 1, 2].filter((shard) => !rig.logs[shard]!.isSaved);
   joint.end();
   for (const writer of rig.writers) writer.publish();
   return { keys, waits: named.map((shard) => ({ shard, position: rig.writers[shard]!.position })) };

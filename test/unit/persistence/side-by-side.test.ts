@@ -24,9 +24,9 @@ describe('syncs', () => {
     rig.control.requestSync();
     rig.logWriter.round();
     const later = rig.set(0, 'b', '2');
-    expect([log.saved, log.freeBytes > 0, rig.logWriter.hasWork]).toEqual([asked, true, true]);
+    expect([log.consumed, log.freeBytes > 0, rig.logWriter.hasWork]).toEqual([asked, true, true]);
     rig.logWriter.round();
-    expect([log.saved, log.durable, rig.control.keeper.isSyncing]).toEqual([later, 0, true]);
+    expect([log.consumed, log.durable, rig.control.keeper.isSyncing]).toEqual([later, 0, true]);
     rig.control.requestSync();
     rig.nowMs = 3000;
     rig.logWriter.round();
@@ -46,7 +46,7 @@ describe('syncs', () => {
     rig.logWriter.round();
     expect(rig.content(0, 2)).toContain(aof('SET b 2').toString());
     rig.endSync(1);
-    expect([log.saved, log.durable]).toEqual([position, 0]);
+    expect([log.consumed, log.durable]).toEqual([position, 0]);
     rig.endSync(0);
     expect(log.durable).toBe(position);
   });
