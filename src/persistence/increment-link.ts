@@ -15,15 +15,14 @@ import { checkIncrement, searchLines } from './increment-check.ts';
 import { writeAgainAndSync } from './log-end.ts';
 import { chunksOf, sizeOfFile } from './with-file.ts';
 
-/** Returns false if `newPath` is an orphan. Otherwise all of `oldPath` is on the disk afterwards. Throws DamageError. */
-export function* secureLink(files: Files, oldPath: string, newPath: string): FileJob<boolean> {
+/** Puts all of `oldPath` on the disk, unless `newPath` is an orphan or there is no room to write it again. Throws DamageError. */
+export function* secureLink(files: Files, oldPath: string, newPath: string): FileJob<'synced' | 'orphan' | 'unsynced'> {
   const isLinked = lineAt(files, newPath, 0).every((byte, i) => byte === linkLine[i] || byte === 0);
-  if (!isLinked || syncedOffsets(files, newPath).some((offset) => offset >= 0)) return true;
+  if (!isLinked || syncedOffsets(files, newPath).some((offset) => offset >= 0)) return 'synced';
   const lastLine = lineAt(files, oldPath, Math.max(0, sizeOfFile(files, oldPath) - linkLine.length));
-  if (!lastLine.equals(linkLine) || checkIncrement(files, oldPath, true) !== undefined) return false;
+  if (!lastLine.equals(linkLine) || checkIncrement(files, oldPath, true) !== undefined) return 'orphan';
   const syncedOffset = syncedOffsets(files, oldPath).reduce((most, offset) => Math.max(most, offset), 0);
-  yield* writeAgainAndSync(files, oldPath, syncedOffset);
-  return true;
+  return (yield* writeAgainAndSync(files, oldPath, syncedOffset)) ? 'synced' : 'unsynced';
 }
 
 function lineAt(files: Files, path: string, offset: number): Buffer {

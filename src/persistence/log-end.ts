@@ -49,13 +49,12 @@ export function* dropTornEnd(files: Files, root: string, { path, offset }: { pat
 /**
  * Puts all of a file on the disk, and ends it with a line that says so and covers what had no checksum. The last process may have met a failed
  * sync, after which pages are readable in the cache and never written. So what is not known to be synced is written again first.
- * Returns false if there was no room.
+ * Returns how far the room on the disk has let that go.
  */
-export function* secureEnd(files: Files, path: string, { checkedOffset, syncedOffset }: CheckedEnd): FileJob<boolean> {
+export function* secureEnd(files: Files, path: string, { checkedOffset, syncedOffset }: CheckedEnd): FileJob<'unsynced' | 'synced' | 'marked'> {
   const end = sizeOfFile(files, path);
-  const isRewritten = yield* writeAgainAndSync(files, path, syncedOffset);
-  if (syncedOffset === end || !isRewritten) return isRewritten;
-  return yield* succeeds(endWithSyncedLine(files, path, checkedOffset, end), isDiskFull);
+  if (!(yield* writeAgainAndSync(files, path, syncedOffset))) return 'unsynced';
+  return syncedOffset === end || (yield* succeeds(endWithSyncedLine(files, path, checkedOffset, end), isDiskFull)) ? 'marked' : 'synced';
 }
 
 /** Returns false if there was no room for the writes. */

@@ -41,6 +41,8 @@ export interface LogPlan extends Pick<Manifest, 'baseBytes' | 'replacedBytes'> {
   readonly paths: readonly string[];
   /** A last increment that has been emptied, and kept in `dropped/`, since the end of the one before it is lost. */
   readonly orphan?: string | undefined;
+  /** Whether the increment before the last may lack pages on the disk, which had no room to write them again. */
+  readonly isLinkUnsynced?: boolean;
   /** The index of the first increment in `paths`. */
   readonly firstIncrement: number;
   /** The sequence number of the last increment, to which writing goes on. */
@@ -142,11 +144,11 @@ function* logPlan(files: Files, options: RecoveryOptions, directory: string, man
   const firstIncrement = manifest.base === undefined ? 0 : 1;
   // A compaction adds an increment before the shard goes over to it, so a crash may have torn the one before.
   while (paths.length > firstIncrement + 1 && sizeOfFile(files, paths.at(-1)!) === 0) paths.pop();
-  const hasOrphan = paths.length > firstIncrement + 1 && !(yield* secureLink(files, paths.at(-2)!, paths.at(-1)!));
-  const orphan = hasOrphan ? paths.pop() : undefined;
+  const link = paths.length > firstIncrement + 1 ? yield* secureLink(files, paths.at(-2)!, paths.at(-1)!) : undefined;
+  const orphan = link === 'orphan' ? paths.pop() : undefined;
   if (orphan !== undefined) yield* dropOrphan(files, options, orphan);
   const { foldedId, baseBytes, replacedBytes } = manifest;
-  return { paths, orphan, firstIncrement, lastSequence: last.sequence, foldedId, baseBytes, replacedBytes };
+  return { paths, orphan, isLinkUnsynced: link === 'unsynced', firstIncrement, lastSequence: last.sequence, foldedId, baseBytes, replacedBytes };
 }
 
 function* dropOrphan(files: Files, { root, loadTruncated }: RecoveryOptions, path: string): FileJob {

@@ -91,10 +91,14 @@ export function storePlanOf({ logs }: OwnPlan, log: number, databaseCount: numbe
   return { origin: 'log', path: logs[log]!.paths[0]!, databaseCount, skipsUnreadable: false };
 }
 
-/** Returns the file in which a log goes on; undefined if it is of an earlier release, and the disk has no room for its checksum. */
+/**
+ * Returns the file in which a log goes on. There is none if the disk has no room to write the unsynced end again, since a later sync would vouch for
+ * pages that may be lost; or for the first checksum of a log of an earlier release.
+ */
 export function* repairLog(files: Files, { logs, generation, hasChecksums }: OwnPlan, { log, checked }: LogReport): FileJob<LogTarget | undefined> {
-  const { paths, lastSequence } = logs[log]!;
-  return (yield* secureEnd(files, paths.at(-1)!, checked)) || hasChecksums ? { generation, sequence: lastSequence } : undefined;
+  const { paths, lastSequence, isLinkUnsynced } = logs[log]!;
+  const end = isLinkUnsynced === true ? 'unsynced' : yield* secureEnd(files, paths.at(-1)!, checked);
+  return end === 'marked' || (end === 'synced' && hasChecksums) ? { generation, sequence: lastSequence } : undefined;
 }
 
 /** Opens redis-server's files. Their commands come in order, and may have no key or any number of keys. Close the stream after use. */
