@@ -30,6 +30,9 @@ const gainedShareMin = 0.25;
 /** It is tried again after so many times its own duration, but no sooner than after `retryMsMin`. */
 const retryFactor = 1000;
 const retryMsMin = 30_000;
+/** A full cache makes a few gaps again at once. So a pass that has gained less than this is followed by a pause, unless as much more comes free. */
+const smallGainBytes = 512 * 1024;
+const pauseMs = 3000;
 /** A step that was preempted seems long. It counts as at most so much longer than planned. */
 const overrunMsMax = 1;
 
@@ -49,6 +52,7 @@ export class Compaction {
   readonly #state: Float64Array;
   readonly #blocks: BlockMover;
   readonly #keys: KeyMover;
+  #pauseEndMs = 0;
 
   constructor(keyspace: Keyspace, parts: CompactionParts) {
     const { arena } = keyspace;
@@ -104,8 +108,11 @@ export class Compaction {
     const { usedBytes, reservedBytes } = this.#arena;
     const lower = settings[Setting.defragThresholdLower]!;
     if (settings[Setting.defrag] !== 1 || (reservedBytes - usedBytes) * 100 <= usedBytes * lower) return 0;
-    const stuckBytes = this.#parts.clock.uptimeMs() < this.#state[State.stuckUntilMs]! ? this.#state[State.stuckBytes]! : 0;
-    const fragmentation = ((this.#arena.fragmentedBytes - stuckBytes) * 100) / usedBytes;
+    const uptimeMs = this.#parts.clock.uptimeMs();
+    const { fragmentedBytes } = this.#arena;
+    if (uptimeMs < this.#pauseEndMs && fragmentedBytes < this.#state[State.foundBytes]! + smallGainBytes) return 0;
+    const stuckBytes = uptimeMs < this.#state[State.stuckUntilMs]! ? this.#state[State.stuckBytes]! : 0;
+    const fragmentation = ((fragmentedBytes - stuckBytes) * 100) / usedBytes;
     if (fragmentation <= lower) return 0;
     if (this.#parts.keyspaces.reduce((sum, { arena }) => sum + arena.fragmentedBytes, 0) < settings[Setting.defragIgnoredBytes]!) return 0;
     const urgency = Math.min(1, (fragmentation - lower) / Math.max(0, settings[Setting.defragThresholdUpper]! - lower));
@@ -115,7 +122,7 @@ export class Compaction {
 
   #begin(): void {
     this.#state[State.foundBytes] = this.#arena.fragmentedBytes;
-    this.#state[State.gainedBytes] = this.#state[State.spentMs] = 0;
+    this.#state[State.gainedBytes] = this.#state[State.spentMs] = this.#pauseEndMs = 0;
     this.#parts.stats.set(Counter.defragSinceMs, this.#parts.clock.now());
     this.#keys.startOver();
   }
@@ -144,6 +151,7 @@ export class Compaction {
     const hasFailed = isComplete && state[State.gainedBytes]! < state[State.foundBytes]! * gainedShareMin;
     state[State.stuckBytes] = hasFailed ? Math.min(state[State.foundBytes]!, this.#arena.fragmentedBytes) : 0;
     state[State.stuckUntilMs] = clock.uptimeMs() + Math.max(retryMsMin, state[State.spentMs]! * retryFactor);
+    this.#pauseEndMs = isComplete && state[State.gainedBytes]! < smallGainBytes ? clock.uptimeMs() + pauseMs : 0;
     stats.set(Counter.defragPercent, 0);
     stats.add(Counter.defragMs, Math.max(0, clock.now() - stats.get(Counter.defragSinceMs)));
   }

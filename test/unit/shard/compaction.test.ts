@@ -101,3 +101,14 @@ test('slabs that cannot be emptied are not tried again and again, and hide no ot
   clock.restedMs += 60_000;
   expect(compaction.isNeeded).toBe(true);
 });
+
+test('a pass that has gained little is followed by a pause', () => {
+  const { bench, clock, compaction, finish } = open();
+  thinOut(bench, 250, 1900, 0.7);
+  expect(compaction.isNeeded).toBe(true);
+  finish();
+  thinOut(bench, 250, 1400, 0.7);
+  expect(compaction.isNeeded).toBe(false);
+  clock.restedMs += 3000;
+  expect(compaction.isNeeded).toBe(true);
+});
