@@ -21,7 +21,7 @@ export function fence(): void {
 
 const keepsReadsInOrder = process.arch === 'x64';
 
-/** Stands between a plain read and an atomic operation, in either order, and keeps them so. x64 does that by itself. */
+/** Keeps the reads and atomic operations before it ahead of all that follows. x64 does that by itself. */
 export function readFence(): void {
   if (!keepsReadsInOrder) fence();
 }

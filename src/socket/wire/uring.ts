@@ -3,11 +3,12 @@
  * memory that the kernel shares. `enter` is the one system call.
  *
  * The thread that made the ring has to be the one that enters it (IORING_SETUP_SINGLE_ISSUER), and the kernel does its part only
- * then (IORING_SETUP_DEFER_TASKRUN): together they take a quarter off the processor time of a request. No other thread writes completions
- * then, so they are read without atomic operations.
+ * then (IORING_SETUP_DEFER_TASKRUN): together they take a quarter off the processor time of a request. Completions are read without
+ * atomic operations, but with fences, since in Linux 6.1 another thread may write that of a file.
  */
 import { assert } from '../../base/assert.ts';
 import { type Ffi, openSocketCalls, openUringEnter, type SocketCalls, uringRegister, uringSetup } from '../../base/ffi.ts';
+import { readFence } from '../../channel/memory-order.ts';
 import { type MappedMemory, mapAnonymous, mapMemory } from './mapped-memory.ts';
 import { type Completion, fileBytesMax, type Piece, Purpose, type ReceiveBuffers, type SocketDriver } from './socket-driver.ts';
 
@@ -233,6 +234,7 @@ export class Uring implements SocketDriver {
     const completion = this.#peek(0);
     if (completion !== undefined) {
       const count = completion.result === bufferBytes && completion.purpose === Purpose.receive ? this.#joinReceived(completion) : 1;
+      readFence();
       this.#words[this.#completionHead] = (this.#words[this.#completionHead]! + count) | 0;
       return completion;
     }
@@ -259,6 +261,7 @@ export class Uring implements SocketDriver {
   takeShort(take: (position: number, result: number) => void): void {
     const words = this.#words;
     for (let next = words[this.#completionHead]!; next !== words[this.#completionTail]; next = (next + 1) | 0) {
+      readFence();
       const at = this.#completions + (next & this.#completionMask) * completionWords;
       if (words[at + 1] !== Purpose.attempt) continue;
       words[at + 1] = Purpose.nothing;
@@ -271,6 +274,7 @@ export class Uring implements SocketDriver {
     const words = this.#words;
     const head = (words[this.#completionHead]! + index) | 0;
     if (head === words[this.#completionTail]) return undefined;
+    readFence();
     const at = this.#completions + (head & this.#completionMask) * completionWords;
     const flags = words[at + 3]!;
     completion.position = words[at]!;
