@@ -11,6 +11,8 @@ export interface Inbox {
   readonly name: string;
   /** See `Operation.server`. */
   readonly server: string;
+  /** The subscribers of a removed member stay behind in a handover, and nobody counts those of a replica. */
+  readonly node?: { readonly isRemoved: boolean };
   readonly subscriptions: Subscription[];
   readonly messages: { readonly subscription: Subscription; readonly token: string }[];
 }
@@ -103,7 +105,8 @@ export class Observations {
   /** PUBLISH counts at least those that were subscribed before it was sent, and got its message. */
   #checkCounts(): void {
     const counts = new Map<Use, number>();
-    for (const { server, messages } of this.inboxes) {
+    for (const { server, node, messages } of this.inboxes) {
+      if (node?.isRemoved === true) continue;
       for (const { subscription, token } of messages) {
         const use = this.#writers.get(token)!;
         if (use[0].server === server && use[0].sentMs > subscription.begin.answeredMs) counts.set(use, (counts.get(use) ?? 0) + 1);

@@ -74,7 +74,7 @@ class Listener {
     this.#world = world;
     this.#settledMs = world.settledMs;
     this.connection = connection;
-    this.inbox = { name, server: node.server, subscriptions: [], messages: [] };
+    this.inbox = { name, server: node.server, node, subscriptions: [], messages: [] };
   }
 
   toggle(topic: Topic): void {
