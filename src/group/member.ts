@@ -59,6 +59,7 @@ export class Member {
   /** Changes of the roster. The first has been written if `#isWriting`. */
   readonly #writes: { readonly change: Change; readonly settle: (isStored: boolean) => void }[] = [];
   #isWriting = false;
+  #newestHeard: Roster | undefined;
   #serial = 0;
   #successor = '';
   #ageTicks = 0;
@@ -83,6 +84,12 @@ export class Member {
   get primary(): Status | undefined {
     const status = this.#unsavedPrimary() ?? this.#formerPrimary();
     return status !== undefined && isPrimary(status.role) ? status : undefined;
+  }
+
+  /** The newest roster that it has heard of, if it has failed to save that. It counts in no decision. */
+  get unsavedRoster(): Roster | undefined {
+    const heard = this.#newestHeard;
+    return heard !== undefined && compareRosters(heard, this.kept!.roster) > 0 ? heard : undefined;
   }
 
   get hasMajority(): boolean {
@@ -191,6 +198,7 @@ export class Member {
     this.#successor = '';
     this.#waitedTicks = waitedTicks;
     const isSaved = this.#keep({ epoch, votedFor: votes ? name : former, roster: order > 0 ? theirs.roster : own.roster });
+    if (compareRosters(theirs.roster, this.unsavedRoster ?? own.roster) > 0) this.#newestHeard = theirs.roster;
     if (isSaved && votes) this.#parts.logger.notice(`Voted for ${name} in epoch ${epoch}`);
   }
 

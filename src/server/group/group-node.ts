@@ -252,7 +252,7 @@ export class GroupNode implements Group {
       isFromLog: sync.copy.isFromLog,
       evidence: values.witness ? { ...sync.evidence, floor: this.#floor } : sync.evidence,
       wantsSettings: values['group-settings'],
-      appliedSettings: this.#parts.settings.applied,
+      appliedSettings: this.#keeper.confirmedStamp,
       filesDigest: this.files.digest,
       memoryBytes: hostLimits().memoryBytes,
       lags: sync.primary?.lags() ?? {},

@@ -38,6 +38,12 @@ export class SettingsKeeper {
     this.#parts = parts;
   }
 
+  /** The stamp that others are told. It is that of the file while newer settings are unsaved, so that the key in the file stays valid. */
+  get confirmedStamp(): string {
+    const { member: { kept, unsavedRoster }, settings: { applied } } = this.#parts;
+    return applied === unsavedRoster?.settings?.stamp ? kept?.roster.settings?.stamp ?? '' : applied;
+  }
+
   /** Returns the settings with which a new group begins, if all its members want some. */
   first(): Settings | undefined {
     return this.#wishes().every((wish) => wish === 'auto' || wish === 'yes') ? this.#parts.settings.current() : undefined;
@@ -146,8 +152,10 @@ export class SettingsKeeper {
     return member.members.filter((name) => name !== calls.me).map((name) => member.statusOf(name));
   }
 
+  /** A member whose disk has failed still serves clients, so it also goes by changes that only others have stored. */
   #stored(): Settings | undefined {
-    return this.#parts.member.kept?.roster.settings;
+    const { kept, unsavedRoster } = this.#parts.member;
+    return kept?.roster.settings && (unsavedRoster?.settings ?? kept.roster.settings);
   }
 
   #isApplied(): boolean {
