@@ -12,6 +12,7 @@ import { parseAddress } from '../arguments.ts';
 import { addressText } from '../cluster/cluster-view.ts';
 import { type Access, type Address, type Endpoint, memberAccess } from '../connect.ts';
 import { firstContact, firstContactReason } from '../reason.ts';
+import { refuseSentinel } from '../refuse-sentinel.ts';
 import { CommandError } from '../usage.ts';
 import { LinkError, Refusal } from '../link-errors.ts';
 import { Link, redirectOf } from './link.ts';
@@ -332,10 +333,12 @@ async function layoutOf(routes: readonly Route[]): Promise<Layout> {
   return { kind: routes[0]!.slots.length > 0 ? 'cluster' : 'server', nodes, members: [] };
 }
 
-async function firstLayout({ address, access }: Endpoint, electionMs: number): Promise<Layout> {
+async function firstLayout({ name, address, access }: Endpoint, electionMs: number): Promise<Layout> {
   for (const endMs = performance.now() + electionMs; ; await sleep(retryMs)) {
     try {
-      return await layoutAt(address, access);
+      const layout = await layoutAt(address, access);
+      refuseSentinel(name, layout.nodes[0]!.info);
+      return layout;
     } catch (error) {
       if (!(error instanceof NoPrimary) || performance.now() >= endMs) throw error;
     }

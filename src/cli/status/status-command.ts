@@ -1,6 +1,6 @@
 /** `tessera status`, which finds out what runs at an address, and shows it as a server, a group or a cluster. */
 import { parseArgs } from 'node:util';
-import { type Fields, fieldsOf, rowsNamed } from '../../health/info-fields.ts';
+import { fieldsOf } from '../../health/info-fields.ts';
 import { accessOptions, inWords } from '../arguments.ts';
 import { viewCluster } from '../cluster/cluster-view.ts';
 import { collectCluster } from '../cluster/collect-cluster.ts';
@@ -9,6 +9,7 @@ import { type Endpoint, withClient } from '../connect.ts';
 import { collectGroup } from '../group/collect-group.ts';
 import { drawGroup } from '../group/draw-group.ts';
 import { firstContact, firstContactReason } from '../reason.ts';
+import { refuseSentinel } from '../refuse-sentinel.ts';
 import { runCommand } from '../run-command.ts';
 import { serverOf } from '../server-arguments.ts';
 import { serverUsage } from '../server-usage.ts';
@@ -60,12 +61,8 @@ async function find(server: Endpoint, terminal: Terminal): Promise<Found> {
     const status = viewCluster(await collectCluster([server]));
     return { kind: 'cluster', status, lines: drawCluster(status, { ...terminal, showsShards: false }) };
   }
-  if (info.has('sentinel_masters')) throw new CommandError(`${name} is a Sentinel; name a primary that it watches: ${watchedIn(info)}`);
+  refuseSentinel(name, info);
   if (!info.has('role')) throw new CommandError(`${name} does not tell its role in INFO`);
   const status = serverStatusOf(name, text);
   return { kind: status.primary === null ? 'server' : 'replica', status, lines: drawServer(status, terminal) };
-}
-
-function watchedIn(info: Fields): string {
-  return rowsNamed(info, /^master\d+$/).map((row) => `${row.get('address')} (${row.get('name')})`).join(', ') || 'it has none';
 }

@@ -27,3 +27,8 @@ test("a group's failing primary is named, or waited for", async () => {
   await expect(Side.open(member, { patienceMs: 0 })).rejects.toThrow(/its primary \S+ Connection reset[^;]*$/);
   expect((await Side.open(member, { patienceMs: 0, electionMs: 60_000 })).kind).toBe('group');
 });
+
+test('a Sentinel is not taken for a server without keys', async () => {
+  const sentinel = await resetting(0, 'sentinel_masters:1\r\nmaster0:name=main,status=ok,address=127.0.0.1:1');
+  await expect(Side.open(sentinel, { patienceMs: 0 })).rejects.toThrow('is a Sentinel; name a primary that it watches: 127.0.0.1:1 (main)');
+});
