@@ -32,6 +32,9 @@ if (words[0] === 'cluster') {
 } else if (isMistyped(words[0] ?? '')) {
   process.stderr.write(`tessera: '${words[0]}' is neither a command nor a file${suggestion(words[0]!, commands)}\n`);
   process.exitCode = 1;
+} else if (hasStrayUrl()) {
+  process.stderr.write('tessera: the command comes first, as in "tessera status URL"\n"tessera --help" lists the commands.\n');
+  process.exitCode = 2;
 } else {
   const commandLine = parseCommandLine(words);
   if (commandLine.action === 'run') {
@@ -44,4 +47,9 @@ if (words[0] === 'cluster') {
 
 function isMistyped(word: string): boolean {
   return /^[a-z]+$/.test(word) && suggestion(word, commands) !== '' && !process.getBuiltinModule('node:fs').existsSync(word);
+}
+
+/** Whether a server's URL stands where it is no option's value. As a configuration error it would be shown with its password. */
+function hasStrayUrl(): boolean {
+  return words.some((word, index) => /^(?:redis|valkey)s?:\/\//.test(word) && words[index - 1]?.startsWith('--') !== true);
 }

@@ -170,7 +170,13 @@ function onlyDir(action: string, dir: string | undefined, positionals: readonly 
   const [found, surplus] = dir === undefined ? positionals : [dir, ...positionals];
   if (surplus !== undefined) throw new UsageError(`'${surplus}' is one word too many`);
   if (found === undefined || found === '') throw new UsageError(`${action} needs a directory: --dir DIR`);
-  return found;
+  return localPath(found);
+}
+
+/** Returns the word that names a file or directory. Throws UsageError for a URL, which the system would take for a relative path. */
+export function localPath(word: string): string {
+  if (/^\w+:\/\//.test(word)) throw new UsageError(`'${word}' is a URL, where a path on this machine is needed`);
+  return word;
 }
 
 /** The options that say how to get into a node, with the names that redis-cli gives them. */
@@ -232,8 +238,8 @@ export function sourceOf(
   if (count === 0) throw new UsageError(`${action} of what? HOST:PORT or --dir DIR`);
   if (count > 1) throw new UsageError(`${action} takes one of HOST:PORT, --dir and --socket`);
   // The nodes of a directory have their passwords in their configuration files.
-  if (dir !== undefined) return { from: { dir }, access: accessOf(values, undefined) };
-  if (socket !== undefined) return { from: { socketPath: socket }, access: accessOf(values, environment['REDISCLI_AUTH']) };
+  if (dir !== undefined) return { from: { dir: localPath(dir) }, access: accessOf(values, undefined) };
+  if (socket !== undefined) return { from: { socketPath: localPath(socket) }, access: accessOf(values, environment['REDISCLI_AUTH']) };
   const { address, access } = wholeServerOf(action, positionals[0]!, values, environment);
   return { from: address, access };
 }
@@ -255,7 +261,7 @@ export function parseBackupArguments(argv: readonly string[], environment: Envir
   if (path === undefined) throw new UsageError('of which node, and into which file? HOST:PORT FILE');
   if (surplus !== undefined) throw new UsageError(`'${surplus}' is one word too many`);
   const { from, access } = sourceOf('backup', values, positionals.slice(0, -1), environment);
-  return { action: 'backup', from: from as Address, access, path, isNodeOnly: values['node-only'] };
+  return { action: 'backup', from: from as Address, access, path: localPath(path), isNodeOnly: values['node-only'] };
 }
 
 /** Reads the name of a node, as groups and clusters have it. */

@@ -1,6 +1,6 @@
 /** Reads and checks the arguments of the commands that operate a running cluster. */
 import { parseArgs } from 'node:util';
-import { accessOf, accessOptions, integer, inWords, nodeNameOf, parseAddress, wholeServerOf } from '../arguments.ts';
+import { accessOf, accessOptions, integer, inWords, localPath, nodeNameOf, parseAddress, wholeServerOf } from '../arguments.ts';
 import type { Environment } from '../arguments.ts';
 import type { Access, Address } from '../connect.ts';
 import { parseServerUrl, splitServers } from '../server-url.ts';
@@ -69,7 +69,7 @@ export function parseFleetArguments(action: FleetAction, words: readonly string[
   const { address, access } = dir === undefined ? wholeServerOf(action, named!, values, environment) : { access: accessOf(values, undefined) };
   const nameOf = (word: string): string => nodeNameOf(word, access);
   return {
-    from: address === undefined ? { dir: first } : { addresses: [address, ...others.map((word) => parseServerUrl(nameOf(word)).address)] },
+    from: address === undefined ? { dir: localPath(first) } : { addresses: [address, ...others.map((word) => parseServerUrl(nameOf(word)).address)] },
     task: taskOf(action, values, positionals, nameOf),
     access,
     isDryRun: values['dry-run'] === true,
@@ -88,7 +88,7 @@ function taskOf(action: FleetAction, values: Values, words: readonly string[], n
   if (surplus !== undefined) throw new UsageError(`'${surplus}' is one word too many`);
   if (action === 'rebalance') return rebalanceTask(values);
   if (action === 'restart') return restartTask(values);
-  const [path = ''] = words;
+  const path = localPath(words[0] ?? '');
   if (path === '') throw new UsageError(`${action} needs the directory of the backup, behind a member of the cluster: HOST:PORT BACKUP`);
   if (path === '-' && action === 'backup') throw new UsageError('backup needs a directory, and cannot use a pipe; write ./- for one of that name');
   const { keep = false, replace = false } = values;

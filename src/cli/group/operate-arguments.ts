@@ -1,6 +1,6 @@
 /** Reads the arguments of `tessera group backup`, `restore` and `restart`. */
 import { parseArgs } from 'node:util';
-import { type Environment, integer, inWords, sourceOf, sourceOptions, type StatusRequest } from '../arguments.ts';
+import { type Environment, integer, inWords, localPath, sourceOf, sourceOptions, type StatusRequest } from '../arguments.ts';
 import type { BackupTask, RestoreTask } from '../cluster/fleet-arguments.ts';
 import { settingsModeOf } from '../move/settings-mode.ts';
 import { UsageError } from '../usage.ts';
@@ -26,7 +26,7 @@ export function parseOperate(action: OperateRequest['task']['action'], words: re
   const foreign = Object.keys(values).find((name) => !(name in sharedOptions) && !ownOptions[action].includes(name));
   if (foreign !== undefined) throw new UsageError(`${action} has no option --${foreign}`);
   const source = sourceOf(action, values, positionals.splice(0, values.dir === undefined && values.socket === undefined ? 1 : 0), environment);
-  const path = action === 'restart' ? '' : positionals.shift() ?? '';
+  const path = action === 'restart' ? '' : localPath(positionals.shift() ?? '');
   const { keep = false, replace = false } = values;
   if (positionals.length > 0) throw new UsageError(`'${positionals[0]}' is one word too many`);
   if (action !== 'restart' && path === '') throw new UsageError(`${action} needs the group and the file: ${action} HOST:PORT FILE`);

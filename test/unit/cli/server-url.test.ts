@@ -67,3 +67,13 @@ test('further nodes may be URLs with the same login', () => {
   expect(parseGroupArguments(['add', 'rediss://a', 'rediss://b:1'], {})).toMatchObject({ member: 'b:1' });
   expect(() => parseGroupArguments(['add', 'a:1', 'redis://:p@b:1'], {})).toThrow('b:1 is reached with the login and TLS of the first');
 });
+
+test.each([['redis://:secret@a', 'redis://***@a'], ['s3://bucket/a', 's3://bucket/a']])('%s is not taken for a path', (url, shown) => {
+  const message = `'${shown}' is a URL, where a path on this machine is needed`;
+  expect(() => parseBackupArguments([':1', url], {})).toThrow(message);
+  expect(() => parseFleetArguments('backup', [':1', url], {})).toThrow(message);
+  expect(() => parseFleetArguments('restart', ['--dir', url], {})).toThrow(message);
+  for (const words of [['create'], ['stop'], ['status', '--dir'], ['status', '--socket'], ['backup', ':1'], ['restore', ':1']]) {
+    expect(() => parseGroupArguments([...words, url], {})).toThrow(message);
+  }
+});
