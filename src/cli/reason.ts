@@ -26,6 +26,7 @@ export function firstContactReason(error: unknown, isTls: boolean): string {
   const reason = reasonOf(error);
   if (reason.includes('certificate required')) return "it wants a client's certificate: add --cert and --key";
   if (/self.signed|unable to (?:verify|get)/i.test(reason)) return `${reason}; name its authority with --cacert`;
+  if (reason.includes("does not match certificate's altnames")) return `${reason}; give a name that it has with --sni`;
   if (!isTls) return error instanceof EarlyClose ? `${reason}; if the port speaks TLS, add --tls or write rediss://` : reason;
   return /nothing came|wrong version/.test(reason) ? `${reason}; if the port does not speak TLS, leave out --tls and write redis://` : reason;
 }

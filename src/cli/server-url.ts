@@ -22,7 +22,7 @@ export interface ServerUrl extends Omit<Endpoint, 'access'> {
 const [usualPort, portMax] = ['6379', 65_535];
 const parameters = ['cacert', 'cert', 'key', 'sni', 'insecure'];
 const forms = 'a server is written HOST[:PORT], redis://[USER:PASSWORD@]HOST[:PORT][/DB], with rediss:// for TLS, or unix:///PATH; ' +
-  'write # / ? @ in a password as %23 %2F %3F %40';
+  'write # / ? @ % in a password as %23 %2F %3F %40 %25';
 
 /** Throws UsageError. */
 export function parseServerUrl(word: string): ServerUrl {

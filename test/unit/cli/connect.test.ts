@@ -2,9 +2,11 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
 import { Client } from '../../../src/cli/connect.ts';
 import type { Access } from '../../../src/cli/connect.ts';
+import { firstContactReason } from '../../../src/cli/reason.ts';
 import { claimPort } from '../../support/free-port.ts';
 
 /** A client of a server that does `answer` with each piece of what it is sent. */
@@ -57,4 +59,8 @@ it('is not its own server, where the system connects a socket to itself because 
   const itself = { host: '127.0.0.1', port, localAddress: '127.0.0.1', localPort: port };
   const client = await Client.connect(itself);
   await expect(client.call('PING')).rejects.toThrow('Connection refused');
+});
+
+it('advises --sni for a certificate with another name', () => {
+  expect(firstContactReason(checkServerIdentity('a', { subject: { CN: 'b' } } as PeerCertificate), true)).toContain('--sni');
 });
