@@ -27,6 +27,21 @@ presync() {
   run_job "$1"
 }
 
+# Runs `helm rollback RELEASE [REVISION]`, and plays the Job controller for its hook.
+rollback() {
+  local jobs=(jobs -l "app.kubernetes.io/instance=$1") now=2026-01-01T00:00:00Z status
+  kubectl delete "${jobs[@]}"
+  helm rollback "$@" &
+  until kubectl get "${jobs[@]}" -o json > job.json && grep -q PLAN job.json; do kill -0 $! || return; sleep 0.2; done
+  if run_job "$1"; then
+    status="completionTime: '$now', conditions: [{ type: SuccessCriteriaMet, status: 'True' }, { type: Complete, status: 'True' }]"
+  else
+    status="conditions: [{ type: FailureTarget, status: 'True' }, { type: Failed, status: 'True' }]"
+  fi
+  kubectl patch -f job.json --subresource status -p "status: { startTime: '$now', $status }"
+  wait $!
+}
+
 # both_refuse RELEASE VALUES TEXT
 both_refuse() {
   refused "$3" helm upgrade "$1" "$chart" --set "$2"
@@ -93,6 +108,25 @@ kubectl apply -f hooks.yaml -o json > job.json
 refused 'may own slots' run_job big
 kubectl scale statefulset/big-tessera --replicas 6
 run_job big
+
+echo '== a rollback returns to a former Secret only while the rollout that replaces it is not complete'
+helm install own "$chart" --set auth.existingSecret=first,users.app.rules=+get,users.app.existingSecret=app
+kubectl wait --for create pod/own-tessera-2
+upgrade own auth.existingSecret=misspelled
+rollback own 1
+upgrade own users.app.passwordKey=next
+kubectl wait --for jsonpath=.status.observedGeneration=4 statefulset/own-tessera
+kubectl patch statefulset/own-tessera --subresource status -p "status: { currentRevision: $(field statefulset/own-tessera .status.updateRevision) }"
+refused 'the user app has moved' rollback own 1
+grep 'kubectl delete' refusal | sh -e
+upgrade shop auth.existingSecret=first | grep 'kubectl delete -n shop secret shop-tessera'
+
+echo '== a group that runs without TLS is not rolled back to TLS'
+kubectl scale statefulset/own-tessera --replicas 0
+upgrade own tls.existingSecret=tls
+kubectl scale statefulset/own-tessera --replicas 0
+upgrade own tls.existingSecret=
+refused 'with and without TLS' rollback own
 
 echo '== without lookup a password is generated once'
 presync new mode=group

@@ -6,16 +6,20 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 
 const { PLAN, TOKEN_FILE, KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
-const { name, namespace, wanted, refusals, secrets } = JSON.parse(PLAN);
+const { name, namespace, wanted, refusals, secrets, rollback } = JSON.parse(PLAN);
 const units = { '': 1, m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12, Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40 };
 
 try {
   const running = await call('GET', `/apis/apps/v1/namespaces/${namespace}/statefulsets/${name}`);
-  const refusal = running && (refusalOfPods(running) ?? refusalOfVolumes(running.spec.volumeClaimTemplates?.[0].spec));
+  const refusal = running && (refusalOfPods(running) ?? refusalOfVolumes(running.spec.volumeClaimTemplates?.[0].spec) ?? await refusalOfPasswords(running));
   if (refusal !== undefined) throw new Error(refusal);
   for (const secret of secrets) await generate(secret);
 } catch (error) {
   console.error(`${name}: ${error.cause?.message ?? error.message}`);
+  if (rollback !== undefined) {
+    console.error('Nothing has changed. Helm refuses upgrades until you remove its record of this rollback:');
+    console.error(`  kubectl delete -n ${namespace} secret -l owner=helm,name=${rollback.release},status=pending-rollback`);
+  }
   process.exitCode = 1;
 }
 
@@ -40,6 +44,18 @@ function refusalOfVolumes(claim) {
   const growth = mebibytes(wanted.persistence.size) - mebibytes(size);
   if (growth === 0) return undefined;
   return growth > 0 ? refusals.grow : refusals.shrink.replace('%s', size);
+}
+
+/** A password is retired when a rollout without it is complete. So an upgrade that is stuck, as on a misspelled Secret, can be rolled back. */
+async function refusalOfPasswords(running) {
+  if (rollback === undefined) return undefined;
+  const completed = await call('GET', `/apis/apps/v1/namespaces/${namespace}/controllerrevisions/${running.status.currentRevision}`);
+  const inUse = [running, completed?.data ?? running].map(({ spec }) => JSON.parse(spec.template.metadata.annotations?.['tessera/password-sources'] ?? '{}'));
+  for (const [user, source] of Object.entries(rollback.passwords)) {
+    const present = inUse.flatMap((sources) => sources[user] ?? []);
+    if (present.length > 0 && !present.includes(source)) return refusals.password.replace('%s', user);
+  }
+  return undefined;
 }
 
 function mebibytes(quantity) {

@@ -51,6 +51,7 @@ replicas: {{ .Values.cluster.replicas | quote }}
 mode: 'the mode cannot change from %s to {{ .Values.mode }}: install a second release, and restore a backup into it'
 witness: witness cannot change in a cluster, or in the upgrade that makes a group of one server
 members: these pods would not leave the group as they stop. Upgrade with group.members=5 first, and with 3 when all five run
+password: 'the user %s has moved to another Secret or entry, so a retired password could come back: upgrade with the former values and the present Secret'
 shape: cluster.primaries and cluster.replicas cannot change together. Change one after the other
 storage: 'persistence.enabled and persistence.storageClass cannot change: install a second release, and restore a backup into it'
 shrink: 'volumes cannot shrink: upgrade with persistence.size=%s'

@@ -18,6 +18,15 @@
 {{- toJson $users }}
 {{- end }}
 
+{{/* The Secret and the entries that each user's passwords come from, as JSON. */}}
+{{- define "tessera.passwordSources" -}}
+{{- $sources := dict "default" (printf "%s/%s,%s" (include "tessera.secret" .) .Values.auth.passwordKey .Values.auth.secondPasswordKey) }}
+{{- range $name, $user := include "tessera.users" . | fromJson }}
+{{- $_ := set $sources $name (printf "%s/%s" $user.existingSecret $user.passwordKey) }}
+{{- end }}
+{{- toJson $sources }}
+{{- end }}
+
 {{/* The Secrets whose passwords the chart generates, as a YAML list. `key` is the entry of the password. */}}
 {{- define "tessera.generatedSecrets" -}}
 {{- $kept := dict "helm.sh/resource-policy" "keep" }}

@@ -1,13 +1,15 @@
 {{- /*
-Runs files/preflight.mjs before anything is applied. With `lookup` only a rollback needs it, and not that to a group, which cuts off no data.
+Runs files/preflight.mjs before anything is applied. With `lookup` only a rollback needs it. That to a group cuts off no data, so it
+waits for a Job only if the revision names Secrets, which may be retired by then.
 */}}
+{{- $namesSecrets := or .Values.auth.existingSecret .Values.tls.existingSecret .Values.serviceMonitor.existingSecret .Values.users }}
 {{- $canLookUp := ne (include "tessera.canLookUp" .) "" }}
 {{- $secrets := ternary list (include "tessera.generatedSecrets" . | fromYamlArray | default list) $canLookUp }}
 {{- if eq (toString (.Values.preflight).enabled) "false" }}
 {{- if $secrets }}
 {{- fail "without lookup and preflight no password is generated: set auth.existingSecret, and for Prometheus serviceMonitor.existingSecret" }}
 {{- end }}
-{{- else if not (and $canLookUp (eq .Values.mode "group")) }}
+{{- else if or (not $canLookUp) (ne .Values.mode "group") $namesSecrets }}
 {{- $name := include "tessera.name" . }}
 {{- $account := printf "%s-check" $name }}
 {{- $hook := dict "helm.sh/hook" (ternary "pre-rollback" "pre-install,pre-upgrade" $canLookUp) }}
@@ -15,6 +17,9 @@ Runs files/preflight.mjs before anything is applied. With `lookup` only a rollba
 {{- $metadata := dict "name" $account "namespace" .Release.Namespace "labels" (include "tessera.labels" . | fromYaml) "annotations" $hook }}
 {{- $plan := dict "name" $name "namespace" .Release.Namespace "secrets" $secrets "refusals" (include "tessera.refusals" . | fromYaml) }}
 {{- $_ := set $plan "wanted" (set (include "tessera.shape" . | fromYaml) "persistence" .Values.persistence) }}
+{{- if $canLookUp }}
+{{- $_ := set $plan "rollback" (dict "release" .Release.Name "passwords" (include "tessera.passwordSources" . | fromJson)) }}
+{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata: {{- toYaml $metadata | nindent 2 }}
@@ -24,6 +29,9 @@ kind: Role
 metadata: {{- toYaml $metadata | nindent 2 }}
 rules:
   - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get] }
+  {{- if $canLookUp }}
+  - { apiGroups: [apps], resources: [controllerrevisions], verbs: [get] }
+  {{- end }}
   {{- range $secrets }}
   - { apiGroups: [''], resources: [secrets], resourceNames: [{{ .metadata.name }}], verbs: [get, patch] }
   {{- end }}

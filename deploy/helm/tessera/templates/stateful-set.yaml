@@ -26,9 +26,9 @@ spec:
     metadata:
       labels: {{- include "tessera.labels" . | nindent 8 }}
         {{- with $values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
-      {{- with $values.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      annotations:
+        tessera/password-sources: {{ include "tessera.passwordSources" . | quote }}
+        {{- with $values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ $name }}
       enableServiceLinks: false
