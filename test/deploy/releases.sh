@@ -82,6 +82,15 @@ upgrade shop podLabels.team=shop
 [ "$(field pvc/data-shop-tessera-2 .spec.resources)" = "$(field statefulset/shop-tessera '.spec.volumeClaimTemplates[0].spec.resources')" ]
 [ "$(field pod/shop-tessera-0 .metadata.uid)" = "$pod" ]
 
+echo '== a ConfigMap stays as long as a pod mounts it'
+former=configmap/$(field pod/shop-tessera-0 '.spec.volumes[*].configMap.name')
+files=$(field "$former" .data)
+upgrade shop cores=3
+[ "$(field "$former" .data)" = "$files" ]
+kubectl delete pods -l app.kubernetes.io/instance=shop
+upgrade shop cores=3
+refused NotFound kubectl get "$former"
+
 echo '== one server becomes a group, and stays one'
 helm install one "$chart" --set mode=single
 both_refuse one witness=true 'witness cannot change'

@@ -4,7 +4,26 @@ metadata:
   name: {{ include "tessera.configName" . }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "tessera.labels" . | nindent 4 }}
+  # Argo CD then removes it only when the rollout that replaces it is over.
+  annotations: { argocd.argoproj.io/sync-options: PruneLast=true }
 data: {{- include "tessera.files" . }}
+
+{{- /* A pod that a rollout has not reached needs its ConfigMap to start again, so that stays in the release until a later upgrade. */}}
+{{- $mounted := list }}
+{{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
+{{- if eq (get .metadata "generateName") (printf "%s-" (include "tessera.name" $)) }}
+{{- range .spec.volumes }}{{ if eq .name "config" }}{{ $mounted = append $mounted .configMap.name }}{{ end }}{{ end }}
+{{- end }}
+{{- end }}
+{{- range without (uniq $mounted) (include "tessera.configName" .) }}
+{{- with lookup "v1" "ConfigMap" $.Release.Namespace . }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {{ pick .metadata "name" "namespace" "labels" | toJson }}
+data: {{ toJson .data }}
+{{- end }}
+{{- end }}
 
 {{- /* The name follows the content, so a pod only ever sees the files that were made for its limits, image and volumes. */}}
 {{- define "tessera.configName" -}}
