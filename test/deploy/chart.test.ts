@@ -38,6 +38,7 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
     ['archive.url=file:///backups', 'a volume of its own'], ['config.shards=16', 'set cores'], ['config.maxmemory=4gb', 'has to be below'],
     ['users.app.rules=+@all', 'existingSecret'], ['users.app.existingSecret=app,users.app.rules=+get >secret', 'cannot have a password'],
     ['alerts.enabled=true', 'need serviceMonitor.enabled'], ['preflight.enabled=false', 'no password is generated'],
+    ['resources.limit.memory=4Gi', 'not allowed'],
     ['auth.existingSecret=all,auth.passwordKey=admin,users.app.rules=+get,users.app.existingSecret=all', 'app could log in as default'],
   ])('%s is refused', (setting, reason) => {
     expect(() => render(setting)).toThrow(reason);
@@ -57,6 +58,16 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
     const objects = render('config.aclfile=/acl/users,serviceMonitor.enabled=true,serviceMonitor.existingSecret=scraper');
     expect(objects.find(({ kind }) => kind === 'ServiceMonitor').spec.endpoints[0].basicAuth.password.name).toBe('scraper');
     expect(objects.find(({ kind }) => kind === 'ConfigMap').data['tessera.conf']).not.toMatch(/^user/m);
+  });
+
+  test("a group does not start on a cluster's volume", () => {
+    const dir = makeTempDir('volume');
+    const script: string = render().find(({ kind }) => kind === 'ConfigMap').data['start.sh'].replaceAll('/data', dir).replace('exec tessera', 'echo');
+    const start = (): string => execFileSync('sh', ['-c', script], { encoding: 'utf8', stdio: 'pipe', env: { POD_NAME: 'shop-tessera-0' } });
+    writeFileSync(`${dir}/nodes.conf`, '');
+    expect(start).toThrow(/^This volume belongs to a cluster/m);
+    writeFileSync(`${dir}/group-6379.json`, '');
+    expect(start()).toContain('tessera.conf');
   });
 
   test('without lookup the same values give the same objects', () => {

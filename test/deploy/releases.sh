@@ -121,7 +121,8 @@ run_job big
 echo '== a rollback returns to a former Secret only while the rollout that replaces it is not complete'
 helm install own "$chart" --set auth.existingSecret=first,users.app.rules=+get,users.app.existingSecret=app
 kubectl wait --for create pod/own-tessera-2
-upgrade own auth.existingSecret=misspelled
+kubectl create secret generic app --from-literal password=of-app
+[ "$(upgrade own auth.existingSecret=misspelled | grep WARNING)" = 'WARNING: there is no Secret misspelled with the entry password yet.' ]
 rollback own 1
 upgrade own users.app.passwordKey=next
 kubectl wait --for jsonpath=.status.observedGeneration=4 statefulset/own-tessera
@@ -136,6 +137,11 @@ upgrade own tls.existingSecret=tls
 kubectl scale statefulset/own-tessera --replicas 0
 upgrade own tls.existingSecret=
 refused 'with and without TLS' rollback own
+
+echo '== a new release does not take old volumes for larger than they are'
+helm uninstall one
+refused 'install with persistence.size=8Gi' helm install one "$chart" --set persistence.size=9Gi
+helm install one "$chart"
 
 echo '== without lookup a password is generated once'
 presync new mode=group

@@ -41,6 +41,17 @@ replicas: {{ .Values.cluster.replicas | quote }}
     {{- if gt $growth 0 }}{{ fail $refusals.grow }}{{ else if lt $growth 0 }}{{ fail (printf $refusals.shrink $size) }}{{ end }}
   {{- end }}
 {{- end }}
+{{- /* A new release goes on with the volumes that one of the same name has left. */}}
+{{- if and .Release.IsInstall .Values.persistence.enabled }}
+  {{- range until (int $wanted.pods) }}
+    {{- with lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" (include "tessera.name" $) .) }}
+      {{- $size := .spec.resources.requests.storage }}
+      {{- if gt (sub (include "tessera.quantity" $.Values.persistence.size) (include "tessera.quantity" $size)) 0 }}
+        {{- fail (printf "the volume %s exists, and is smaller: install with persistence.size=%s, and grow it by an upgrade" .metadata.name $size) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- end }}
 
 {{/* Why a change is refused, and what to do. %s stands for the present value. */}}
@@ -65,6 +76,7 @@ slots: |-
     kubectl scale {{ $in }} statefulset/{{ $name }} --replicas {{ $pods }}
 grow: |-
   a StatefulSet cannot grow its volumes. Run this, which stops no pod, and try again:
+    # A claim that is Pending has no data, and cannot grow: delete it first.
     kubectl get {{ $in }} pvc -o name -l app.kubernetes.io/name=tessera,app.kubernetes.io/instance={{ .Release.Name }} |
     xargs kubectl patch {{ $in }} -p '{"spec":{"resources":{"requests":{"storage":"{{ .Values.persistence.size }}"}}}}' &&
     kubectl delete {{ $in }} statefulset/{{ $name }} --cascade=orphan

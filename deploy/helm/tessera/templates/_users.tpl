@@ -42,3 +42,16 @@
   entries: { username: tessera-metrics }
 {{- end }}
 {{- end }}
+
+{{/* The entries that pods need of the Secrets which the values name, as a YAML list of pairs. */}}
+{{- define "tessera.neededEntries" -}}
+{{- $values := .Values }}
+{{- $pairs := list (list $values.auth.existingSecret $values.auth.passwordKey) (list $values.archive.keySecret "key") }}
+{{- range $values.users }}{{ if . }}{{ $pairs = append $pairs (list .existingSecret (.passwordKey | default "password")) }}{{ end }}{{ end }}
+{{- range list "tls.crt" "tls.key" "ca.crt" }}{{ $pairs = append $pairs (list $values.tls.existingSecret .) }}{{ end }}
+{{- range list "username" "password" }}{{ $pairs = append $pairs (list $values.serviceMonitor.existingSecret .) }}{{ end }}
+{{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}{{ $pairs = append $pairs (list $values.archive.credentialsSecret .) }}{{ end }}
+{{- range $pairs }}{{ if first . }}
+- {{ toJson . }}
+{{- end }}{{ end }}
+{{- end }}

@@ -98,6 +98,11 @@ data: {{ toJson .data }}
     set -- /etc/tessera/tessera.conf
     {{- if eq $values.mode "group" }}
     set -- "$@" --replica-announce-ip "$POD_NAME.{{ $domain }}" --availability-zone "$ZONE"
+    # Each node of a cluster has other keys, and a group would keep those of only one.
+    if [ -e /data/nodes.conf ] && [ ! -e /data/group-6379.json ]; then
+      echo 'This volume belongs to a cluster: install with mode=cluster, or under another name' >&2
+      exit 1
+    fi
     # The server applies what differs from this record of an earlier chart, and removes it.
     [ ! -e /data/chart-settings.json ] || mv /data/chart-settings.json /data/chart-settings.upgrade
     # Pods 3 and 4 are members only while they run, so the group's size follows the StatefulSet's.
