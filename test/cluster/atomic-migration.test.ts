@@ -103,6 +103,19 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
     expect(await pictureOf(first, 0)).toEqual(before);
   });
 
+  test('keeps other slots from being opened until it shows success, and no longer', async () => {
+    const [open, close] = [['CLUSTER', 'SETSLOT', 1, 'MIGRATING', await second.id()], ['CLUSTER', 'SETSLOT', 1, 'STABLE']];
+    await beginMigration(first, second, 0, 0);
+    for (let isDone = false; !isDone;) {
+      isDone = (await jobs(first))[0]!.state === 'success';
+      const [reply] = await first.client.pipelineRaw([open, close]);
+      if (isDone) expect(String(reply)).toBe('+OK\r\n');
+      else if ((await jobs(first))[0]!.state !== 'success') expect(String(reply)).toBe('-ERR Slot export in progress.\r\n');
+    }
+    await whenIdle(first, second);
+    await migrate(second, first, 0, 0);
+  });
+
   test.runIf(isLong)('loses no acknowledged write under load, there and back, and no error reaches the application', async () => {
     const load = new WriteLoad(client, sized(1000, 4000), 16);
     await until('the load is on', () => load.count > sized(500, 2000), 30_000);

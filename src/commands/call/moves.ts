@@ -67,8 +67,8 @@ export interface SlotMigrations {
   hides(slot: number): boolean;
   /** Returns the lines about migrations in CLUSTER INFO. */
   infoText(): string;
-  /** The direction in which slots are migrating, which SETSLOT would disturb; undefined if none are. */
-  readonly activity: 'export' | 'import' | undefined;
+  /** Returns the direction of a migration that SETSLOT of this slot would disturb, if there is one. */
+  activityAt(slot: number): 'export' | 'import' | undefined;
 
   // What other nodes ask for.
 

@@ -273,9 +273,9 @@ function changeSlotRanges(change: 'add' | 'delete'): Handler {
 
 /** Changes a slot by hand. MIGRATING and IMPORTING are refused while slots move atomically. */
 function setSlot(call: DoorCall, cluster: ClusterNode): void | Promise<void> {
-  const activity = ['migrating', 'importing'].includes(call.latin1(FIRST + 1).toLowerCase()) ? call.server.migrations?.activity : undefined;
-  if (activity !== undefined) return call.fail(activity === 'export' ? clusterErrors.slotExportInProgress : clusterErrors.slotImportInProgress);
   const slot = call.int(FIRST);
+  const activity = ['migrating', 'importing'].includes(call.latin1(FIRST + 1).toLowerCase()) ? call.server.migrations?.activityAt(slot) : undefined;
+  if (activity !== undefined) return call.fail(activity === 'export' ? clusterErrors.slotExportInProgress : clusterErrors.slotImportInProgress);
   const change = (): string | undefined => cluster.setSlot(argumentsOf(call));
   const isGivenAway = call.latin1(FIRST + 1).toLowerCase() === 'node' && cluster.state.owners.at(slot) === cluster.myself.id;
   if (cluster.term !== undefined) return committed(call, cluster.term, isGivenAway ? [slot] : [], change);

@@ -158,10 +158,10 @@ export class SlotMigrations implements JobHost {
     return `cluster_slot_migration_active_tasks:${active.length}\r\ncluster_slot_migration_active_trim_running:${trims}\r\n`;
   }
 
-  /** The kind of migration that is under way, with which CLUSTER SETSLOT would interfere. */
-  get activity(): 'export' | 'import' | undefined {
-    if (this.#exports.some(({ task }) => !task.isOver)) return 'export';
-    return this.#imports.some((job) => !job.isOver) ? 'import' : undefined;
+  /** A migration that is shown as completed may still clean up, which concerns only its own slots. */
+  activityAt(slot: number): 'export' | 'import' | undefined {
+    return [...this.#exports, ...this.#imports].map((job) => job.view())
+      .find(({ isOver, state, ranges }) => !isOver && (state.redis !== 'completed' || overlap(ranges, [{ start: slot, end: slot }])))?.operation;
   }
 
   // These methods are called by commands of other nodes.
