@@ -23,7 +23,7 @@ import { readSecret, readUserPasswords, SecretFileError, secretPaths } from './s
 import { systemReason } from './system-reason.ts';
 import { opensWhatIsClosed, plainPassword } from './user-lines.ts';
 import type { UserLine, WrittenUser } from './user-lines.ts';
-import { usualCounts } from './thread-counts.ts';
+import { shardsToHold, usualCounts } from './thread-counts.ts';
 
 /** Called after values have changed. If it throws or rejects, the change is refused with the error's message as the reason. */
 export type ChangeHook = (values: ConfigValues) => void | Promise<void>;
@@ -330,6 +330,7 @@ function completeValues({ values: read, userLines, places }: ReadState): ConfigV
     throw error instanceof SecretFileError ? fatal(error.message) : error;
   }
   if (places.has('cores')) for (const [name, count] of Object.entries(usualCounts(values.cores))) if (!places.has(name)) read[name] = count;
+  if (!places.has('shards')) read['shards'] = Math.max(values.shards, shardsToHold(values.maxmemory));
   if (defaultUser !== undefined && opensWhatIsClosed(defaultUser, values.requirepass)) {
     throw fatal('the line lets everybody in, but requirepass is set: remove one of them', defaultUser.place);
   }

@@ -10,7 +10,7 @@ export const threadCountMax = 128;
 const coresForDoors = 4;
 /** More shards than these only take memory, unless the data needs them. */
 const usualShardsMax = 32;
-/** The bytes of memory for which there is a shard. A shard holds 16 GiB, so data as large as the memory fits with room to spare. */
+/** The bytes of data for which there is a shard. A shard holds 16 GiB, which leaves room for free blocks and for uneven shares. */
 const shardBytes = 12 * 2 ** 30;
 /** The memory that it takes to use one more core. A door and a worker have 50 MB of their own, 90 MB under load, and leave the rest to the data. */
 const memoryBytesPerCore = 256 * 2 ** 20;
@@ -38,6 +38,11 @@ export function usualDoors({ cores }: Host): number {
 export function usualShards({ cores, memoryBytes }: Host): number {
   if (cores < coresForDoors) return Math.max(1, cores - 1);
   return Math.min(threadCountMax, cores, Math.max(usualShardsMax, Math.ceil(memoryBytes / shardBytes)));
+}
+
+/** Returns how many shards it takes to hold `maxmemory` bytes, as far as the host has those. */
+export function shardsToHold(maxmemory: number, { memoryBytes }: Host = thisHost()): number {
+  return Math.min(threadCountMax, Math.ceil(Math.min(maxmemory, memoryBytes) / shardBytes));
 }
 
 /** Returns the defaults that follow from the directive `cores`. */

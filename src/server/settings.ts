@@ -6,6 +6,7 @@ import { Setting, SlotMetric } from '../channel/control.ts';
 import { renameForClients } from '../commands/table/table.ts';
 import { misfitOf } from '../config/database-limits.ts';
 import type { ConfigValues, OptionName } from '../config/options.ts';
+import { shardsToHold } from '../config/thread-counts.ts';
 import { familyDirectives } from '../families/list.ts';
 import { valueLimits } from '../keyspace/value-limits.ts';
 import type { Host } from './host.ts';
@@ -103,9 +104,13 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
 /** Sets maxmemory. Shards that sleep are woken if they have to free memory. */
 function limitMemory(node: Pick<Host, 'pool' | 'setting'>, logger: ServerLogger, limitBytes: number): void {
   node.setting(Setting.maxmemory, limitBytes);
+  const { control } = node.pool;
+  const neededShards = shardsToHold(limitBytes);
+  if (neededShards > control.shardCount) {
+    logger.warning(`A shard holds at most 16 GiB, so writes may be refused before maxmemory is reached. Restart with shards ${neededShards} or more.`);
+  }
   if (limitBytes === 0 || node.pool.usedBytes <= limitBytes) return;
   logger.warning(`The new maxmemory of ${limitBytes} bytes is less than the ${node.pool.usedBytes} in use: keys are evicted, or writes refused, as maxmemory-policy says.`);
-  const { control } = node.pool;
   for (let shard = 0; shard < control.shardCount; shard++) control.wakeShard(shard);
 }
 

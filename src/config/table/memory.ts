@@ -41,7 +41,6 @@ export const memoryOptions = {
   'active-defrag-ignore-bytes': memory(2 ** 20, 1, int64Max),
   'active-defrag-max-scan-fields': integer(1000, 1, int64Max, foreign('every collection is compacted in steps')),
   'jemalloc-bg-thread': yesNo(true, foreign('the arena gives memory back by itself')),
-  'hash-seed': integer(0, 0, 0, { hidden: true, ...foreign('hashes are seeded at random') }),
 
   'hash-max-listpack-entries': integer(512, 0, int64Max, { aliases: ['hash-max-ziplist-entries'] }),
   'hash-max-listpack-value': memory(64, 0, int64Max, { aliases: ['hash-max-ziplist-value'] }),

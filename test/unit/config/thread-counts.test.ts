@@ -1,6 +1,6 @@
 /** Tests how many doors and shards a host gets. */
 import { describe, expect, it } from 'vitest';
-import { thisHost, usualDoors, usualShards } from '../../../src/config/thread-counts.ts';
+import { shardsToHold, thisHost, usualDoors, usualShards } from '../../../src/config/thread-counts.ts';
 
 const gib = 2 ** 30;
 
@@ -14,6 +14,10 @@ describe('the usual numbers of threads', () => {
 
   it('leave shards enough to hold what the memory holds', () => {
     expect([256, 512, 1024].map((size) => usualShards({ cores: 64, memoryBytes: size * gib }))).toEqual([32, 43, 64]);
+  });
+
+  it('leave shards enough for maxmemory, as far as the host has that much', () => {
+    expect([0, 12, 25, 1024].map((size) => shardsToHold(size * gib, { cores: 2, memoryBytes: 64 * gib }))).toEqual([0, 1, 3, 6]);
   });
 
   it.each([
