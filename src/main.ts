@@ -49,7 +49,7 @@ function isMistyped(word: string): boolean {
   return /^[a-z]+$/.test(word) && suggestion(word, commands) !== '' && !process.getBuiltinModule('node:fs').existsSync(word);
 }
 
-/** Whether a server's URL stands where it is no option's value. As a configuration error it would be shown with its password. */
+/** Whether a server's URL is among the directives. As a configuration error it would be shown with its password. */
 function hasStrayUrl(): boolean {
-  return words.some((word, index) => /^(?:redis|valkey)s?:\/\//.test(word) && words[index - 1]?.startsWith('--') !== true);
+  return words.some((word) => /^(?:redis|valkey)s?:\/\//.test(word));
 }

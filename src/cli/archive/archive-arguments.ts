@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import type { Environment } from '../../archive/credentials.ts';
 import { endpointForm, isEndpoint, parseArchiveUrl, urlForms } from '../../config/archive-url.ts';
 import { suggestion } from '../../config/nearest-name.ts';
-import { accessOptions, integer, inWords, wholeServerOf } from '../arguments.ts';
+import { accessOptions, integer, inWords, localPath, wholeServerOf } from '../arguments.ts';
 import type { Access, Address } from '../connect.ts';
 import { serverUsage } from '../server-usage.ts';
 import { pathForChildren } from '../standard-streams.ts';
@@ -122,7 +122,7 @@ export function parseRestoreArguments(argv: readonly string[], environment: Envi
   if ((values.output === '') === (values.into === '')) throw new UsageError('where to? Give one of --output FILE and --into HOST:PORT');
   return {
     place, atMs: parseMoment(values.at ?? 'latest', nowMs), pattern: values.match, replaces: values.replace, isDryRun: values['dry-run'], allowsMissingSlots: values.partial,
-    to: values.into === '' ? { path: values.output } : wholeServerOf('restore', values.into, values, environment),
+    to: values.into === '' ? { path: localPath(values.output) } : wholeServerOf('restore', values.into, values, environment),
     settings: settingsModeOf(values.settings ?? (values.match === undefined ? 'add' : 'skip')),
   };
 }

@@ -28,6 +28,6 @@ test('status tells a server from its replica, and doctor mentions their failover
   expect(await notes()).toEqual([expect.stringMatching(`failover \\d+ seconds? ago, in which ${name} became`)]);
 });
 
-test.each([[[]], [['--json', 'status']]])('a URL behind %j is refused without its password', async (words) => {
+test.each([[[]], [['--tls']]])('a URL behind %j is refused without its password', async (words) => {
   expect(await runProgram([...words, 'redis://:secret@127.0.0.1:1'])).toEqual({ code: 2, output: '', errors: expect.not.stringContaining('secret') });
 });

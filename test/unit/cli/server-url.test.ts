@@ -71,6 +71,7 @@ test('further nodes may be URLs with the same login', () => {
 test.each([['redis://:secret@a', 'redis://***@a'], ['s3://bucket/a', 's3://bucket/a']])('%s is not taken for a path', (url, shown) => {
   const message = `'${shown}' is a URL, where a path on this machine is needed`;
   expect(() => parseBackupArguments([':1', url], {})).toThrow(message);
+  expect(() => parseRestoreArguments(['file:///a', '--output', url], {}, 0)).toThrow(message);
   expect(() => parseFleetArguments('backup', [':1', url], {})).toThrow(message);
   expect(() => parseFleetArguments('restart', ['--dir', url], {})).toThrow(message);
   for (const words of [['create'], ['stop'], ['status', '--dir'], ['status', '--socket'], ['backup', ':1'], ['restore', ':1']]) {
