@@ -24,6 +24,8 @@ const alone = ['test/{generator,lua,acl}/**/*.test.ts', 'test/unit/socket/**/*.t
 const elsewhere = process.env['OWN_NETWORK'] === undefined ? ['test/own-network/**'] : [];
 /** Where nothing waits, each further worker would only load and compile the sources once more. */
 const busyWorkers = Math.min(6, availableParallelism());
+/** Each arena that a test makes would otherwise count as a reason for a full garbage collection, and V8 would optimize code that runs for one file. */
+const execArgv = ['--external-memory-accounted-in-global-limit', '--initial-old-space-size=512', '--invocation-count-for-turbofan=10000'];
 
 export default defineConfig({
   test: {
@@ -45,7 +47,7 @@ export default defineConfig({
       // A process for each file takes a second of processor time, which is more than most tests need.
       { extends: true, test: {
         name: 'unit', include: ['test/{unit,agreement}/**/*.test.ts'], exclude: [...withTraces, ...alone], isolate: false,
-        maxWorkers: busyWorkers, sequence: { groupOrder: 1 },
+        execArgv, maxWorkers: busyWorkers, sequence: { groupOrder: 1 },
       } },
       { extends: true, test: { name: 'servers', include: ['test/!(unit|agreement)/**/*.test.ts', ...withTraces], exclude: [...alone, ...elsewhere], isolate: false } },
       { extends: true, test: { name: 'process', include: alone } },
