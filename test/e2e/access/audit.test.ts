@@ -13,6 +13,7 @@ import { run, times } from '../../move/support.ts';
 import { claimPort } from '../../support/free-port.ts';
 import { ask } from '../../support/http-request.ts';
 import { firstFrame } from '../../support/live-frames.ts';
+import { longOnly } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -41,7 +42,7 @@ test('the changes that are always logged are commands', () => {
   expect(Object.keys(changeCommands).filter((name) => !fullNames.includes(name))).toEqual([]);
 });
 
-describe.each(['1', '2'])('with io-threads %s', (doors) => {
+describe.each([...longOnly('1'), '2'])('with io-threads %s', (doors) => {
   let server: Server, admin: RespClient, ann: RespClient;
   const select = (rules: string): Promise<unknown> => run(admin, [['CONFIG', 'SET', 'audit-commands', rules]]).then(() => newLines(server));
 

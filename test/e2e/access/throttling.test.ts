@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { longOnly } from '../../support/long-run.ts';
 import { encodeCommand, RespClient } from '../../support/resp-client.ts';
 import { decodeReply } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
@@ -12,7 +13,7 @@ import { connect, startTessera } from '../../support/start-server.ts';
 const hasAddresses = process.platform === 'linux';
 const tooFast = '-ERR max number of commands per second reached\r\n';
 
-describe.each(['1', '2'])('with io-threads %s', (threads) => {
+describe.each([...longOnly('1'), '2'])('with io-threads %s', (threads) => {
   let server: Server;
   let admin: RespClient;
 

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { longOnly } from '../../support/long-run.ts';
 import { CLOSED, encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { freeze, pass, unfreeze } from '../../support/server-time.ts';
@@ -21,7 +22,7 @@ const endless = "while true do redis.call('EXISTS', KEYS[1]) end";
 /** Brings about that a worker has to wait. Returns the commands that it sends before its pop, and what ends the wait. */
 type Hold = () => Promise<{ readonly before?: Word[][]; readonly release?: () => Promise<unknown> }>;
 
-describe.each([{ isCold: false }, { isCold: true }])('values on disk: $isCold', ({ isCold }) => {
+describe.each([{ isCold: false }, ...longOnly({ isCold: true })])('values on disk: $isCold', ({ isCold }) => {
   let server: Server;
   let admin: RespClient;
   let producer: RespClient;

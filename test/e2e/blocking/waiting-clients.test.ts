@@ -260,7 +260,7 @@ test('a server stops though clients wait', async () => {
     return count === 3;
   });
   await server.stop();
-  expect(clients.every(({ closed }) => closed)).toBe(true);
+  await expect.poll(() => clients.every(({ closed }) => closed)).toBe(true);
 });
 
 test.skipIf(subjectIsRedis())('waiting leaves no memory behind', async () => {

@@ -22,7 +22,10 @@ test('nodes are found where they are', async () => {
 
   expect(await client.call('CONFIG', 'SET', 'port', String(port + 4))).toBe('OK');
   client.close();
-  await until('the other node knows', async () => (await tessera(['status', `127.0.0.1:${port}`])).output.includes(`127.0.0.1:${port + 4}`), 30_000);
+  const other = await RespClient.connect({ host: '127.0.0.1', port });
+  await until('the other node knows', async () => String(await other.call('CLUSTER', 'NODES')).includes(`127.0.0.1:${port + 4}@`));
+  other.close();
+  expect((await tessera(['status', `127.0.0.1:${port}`])).output).toContain(`127.0.0.1:${port + 4}`);
   const status = await tessera(['status', '--dir', dir, '--json']);
   expect(status).toMatchObject({ code: 0, errors: '' });
   const { nodes: shown } = JSON.parse(status.output) as { nodes: { figures: { processId: number } }[] };

@@ -30,7 +30,7 @@ const busy = {
 };
 
 /** Returns the kinds of clients that are still there once an idle one has been closed for each of `idle`, after `timeoutSeconds`. */
-async function kindsLeft(server: Server, timeoutSeconds: number): Promise<string[]> {
+async function kindsLeft(server: Server, timeoutSeconds: number, stepMs: number): Promise<string[]> {
   const writer = await connect(server);
   const clients = new Map<string, RespClient>();
   const open = async (kinds: Readonly<Record<string, string>>): Promise<void> => {
@@ -45,7 +45,7 @@ async function kindsLeft(server: Server, timeoutSeconds: number): Promise<string
   await open(idle);
   await until('idle clients are closed', async () => {
     await writer.call('SET', 'key', 1);
-    await pass(writer, timeoutSeconds * 600);
+    await pass(writer, stepMs);
     return Object.keys(idle).every((kind) => clients.get(kind)!.closed);
   });
   const left = [...clients].filter(([, client]) => !client.closed).map(([kind]) => kind);
@@ -57,7 +57,7 @@ test('idle clients are closed, and no others', async () => {
   // Replicas that say nothing have a time of their own.
   const config = { 'repl-timeout': '1000000000' };
   const servers = await Promise.all([startTessera({ shards: 2, config }), ...(hasRedis() ? [startRedis({ config })] : [])]);
-  const left = await Promise.all(servers.map((server, i) => kindsLeft(server, i === 0 ? 100 : 1)));
+  const left = await Promise.all(servers.map((server, i) => (i === 0 ? kindsLeft(server, 100, 60_000) : kindsLeft(server, 3, 100))));
   for (const kinds of left) expect(kinds).toEqual(Object.keys(busy));
   await Promise.all(servers.map((server) => server.stop()));
 });

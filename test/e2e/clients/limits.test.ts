@@ -1,6 +1,7 @@
 /** The limits on clients: how many, how much output, and how many open files. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { certificates } from '../../support/certificates.ts';
+import { sized } from '../../support/long-run.ts';
 import { CLOSED, RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startSubject, startTessera } from '../../support/start-server.ts';
@@ -81,20 +82,22 @@ test('running out of open files does not stop it from accepting', async () => {
   for (let i = 0; i < 20; i++) expect(await first.call('SET', `k${i}`, i)).toBe('OK');
   for (const client of crowd) client?.close();
   await until('a new client is served', async () => await pingsOnce(server));
+  await until('the crowd is gone', async () => String(await first.call('INFO', 'clients')).includes('connected_clients:1\r'));
   for (let i = 0; i < 20; i++) expect(await pingsOnce(server)).toBe(true);
   first.close();
   await server.stop();
 });
 
 test.runIf(process.platform === 'linux')('all threads can start beside as many clients as the open files allow', async () => {
-  const server = await startTessera({ openFilesMax: 300, shards: 2, config: { 'io-threads': '16', 'io-threads-always-active': 'no', appendonly: 'yes' } });
+  const doors = sized('8', '16');
+  const server = await startTessera({ openFilesMax: 300, shards: 2, config: { 'io-threads': doors, 'io-threads-always-active': 'no', appendonly: 'yes' } });
   onTestFinished(() => server.kill());
   const first = await connect(server);
   const [, most] = await first.call('CONFIG', 'GET', 'maxclients') as string[];
   const crowd = await Promise.all(Array.from({ length: Number(most) - 2 }, () => connect(server)));
   expect(await first.call('CONFIG', 'SET', 'io-threads-always-active', 'yes')).toBe('OK');
   expect(await first.call('SAVE')).toBe('OK');
-  expect(await first.call('INFO', 'shards')).toContain('running_doors:16');
+  expect(await first.call('INFO', 'shards')).toContain(`running_doors:${doors}`);
   for (const client of [first, ...crowd]) client.close();
 });
 

@@ -118,6 +118,17 @@ test('a client that shuts down its sending side gets every answer', async () => 
   other.close();
 });
 
+test('a connection goes on after replies of every size', async () => {
+  const MB = 2 ** 20;
+  for (const size of [1000, 100_000, MB / 2, MB - 1, MB, 2 * MB, 9 * MB]) {
+    await client.call('SET', 'k', Buffer.alloc(size, 'x'));
+    for (let i = 0; i < 3; i++) {
+      expect((await client.callRaw('GET', 'k')).length).toBe(size + 5 + String(size).length);
+      expect(await client.call('PING')).toBe('PONG');
+    }
+  }
+});
+
 test('QUIT lets large replies out first', async () => {
   const value = 'x'.repeat(100_000);
   await client.call('SET', 'large', value);

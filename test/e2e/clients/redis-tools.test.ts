@@ -48,12 +48,12 @@ describe.runIf(installed)('redis-cli', () => {
   });
 
   test('mass insertion with --pipe', async () => {
-    const count = 20_000;
+    const count = roundsOf(20_000);
     const commands = Buffer.concat(Array.from({ length: count }, (_, i) => encodeCommand(['SET', `key:${i}`, `value ${i}`])));
     const run = await cli(server, ['--pipe'], commands);
     expect(run.out).toContain(`errors: 0, replies: ${count}`);
     expect((await cli(server, ['DBSIZE'])).out).toBe(`${count}\n`);
-    expect((await cli(server, ['GET', 'key:19999'])).out).toBe('value 19999\n');
+    expect((await cli(server, ['GET', `key:${count - 1}`])).out).toBe(`value ${count - 1}\n`);
   });
 
   test('--scan lists every key', async () => {

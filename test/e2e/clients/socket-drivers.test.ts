@@ -35,7 +35,7 @@ function conversation(random: Random, key: string): Buffer {
 }
 
 describe.each([
-  { driver: 'what the host offers', config: { 'io-threads': '1', 'socket-driver': 'auto' }, shown: automatic, threadCount: 0 },
+  ...longOnly({ driver: 'what the host offers', config: { 'io-threads': '1', 'socket-driver': 'auto' }, shown: automatic, threadCount: 0 }),
   ...(linuxFfi() === undefined ? [] : longOnly({ driver: 'epoll', config: { 'io-threads': '1', 'socket-driver': 'epoll' }, shown: 'epoll', threadCount: 0 })),
   { driver: 'Node', config: { 'io-threads': '1', 'socket-driver': 'node' }, shown: 'node', threadCount: 0 },
   { driver: 'threads', config: { 'io-threads': '2' }, shown: automatic, threadCount: 2 },

@@ -1,6 +1,6 @@
 /** More data than memory: what does not fit is on disk, through restarts, crashes and full syncs, and nobody notices. */
 import { expect, test } from 'vitest';
-import { isLong } from '../../support/long-run.ts';
+import { isLong, sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import type { Server } from '../../support/server.ts';
@@ -10,6 +10,7 @@ import { until } from '../../support/until.ts';
 const mib = 2 ** 20;
 const memory = mib;
 const keyCount = 4000;
+const [partCount, partBytes] = [sized(4, 10), sized(250, 90)];
 const keysPerBatch = 500;
 const patienceMs = 30_000;
 const testMs = 180_000;
@@ -17,7 +18,7 @@ const config = { appendonly: 'yes', appendfsync: 'no', maxmemory: String(memory)
 
 /** The command that makes a key, of five types by turns, each of about a kilobyte. */
 function making(i: number): string[] {
-  const parts = Array.from({ length: 10 }, (_, part) => `${i}:${part}:`.padEnd(90, 'x'));
+  const parts = Array.from({ length: partCount }, (_, part) => `${i}:${part}:`.padEnd(partBytes, 'x'));
   const key = `key:${i}`;
   return [
     ['SET', key, parts.join('')], ['RPUSH', key, ...parts], ['SADD', key, ...parts], ['HSET', key, ...parts], ['ZADD', key, ...parts.flatMap((part, at) => [String(at), part])],

@@ -6,6 +6,7 @@ import { Random } from '../../../src/base/random.ts';
 import { runProgram } from '../../support/cluster-command.ts';
 import { claimPort } from '../../support/free-port.ts';
 import { ask } from '../../support/http-request.ts';
+import { longOnly } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { pass } from '../../support/server-time.ts';
@@ -80,8 +81,10 @@ test('idle values are compressed, and a snapshot cannot tell', async () => {
   expect([await client.call('GET', '{a}string'), await figure('compressed_keys')]).toEqual([values[0], 2]);
 }, testMs);
 
-test.each([
-  ['allkeys-lru', '', ['maxmemory', memory, 'maxmemory-policy', 'allkeys-lru']],
+type Limit = [name: string, prefix: string, settings: (string | number)[]];
+
+test.each<Limit>([
+  ...longOnly<Limit>(['allkeys-lru', '', ['maxmemory', memory, 'maxmemory-policy', 'allkeys-lru']]),
   ['allkeys-lfu in one shard', '{tag}', ['maxmemory', memory, 'maxmemory-policy', 'allkeys-lfu']],
   ['the limit of a database', '', ['database-maxmemory', `0 ${memory} allkeys-lru`]],
 ])('twice the limit is written and read without a loss under %s, and more is evicted', async (_, prefix, settings) => {
@@ -113,9 +116,9 @@ test('check foresees the compressed size, and data that only just fits so surviv
   const maxmemory = Math.ceil(await figure('used_memory') * 1.04);
   // Under this policy a snapshot has no times of use, like an AOF.
   const config = { appendonly: 'no', save: '', 'value-compression': 'yes', maxmemory: String(maxmemory), 'maxmemory-policy': 'allkeys-random' };
-  const expectWhole = async (asked: RespClient): Promise<void> => {
+  const expectWhole = async (asked: RespClient, wanted: unknown): Promise<void> => {
     await until('the limit is kept', async () => await figure('used_memory', asked) <= maxmemory, patienceMs);
-    expect([await asked.call('DBSIZE'), await asked.call('DEBUG', 'DIGEST')]).toEqual([keyCount, await client.call('DEBUG', 'DIGEST')]);
+    expect([await asked.call('DBSIZE'), await asked.call('DEBUG', 'DIGEST')]).toEqual([keyCount, wanted]);
   };
   const replica = await startTessera({ shards: 3, config });
   const copy = await connect(replica);
@@ -123,10 +126,11 @@ test('check foresees the compressed size, and data that only just fits so surviv
   await copy.call('REPLICAOF', '127.0.0.1', server.address.port);
   await until('the replica has synced', async () => String(await copy.call('INFO', 'replication')).includes('master_link_status:up'), patienceMs);
   await client.pipelineRaw([['RENAME', 0, 'renamed'], ['COPY', 1, 2, 'REPLACE'], ['APPEND', 3, 'x'], ['WAIT', 1, 0]]);
-  await expectWhole(copy);
+  const digest = await client.call('DEBUG', 'DIGEST');
+  await expectWhole(copy, digest);
   await copy.call('SAVE');
   await replica.kill();
-  await expectWhole(await connect(await startTessera({ shards: 3, config, dir: replica.dir })));
+  await expectWhole(await connect(await startTessera({ shards: 3, config, dir: replica.dir })), digest);
 }, testMs);
 
 test('compressed values go on to disk, while values in use are executed directly and not all workers run', async () => {

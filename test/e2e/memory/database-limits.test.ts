@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { fieldsOf, pairsOf } from '../../../src/health/info-fields.ts';
 import { commandsOf, samples } from '../../families/samples.ts';
-import { isLong } from '../../support/long-run.ts';
+import { isLong, sized } from '../../support/long-run.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
 import { ReplyError } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
@@ -57,12 +57,13 @@ test('a flooded cache evicts its own keys, over equal and unequal shards, and a 
   const refused = await run(2, sets(400));
   expect(new Set(refused)).toEqual(new Set([oom.slice(1, -2)]));
   expect(await figure(2, 'used_bytes') / (200 * kib)).toBeCloseTo(1, 1.5);
+  const floodCount = sized(2000, 5000);
   for (const prefix of ['spread', '{one}']) {
-    expect(await run(1, sets(5000, prefix))).toEqual([]);
+    expect(await run(1, sets(floodCount, prefix))).toEqual([]);
     await within(1, 500 * kib);
     expect(await figure(1, 'used_bytes')).toBeGreaterThan(490 * kib);
   }
-  expect(await figure(1, 'evictions')).toBe(10_000 - Number(await keyCount(1)));
+  expect(await figure(1, 'evictions')).toBe(2 * floodCount - Number(await keyCount(1)));
   expect([await keyCount(0), await keyCount(2)]).toEqual([100, 400 - refused.length]);
   expect(await run(2, [['DEL', 'key:0', 'key:1', 'key:2'], ['SET', 'again', 'v']])).toEqual([]);
 });

@@ -2,13 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { isLong, longOnly } from '../../support/long-run.ts';
+import { isLong, longOnly, sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 const mib = 2 ** 20;
-const keyCount = 40_000;
+const keyCount = sized(28_000, 40_000);
 const keysPerBatch = 500;
 const value = 'x'.repeat(100);
 

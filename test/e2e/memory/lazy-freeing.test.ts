@@ -1,12 +1,12 @@
 /** Large values that go are freed by their shards in between: everything else goes on, and all memory comes back. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { isLong } from '../../support/long-run.ts';
+import { isLong, sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
-const memberCount = 200_000;
+const memberCount = sized(50_000, 200_000);
 const perCommand = 5000;
 
 let server: Server;
@@ -59,11 +59,13 @@ test.each([['FLUSHALL', 'ASYNC'], ['FLUSHDB', 'ASYNC'], ['FLUSHALL']])('%s %s gi
 
 test.each([['FLUSHALL'], ['FLUSHDB', 'SYNC']])('%s of many keys frees them in steps, and answers when all memory is back', async (...command) => {
   const before = await usedBytes();
-  await client.call('DEBUG', 'POPULATE', 300_000);
+  // Up to 8 MB would be freed at once.
+  const keyCount = sized(30_000, 300_000);
+  await client.call('DEBUG', 'POPULATE', keyCount, 'key', sized(400, 12));
   const replies = await client.pipeline([['EXISTS', 'key:1'], command, ['EXISTS', 'key:1'], ['INFO', 'memory']]);
   expect(replies.slice(0, 3)).toEqual([1, 'OK', 0]);
   expect(replies[3]).toContain(`used_memory:${before}\r\n`);
-  expect(await info('lazyfreed_objects')).toBe(300_000);
+  expect(await info('lazyfreed_objects')).toBe(keyCount);
 });
 
 test.runIf(isLong)('a write finds the memory of what was deleted just before, however little is allowed', async () => {
@@ -76,7 +78,7 @@ test.runIf(isLong)('a write finds the memory of what was deleted just before, ho
 });
 
 function membersCommands(key: string): string[][] {
-  return Array.from({ length: memberCount / perCommand }, (_, n) => ['SADD', key, ...Array.from({ length: perCommand }, (__, i) => `member:${n}:${i}`)]);
+  return Array.from({ length: memberCount / perCommand }, (_, n) => ['SADD', key, ...Array.from({ length: perCommand }, (__, i) => `member:${10 + n}:${i}`)]);
 }
 
 async function addMembers(key: string): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { isLong, sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import { encodeCommand } from '../../support/resp-client.ts';
 import { asMap } from '../../support/resp-reply.ts';
@@ -18,7 +19,7 @@ let client: RespClient;
 let baseline: Arenas;
 
 beforeAll(async () => {
-  server = await startTessera({ asOperatorsDo: true, shards: 3 });
+  server = await startTessera({ asOperatorsDo: isLong, shards: 3 });
   client = await connect(server);
 });
 afterAll(async () => {
@@ -31,7 +32,7 @@ beforeEach(async () => {
 });
 
 test('SET and DEL of many sizes', async () => {
-  for (let round = 0; round < 3; round++) {
+  for (let round = 0; round < sized(2, 3); round++) {
     const commands = Array.from({ length: 2000 }, (_, i) => ['SET', `key:${i}`, 'x'.repeat((i * 37 + round * 11) % 5000)]);
     await client.pipeline(commands);
     expect(await readArenas()).not.toEqual(baseline);
@@ -65,7 +66,7 @@ test('databases that are swapped and moved', async () => {
 });
 
 test(`random commands (TEST_SEED=${seed})`, async () => {
-  await perform(client, makeEpisode(seed, 5000));
+  await perform(client, makeEpisode(seed, sized(2000, 5000)));
   await client.call('SELECT', 0);
   await client.call('FLUSHALL', 'ASYNC');
   expect(await settledArenas()).toEqual(baseline);

@@ -9,8 +9,8 @@ import { connect, startSubject } from '../../support/start-server.ts';
 import { eventsOfRedis, eventsOfServer, readEventLines } from '../../agreement/commands/redis-events.ts';
 
 test.each([...longOnly(1), 3])('subscribers are told of every event as by redis-server, with %i shards', async (shards) => {
-  // With doors that wake late, each of a line's round trips takes milliseconds.
-  const lines = readEventLines().filter((_, i) => isLong || process.env['TESSERA_LATE_WAKES'] !== 'yes' || i % 4 === 0);
+  // test/agreement/commands/key-events.test.ts has all lines, without a server.
+  const lines = readEventLines().filter((_, i) => isLong || i % 4 === 0);
   const events = await eventsOfServer(await startSubject({ shards }), lines);
   const told = lines.map(({ before, commands }, i) => `${[...before, '|', ...commands].join('; ')} => ${events[i]}`);
   expect(told).toEqual(lines.map((line) => `${[...line.before, '|', ...line.commands].join('; ')} => ${line.events}`));

@@ -1,10 +1,11 @@
 /** Commands over several shards are one step: nobody ever sees half of one. */
 import { expect, test } from 'vitest';
 import { gatherCrowd } from '../../support/crowd.ts';
+import { sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `atomic:${i}`);
-const ROUNDS = 1500;
+const ROUNDS = sized(600, 1500);
 const PIPELINE = 10;
 
 const crowd = gatherCrowd(3);

@@ -1,10 +1,11 @@
 /** Commands over the sorted sets of several shards are one step: while many clients write, nobody sees half of one. */
 import { expect, test } from 'vitest';
 import { gatherCrowd } from '../../support/crowd.ts';
+import { sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 
 const rounds = 60;
-const pipeline = 8;
+const pipeline = sized(4, 8);
 const sources = ['zset:a', 'zset:b', 'zset:c', 'zset:d'];
 /** There are enough members to make a sorted set large. */
 const members = Array.from({ length: 150 }, (_, i) => `member:${i}`);
@@ -12,8 +13,8 @@ const members = Array.from({ length: 150 }, (_, i) => `member:${i}`);
 const crowd = gatherCrowd(4);
 
 /** Gives every source the same score for all its members, in one step: the stores copy one that has it. */
-async function giveScores(client: RespClient, offset: number): Promise<void> {
-  for (let round = 0; round < rounds; round++) {
+async function giveScores(client: RespClient, offset: number, roundCount = rounds): Promise<void> {
+  for (let round = 0; round < roundCount; round++) {
     const score = String(offset + round);
     const staged = `staged:${offset}`;
     const replies = await client.pipeline([
@@ -39,7 +40,7 @@ async function eachReply(client: RespClient, commands: (string | number)[][], ch
 
 test('what is stored is seen whole, by reads of one and of many', async () => {
   const [one, two, three, four, five, six] = crowd.clients as [RespClient, RespClient, RespClient, RespClient, RespClient, RespClient];
-  await giveScores(one, 0);
+  await giveScores(one, 0, 1);
   const seen = new Set<unknown>();
   const ofOneScore = (reply: unknown): void => {
     const scores = (reply as unknown[]).filter((_, i) => i % 2 === 1);

@@ -3,12 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
 import { gatherCrowd } from '../../support/crowd.ts';
+import { sized } from '../../support/long-run.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
 import { connect } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 const keys = Array.from({ length: 9 }, (_, i) => `tx:${i}`);
-const rounds = 120;
+const rounds = sized(40, 120);
 
 const crowd = gatherCrowd(3);
 

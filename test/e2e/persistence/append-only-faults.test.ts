@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { canLimitFiles, limitFiles } from '../../support/file-limit.ts';
-import { isLong, longOnly } from '../../support/long-run.ts';
+import { isLong, longOnly, sized } from '../../support/long-run.ts';
 import { CLOSED, encodeCommand, type RespClient } from '../../support/resp-client.ts';
 import { ReplyError } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
@@ -94,7 +94,7 @@ describe('a directory that another server holds', () => {
 });
 
 describe('DEBUG LOADAOF', () => {
-  it('loads into an empty data set', async () => {
+  it.runIf(isLong)('loads into an empty data set', async () => {
     const { client } = await start({ appendonly: 'yes' });
     await client.call('RPUSH', 'list', 'a', 'b');
     await client.call('APPEND', 'text', 'abc');
@@ -172,8 +172,9 @@ describe('WAITAOF while CONFIG SET turns the AOF on or off', () => {
   it('confirms nothing before the files are in force', async () => {
     const logging = await start({ appendonly: 'no', 'enable-debug-command': 'yes' });
     const other = await connect(logging.server);
-    await other.call('DEBUG', 'POPULATE', 100_000);
-    expect(await keysKept(logging, async () => String(await other.call('WAITAOF', 1, 0, 0)) === '1,0')).toBe(100_000);
+    const keyCount = sized(30_000, 100_000);
+    await other.call('DEBUG', 'POPULATE', keyCount);
+    expect(await keysKept(logging, async () => String(await other.call('WAITAOF', 1, 0, 0)) === '1,0')).toBe(keyCount);
   });
 
   it.runIf(isLong)('has INFO report a rewrite until the files are in force', async () => {
@@ -208,7 +209,7 @@ describe('WAITAOF while CONFIG SET turns the AOF on or off', () => {
 describe('a stop with the default save points', () => {
   const save = '3600 1 300 100 60 10000';
 
-  it('writes no snapshot if the server has run with the AOF since its start', async () => {
+  it.runIf(isLong)('writes no snapshot if the server has run with the AOF since its start', async () => {
     const { server, client } = await start({ appendonly: 'yes', save });
     await client.call('SET', 'a', '1');
     await server.stop();

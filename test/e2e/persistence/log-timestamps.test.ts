@@ -4,11 +4,12 @@ import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { longOnly } from '../../support/long-run.ts';
 import { hasRedis } from '../../support/redis-binary.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
-test.each(['1', '2'])('a write after a quiet time has the timestamp of its own second, with io-threads %s', async (doors) => {
+test.each([...longOnly('1'), '2'])('a write after a quiet time has the timestamp of its own second, with io-threads %s', async (doors) => {
   const dir = makeTempDir('timestamps');
   const server = await startTessera({ dir, shards: 1, config: { appendonly: 'yes', 'aof-timestamp-enabled': 'yes', 'io-threads': doors } });
   const client = await connect(server);

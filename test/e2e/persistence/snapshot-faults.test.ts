@@ -59,7 +59,7 @@ describe.skipIf(disk === undefined)('on a disk that is full', () => {
     expect(await persistenceOf(client)).toMatchObject({ rdb_last_bgsave_status: 'err' });
     expect(String(await client.callRaw('SET', 'refused', '1'))).toMatch(/^-MISCONF /);
     expect(await client.call('GET', 'later')).toBe('1');
-    expect(server.log).toMatch(reason);
+    await expect.poll(() => server.log).toMatch(reason);
     await client.callRaw('BACKUP', 'START');
     await until('the backup has failed', async () => (await persistenceOf(client))['backup_in_progress'] === '0', 20_000);
     expect(await client.call('BACKUP', 'LIST')).toEqual([]);
@@ -91,7 +91,7 @@ describe.skipIf(disk === undefined)('on a disk that is full', () => {
     fill(dir, 1_000_000);
     await client.call('BGREWRITEAOF');
     await until('it has failed', async () => (await persistenceOf(client))['aof_last_bgrewrite_status'] === 'err', 20_000);
-    expect(server.log).toMatch(/Could not rewrite the append only files, which stay as they are: .*No space left on device/);
+    await expect.poll(() => server.log).toMatch(/Could not rewrite the append only files, which stay as they are: .*No space left on device/);
     expect(await client.call('SET', 'later', '1')).toBe('OK');
     const digest = await client.call('DEBUG', 'DIGEST');
     await server.kill();

@@ -89,6 +89,7 @@ describe('a snapshot', () => {
       await client.pipeline([['CONFIG', 'SET', 'save', '3600 1'], ['SET', 'a', 'later']]);
       client.callRaw('SHUTDOWN', 'NOSAVE').catch(() => undefined);
       await until('the server has gone', () => client.closed, 20_000);
+      await running!.exited;
     });
     await use({ dir }, async (client) => expect(await client.call('GET', 'a')).toBe('1'));
   });
@@ -130,12 +131,14 @@ describe('a snapshot', () => {
 });
 
 describe('append only files', () => {
-  test.each<[string, number, number]>([['yes', sized(45_000, 100_000), 3], ...longOnly<[string, number, number]>(['no', 20_000, 2])])('are compacted by themselves when they have grown (aof-use-rdb-preamble %s, %i INCR of one key), and open with %i shards', async (preamble, count, shards) => {
+  test.each<[string, number, number]>([['yes', sized(10_000, 100_000), 3], ...longOnly<[string, number, number]>(['no', 20_000, 2])])('are compacted by themselves when they have grown (aof-use-rdb-preamble %s, %i INCR of one key), and open with %i shards', async (preamble, count, shards) => {
     const dir = makeTempDir('compaction');
+    // The longer name has fewer commands fill a megabyte.
+    const counter = 'counter'.repeat(sized(14, 1));
     const config = { appendonly: 'yes', 'aof-use-rdb-preamble': preamble, 'auto-aof-rewrite-min-size': '100kb' };
     const digest = await use({ dir, shards: 2, config }, async (client) => {
       await client.pipeline(dataset);
-      for (let i = 0; i < count; i += 1000) await client.pipelineRaw(Array.from({ length: 1000 }, () => ['INCR', 'counter']));
+      for (let i = 0; i < count; i += 1000) await client.pipelineRaw(Array.from({ length: 1000 }, () => ['INCR', counter]));
       await until('they are written anew', async () => Number((await infoOf(client))['aof_rewrites']) > 0, 60_000);
       await until('they are small', async () => Number((await infoOf(client))['aof_current_size']) < 1_000_000, 60_000);
       await client.pipeline(incrementPart);

@@ -75,13 +75,17 @@ test('with scripts-stay-in-slot a queue with a hash tag goes on while another sh
   expect(String(await killed)).toContain('Script killed by user');
 });
 
+/** The server of the following cases, which ends with the file. */
+let shared: Server | undefined;
+
 test.each([
   ['a pattern of SORT', "redis.call('SORT', KEYS[1], 'BY', 'nosort', 'GET', '*')", ['far']],
   ['all keys', "redis.call('DBSIZE')", 2],
   ['one of several keys', `redis.call('EXISTS', KEYS[1], '${tags[2]}')`, 2],
   ['a call whose errors are caught', `select(2, pcall(redis.call, 'GET', '${tags[2]}'))`, 'far'],
 ])('a script that has written finds other shards by %s, with scripts-stay-in-slot too if it has no hash tag', async (_, expression, wanted) => {
-  const client = await open(await start({ config: { 'scripts-stay-in-slot': 'yes' } }));
+  shared ??= await startTessera({ shards: 3, config: { 'scripts-stay-in-slot': 'yes' } });
+  const client = await open(shared);
   const digest = await makeOften(client, `for _ in pairs({}) do end if ARGV[1] then redis.call('RPUSH', KEYS[1], ARGV[1]) return ${expression} end`);
   await client.call('SET', tags[2], 'far');
   expect(await client.call('EVALSHA', digest, 1, untagged, tags[2])).toEqual(wanted);

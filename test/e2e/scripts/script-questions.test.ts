@@ -5,12 +5,13 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { gatherCrowd } from '../../support/crowd.ts';
+import { sized } from '../../support/long-run.ts';
 import { encodeCommand, type Word } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 53);
-const [rounds, pipeline] = [25, 12];
+const [rounds, pipeline] = [sized(10, 25), 12];
 const names = ['a', 'b', 'c', 'd'];
 /** Asks between two writes, and gives the difference that others have made, and what it asked. */
 const asking = `

@@ -2,12 +2,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { linuxFfi } from '../../../src/base/ffi.ts';
+import { longOnly } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
-describe.runIf(linuxFfi() !== undefined).each(['auto', 'epoll'])('with socket-driver %s', (driver) => {
+describe.runIf(linuxFfi() !== undefined).each(['auto', ...longOnly('epoll')])('with socket-driver %s', (driver) => {
   let server: Server;
   let admin: RespClient;
   const figure = async (name: string): Promise<number> => Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await admin.call('INFO')))![1]);

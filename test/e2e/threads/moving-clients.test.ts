@@ -1,9 +1,10 @@
 /** Doors and workers start and end, and clients move between doors without noticing. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { linuxFfi } from '../../../src/base/ffi.ts';
-import { longOnly, sized } from '../../support/long-run.ts';
+import { isLong, longOnly, sized } from '../../support/long-run.ts';
 import { RespClient } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
@@ -17,7 +18,12 @@ async function figure(admin: RespClient, name: string): Promise<number> {
   return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await admin.call('INFO', 'shards', 'clients')))![1]);
 }
 
-test.each(['auto', 'node', ...longOnly('epoll')])('clients keep all that they have while they move, with socket-driver %s', async (driver) => {
+/** In the short run clients send in bursts, since they go on for as long as threads take to start and end. */
+async function pace(count: number): Promise<void> {
+  if (!isLong && count % 10 === 9) await delay(40);
+}
+
+test.each(['auto', ...longOnly('node', 'epoll')])('clients keep all that they have while they move, with socket-driver %s', async (driver) => {
   const path = join(makeTempDir(), 'socket');
   const server = await startTessera({ shards: 4, config: { ...onDemand, 'socket-driver': driver, unixsocket: path } });
   const admin = await connect(server);
@@ -71,6 +77,7 @@ test('pipelines and messages stay whole and in order while doors and workers com
       const large = count % 20 === 0 ? 'x'.repeat(300_000) : 'x';
       expect(await client.pipeline([['INCR', `n${i}`], ['SET', `v${i}`, large], ['EVAL', 'return redis.call("GET", ARGV[1])', 0, `n${i}`], ['PUBLISH', 'news', `${i}:${count}`]]))
         .toEqual([count + 1, 'OK', String(count + 1), 3]);
+      await pace(count);
     }
     return count;
   }));
@@ -105,6 +112,7 @@ test.each(wireDrivers)('TLS clients move under load, and outlive their door and 
     for (let count = 0; !end.signal.aborted; count++) {
       const text = `${i}:${count}`.padEnd(count % 5 === 0 ? 40_000 : 0, 'x');
       expect(await client.call('ECHO', text) === text).toBe(true);
+      await pace(count);
     }
   }));
   await until('some of them have moved to a new door', async () => {

@@ -1,6 +1,7 @@
 /** Clients of every kind stay in their doors, and see each other there as on one thread. Clients that connect one after the other get different doors. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { sized } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { freeze } from '../../support/server-time.ts';
@@ -76,7 +77,7 @@ test('a caching client reads an invalidation before any later write', async () =
   const [reader, writer] = await oneInEachDoor();
   await reader.call('HELLO', 3);
   await reader.call('CLIENT', 'TRACKING', 'ON', 'OPTIN');
-  for (let round = 1; round <= 200; round++) {
+  for (let round = 1; round <= sized(80, 200); round++) {
     await reader.pipelineRaw([['CLIENT', 'CACHING', 'YES'], ['GET', 'cached']]);
     const written = writer.pipeline([['SET', 'cached', round], ['SET', `later${round}`, 'x']]);
     let isInvalidated = false;
@@ -145,7 +146,7 @@ test.runIf(process.platform === 'linux')('the main thread sleeps while doors ser
   await subscriber.call('SUBSCRIBE', 'news');
   await cache.pipelineRaw([['HELLO', 3], ['CLIENT', 'TRACKING', 'ON', 'BCAST']]);
   const before = wakeUps();
-  for (let i = 0; i < 2000; i++) await writer.pipeline([['SET', 'k', i], ['PUBLISH', 'news', i], ['AUTH', 'default', 'any']]);
+  for (let i = 0; i < sized(1000, 2000); i++) await writer.pipeline([['SET', 'k', i], ['PUBLISH', 'news', i], ['AUTH', 'default', 'any']]);
   const after = wakeUps();
   expect(after.main - before.main).toBeLessThan((after.doors - before.doors) / 4);
 });
