@@ -17,10 +17,21 @@ const run = (program: string, ...words: string[]): string => execFileSync(progra
 
 afterEach(killMembers);
 
+/** Returns files with the alerts' tests. Those that span hours have one of their own, in which the rules are evaluated less often. */
+function writeQuickTests(): string[] {
+  const [, ...cases] = read('monitoring/alerts.test.yml').split(/^(?= {2}- name: )/m);
+  return Array.from(Map.groupBy(cases, (text) => (/eval_time: \d+h/.test(text) ? '10m' : '1m')), ([interval, texts]) => {
+    const path = join(makeTempDir('alerts'), 'alerts.test.yml');
+    writeFileSync(path, `rule_files: ["${join(root, 'deploy/monitoring/alerts.yml')}"]\nevaluation_interval: ${interval}\ntests:\n${texts.join('')}`);
+    return path;
+  });
+}
+
 test.runIf(has('promtool'))('each alert has a test, and they pass', () => {
   const names = Array.from(read('monitoring/alerts.yml').matchAll(/alert: (\w+)/g), ([, name]) => name);
   expect(names.filter((name) => !read('monitoring/alerts.test.yml').includes(`"${name}"`))).toEqual([]);
-  expect(run('promtool', 'test', 'rules', 'deploy/monitoring/alerts.test.yml')).toContain('SUCCESS');
+  const paths = isLong ? ['deploy/monitoring/alerts.test.yml'] : writeQuickTests();
+  expect(run('promtool', 'test', 'rules', ...paths)).toContain('SUCCESS');
 });
 
 test.runIf(has('systemd-analyze'))("the unit's exposure is below 3", () => {

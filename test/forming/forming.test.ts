@@ -81,6 +81,7 @@ test.runIf(isLinux)('nodes form a cluster, take in another, meet at new addresse
   await Promise.all(six.map(start));
   await agree(six);
   expect(await membersOf(later)).toHaveLength(1);
+  await later.server!.kill();
   for (const { client } of six) expect(await say(client!, 'MGET a b c')).toEqual(['*3 $1 1 $1 2 $1 3']);
 
   const { address } = (await membersOf(first)).find(({ slots }) => slots === '0-5460')!;

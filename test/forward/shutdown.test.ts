@@ -1,7 +1,7 @@
 /** The graceful shutdown of a node whose clients are blocked on another one. */
 import { afterEach, expect, test } from 'vitest';
 import { next, open } from '../group-clients/support.ts';
-import { killMembers, startMembers } from '../group/members.ts';
+import { ask, killMembers, restart, settled, startMembers } from '../group/members.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
@@ -32,9 +32,12 @@ async function lostJobs(server: Server, connect: () => Promise<RespClient>, prod
   return pushedCount - deliveredCount - Number(await producer.call('LLEN', 'queue'));
 }
 
-test.each([['primary', 0], ['replica', 1]] as const)("a group's %s delivers every job that it has popped", async (_, at) => {
-  const servers = await startMembers({ appendonly: 'yes', 'group-timeout': '3000', shards: '1' });
-  expect(await lostJobs(servers[at], () => open(servers[at]), await open(servers[1 - at]!))).toBe(0);
+test("a group's replica and its primary deliver every job that they have popped", async () => {
+  const [first, replica, third] = await startMembers({ appendonly: 'yes', 'group-timeout': '3000', shards: '1' });
+  expect(await lostJobs(replica, () => open(replica), await open(first))).toBe(0);
+  await ask(first, 'DEL', 'queue');
+  const [primary, other] = await settled([first, third, await restart(replica)]) as [Server, Server];
+  expect(await lostJobs(primary, () => open(primary), await open(other))).toBe(0);
 });
 
 test('a forwarding node of a cluster delivers every job that it has popped', async () => {

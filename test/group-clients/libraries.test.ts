@@ -54,7 +54,7 @@ class Writer {
   async #run(write: (value: string) => Promise<unknown>): Promise<void> {
     for (let i = 0; !this.isOver; i++) {
       await write(`n${i}`).then(() => this.acknowledged.push(`n${i}`), () => this.failedCount++);
-      await delay(20);
+      await delay(sized(80, 20));
     }
   }
 }

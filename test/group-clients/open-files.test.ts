@@ -5,8 +5,8 @@ import { claimPorts, never, startMember } from '../group/members.ts';
 import { lead, open } from './support.ts';
 
 test.runIf(process.platform === 'linux')('a member warns of too few open files, and goes on when it has none left', async () => {
-  const ports = await claimPorts(3);
-  const servers = await Promise.all(ports.map((port, i) => startMember(port, ports, never, i === 1 ? { openFilesMax: 300 } : {})));
+  const ports = await claimPorts(2);
+  const servers = await Promise.all(ports.map((port, i) => startMember(port, ports, never, i === 1 ? { openFilesMax: 300 } : { shards: 1 })));
   onTestFinished(async () => { await Promise.all(servers.map((server) => server.kill())); });
   await lead(servers[0]!, servers);
   const member = servers[1]!;

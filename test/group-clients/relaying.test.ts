@@ -5,6 +5,7 @@ import { overtakingCount, say } from '../forward/support.ts';
 import { ask, claimPorts, nameOf, never, startMember } from '../group/members.ts';
 import { claimPort } from '../support/free-port.ts';
 import { ask as askOverHttp } from '../support/http-request.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { encodeCommand, type RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
@@ -104,7 +105,7 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
   });
 
   test('passes on all of a pipeline whose client has closed at once', async () => {
-    for (let round = 0; round < 5; round++) {
+    for (let round = 0; round < sized(2, 5); round++) {
       const sender = await logIn(entry);
       await direct.call('DEL', 'sent');
       sender.write('INCR sent\r\n'.repeat(300));
@@ -115,7 +116,7 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
   });
 
   test.each(['CLIENT KILL USER worker', 'ACL DELUSER worker'])('lets no job go to a worker that %s has ended', async (ending) => {
-    for (let round = 0; round < 5; round++) {
+    for (let round = 0; round < sized(2, 5); round++) {
       await ask(entry, 'ACL', 'SETUSER', 'worker', 'on', '>word', '~*', '+@all');
       (await logIn(entry, 'worker', 'word')).write('BLPOP jobs 0\r\n');
       await untilBlocked(1);
@@ -175,7 +176,7 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
     expect(await say(await open(entry), 'GET a')).toEqual([expect.stringMatching(/^-NOAUTH/)]);
   });
 
-  test('carries large values, also for a client that reads only when it has sent everything', async () => {
+  test.runIf(isLong || index === 1)('carries large values, also for a client that reads only when it has sent everything', async () => {
     const value = Buffer.alloc(4 * 1024 * 1024, 'abcdefg');
     client.socket.pause();
     for (let i = 0; i < 4; i++) client.write(Buffer.concat([encodeCommand(['SET', 'big', value]), encodeCommand(['GET', 'big'])]));
@@ -187,7 +188,7 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
     }
   });
 
-  test('takes no more of a large reply from the primary than its client reads', async () => {
+  test.runIf(isLong || index === 2)('takes no more of a large reply from the primary than its client reads', async () => {
     const bytes = 64 * 1024 * 1024;
     await direct.call('SETRANGE', 'piece', bytes / 64 - 1, 'x');
     await client.call('CLIENT', 'SETNAME', 'slow');

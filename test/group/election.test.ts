@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { afterEach, expect, it } from 'vitest';
 import type { Status } from '../../src/group/status.ts';
-import { isLong } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -23,7 +23,7 @@ async function served(servers: readonly Server[], ...words: string[]) {
 }
 
 it('elects the replica with the help of a witness, and a paused primary answers nothing from its old data', async () => {
-  const [primary, replica, witness] = await startMembers({ requirepass: 'secret' }, { witness: 'yes', shards: '1' });
+  const [primary, replica, witness] = await startMembers({ requirepass: 'secret', shards: sized('1', '2') }, { witness: 'yes', shards: '1' });
   await served([primary, replica, witness], 'SET', 'a', 'old');
   const [first, second] = await settled([primary, replica, witness]) as [Server, Server];
   const stale = await connect(first);

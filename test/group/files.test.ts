@@ -5,6 +5,7 @@ import { afterEach, expect, test } from 'vitest';
 import { tessera } from '../archive/support.ts';
 import { say } from '../forward/support.ts';
 import { open } from '../group-clients/support.ts';
+import { isLong } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { ask, killMembers, nameOf, restart, settled, startMembers } from './members.ts';
@@ -34,7 +35,7 @@ test('edited files are a warning until apply or a restart puts them in force', a
     .toEqual(['+OK', expect.stringContaining('group_files_differences:0'), '$-1', '+OK']);
 });
 
-test("apply succeeds while other members' files differ, and says where a wrong user is", async () => {
+test.runIf(isLong)("apply succeeds while other members' files differ, and says where a wrong user is", async () => {
   const include = join(makeTempDir(), 'own.conf');
   writeFileSync(include, 'maxmemory 2gb\n');
   const stale = join(makeTempDir(), 'stale.conf');

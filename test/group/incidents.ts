@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../../src/base/random.ts';
 import { certificates } from '../support/certificates.ts';
 import { claimPort } from '../support/free-port.ts';
+import { sized } from '../support/long-run.ts';
 import type { Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect } from '../support/start-server.ts';
@@ -36,7 +37,7 @@ export async function startLoad(members: readonly Server[], ends: AsyncDisposabl
   const random = new Random(1);
   const any = (prefix: string): string => `${prefix}:${random.below(1000)}`;
   for (const member of members) {
-    await repeat(member, ends, 50, () => [
+    await repeat(member, ends, sized(300, 50), () => [
       ['SET', any('session'), 'x'.repeat(200), 'EX', 600], ['GET', any('session')], ['MGET', any('cache'), any('cache')], ['LPUSH', 'jobs', 'job'],
       ['EVAL', "redis.call('INCR', KEYS[1]) redis.call('EXPIRE', KEYS[1], 60)", 1, any('rate')],
     ], 'shop');
@@ -129,7 +130,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
       let count = 0;
       // This larger prefix has no expiry either, and does not grow.
       await ask(primary, 'MSET', ...times(3000, (i) => [`user:${i}`, 'x'.repeat(200)]).flat());
-      await repeat(replica, ends, 100, () => times(100, () => ['SET', `trace:${count++}`, 'x'.repeat(100)]));
+      await repeat(replica, ends, sized(300, 100), () => times(100, () => ['SET', `trace:${count++}`, 'x'.repeat(100)]));
       return /^trace:\* grows/;
     },
   },

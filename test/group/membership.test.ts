@@ -21,7 +21,7 @@ it('makes a running server the first primary, and replaces a member, while a cli
   const writer = (async () => {
     while (writing.isOn) {
       expect(await client.call('INCR', 'count')).toBe(++writing.count);
-      if (!isLong) await delay(5);
+      if (!isLong) await delay(40);
     }
   })();
   expect((await ask(first, 'CONFIG', 'SET', 'group', listOf([a, b, c])) as ReplyError).text).toContain(`Start the other members first: ${nameAt(b)} does not answer`);

@@ -4,7 +4,7 @@ import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { canLimitFiles, limitFiles } from '../support/file-limit.ts';
-import { isLong } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -49,15 +49,14 @@ it('keeps a backup aside that is put into one member, and nothing of a member th
   copyFileSync(kept, backup);
   await ask(single, 'DEBUG', 'RELOAD', 'NOSAVE');
   expect(await ask(single, 'KEYS', '*')).toEqual(['restored']);
+  await single.kill();
 });
 
 it('tells its log once, and its clients, that several members of a new group have keys', async () => {
-  const single = await startTessera({ shards: 1 });
-  await ask(single, 'SET', 'restored', 'yes');
-  await ask(single, 'SAVE');
-  const ports = await claimPorts(3);
+  const backup = join(import.meta.dirname, '../formats/withheld/dump.rdb');
+  const ports = await claimPorts(sized(2, 3));
   const [member] = await Promise.all(ports.map((port) =>
-    startMember(port, ports, { 'group-timeout': '3000' }, { shards: 1, dir: dirWith(join(single.dir, 'dump.rdb')) }))) as [Server];
+    startMember(port, ports, { 'group-timeout': '3000' }, { shards: 1, dir: dirWith(backup) }))) as [Server];
   const advice = `${ports.map(nameAt).join(' and ')} have keys. Start all but one on an empty directory`;
   await until('it has logged the advice', () => member.log.includes(advice));
   expect(await ask(member, 'SET', 'a', 1)).toMatchObject({ text: expect.stringContaining(advice) });
@@ -92,4 +91,5 @@ it.runIf(isLong && canLimitFiles)('does not replace a backup for which the disk 
   await ask(single, 'FLUSHALL');
   await ask(single, 'DEBUG', 'RELOAD', 'NOSAVE');
   expect(await ask(single, 'KEYS', '*')).toEqual(['restored']);
+  await single.kill();
 });

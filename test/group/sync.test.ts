@@ -1,5 +1,6 @@
 /** What waits for replicas in a group, with real processes. No timeout is ever reached here. */
 import { beforeAll, expect, it } from 'vitest';
+import { sized } from '../support/long-run.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -9,7 +10,7 @@ import { ask, nameOf, never, restart, settled, startMembers, viewOf } from './me
 let [primary, replica, third] = [] as unknown as [Server, Server, Server];
 
 beforeAll(async () => {
-  [primary, replica, third] = await startMembers({ ...never, 'io-threads': '2', 'notify-keyspace-events': 'E$' });
+  [primary, replica, third] = await startMembers({ ...never, 'io-threads': '2', 'notify-keyspace-events': 'E$' }, { 'io-threads': sized('1', '2'), shards: sized('1', '2') });
 });
 
 const callsOf = async (server: Server, command: string) => Number(new RegExp(`cmdstat_${command}:calls=(\\d+)`).exec(await ask(server, 'INFO', 'commandstats') as string)?.[1] ?? 0);

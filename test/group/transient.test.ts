@@ -1,6 +1,7 @@
 /** Members that come and go with their processes. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
+import { sized } from '../support/long-run.ts';
 import { connect } from '../support/start-server.ts';
 import { ask, claimPorts, killMembers, nameOf, restart, settled, startMember, viewOf } from './members.ts';
 
@@ -16,7 +17,7 @@ it('grows from three members to five and back while a client writes, and takes a
   await client.call('AUTH', 'secret');
   const writing = { count: 0, isOn: true };
   const writer = (async () => {
-    for (; writing.isOn; await delay(100)) expect(await client.call('INCR', 'count')).toBe(++writing.count);
+    for (; writing.isOn; await delay(sized(250, 100))) expect(await client.call('INCR', 'count')).toBe(++writing.count);
   })();
 
   const two = await start(ports.slice(3), ports);
