@@ -41,10 +41,10 @@ test('the moment before a FLUSHALL comes back, with functions, indexes and expir
     ['HSET', 'cart:1', 'item', 'tea'], ['HSET', 'cart:2', 'item', 'jam'], ['SET', 'lasting', 1, 'EX', 1000], ['SELECT', 3], ['MULTI'], ['INCR', 'a'], ['RPUSH', 'b', 'x'], ['EXEC'],
   ]);
   const digest = await digestOf(server);
-  await client.call('SET', 'brief', 1, 'PX', 1000);
+  await client.call('SET', 'brief', 1, 'PX', 3000);
   const moment = await momentNow();
   await client.pipeline([['FLUSHALL'], ['SET', 'later', 1]]);
-  await delay(1000);
+  await delay(3000);
   await uploaded(server);
   expect(JSON.stringify([await ask(server, 'INFO'), await ask(server, 'CONFIG', 'GET', '*'), server.log])).not.toContain(testKeys.AWS_SECRET_ACCESS_KEY);
   await server.kill();

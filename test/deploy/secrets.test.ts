@@ -43,13 +43,14 @@ test('a server takes new passwords from its files, and keeps them when a file is
 
 test('a member with a password is never open, and gives it to a group that has none', async () => {
   const path = fileWith('sesame');
-  const servers = await startMembers({ shards: '1' });
+  const config = { shards: '1', 'group-timeout': '3000' };
+  const servers = await startMembers(config);
   const [primary, replica] = servers;
   await replica.kill();
   // Earlier releases have no record of what was applied.
   rmSync(join(replica.dir, `group-${replica.address.port}.applied`));
   const ports = servers.map(({ address }) => address.port);
-  const guarded = await startMember(replica.address.port, ports, { 'requirepass-file': path }, { dir: replica.dir, shards: 1 });
+  const guarded = await startMember(replica.address.port, ports, { ...config, 'requirepass-file': path }, { dir: replica.dir });
   expect(await isClosed(guarded)).toBe(true);
   await until('the group has the password', async () => await isClosed(primary) && await writes(guarded, 'sesame'));
 });

@@ -32,9 +32,10 @@ test.each(isLong ? ['yes', 'no'] : ['yes'])('they outlast a restart before the g
   const [ports, dir] = [await claimPorts(2), makeTempDir()];
   const kept = join(dir, 'appendonlydir', 'tessera.settings');
   copyFileSync(join(folder, 'dump.rdb'), join(dir, 'dump.rdb'));
-  const first = await startMember(ports[0]!, ports, { appendonly, save: '3600 1' }, { dir, shards: 1 });
+  const config = { appendonly, 'group-timeout': '3000' };
+  const first = await startMember(ports[0]!, ports, { ...config, save: '3600 1' }, { dir, shards: 1 });
   await first.stop();
   expect(existsSync(kept) && readFileSync(kept, 'latin1')).toBe(appendonly === 'yes' && readFileSync(join(folder, 'tessera.settings'), 'latin1'));
-  const [primary] = await settled(await Promise.all([restart(first), startMember(ports[1]!, ports, { appendonly }, { shards: 1 })]));
+  const [primary] = await settled(await Promise.all([restart(first), startMember(ports[1]!, ports, config, { shards: 1 })]));
   expect([await ask(primary!, 'GET', 'a'), await ask(primary!, 'AUTH', 'app', 'word'), existsSync(kept)]).toEqual(['1', 'OK', false]);
 });

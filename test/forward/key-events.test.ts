@@ -44,6 +44,7 @@ test.each([['a', false], ['x', true]])('the slot of %s has no events while it mo
 });
 
 test('a replica tells its own events to a client that knows the cluster, and neither to other clients nor to nodes that take it for a primary', async () => {
+  await until('the replica has the earlier writes', async () => await first!.own.call('WAIT', 1, 100) === 1);
   const [plain, aware, node] = [await plainClient(replica!), await plainClient(replica!), await plainClient(replica!)];
   await say(aware, 'CLIENT CAPA redirect');
   await say(node, 'CLIENT CAPA redirect forwarding');

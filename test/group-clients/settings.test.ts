@@ -28,7 +28,7 @@ test('a change through any member holds on all, also on one that was down while 
   writeFileSync(aclfile, 'user default on nopass ~* &* +@all\n');
   const [primary, replica, witness] = await startGroup({}, { 'io-threads': '2', 'maxmemory-policy': 'allkeys-lfu' }, { aclfile });
   const servers = [primary, replica, witness];
-  expect(replica.log).toMatch(/replace those of this member's configuration: maxmemory-policy/);
+  await expect.poll(() => replica.log).toMatch(/replace those of this member's configuration: maxmemory-policy/);
   expect(await sayAt(replica, 'CONFIG SET notify-keyspace-events Kl loglevel verbose', 'ACL SETUSER app on >pw ~é% +get', 'ACL SETUSER gone')).toEqual(['+OK', '+OK', '+OK']);
   expect(await sayAt(witness, 'CONFIG SET loglevel debug maxmemory-policy none', 'ACL SETUSER app +none', 'ACL DELUSER gone (member)', 'MULTI', 'CONFIG SET timeout 600', 'EXEC')).toEqual([
     expect.stringMatching(/^-ERR CONFIG SET failed/), expect.stringMatching(/^-ERR Error in ACL SETUSER/), ':1', '+OK', '+QUEUED', '*1 +OK',

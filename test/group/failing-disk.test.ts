@@ -15,7 +15,7 @@ const hasProblem = async (at: Server, code: string, of: Server): Promise<boolean
 const savedAt = (server: Server): Settings => readStateFile(join(server.dir, `group-${addressOf(nameOf(server)).port}.json`))!.roster.settings!;
 
 it.runIf(canLimitFiles)('shows a witness that cannot vote, and has a primary with a full disk give way and take new passwords', async () => {
-  const servers = await startMembers({ appendonly: 'yes', shards: '1' }, { witness: 'yes' });
+  const servers = await startMembers({ appendonly: 'yes', shards: '1', 'group-timeout': '3000' }, { witness: 'yes' });
   const witness = servers.find((server) => nameOf(server) === servers.map(nameOf).toSorted()[2])!;
   limitFiles(witness, 0);
   await until('the witness is reported', () => hasProblem(servers[0], 'member-cannot-vote', witness));

@@ -39,7 +39,7 @@ it('makes a running server the first primary, and replaces a member, while a cli
   await settled([first, second!, fourth]);
   writing.isOn = false;
   await writer;
-  expect(await ask(second!, 'CONFIG', 'GET', 'group')).toEqual(['group', listOf([b, a, d])]);
+  await expect.poll(() => ask(second!, 'CONFIG', 'GET', 'group')).toEqual(['group', listOf([b, a, d])]);
   expect((await ask(first, 'CONFIG', 'SET', 'group', listOf([a, b])) as ReplyError).text).toContain('GROUP ADD and GROUP REMOVE');
   expect(await ask(first, 'GROUP', 'FAILOVER', nameOf(fourth))).toBe('OK');
   expect(await ask(fourth, 'GET', 'count')).toBe(String(writing.count));

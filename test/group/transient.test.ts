@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { sized } from '../support/long-run.ts';
 import { connect } from '../support/start-server.ts';
+import { until } from '../support/until.ts';
 import { ask, claimPorts, killMembers, nameOf, restart, settled, startMember, viewOf } from './members.ts';
 
 afterEach(killMembers);
@@ -33,6 +34,7 @@ it('grows from three members to five and back while a client writes, and takes a
 
   await fourth.stop();
   await settled(three);
+  for (const server of three) await until('it knows that the fourth has left', async () => (await viewOf(server)).members.length === 3);
   await three[2]!.stop();
   expect(await memberCount()).toBe(3);
 });
