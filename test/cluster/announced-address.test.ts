@@ -63,6 +63,7 @@ describe.runIf(hasRedis() && process.platform === 'linux')('nodes that announce 
     if (isHidden) relays.push(await Relay.open(host, place.busPort, busPort));
     cluster.members.push(new ClusterMember(kind, {
       port,
+      shards: 1,
       tls: kind === 'tessera',
       config: {
         'cluster-enabled': 'yes', 'cluster-node-timeout': '3000', 'cluster-port': String(busPort),

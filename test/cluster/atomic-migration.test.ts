@@ -27,11 +27,12 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
   let client: Cluster;
 
   beforeAll(async () => {
-    cluster = await MixedCluster.start(['tessera', 'tessera', 'tessera'], {}, { shards: 3 });
+    const fewDoors = sized<Record<string, string>>({ 'io-threads': '1' }, {});
+    cluster = await MixedCluster.start(['tessera'], fewDoors, { shards: 2 });
+    cluster.members.push(...(await MixedCluster.start(['tessera'], {}, { shards: 3 })).members);
+    // No slot moves to or from the third node.
+    cluster.members.push(...(await MixedCluster.start(['tessera'], fewDoors, { shards: 1 })).members);
     [first, second] = cluster.members as [ClusterMember, ClusterMember];
-    await first.kill();
-    Object.assign(first.options, { shards: 2 });
-    await first.start();
     await cluster.create();
     client = clusterClient(cluster);
   });
@@ -129,7 +130,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
   });
 
   test('keeps changes of every kind in their order while keys are copied', async () => {
-    const keys = Array.from({ length: sized(60, 300) }, (_, i) => `{06S}order:${i}`);
+    const keys = Array.from({ length: sized(20, 300) }, (_, i) => `{06S}order:${i}`);
     const appended = new Map<string, string>();
     const end = new AbortController();
     const writers = keys.map(async (key, writer) => {

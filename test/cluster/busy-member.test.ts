@@ -1,4 +1,5 @@
 /** A member whose shards are all busy for longer than the node timeout is well: the bus and CLUSTER belong to the door. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hasRedis } from '../support/redis-binary.ts';
 import { connect } from '../support/start-server.ts';
@@ -32,6 +33,8 @@ describe.runIf(hasRedis())('a Tessera with busy shards', () => {
       await busy.client.call('CLUSTER', 'SLOTS');
       if (!awake.signal.aborted) answerCount++;
       for (const { client } of [busy, other, redis]) if ((await client.callRaw('CLUSTER', 'NODES')).includes('fail')) suspected.add(String(client.socket.remotePort));
+      // The pause sets the rate.
+      await delay(20);
     }
     expect(String(await slept)).toBe('OK');
     sleeper.close();

@@ -1,5 +1,6 @@
 /** What public test suites for clusters ask DEBUG for: a node that does not get packets of a type, and links that end. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { hasRedis } from '../support/redis-binary.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 import type { ClusterMember } from './mixed-cluster.ts';
 
@@ -9,7 +10,7 @@ let node: ClusterMember;
 let other: ClusterMember;
 
 beforeAll(async () => {
-  cluster = await MixedCluster.start(['tessera', 'tessera', 'tessera'], { 'enable-debug-command': 'yes', 'cluster-node-timeout': '2000' });
+  cluster = await MixedCluster.start(['tessera', 'tessera', hasRedis() ? 'redis' : 'tessera'], { 'enable-debug-command': 'yes', 'cluster-node-timeout': '2000' });
   await cluster.create();
   [node, other] = cluster.members as [ClusterMember, ClusterMember];
 }, 120_000);

@@ -27,6 +27,11 @@ export async function startAlone(): Promise<BrokenServer> {
   return { server: await start(), peer, fill: filledWith({ PEER: String(peer.address.port) }) };
 }
 
+/** Starts a server without a peer, in which only the door can be made to fail. Far fewer sources have to be rewritten for it. */
+export async function startWithBrokenDoor(): Promise<Server> {
+  return await start({}, { ONLY_DOOR_BROKEN: 'yes' });
+}
+
 /** Starts a server that keeps append-only files, whose peer is its replica. */
 export async function startWithReplica(): Promise<BrokenServer> {
   const server = await start({ appendonly: 'yes' });
@@ -51,11 +56,11 @@ export async function startInCluster(): Promise<BrokenServer> {
   return { server, peer, fill: (command) => ({ state: ['CLUSTER SLOTS'], ...fill(command) }) };
 }
 
-async function start(config: Readonly<Record<string, string>> = {}): Promise<Server> {
+async function start(config: Readonly<Record<string, string>> = {}, environment: Readonly<Record<string, string>> = {}): Promise<Server> {
   const dir = makeTempDir('defects');
   const aclfile = join(dir, 'users.acl');
   writeFileSync(aclfile, users);
-  return await startProgram(program, { dir, readyTimeoutMs, config: { shards: '2', save: '', aclfile, 'enable-debug-command': 'yes', ...config } });
+  return await startProgram(program, { dir, readyTimeoutMs, environment, config: { shards: '2', save: '', aclfile, 'enable-debug-command': 'yes', ...config } });
 }
 
 function filledWith(names: Readonly<Record<string, string>>): (command: BrokenCommand) => BrokenCommand {

@@ -1,5 +1,6 @@
 /** An import says that clients can switch, and ends with 0, only when the target has what the source has. */
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { longBytes } from '../../src/cli/move/resp-reader.ts';
 import { runProgram } from '../support/cluster-command.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
@@ -144,7 +145,7 @@ describe('with the types of modules', () => {
   });
 
   test('compare sees long members, and the settings of series and streams', async () => {
-    const long = 'x'.repeat(5e6);
+    const long = 'x'.repeat(longBytes + 1000);
     const planted = {
       policy: 'TS.ALTER policy DUPLICATE_POLICY max', chunks: 'TS.ALTER chunks CHUNK_SIZE 128', raw: 'TS.CREATERULE raw sums AGGREGATION sum 10',
       added: 'XSETID added 1-0 ENTRIESADDED 9', read: 'XGROUP SETID read g 0 ENTRIESREAD 1', idle: 'XGROUP CREATECONSUMER idle g c',

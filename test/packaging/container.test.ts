@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { usageText } from '../../src/config/version.ts';
 import { claimPort } from '../support/free-port.ts';
-import { isLong } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { RespClient } from '../support/resp-client.ts';
 import { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -150,7 +150,7 @@ test.runIf(isRoot)('root hands over to the owner of the volume, and a volume of 
   const words = [join(commands, 'container-entrypoint'), '--port', String(port), '--bind', '127.0.0.1', '--appendonly', 'yes'];
   writeFileSync(join(data, 'notes.txt'), '');
   // A directory of the host, a volume of the official images, and one of another user.
-  for (const [count, [owner, user]] of ([[0, userId], [userId, userId], [1000, 1000]] as const).entries()) {
+  for (const [count, [owner, user]] of ([[0, userId], ...longOnly([userId, userId]), [1000, 1000]] as const).entries()) {
     execFileSync('chown', [`${owner}:${owner}`, data]);
     execFileSync('chmod', ['-R', 'go=', data]);
     const server = await start({ words, port, data, isAsRoot: true });

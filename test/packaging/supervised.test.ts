@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { isAlive } from '../../src/base/is-alive.ts';
 import { claimPort } from '../support/free-port.ts';
+import { longOnly } from '../support/long-run.ts';
 import { listenForNotices } from '../support/notify-socket.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -74,9 +75,11 @@ describe.runIf(process.platform === 'linux')('upstart', () => {
 });
 
 describe('npm start', () => {
-  it.each([
-    ['SIGTERM to npm', 'SIGTERM', 1], ['SIGTERM to its group', 'SIGTERM', -1], ['Ctrl-C', 'SIGINT', -1],
-  ] as const)('stops the server in order after %s', async (_, signal, sign) => {
+  type Stop = [name: string, signal: NodeJS.Signals, sign: number];
+
+  it.each<Stop>([
+    ['SIGTERM to npm', 'SIGTERM', 1], ...longOnly<Stop>(['SIGTERM to its group', 'SIGTERM', -1]), ['Ctrl-C', 'SIGINT', -1],
+  ])('stops the server in order after %s', async (_, signal, sign) => {
     const server = await start(['npm', 'start', '--'], []);
     await untilReady(server);
     const pid = Number(readFileSync(server.pidPath, 'utf8'));

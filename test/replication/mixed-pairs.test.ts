@@ -6,7 +6,7 @@
 import { spawnSync } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { makeEpisode, perform } from '../generator/episode.ts';
 import { isLong, sized } from '../support/long-run.ts';
@@ -87,16 +87,13 @@ describe.each(programs)('Tessera and %s', (program) => {
   const startOther: Start = (options) => startProgram(program, options);
   const members: Member[] = [];
 
-  beforeAll(async () => {
-    members.push(...await Promise.all([open(startTessera, { shards: 2 }), open(startOther), open(startTessera, { shards: 3 }), open(startOther)]));
-  }, timeoutMs);
-
   afterAll(async () => {
     await Promise.all(members.map(close));
   });
 
   it.runIf(isLong)(`have the same data in chains that change (seed ${seed})`, async () => {
     const random = new Random(seed);
+    members.push(...await Promise.all([open(startTessera, { shards: 2 }), open(startOther), open(startTessera, { shards: 3 }), open(startOther)]));
     let chain = members;
     for (let step = 0; step < stepCount; step++) {
       const [first, ...others] = chain as [Member, ...Member[]];

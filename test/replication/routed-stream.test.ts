@@ -2,19 +2,22 @@
 import { globSync, statSync, truncateSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Random } from '../../src/base/random.ts';
+import { sized } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
 const timeoutMs = 120_000;
+/** For the servers whose readers are not the subject. Their shards still have workers. */
+const fewDoors = sized<Record<string, string>>({ 'io-threads': '1', 'io-threads-always-active': 'yes' }, {});
 let primary: Server;
 let replica: Server;
 let writer: RespClient;
 let reader: RespClient;
 
 beforeAll(async () => {
-  primary = await startTessera({ shards: 2 });
+  primary = await startTessera({ shards: 2, config: fewDoors });
   replica = await startTessera({ shards: 3, config: { replicaof: ['127.0.0.1', String(primary.address.port)], appendonly: 'yes' } });
   [writer, reader] = [await connect(primary, 'tcp', timeoutMs), await connect(replica, 'tcp', timeoutMs)];
   await until('the link is up', async () => (await fieldOf('master_link_status')) === 'up', timeoutMs);
@@ -87,7 +90,7 @@ it('counts the commands, and logs one that fails', async () => {
 }, timeoutMs);
 
 it.each([1, 2])('keeps no part of a transaction that is torn in the files of %d shards', async (shards) => {
-  const config = { appendonly: 'yes' };
+  const config = { ...fewDoors, appendonly: 'yes' };
   const torn = await startTessera({ shards, config: { ...config, replicaof: ['127.0.0.1', String(primary.address.port)] } });
   onTestFinished(() => torn.kill());
   await writer.call('SET', 'before', shards);
@@ -117,8 +120,8 @@ it('has the same data in memory and in its files after commands of all kinds and
     () => [['PUBLISH', 'room', 'hello']],
     () => [['SWAPDB', 0, 1]],
   ];
-  await writer.pipeline(Array.from({ length: 20_000 }, (_, i) => (random.below(100) === 0 ? rare[random.below(rare.length)]!() : [['APPEND', key(), i]])).flat());
-  await writer.call('SET', 'large', Buffer.alloc(20 * 2 ** 20, 'large'));
+  await writer.pipeline(Array.from({ length: sized(6000, 20_000) }, (_, i) => (random.below(100) === 0 ? rare[random.below(rare.length)]!() : [['APPEND', key(), i]])).flat());
+  await writer.call('SET', 'large', Buffer.alloc(sized(17, 20) * 2 ** 20, 'large'));
   await inOnePiece("for i = 1, 30000 do redis.call('APPEND', 'key:' .. i % 700, i) end");
   await inOnePiece("redis.call('SWAPDB', 1, 2) for i = 1, 2000 do redis.call('SET', 'wide' .. i, string.rep('x', 1000)) end");
   const digest = await writer.call('DEBUG', 'DIGEST');

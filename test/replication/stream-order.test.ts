@@ -1,6 +1,6 @@
 /** Long pipelines through several doors, which put their batches in order for the stream. */
 import { expect, it, onTestFinished } from 'vitest';
-import { longOnly } from '../support/long-run.ts';
+import { longOnly, sized } from '../support/long-run.ts';
 import type { Word } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
@@ -21,7 +21,7 @@ it.each([...longOnly('1'), '2'])("a replica gets each client's writes and messag
   });
   await until('the link is up', async () => String(await listener!.call('INFO', 'replication')).includes('master_link_status:up'));
   await listener!.call('PSUBSCRIBE', '__keyevent@*__:set');
-  const sent = writers.map((_, writer) => Array.from({ length: 3000 }, (_value, i) => ({ db: (writer + Math.floor(i / 700)) % 3, key: `${writer}:${i}` })));
+  const sent = writers.map((_, writer) => Array.from({ length: sized(2200, 3000) }, (_value, i) => ({ db: (writer + Math.floor(i / 700)) % 3, key: `${writer}:${i}` })));
   await Promise.all(writers.map((client, writer) => client.pipeline(sent[writer]!.flatMap(({ db, key }, i) => [
     ...(i % 700 === 0 ? [['SELECT', db]] : []), write(i, db, key),
   ]))));
