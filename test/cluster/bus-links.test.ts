@@ -153,7 +153,7 @@ describe('cluster-link-sendbuf-limit', () => {
 
 describe('malformed packets', () => {
   test('cost their link, with a line in the log, and nothing else', async () => {
-    const { client, busPort } = await startNode(startTessera);
+    const { client, busPort, server } = await startNode(startTessera);
     const spoilt: readonly Buffer[] = [
       Buffer.from('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n'), changed(ping, 8, 0, 2), changed(ping, 4, 0xff, 0xff, 0xff, 0xff), changed(ping, 14, 0, 9),
       changed(ping, 40, 0x47), changed(ping, 2168, 0x0a),
@@ -163,8 +163,8 @@ describe('malformed packets', () => {
       socket.resume().write(packet);
       await until(`packet ${i} costs its link`, () => socket.destroyed, patienceMs);
     }
-    const badLines = servers.at(-1)!.log.split('\n').filter((line) => /Bad packet received on the Cluster bus from 127\.0\.0\.1:\d+, closing the link/.test(line));
-    expect(badLines).toHaveLength(spoilt.length);
+    const badLines = (): string[] => server.log.split('\n').filter((line) => /Bad packet received on the Cluster bus from 127\.0\.0\.1:\d+, closing the link/.test(line));
+    await expect.poll(badLines).toHaveLength(spoilt.length);
     expect(String(await client.call('CLUSTER', 'NODES'))).toMatch(/^[0-9a-f]{40} :\d+@\d+ myself,master - 0 0 0 connected\n$/);
   });
 

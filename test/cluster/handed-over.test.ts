@@ -29,7 +29,12 @@ test.each(pairs)('a %s that stops has a %s lead, which has every write', async (
   await replica.when('the primary is known', async () => (await replica.nodes()).some(({ id, flags }) => id === primaryId && flags === 'master'));
   expect(String(await replica.client.call('CLUSTER', 'REPLICATE', primaryId))).toBe('OK');
   await replica.when('the link to the primary is up', async () => (await replica.client.callRaw('INFO', 'replication')).includes('master_link_status:up'));
-  for (const member of cluster.members) await member.sees(replica.port, /slave/);
+  // There is only one election, for which the replica and all voters have to know each other.
+  for (const member of cluster.members) {
+    await member.when('it knows whose replica that is', async () => (await member.nodes()).some((node) => node.port === replica.port && node.primaryId === primaryId));
+  }
+  await replica.isUp();
+  await primary.when('its replica is online', async () => (await primary.client.callRaw('INFO', 'replication')).includes('state=online'));
 
   // Valkey 9.1 does not answer a client any more whose SHUTDOWN it has refused after waiting for replicas, so it is not asked.
   const answer = primaryKind === 'tessera' ? (await primary.client.callRaw('SHUTDOWN', 'SAFE')).toString() : refusal;

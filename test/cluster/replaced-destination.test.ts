@@ -28,6 +28,8 @@ beforeAll(async () => {
   await replica.sees(destination.port, /^master$/);
   await replica.client.call('CLUSTER', 'REPLICATE', await destination.id());
   await replica.when('it follows its primary', async () => (await replica.client.callRaw('INFO', 'replication')).includes('master_link_status:up'));
+  // Otherwise the source would show it as a primary before the failover too.
+  await source.sees(replica.port, /slave/);
 });
 
 afterAll(async () => {

@@ -110,7 +110,12 @@ test.runIf(isLong)('a replica that has missed writes is not elected, also by FOR
 
 test('CLUSTER FAILOVER and SHUTDOWN FAILOVER hand the shard over', async () => {
   const [primary, replica] = await settled();
-  await replica.when('it leads', async () => (await say(replica, 'CLUSTER', 'FAILOVER')).includes('to a replica') || await delay(200, false));
+  // A request ends the election that is under way. So it is repeated only once the failover has been given up, after five seconds.
+  let askedMs = -Infinity;
+  await replica.when('it leads', async () => {
+    if (performance.now() - askedMs > 6000 && await say(replica, 'CLUSTER', 'FAILOVER') === '+OK\r\n') askedMs = performance.now();
+    return (await say(replica, 'CLUSTER', 'NODES')).includes('myself,master');
+  });
   expect(await countUp()).toBe(replica);
   await settled();
   await say(replica, 'SHUTDOWN', 'FAILOVER').catch(() => {});

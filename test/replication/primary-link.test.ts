@@ -52,13 +52,13 @@ it('counts attempts to connect, and the time for which the link was up and down'
   expect(second.get('master_current_sync_attempts')).toBe('1');
   // A replica waits for a second before it connects again.
   expect(Number(second.get('total_disconnect_time_sec'))).toBeGreaterThanOrEqual(1);
-  expect(replica.log).toContain('Master accepted a Partial Resynchronization');
+  await expect.poll(() => replica.log).toContain('Master accepted a Partial Resynchronization');
 }, timeoutMs);
 
 it('counts and shows the commands of the primary', async () => {
   await whenUp('2');
   const [writer, monitor] = [await connect(primary, 'tcp', waitMs), await connect(replica, 'tcp', waitMs)];
-  expect(await fieldOf(client, 'connected_clients')).toBe('3');
+  await expect.poll(() => fieldOf(client, 'connected_clients')).toBe('3');
   await client.pipeline([['CONFIG', 'RESETSTAT'], ['CONFIG', 'SET', 'slowlog-log-slower-than', 0]]);
   await monitor.call('MONITOR');
   await writer.pipeline([['INCRBY', 'n', 2], ['INCRBY', 'n', 2], ['PUBLISH', 'channel', 'message'], ['WAIT', 1, 0]]);
@@ -85,6 +85,7 @@ it('needs no full sync after CLIENT KILL of the address, also in the middle of t
   await slept;
   await whenUp('3');
   expect([await fieldOf(writer, 'sync_full'), await fieldOf(writer, 'sync_partial_ok')]).toEqual(['1', '2']);
+  expect(await writer.call('WAIT', 1, 0)).toBe(1);
   expect(await client.call('GET', 'n')).toBe('7');
   for (const each of [writer, sleeper]) each.close();
 }, timeoutMs);
