@@ -204,6 +204,8 @@ function many(count: number, make: (i: number) => (string | number)[]): (string 
 
 /** Writes keys of every type and form. */
 async function fill({ client }: ClusterMember, tag: string): Promise<void> {
+  // Digests are slow, so the short run has the largest collections in one slot only. The others still exceed a listpack.
+  const count = tag === tags[2] ? 2000 : sized(600, 2000);
   const write = async (...words: readonly (string | number)[]): Promise<void> => void (await client.call(...words));
   await write('SET', `${tag}string`, 'text');
   await write('SET', `${tag}number`, 12345);
@@ -212,14 +214,14 @@ async function fill({ client }: ClusterMember, tag: string): Promise<void> {
   await write('SETBIT', `${tag}bits`, 4321, 1);
   await write('PFADD', `${tag}log`, ...many(500, (i) => [`e${i}`]));
   await write('RPUSH', `${tag}list`, 'a', 'b', 'c');
-  await write('RPUSH', `${tag}long-list`, ...many(3000, (i) => [`element ${i}`]));
+  await write('RPUSH', `${tag}long-list`, ...many(count * 1.5, (i) => [`element ${i}`]));
   await write('HSET', `${tag}hash`, 'f', 'v', 'g', 'w');
-  await write('HSET', `${tag}large-hash`, ...many(2000, (i) => [`field${i}`, i]));
+  await write('HSET', `${tag}large-hash`, ...many(count, (i) => [`field${i}`, i]));
   await write('HPEXPIRE', `${tag}large-hash`, 3_600_000, 'FIELDS', 1, 'field1');
   await write('SADD', `${tag}ints`, 1, 2, 3);
-  await write('SADD', `${tag}set`, ...many(2000, (i) => [`member${i}`]));
+  await write('SADD', `${tag}set`, ...many(count, (i) => [`member${i}`]));
   await write('ZADD', `${tag}scores`, 1, 'a', 2.5, 'b');
-  await write('ZADD', `${tag}large-scores`, ...many(2000, (i) => [i / 3, `member${i}`]));
+  await write('ZADD', `${tag}large-scores`, ...many(count, (i) => [i / 3, `member${i}`]));
   for (let i = 1; i <= 50; i++) await write('XADD', `${tag}stream`, `${i}-0`, 'n', i);
   for (let i = 1; i <= 50; i++) await write('VADD', `${tag}vectors`, 'VALUES', 3, i, i % 7, -i % 5, `element ${i}`, 'SETATTR', `{"n":${i}}`);
   await write('XGROUP', 'CREATE', `${tag}stream`, 'group', '0');
