@@ -9,8 +9,8 @@ import type { RespClient, Word } from '../support/resp-client.ts';
 import { ReplyError, asMap } from '../support/resp-reply.ts';
 import type { Reply } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
+import { freeze, pass, unfreeze } from '../support/server-time.ts';
 import { connect, startTessera } from '../support/start-server.ts';
-import { until } from '../support/until.ts';
 
 const ANY_ERROR = new ReplyError('of whatever text');
 
@@ -145,11 +145,13 @@ test('CLIENT NO-TOUCH leaves the idle time alone, TOUCH does not', async () => {
     [['SET', 'k', 'v'], 'OK'],
   )).toEqual([]);
   expect(await client.call('CLIENT', 'INFO')).toMatch(/ flags=\S*T/);
-  await until('the key has been idle for a second', async () => Number(await client.call('OBJECT', 'IDLETIME', 'k')) >= 1);
+  await freeze(client);
+  await pass(client, 2000);
   await client.call('GET', 'k');
   expect(await client.call('OBJECT', 'IDLETIME', 'k')).toBeGreaterThanOrEqual(1);
   await client.call('TOUCH', 'k');
   expect(await client.call('OBJECT', 'IDLETIME', 'k')).toBe(0);
+  await unfreeze(client);
 });
 
 // redis.io/commands/client-kill (MAXAGE) and valkey.io/commands/client-kill (several ids)

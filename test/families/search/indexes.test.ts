@@ -1,6 +1,6 @@
 /** What indexes promise beside their answers: options, rights, memory, files, and vector graphs. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { longOnly } from '../../support/long-run.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
@@ -249,6 +249,9 @@ test.each<[string, number]>([...longOnly<[string, number]>(['COSINE', 128]), ['L
   await expectRecall();
 
   await until('both shards have saved their graphs', async () => await figure('i', 'unsaved_vectors') as number < 512);
+  // A later save could replace the files that are damaged below.
+  await call('CONFIG SET save', '');
+  onTestFinished(async () => { await call('CONFIG SET save', '3600 1000000'); });
   await write(100, 50);
   await call('DEBUG RELOAD');
   await keys('i', '@g:{0}');

@@ -161,7 +161,7 @@ describe('one node', () => {
     const third = await connect(server);
     await third.pipeline([['HELLO', 3], ['CONFIG', 'SET', 'search-timeout', 20]]);
     const reply = asMap(await run(third, 'FT.AGGREGATE i * LOAD 1 @n', ...slowSteps.slice(0, 8)));
-    await run(third, 'CONFIG SET search-timeout 500');
+    await run(third, 'CONFIG SET search-timeout 0');
     third.close();
     expect([reply.get('warning'), (reply.get('results') as Reply[]).length < count]).toEqual([['Timeout limit was reached'], true]);
   });
@@ -230,7 +230,7 @@ test.runIf(process.platform === 'linux')('a search thread that fails takes only 
   expect(errorOf(await run(client, 'FT.CURSOR READ i', id!))).toBe(`Cursor not found, id: ${id}`);
   expect(await run(client, 'INFO search')).toContain('search_global_idle_user:0');
   expect(await run(slow, 'FT.SEARCH i * NOCONTENT SORTBY n LIMIT 3000 1')).toEqual([count, 'd:3000']);
-  expect(failing.log).toContain('injected');
+  await until('the log has the cause', () => failing.log.includes('injected'));
   await failing.kill();
 });
 
