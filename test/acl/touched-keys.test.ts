@@ -2,7 +2,7 @@
  * Users are judged by the keys that a command names. Random commands of all families show that those are the keys that it touches: it
  * looks for no others and changes no others, and whoever may only read is refused whatever changes something.
  */
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { Judge, Denial } from '../../src/acl/judge.ts';
 import { readUser } from '../../src/acl/user-lines.ts';
 import { findKeys, KeyList } from '../../src/commands/table/keys.ts';
@@ -22,17 +22,19 @@ const judge = new Judge();
 /** These commands only read in redis-server's eyes, though they keep notes with the value. */
 const readingNotes = new Set(['pfcount', 'pfdebug', 'xreadgroup']);
 const reader = readUser(['reader', 'on', '+@all', '%R~*'], true);
+const find = Keyspace.prototype.find;
 
-afterEach(() => void vi.restoreAllMocks());
+afterEach(() => { Keyspace.prototype.find = find; });
 
 test.each(Object.keys(families))('commands of the family %s touch the keys that they name', (family) => {
   const bench = new CommandBench();
   const touched = new Set<string>();
-  const find = Keyspace.prototype.find;
-  vi.spyOn(Keyspace.prototype, 'find').mockImplementation(function look(this: Keyspace, db, slot, key, offset, length) {
+  // A spy would keep every call.
+  Keyspace.prototype.find = function look(this: Keyspace, db, slot, key, offset, length) {
     touched.add(textOf(key, offset, length));
     return find.call(this, db, slot, key, offset, length);
-  });
+  };
+  const wrong: object[] = [];
   const [succeeded, whole] = [new Set<string>(), new Set<string>()];
   for (const command of makeEpisode(seed, commandCount, family)) {
     const words = command.map((word) => Buffer.from(word, 'latin1'));
@@ -49,11 +51,12 @@ test.each(Object.keys(families))('commands of the family %s touch the keys that 
     const changed = bench.takeEffects().flatMap(({ words: effect }) => [...keysOf(Request.of(index.resolve(effect)!.id, effect))]).filter((key) => !expired.has(key));
     const others = [...touched, ...changed].filter((key) => !named.has(key));
     const isOpenToReaders = changed.length > 0 && !readingNotes.has(found.name) && judge.judge(reader, request, 0) !== Denial.key;
-    expect({ command: command.join(' '), others, isOpenToReaders }).toEqual({ command: command.join(' '), others: [], isOpenToReaders: false });
+    if (others.length > 0 || isOpenToReaders) wrong.push({ command: command.join(' '), others, isOpenToReaders });
     if (reply.startsWith('-') || named.size === 0) continue;
     succeeded.add(found.name);
     if (touched.size === named.size) whole.add(found.name);
   }
+  expect(wrong).toEqual([]);
   expect(whole.size).toBeGreaterThan(0);
   expect([...succeeded].filter((name) => !whole.has(name))).toEqual([]);
 });

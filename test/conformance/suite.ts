@@ -21,7 +21,7 @@ import type { Script } from './script.ts';
 
 const modesOfOneShard: readonly Mode[] = [
   { transport: 'tcp', protocol: 3, bursts: false },
-  // A handshake takes more CPU time than most cases, so the short run has TLS only with several shards.
+  // A handshake takes more CPU time than most cases, so the short run has TLS only with several shards, for scripts that concern connections.
   { transport: sized('tcp', 'tls'), protocol: 2, bursts: true },
 ];
 const modesOfSeveral: readonly Mode[] = [
@@ -41,7 +41,8 @@ export function describeConformance(shardCount: number): void {
     describe(`started with ${JSON.stringify(group[0]!.config)}`, () => {
       let server: Server;
       beforeAll(async () => {
-        const config = { 'io-threads': shardCount === 1 ? '1' : '2', ...group[0]!.config };
+        const hasOneDoor = shardCount === 1 || (!isLong && group[0]!.config['cluster-enabled'] === 'yes');
+        const config = { 'io-threads': hasOneDoor ? '1' : '2', ...group[0]!.config };
         server = await startSubject({ shards: shardCount, tls: true, config, asOperatorsDo: isLong && shardCount === 1 });
       });
       afterAll(async () => {
@@ -51,7 +52,8 @@ export function describeConformance(shardCount: number): void {
       for (const script of group) {
         const protocols = new Set(script.cases.flatMap((one) => one.protocols));
         const fitting = modes.filter(({ protocol }) => protocols.has(protocol));
-        test.each(sized(fitting.slice(-1), fitting))(
+        const short = fitting.slice(-1).map((mode): Mode => (concernsConnections(script) ? mode : { ...mode, transport: 'tcp' }));
+        test.each(sized(short, fitting))(
           `${script.name} over $transport with RESP$protocol`,
           async (mode) => {
             expect(await findDifferences(server, script, mode, answers, judge)).toEqual('');
@@ -64,6 +66,10 @@ export function describeConformance(shardCount: number): void {
   test('every deliberate difference still makes one', () => {
     expect(subjectIsRedis() ? [] : judge.unmet(scripts)).toEqual([]);
   });
+}
+
+function concernsConnections({ cases }: Script): boolean {
+  return cases.some(({ steps }) => steps.some(({ kind, line }) => !['command', 'scan', 'sleep'].includes(kind) || /^(AUTH|CLIENT|CLUSTER|HELLO|QUIT)\b/i.test(line)));
 }
 
 async function findDifferences(server: Server, script: Script, mode: Mode, answers: Answers, judge: Judge): Promise<string> {

@@ -38,6 +38,6 @@ export function unmet<Entry extends object>(entries: readonly Entry[]): Entry[] 
 }
 
 function find<Entry extends Difference>(entries: readonly Entry[], command: Command): Entry | undefined {
-  const upper = command.map((word) => word.toUpperCase());
-  return entries.find(({ commands, when }) => commands.includes(upper[0]!) && (when === undefined || when(command, upper)));
+  const name = command[0]!.toUpperCase();
+  return entries.find(({ commands, when }) => commands.includes(name) && (when === undefined || when(command, command.map((word) => word.toUpperCase()))));
 }

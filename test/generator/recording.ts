@@ -13,10 +13,12 @@ import type { Command } from './grammar.ts';
 const FOLDER = new URL('recorded/', import.meta.url).pathname;
 const SEED = 20_260_101;
 const COMMAND_COUNT = 2000;
+const episodes = new Map<string, readonly Command[]>();
 
 /** The commands of the recorded episode of a family. */
 export function recordedEpisode(family: string): Command[] {
-  return [...makeEpisode(SEED, COMMAND_COUNT, family), ...(family === 'array' ? recordedEnding() : [])];
+  if (!episodes.has(family)) episodes.set(family, makeEpisode(SEED, COMMAND_COUNT, family));
+  return [...episodes.get(family)!, ...(family === 'array' ? recordedEnding() : [])];
 }
 
 export function writeRecordedReplies(family: string, replies: readonly Buffer[]): void {

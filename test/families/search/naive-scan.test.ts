@@ -28,7 +28,7 @@ test.each<[number, number]>([[sized(2, 4), 1], ...longOnly<[number, number]>([1,
   ];
   for (let round = 0; round < rounds; round++) {
     for (const event of events) {
-      await client.pipeline(scan.writes(500));
+      await client.pipeline(scan.writes(sized(150, 500)));
       await event();
       await scan.check(client, sized(3, 8));
     }
@@ -36,7 +36,7 @@ test.each<[number, number]>([[sized(2, 4), 1], ...longOnly<[number, number]>([1,
   // The base of the log is an RDB file with 1 shard, and commands with more.
   await client.pipeline([['CONFIG', 'SET', 'aof-use-rdb-preamble', shards === 1 ? 'yes' : 'no'], ['CONFIG', 'RESETSTAT'], ['BGREWRITEAOF']]);
   await until('the log is rewritten', async () => /aof_rewrite_in_progress:0[^]*aof_rewrites:[1-9]/.test(String(await client.call('INFO', 'persistence'))));
-  await client.pipeline(scan.writes(500));
+  await client.pipeline(scan.writes(sized(150, 500)));
   await pass(client, 5000);
   await scan.check(client, 1);
   client.close();
@@ -45,7 +45,7 @@ test.each<[number, number]>([[sized(2, 4), 1], ...longOnly<[number, number]>([1,
   client = await connect(server);
   await freeze(client);
   await pass(client, 3_600_000);
-  await scan.check(client, 8);
+  await scan.check(client, sized(3, 8));
   client.close();
   await server.kill();
 });

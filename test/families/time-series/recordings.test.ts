@@ -1,6 +1,7 @@
 /** Time series answer as Redis 8.8 does, and files with all families' types load with the answers that Redis gave. */
 import { beforeAll, expect, test } from 'vitest';
 import { RdbReader } from '../../../src/persistence/rdb/rdb-reader.ts';
+import { isLong } from '../../support/long-run.ts';
 import type { Server } from '../../support/server.ts';
 import { loadRecordedFile, readScenes, replayScenes, startWithReplica, type Step } from '../replay.ts';
 
@@ -38,7 +39,12 @@ test.each([2, 3] as const)('the recorded replies and events, in RESP%i', async (
   // After a late sample or a deletion, a countnan rule of Redis counts the samples that are numbers.
   const countNan = scenes.find((scene) => scene[2]?.c.includes('countnan') === true && scene[2].c[0] === 'TS.CREATERULE')!;
   const isExcepted = (step: Step): boolean => (step.c[0] === 'DUMP' && withRules.has(step)) || step === countNan[9] || step === countNan[11];
-  expect(await replayScenes(server, scenes, { protocol, comparable, isExcepted, withEvents: true, ...(protocol === 2 ? { replica } : {}) })).toEqual([]);
+  const played = scenes.filter((scene) => isLong || protocol === 2 || scene.some(({ r3 }) => r3 !== undefined));
+  // A short scene tries its last command, which mostly changes nothing.
+  const replicated = played.filter((scene) => protocol === 2 && (isLong || scene.length > 3 || (scene.at(-1)!.events ?? []).length > 0));
+  const replay = { protocol, comparable, isExcepted, withEvents: true };
+  expect(await replayScenes(server, played.filter((scene) => !replicated.includes(scene)), replay)).toEqual([]);
+  expect(await replayScenes(server, replicated, { ...replay, replica })).toEqual([]);
 });
 
 test('a file of Redis 8.8 with the types of all its modules gives the recorded answers', async () => {

@@ -21,8 +21,9 @@ const keyCount = sized(10_000, 30_000);
 let server: Server;
 let client: RespClient;
 
+/** In the short run, a server that starts from files has one door. */
 async function start(shards: number, dir?: string): Promise<void> {
-  server = await startTessera({ shards, config, ...(dir === undefined ? {} : { dir }) });
+  server = await startTessera({ shards, config, ...(dir === undefined ? {} : { dir, config: { ...config, 'io-threads': sized('1', '2') } }) });
   client = await connect(server);
 }
 

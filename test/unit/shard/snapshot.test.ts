@@ -135,7 +135,7 @@ function load(path: string): Keyspace {
   for (let next = file.next(); next !== undefined; next = file.next()) {
     const { db, key, expiresAt, payload } = next;
     const slot = keySlot(key, 0, key.length);
-    expect(keyspace.find(db, slot, key, 0, key.length), 'no key comes twice').toBe(0);
+    assert(keyspace.find(db, slot, key, 0, key.length) === 0, 'no key comes twice');
     restorePayload(payload, 0, payload.length, {
       keyspace, db, slot, key, keyAt: 0, keyBytes: key.length, expiry: expiresAt === 0n ? 'none' : Number(expiresAt), old: 0,
     });

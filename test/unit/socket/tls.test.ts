@@ -23,12 +23,14 @@ import { echoingOwner } from './reading-owner.ts';
 
 const ecKey = 'ec -pkeyopt ec_paramgen_curve:P-256';
 const made = certificates();
-const withCertificate: ConnectionOptions = { cert: readFileSync(made.clientCertFile), key: readFileSync(made.clientKeyFile) };
+/** OpenSSL's SSL_OP_NO_TX_CERTIFICATE_COMPRESSION. Otherwise a client spends most of each handshake in Brotli. */
+const secureOptions = 2 ** 33;
+const withCertificate: ConnectionOptions = { cert: readFileSync(made.clientCertFile), key: readFileSync(made.clientKeyFile), secureOptions };
 
 onBothPaths((wire) => {
   test('a client with a certificate is served, one without is not, by default', async () => {
     const { port, sockets } = await listening();
-    expect(await echoed(port, withCertificate)).toBe('hello');
+    expect(await echoed(port, { ...withCertificate, secureOptions: 0 })).toBe('hello');
     expect(await echoed(port)).toMatch(/^refused/);
     expect(sockets).toMatchObject([{ kind: 'tls' }]);
     expect(sockets[0] instanceof TlsConnection).toBe(wire !== undefined);

@@ -7,6 +7,7 @@ import { Random } from '../../../../src/base/random.ts';
 import { stream } from '../../../generator/grammar-stream.ts';
 import { randomCommand } from '../../../generator/grammar.ts';
 import { Pick } from '../../../generator/pick.ts';
+import { sized } from '../../../support/long-run.ts';
 import { hasRedis } from '../../../support/redis-binary.ts';
 import { connect, startRedis, startSubject } from '../../../support/start-server.ts';
 import { seed } from '../../../unit/base/seed.ts';
@@ -19,7 +20,7 @@ test.runIf(hasRedis())(`random streams are dumped and restored both ways (TEST_S
   const [redis, subject] = await Promise.all([startRedis({ config: { rdbcompression: 'no' } }), startSubject({ shards: 2 })]);
   const [theirs, ours] = await Promise.all([connect(redis), connect(subject)]);
   const pick = new Pick(new Random(seed));
-  for (let round = 0; round < 25; round++) {
+  for (let round = 0; round < sized(12, 25); round++) {
     const commands = Array.from({ length: 150 }, () => randomCommand(pick, grammar)).filter(goesForward);
     for (const client of [theirs, ours]) await client.pipelineRaw(commands.map((words) => words.map((word) => Buffer.from(word, 'latin1'))));
     for (const key of KEYS) {

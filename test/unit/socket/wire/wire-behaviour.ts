@@ -13,6 +13,7 @@ import { addressesOf } from '../../../../src/socket/peer-address.ts';
 import { fileBytesMax, type SocketDriver } from '../../../../src/socket/wire/socket-driver.ts';
 import { Wire } from '../../../../src/socket/wire/wire.ts';
 import type { WireConnection } from '../../../../src/socket/wire/wire-connection.ts';
+import { sized } from '../../../support/long-run.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
 const megabyte = 2 ** 20;
@@ -100,7 +101,7 @@ function behaveAsWire(wire: Wire): void {
     const random = new Random(7);
     let wholeCount = 0;
     for (let round = 0; round < 100; round++) {
-      const request = Buffer.from(Uint8Array.from({ length: 32 * 1024 + (round % 3) - 1 }, () => random.below(256)));
+      const request = randomBytes(random, 32 * 1024 + (round % 3) - 1);
       owner.received.length = 0;
       client.write(request);
       await until(() => Buffer.concat(owner.received).length >= request.length);
@@ -137,7 +138,7 @@ function behaveAsWire(wire: Wire): void {
     await Promise.all(Array.from({ length: 40 }, async () => {
       const { client, owner } = await join();
       owner.answer = (bytes) => owner.send(bytes);
-      const sent = Buffer.from(Array.from({ length: 60_000 }, () => random.uint32() & 255));
+      const sent = randomBytes(random, 60_000);
       const echoed: Buffer[] = [];
       client.on('data', (chunk: Buffer) => echoed.push(chunk));
       for (let at = 0; at < sent.length;) {
@@ -194,7 +195,7 @@ function behaveAsWire(wire: Wire): void {
     }
     expect(count()).toBeLessThan(megabyte);
     for (const reading of [true, false, true, false, true]) owner.connection.reading = reading;
-    await until(() => Buffer.concat(owner.received).length === 1 + sent.length);
+    await until(() => count() === 1 + sent.length);
     client.destroy();
   });
 
@@ -232,11 +233,11 @@ function behaveAsWire(wire: Wire): void {
     await until(() => owner.isClosed);
   });
 
-  it('forgets thousands of clients that go in every way, and their descriptors', async () => {
+  it('forgets hundreds of clients that go in every way, and their descriptors', async () => {
     const before = readdirSync('/proc/self/fd').length;
     const random = new Random(11);
     const first = owners.length;
-    for (let round = 0; round < 20; round++) {
+    for (let round = 0; round < sized(8, 20); round++) {
       await Promise.all(Array.from({ length: 50 }, async () => {
         const { client, owner } = await join();
         owner.answer = (bytes) => owner.send(bytes);
@@ -252,7 +253,7 @@ function behaveAsWire(wire: Wire): void {
         client.destroy();
       }));
     }
-    expect(owners.length - first).toBe(1000);
+    expect(owners.length - first).toBe(sized(400, 1000));
     await until(() => readdirSync('/proc/self/fd').length <= before);
     const positions = new Set(owners.slice(first).map(({ connection }) => connection.position));
     expect(positions.size).toBeLessThan(200);
@@ -314,6 +315,10 @@ function behaveAsWire(wire: Wire): void {
     await sleep(300);
     expect(wire.turnCount - turns).toBeLessThan(60);
   });
+}
+
+function randomBytes(random: Random, length: number): Buffer {
+  return Buffer.from(new Uint32Array(Math.ceil(length / 4)).map(() => random.uint32()).buffer, 0, length);
 }
 
 async function until(isSo: () => boolean): Promise<void> {
