@@ -85,7 +85,7 @@ it('fail at a defect, and log it once', async () => {
   const host = { ...server, noteDefect, order: () => Promise.resolve([]), setting: () => undefined, logger: { notice: () => undefined } } as unknown as Host;
   const migrations = openMigrations(destination.port, me, host);
   expect(migrations.beginExports(['SLOTSRANGE', '0', '9', 'NODE', other])).toBeUndefined();
-  await until('the migration is over', () => migrations.activity === undefined);
+  await until('the migration is over', () => migrations.activityAt(0) === undefined);
   expect(migrations.views()).toEqual([expect.objectContaining({ failure: "internal error: the server's log tells more", state: { redis: 'failed', valkey: 'failed' } })]);
   expect(noteDefect.mock.calls).toEqual([['a step of a slot migration', expect.any(TypeError)]]);
   await until('the slots are let go of', () => server.pool.control.slotMarks.every((mark) => mark === 0));
