@@ -106,13 +106,12 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
 
   test('keeps other slots from being opened until it shows success, and no longer', async () => {
     const [open, close] = [['CLUSTER', 'SETSLOT', 1, 'MIGRATING', await second.id()], ['CLUSTER', 'SETSLOT', 1, 'STABLE']];
+    const tryOpening = async () => String((await first.client.pipelineRaw([open, close]))[0]);
     await beginMigration(first, second, 0, 0);
-    for (let isDone = false; !isDone;) {
-      isDone = (await jobs(first))[0]!.state === 'success';
-      const [reply] = await first.client.pipelineRaw([open, close]);
-      if (isDone) expect(String(reply)).toBe('+OK\r\n');
-      else if ((await jobs(first))[0]!.state !== 'success') expect(String(reply)).toBe('-ERR Slot export in progress.\r\n');
+    for (let reply = await tryOpening(); (await jobs(first))[0]!.state !== 'success'; reply = await tryOpening()) {
+      expect(reply).toBe('-ERR Slot export in progress.\r\n');
     }
+    expect(await tryOpening()).toBe('+OK\r\n');
     await whenIdle(first, second);
     await migrate(second, first, 0, 0);
   });
