@@ -25,6 +25,6 @@ export const ofCluster: readonly Exception[] = [
   { says: 'the count of `PUBLISH` and the like concern only the node that executes it', cases: /^pubsub: in a transaction/ },
   { says: 'A transaction for another node cannot have commands such as', cases: /^transactions: (commands about|a failed SELECT|the protocol changes|configuration in|a transaction with commands of the door)/ },
   { says: 'executes them itself, for this node alone', cases: /: (CLIENT KILL closes other|CLIENT (UN)?PAUSE|memory that is full|flags where memory)/ },
-  { says: "A client's own message may come before the reply", cases: /: a subscriber of RESP3/ },
+  { says: "a client's own message may come before the reply", cases: /: a subscriber of RESP3/ },
   { says: 'asks all primaries that have slots', cases: /: WAIT without replicas/ },
 ];
