@@ -35,7 +35,8 @@ test('a full cache evicts keys while it is written, and at once when its limit i
   await until('memory is under its limit', async () => await infoNumber(client, 'used_memory') <= 3 * mib);
   const kept = await client.call('DBSIZE') as number;
   expect(kept).toBeGreaterThan(8000);
-  expect(await infoNumber(client, 'evicted_keys')).toBe(keyCount - kept);
+  // Shards evict a little beyond the limit, so keys may still go between two commands.
+  await expect.poll(async () => (await client.call('DBSIZE') as number) + await infoNumber(client, 'evicted_keys')).toBe(keyCount);
 
   await client.call('CONFIG', 'SET', 'maxmemory', '2mb');
   await until('memory is under its new limit', async () => await infoNumber(client, 'used_memory') <= 2 * mib);

@@ -179,16 +179,14 @@ describe('LATENCY', () => {
   it('notes slow commands while a threshold is set', async () => {
     const setThreshold = ['CONFIG', 'SET', 'latency-monitor-threshold'];
     await client.pipeline([[...setThreshold, 30], ['DEBUG', 'SLEEP', 0.04], [...setThreshold, 0]]);
-    const [event] = await until('the event is noted', async () => {
-      const events = await client.call('LATENCY', 'LATEST') as Reply[][];
-      return events.length > 0 ? events : undefined;
-    });
-    expect(event![0]).toBe('command');
-    expect(event![3]).toBeGreaterThanOrEqual(40);
-    expect(await client.call('LATENCY', 'HISTORY', 'command')).toEqual([[event![1], event![2]]]);
+    // On a busy machine a request's waits are events too.
+    const event = await until('the event is noted', async () => (await client.call('LATENCY', 'LATEST') as Reply[][]).find(([name]) => name === 'command'));
+    expect(event[3]).toBeGreaterThanOrEqual(40);
+    expect(await client.call('LATENCY', 'HISTORY', 'command')).toEqual([[event[1], event[2]]]);
     expect(await client.call('LATENCY', 'GRAPH', 'command')).toContain('command - high');
     expect(await client.call('LATENCY', 'DOCTOR')).toContain('command: 1 moments');
-    expect(await client.call('LATENCY', 'RESET')).toBe(1);
+    expect(await client.call('LATENCY', 'RESET')).toBeGreaterThanOrEqual(1);
+    expect(await client.call('LATENCY', 'HISTORY', 'command')).toEqual([]);
   });
 
   it('counts the latencies of commands, a container with all its parts', async () => {
