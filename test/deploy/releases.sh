@@ -67,7 +67,7 @@ upgrade shop serviceMonitor.enabled=true
 kubectl patch secret shop-tessera -p '{"data":{"password":"bmV3","second-password":null}}'
 upgrade shop group.members=5
 presync shop persistence.storageClass=disks,persistence.size=8192Mi
-helm rollback shop
+rollback shop
 [ "$(field secret/shop-tessera .data)" = '{"password":"bmV3"}' ]
 
 echo '== volumes grow by the commands of the refusal, and no pod stops'
@@ -129,7 +129,24 @@ kubectl wait --for jsonpath=.status.observedGeneration=4 statefulset/own-tessera
 kubectl patch statefulset/own-tessera --subresource status -p "status: { currentRevision: $(field statefulset/own-tessera .status.updateRevision) }"
 refused 'the user app has moved' rollback own 1
 grep 'kubectl delete' refusal | sh -e
-upgrade shop auth.existingSecret=first | grep 'kubectl delete -n shop secret shop-tessera'
+
+echo '== a rollback without a Job does not return to a generated password that is retired'
+ways=(--debug=false)
+! helm install --help | grep -q -- --server-side || ways=(--server-side={true,false})
+for way in "${ways[@]}"; do
+  helm install plain "$chart" "$way"
+  for move in auth.existingSecret=first auth.passwordKey=next; do
+    upgrade plain "$move"
+    generation=$(field statefulset/plain-tessera .metadata.generation)
+    refused generated-password-is-retired helm rollback plain
+    [ "$(field statefulset/plain-tessera .metadata.generation)" = "$generation" ]
+    helm rollback plain 1 --no-hooks
+    upgrade plain cores=3
+    helm rollback plain
+  done
+  upgrade plain auth.existingSecret=first | grep 'kubectl delete -n shop secret plain-tessera'
+  helm uninstall plain
+done
 
 echo '== a group that runs without TLS is not rolled back to TLS'
 kubectl scale statefulset/own-tessera --replicas 0

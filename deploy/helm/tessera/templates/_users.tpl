@@ -27,6 +27,17 @@
 {{- toJson $sources }}
 {{- end }}
 
+{{/* Not empty if the passwords of `default` are where the default values have them. */}}
+{{- define "tessera.hasGeneratedPassword" -}}
+{{ if eq (include "tessera.passwordSources" . | fromJson).default (printf "%s/password,second-password" (include "tessera.name" .)) }}true{{ end }}
+{{- end }}
+
+{{/* Not empty for a group that mounts no other Secret. A rollback to it cuts off no data, so it need not wait for a Job. */}}
+{{- define "tessera.isPlainGroup" -}}
+{{- $mountsOthers := or .Values.tls.existingSecret (include "tessera.users" . | fromJson) }}
+{{- if and (eq .Values.mode "group") (include "tessera.hasGeneratedPassword" .) (not $mountsOthers) }}true{{ end }}
+{{- end }}
+
 {{/* The Secrets whose passwords the chart generates, as a YAML list. `key` is the entry of the password. */}}
 {{- define "tessera.generatedSecrets" -}}
 {{- $kept := dict "helm.sh/resource-policy" "keep" }}

@@ -1,15 +1,13 @@
 {{- /*
-Runs files/preflight.mjs before anything is applied. With `lookup` only a rollback needs it. That to a group cuts off no data, so it
-waits for a Job only if the revision names Secrets, which may be retired by then.
+Runs files/preflight.mjs before anything is applied. With `lookup` only a rollback needs it.
 */}}
-{{- $namesSecrets := or .Values.auth.existingSecret .Values.tls.existingSecret .Values.serviceMonitor.existingSecret .Values.users }}
 {{- $canLookUp := ne (include "tessera.canLookUp" .) "" }}
 {{- $secrets := ternary list (include "tessera.generatedSecrets" . | fromYamlArray | default list) $canLookUp }}
 {{- if eq (toString (.Values.preflight).enabled) "false" }}
 {{- if $secrets }}
 {{- fail "without lookup and preflight no password is generated: set auth.existingSecret, and for Prometheus serviceMonitor.existingSecret" }}
 {{- end }}
-{{- else if or (not $canLookUp) (ne .Values.mode "group") $namesSecrets }}
+{{- else if or (not $canLookUp) (not (include "tessera.isPlainGroup" .)) }}
 {{- $name := include "tessera.name" . }}
 {{- $account := printf "%s-check" $name }}
 {{- $hook := dict "helm.sh/hook" (ternary "pre-rollback" "pre-install,pre-upgrade" $canLookUp) }}
