@@ -37,7 +37,7 @@ export class Durations {
     const words = this.#words;
     words[word.count]! += weight;
     words[word.us]! += us * weight;
-    words[word.buckets + bucketOf(us)]! += weight;
+    words[word.buckets + bucketOf(Math.round(us * 1000))]! += weight;
     if (us > words[word.peakUs]!) words[word.peakUs] = us;
     if (!isSlow) return;
     words[word.slowCount]! += weight;

@@ -170,7 +170,7 @@ export class Sequence {
     // Rare: a direct command has its locks, but a batch is queued or on its way.
     if (Atomics.load(this.#i32, lockWord) !== 0 || !this.#areEmpty(shards)) return false;
     for (let i = 0; i < shards.length; i++) this.#f64[this.#placeIndexOf(shards[i]!)] = last;
-    command.place = this.placeBetween(shards[0]!);
+    command.place = placeBehind(last);
     return true;
   }
 

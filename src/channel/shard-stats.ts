@@ -153,10 +153,11 @@ export class ShardStats {
   }
 
   /** Counts `calls` executions that took `us` microseconds together. */
-  countCalls(command: number, calls: number, us: number): void {
+  /** Times are whole nanoseconds, since a fraction is boxed wherever V8 does not inline the method that takes it. */
+  countCalls(command: number, calls: number, ns: number): void {
     const at = this.#commands + command * perCommand;
     this.f64[at]! += calls;
-    this.f64[at + 1]! += us;
+    this.f64[at + 1]! += ns / 1000;
   }
 
   countRejected(command: number): void {
@@ -167,8 +168,8 @@ export class ShardStats {
     this.f64[this.#commands + command * perCommand + 3]! += 1;
   }
 
-  countLatency(command: number, us: number, calls: number): void {
-    this.countLatencyIn(bucketOf(us), command, calls);
+  countLatency(command: number, ns: number, calls: number): void {
+    this.countLatencyIn(bucketOf(ns), command, calls);
   }
 
   /** Counts calls whose latency is in a histogram bucket. */
@@ -293,8 +294,9 @@ export class ShardStats {
   }
 }
 
-/** Returns the histogram bucket of a latency in microseconds. */
-export function bucketOf(us: number): number {
+/** Returns the histogram bucket of a latency in nanoseconds. */
+export function bucketOf(ns: number): number {
+  const us = ns / 1000;
   if (us < 1) return 0;
   // Four times the logarithm is that of the fourth power, whose bits can be counted without a call if it fits a word.
   const bucket = us < 200 ? 32 - Math.clz32(us * us * us * us) : 1 + Math.floor(Math.log2(us) * 4);

@@ -96,10 +96,10 @@ export class Accounting {
 
   #endQuickParts(nowMs: number): void {
     const { stats, callStats = stats, control } = this.#parts;
-    const us = Math.max(0, ((nowMs - this.#partsFromMs) * 1000) / this.#quickPartCount);
-    const bucket = control.settings[Setting.latencyTracking] === 1 ? bucketOf(us) : -1;
+    const ns = Math.max(0, Math.round(((nowMs - this.#partsFromMs) * 1e6) / this.#quickPartCount));
+    const bucket = control.settings[Setting.latencyTracking] === 1 ? bucketOf(ns) : -1;
     for (let i = 0; i < this.#quickPartCount; i++) {
-      callStats.countCalls(this.#quickParts[i]!, 1, us);
+      callStats.countCalls(this.#quickParts[i]!, 1, ns);
       if (bucket >= 0) callStats.countLatencyIn(bucket, this.#quickParts[i]!, 1);
     }
     stats.f64[this.counter]! += this.#quickPartCount;
@@ -120,8 +120,8 @@ export class Accounting {
     if (calls === 0 || this.isInternal) return;
     const us = passedUs / calls;
     stats.f64[this.counter]! += calls;
-    callStats.countCalls(id, calls, passedUs);
-    if (control.settings[Setting.latencyTracking] === 1) callStats.countLatency(id, us, calls);
+    callStats.countCalls(id, calls, Math.round(passedUs * 1000));
+    if (control.settings[Setting.latencyTracking] === 1) callStats.countLatency(id, Math.round(us * 1000), calls);
     const slowerThanUs = control.settings[Setting.slowerThanUs]!;
     const latencyUs = control.settings[Setting.latencyThresholdMs]! * 1000;
     if ((slowerThanUs >= 0 && us >= slowerThanUs) || (latencyUs > 0 && us >= latencyUs)) this.#parts.onSlow(this.#call, us);

@@ -67,7 +67,7 @@ export class ExpiryCycle {
     const { shard, databaseCount } = this.#keyspace;
     const startMs = this.#clock.uptimeMs();
     const [keysBefore, fieldsBefore] = [stats.get(Counter.expiredKeys), stats.get(Counter.expiredFields)];
-    this.#call.setTime(Math.floor(this.#clock.now()));
+    this.#call.setTime({ nowMs: this.#clock.now() });
     if (startMs >= this.#control.expirySampleDueMs[shard]!) this.#sample(startMs);
     let isDone = true;
     // Each database gets a few steps also after the deadline, so that none waits for the backlog of another.

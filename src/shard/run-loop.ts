@@ -189,8 +189,7 @@ export class RunLoop {
   }
 
   #setTime(): void {
-    const { nowMs } = this.#accounting;
-    this.#call.setTime((contextFlags(this.#context) & RequestFlag.replay) === 0 ? Math.floor(nowMs) : 0, nowMs);
+    this.#call.setTime(this.#accounting, (contextFlags(this.#context) & RequestFlag.replay) !== 0);
   }
 
   /** Whether the clock has to be read before the command with this head word. A reply that fills a record has taken its time as well. */

@@ -177,7 +177,7 @@ export class ShardOrders {
   };
 
   execute(order: NumberedOrder): OrderAnswer {
-    this.#call.setTime(0, this.#clock.now());
+    this.#call.setTime({ nowMs: this.#clock.now() }, true);
     const answer = { kind: 'order', number: order.number, result: undefined, failure: undefined } as const;
     try {
       return { ...answer, result: this.handlers[order.order](order as never) };

@@ -173,7 +173,8 @@ export class Shard {
 
   /** Gives the call the current time, for whoever looks at commands before they are executed. */
   readClock(): void {
-    this.call.setTime(Math.floor(this.#parts.clock.now()));
+    this.#accounting.startOver();
+    this.call.setTime(this.#accounting);
   }
 
   // Parts.
@@ -304,8 +305,7 @@ export class Shard {
   /** Points the call at a command whose shards are locked, so that it can be weighed. */
   pointAt(request: Request, shards: readonly number[], context: number): void {
     const { call } = this;
-    this.#accounting.startOver();
-    call.setTime(Math.floor(this.#accounting.nowMs));
+    this.readClock();
     call.db = contextDb(context);
     call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
     call.pointAt(request);

@@ -132,7 +132,7 @@ export class Waiters implements KeyWaits {
     let hasServed = false;
     for (let ready = findReady(keyspaces); ready !== undefined; ready = findReady(keyspaces)) {
       // Time stands still in a transaction or script. A key that has expired meanwhile is not handed out.
-      if (!hasServed && this.#call.nowMs !== 0) this.#call.setTime(Math.floor(this.#clock.now()));
+      if (!hasServed && this.#call.nowMs !== 0) this.#call.setTime({ nowMs: this.#clock.now() });
       this.#serveLine(ready, ready.waits.takeReady());
       hasServed = true;
     }

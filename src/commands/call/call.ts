@@ -141,12 +141,12 @@ export class Call {
     return this.#nowMs;
   }
 
-  /** Sets `nowMs`. Keys count as used at `usedMs`, from which relative times count, too. */
-  setTime(nowMs: number, usedMs = nowMs): void {
-    this.#nowMs = nowMs;
-    expiryOwner.flag = nowMs !== 0 && this.control.settings[Setting.followsPrimary] === 1 ? ownExpiryFlag : 0;
-    this.countedFromMs = Math.floor(usedMs);
-    this.#accessClock = Math.floor(usedMs / 1000) & 0xffffff;
+  /** Takes a reading of the clock. That comes in an object, since a fraction is boxed wherever V8 does not inline this method. */
+  setTime(reading: { readonly nowMs: number }, isReplay = false): void {
+    this.countedFromMs = Math.floor(reading.nowMs);
+    this.#nowMs = isReplay ? 0 : this.countedFromMs;
+    expiryOwner.flag = !isReplay && this.control.settings[Setting.followsPrimary] === 1 ? ownExpiryFlag : 0;
+    this.#accessClock = Math.floor(this.countedFromMs / 1000) & 0xffffff;
   }
 
   /** Points the call at one command of a run: `at` is the int32 index of its head word. Returns the index behind it. */

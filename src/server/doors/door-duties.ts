@@ -167,10 +167,11 @@ export abstract class DoorDuties {
   /** Counts a command that the door has executed, and reports it if it belongs in a log. */
   countCall(call: AnyDoorCall, us: number): void {
     const { stats, pool: { control: { settings } } } = this.#node;
-    stats.countCalls(call.id, 1, us);
+    const ns = Math.round(us * 1000);
+    stats.countCalls(call.id, 1, ns);
     if (call.failed) stats.countFailed(call.id);
     stats.add(Counter.commandsProcessed, 1);
-    if (settings[Setting.latencyTracking] === 1) stats.countLatency(call.id, us, 1);
+    if (settings[Setting.latencyTracking] === 1) stats.countLatency(call.id, ns, 1);
     const isLogged = (flagsOf[call.id]! & CommandFlag.skip_slowlog) === 0;
     const isForSlowLog = isLogged && settings[Setting.slowerThanUs]! >= 0 && us >= settings[Setting.slowerThanUs]!;
     const isForMonitor = settings[Setting.latencyThresholdMs]! > 0 && us >= settings[Setting.latencyThresholdMs]! * 1000;

@@ -11,6 +11,6 @@ it('counts a look-up in a hidden database for no database and no command', () =>
 
 it('puts a latency into the first bucket whose bound is above it', () => {
   const buckets = Array.from({ length: 50 }, (_, bucket) => bucket);
-  expect(buckets.map((bucket) => bucketOf(bucketUpperUs(bucket) * 0.999))).toEqual(buckets);
-  expect(buckets.map((bucket) => bucketOf(bucketUpperUs(bucket) * 1.001) - 1)).toEqual(buckets);
+  expect(buckets.map((bucket) => bucketOf(bucketUpperUs(bucket) * 999))).toEqual(buckets);
+  expect(buckets.map((bucket) => bucketOf(bucketUpperUs(bucket) * 1001) - 1)).toEqual(buckets);
 });

@@ -218,7 +218,7 @@ export class CommandBench {
     const { slot, participants } = this.#route(row, Request.of(id, words));
     const call = this.#calls[participants[0]!]!;
     call.db = payer.db = this.db;
-    call.setTime(this.nowMs);
+    call.setTime(this, this.nowMs === 0);
     call.hold(participants, 0, participants.length);
     call.point(id, argc, slot, args, bytes);
     try {

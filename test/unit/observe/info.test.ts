@@ -147,13 +147,13 @@ describe('figures', () => {
   });
 
   it('of commands add up over threads and over the hidden parts of a command', () => {
-    node.pool.stats[0]!.countCalls(0, 3, 30);
-    node.pool.stats[1]!.countCalls(0, 1, 10.4);
-    node.stats.countCalls(4, 1, 5);
+    node.pool.stats[0]!.countCalls(0, 3, 30_000);
+    node.pool.stats[1]!.countCalls(0, 1, 10_400);
+    node.stats.countCalls(4, 1, 5000);
     node.stats.countFailed(4);
     node.stats.countRejected(3);
-    node.stats.countCalls(5, 1, 1);
-    node.pool.stats[0]!.countCalls(6, 1, 2);
+    node.stats.countCalls(5, 1, 1000);
+    node.pool.stats[0]!.countCalls(6, 1, 2000);
     expect(fields('commandstats')).toEqual({
       cmdstat_get: 'calls=4,usec=40,usec_per_call=10.10,rejected_calls=0,failed_calls=0',
       'cmdstat_config|get': 'calls=1,usec=5,usec_per_call=5.00,rejected_calls=0,failed_calls=1',
@@ -175,8 +175,8 @@ describe('figures', () => {
   it('of latencies are percentiles of all threads, while they are tracked', () => {
     node.values['latency-tracking-info-percentiles'] = [50, 99.9];
     for (const [stats, us, calls] of [[node.pool.stats[0]!, 3.5, 900], [node.pool.stats[1]!, 900, 99], [node.stats, 60_000, 1]] as const) {
-      stats.countCalls(0, calls, us * calls);
-      stats.countLatency(0, us, calls);
+      stats.countCalls(0, calls, us * 1000 * calls);
+      stats.countLatency(0, us * 1000, calls);
     }
     expect(fields('latencystats')).toEqual({ latency_percentiles_usec_get: 'p50=4.000,p99.9=1024.000' });
     node.values['latency-tracking'] = false;
@@ -225,7 +225,7 @@ describe('figures', () => {
 describe('CONFIG RESETSTAT', () => {
   it('begins all counts anew, of clients that stay as well', () => {
     node.setTraffic(0, 10, 20);
-    node.pool.stats[0]!.countCalls(0, 3, 30);
+    node.pool.stats[0]!.countCalls(0, 3, 30_000);
     node.stats.countError('ERR x');
     node.pool.stats[0]!.set(Counter.commandsProcessed, 3);
     observer.sample(nowMs);

@@ -9,8 +9,8 @@ describe('histograms', () => {
   const stats = ShardStats.create(2);
   const statistics = new CommandStatistics([stats], ['get', 'set']);
   for (const [us, calls] of [[0.4, 2], [1.9, 3], [15, 5], [16, 1], [3e7, 1]] as const) {
-    stats.countCalls(0, calls, us * calls);
-    stats.countLatency(0, us, calls);
+    stats.countCalls(0, calls, us * 1000 * calls);
+    stats.countLatency(0, us * 1000, calls);
   }
   const histogram = statistics.histograms()[0]!;
 
