@@ -3,6 +3,7 @@
 set -Eeuo pipefail
 trap 'echo "line $LINENO has failed: $BASH_COMMAND" >&2' ERR
 chart=$1
+export HELM_MAX_HISTORY=0
 source "$(dirname "$0")/api-server.sh" "$2"
 
 field() { kubectl get "$1" -o "jsonpath={$2}"; }
@@ -133,18 +134,28 @@ grep 'kubectl delete' refusal | sh -e
 echo '== a rollback without a Job does not return to a generated password that is retired'
 ways=(--debug=false)
 ! helm install --help | grep -q -- --server-side || ways=(--server-side={true,false})
+kubectl create secret generic mine --from-literal password=of-mine
 for way in "${ways[@]}"; do
   helm install plain "$chart" "$way"
-  for move in auth.existingSecret=first auth.passwordKey=next; do
-    upgrade plain "$move"
+  upgrade plain auth.existingSecret=misspelled
+  helm rollback plain
+  for move in auth.existingSecret=mine auth.passwordKey=next; do
+    # No pod becomes ready, so Helm gives up on a rollout that goes on.
+    refused 'UPGRADE FAILED' helm upgrade plain "$chart" --set "$move" --wait --timeout 1s
     generation=$(field statefulset/plain-tessera .metadata.generation)
-    refused generated-password-is-retired helm rollback plain
+    refused generated-password-is-retired helm rollback plain 1
     [ "$(field statefulset/plain-tessera .metadata.generation)" = "$generation" ]
-    helm rollback plain 1 --no-hooks
-    upgrade plain cores=3
-    helm rollback plain
+    kubectl delete secret -l owner=helm,name=plain,status=pending-rollback
+    helm upgrade plain "$chart" --set "$move"
+    refused 'UPGRADE FAILED' helm upgrade plain "$chart" --set 'podLabels.a=bad value'
+    refused generated-password-is-retired helm rollback plain 1
+    kubectl delete secret -l owner=helm,name=plain,status=pending-rollback
+    helm upgrade plain "$chart" --reset-values
+    helm rollback plain 1
   done
-  upgrade plain auth.existingSecret=first | grep 'kubectl delete -n shop secret plain-tessera'
+  upgrade plain auth.existingSecret=mine | grep 'kubectl delete -n shop secret plain-tessera'
+  helm rollback plain --no-hooks
+  helm rollback plain 1
   helm uninstall plain
 done
 
