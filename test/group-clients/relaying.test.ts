@@ -1,4 +1,4 @@
-/** Clients that know no group, at a replica with several front doors and at a witness. */
+/** Clients that know no group, at a replica with several front doors and at a witness with Node's sockets. */
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { askGroup } from '../../src/cli/group/ask-group.ts';
 import { overtakingCount, say } from '../forward/support.ts';
@@ -31,10 +31,11 @@ beforeAll(async () => {
   httpPort = await claimPort();
   const ports = await claimPorts(3);
   const config = { ...never, requirepass: password };
+  const witnessConfig = { witness: 'yes', 'http-port': String(httpPort), 'socket-driver': 'node' };
   [primary, replica, witness] = servers = await Promise.all([
     startMember(ports[0]!, ports, { ...config, 'io-threads': '2' }),
     startMember(ports[1]!, ports, { ...config, 'io-threads': '2' }, { shards: 1 }),
-    startMember(ports[2]!, ports, { ...config, witness: 'yes', 'http-port': String(httpPort) }, { shards: 1, tls: true, unixSocket: true }),
+    startMember(ports[2]!, ports, { ...config, ...witnessConfig }, { shards: 1, tls: true, unixSocket: true }),
   ]);
   await lead(primary!, servers);
 });
@@ -188,7 +189,7 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
     }
   });
 
-  test.runIf(isLong || index === 2)('takes no more of a large reply from the primary than its client reads', async () => {
+  test('takes no more of a large reply from the primary than its client reads', async () => {
     const bytes = 64 * 1024 * 1024;
     await direct.call('SETRANGE', 'piece', bytes / 64 - 1, 'x');
     await client.call('CLIENT', 'SETNAME', 'slow');
