@@ -23,7 +23,8 @@ export type Age = 'contained' | 'older' | 'current';
 export async function ageOf(files: FileFacts, vault: Vault, line: Line, tip: Point): Promise<Age> {
   const { ownTerms, place, log, reach, savedByMs } = files;
   // Files from elsewhere, such as a backup, are there on purpose.
-  if (ownTerms.length === 0 && reach?.origin !== tip.term.owner) return 'current';
+  const isOfGroup = ({ owner }: Term): boolean => owner === reach?.origin;
+  if (ownTerms.length === 0 && !line.terms.some(isOfGroup)) return 'current';
   const releaseId = line.terms.findLast(({ isRelease }) => isRelease === true)?.id ?? '';
   const terms = line.grounded.filter(({ id }) => id > releaseId);
   const chain = line.chainOf(tip.term);
@@ -49,8 +50,10 @@ export async function ageOf(files: FileFacts, vault: Vault, line: Line, tip: Poi
     const age = archived && judge(own, compareLogs(log, archived));
     if (age === 'older' || (age !== undefined && own.term === tip.term)) return age;
   }
-  if (reach?.origin === tip.term.owner && terms.includes(tip.term)) {
-    return judge(tip, reach.term - tip.term.epoch || (reach.isSynced ? 0 : reach.offset - tip.offset));
+  // The tip may be another group's, since one that restores itself gets a new id.
+  const ofGroup = await endOfLast(isOfGroup);
+  if (reach !== undefined && ofGroup !== undefined) {
+    return judge(ofGroup, reach.term - ofGroup.term.epoch || (reach.isSynced ? 0 : reach.offset - ofGroup.offset));
   }
   return savedByMs !== undefined && own !== undefined ? judge(own, savedByMs - own.atMs) : 'current';
 }

@@ -7,11 +7,14 @@ import { ask, killMembers, nameOf, refusalOf, restart, settled, startMembers } f
 import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { makeBucket, makeDirectoryBucket } from './buckets.ts';
 import { digestOf, infoOf, inState, momentNow, restoreTo, startCluster, tessera, uploaded, write } from './support.ts';
 
 afterEach(killMembers);
+
+const startEmpty = (member: Server) => restart(member, { dir: makeTempDir('member') });
 
 test.runIf(isLong)('a group goes on after a failover without a gap or a snapshot, and a new group loads the archive', async () => {
   const bucket = await makeBucket();
@@ -43,6 +46,21 @@ test.runIf(isLong)('a group whose members all crash rolls their older dumps forw
   expect(await ask(primary, 'INCR', 'n')).toBe(3);
   await uploaded(primary);
   expect(await digestOf(replica)).toBe(await digestOf(primary));
+});
+
+test.runIf(isLong)("a replica's volume from before the group restored itself does not win over the archive", async () => {
+  const config = { ...makeDirectoryBucket().config, 'archive-restore-if-empty': 'yes', appendonly: 'yes' };
+  const members = await startMembers(config);
+  await write(members[0], 'INCR', 'n');
+  await members[2].kill();
+  await write(members[0], 'INCR', 'n');
+  await killMembers();
+  await write((await settled(await Promise.all(members.map(startEmpty))))[0]!, 'INCR', 'n');
+  await killMembers();
+  const [primary] = await settled(await Promise.all([startEmpty(members[0]), startEmpty(members[1]), restart(members[2])])) as [Server];
+  expect(await ask(primary, 'INCR', 'n')).toBe(4);
+  expect(readdirSync(members[2].dir)).toContainEqual(expect.stringMatching(/^replaced-/));
+  await uploaded(primary);
 });
 
 test.runIf(isLong)('a write that is not committed is not uploaded', async () => {

@@ -123,6 +123,16 @@ it.each<[Partial<FileFacts>, Age]>([
   expect(await compare()).toBe('current');
 });
 
+it.each<[number, Age]>([[3, 'older'], [4, 'older'], [5, 'current']])(
+  "a member's files that reach %i of 4 are %s once another group has gone on with the archive",
+  async (offset, age) => {
+    const fake = await twoSnapshots();
+    await fake.snapshot(await fake.term('main', undefined, { historyIds: ['two'], owner: 'healed', epoch: 1 }), 'abcdX');
+    const line = await new Catalog(fake.vault).line('main');
+    expect(await ageOf({ ownTerms: [], reach: { ...reach, offset } }, fake.vault, line, (await line.tip())!)).toBe(age);
+  },
+);
+
 it.each([[1000, false, 7000], [hourMs, false, 0], [hourMs, true, 8000], [-hourMs, false, 8000]])(
   "an owner whose heartbeat is %i ms old by the bucket's clock (after an outage: %s) is gone after %i ms",
   async (ageMs, wasDown, waitMs) => {
