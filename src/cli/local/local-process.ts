@@ -23,10 +23,11 @@ export async function stateOfNode(node: LocalNode): Promise<LocalState> {
   const answer = await askPort(node);
   if ('pid' in answer) return { is: 'running', pid: answer.pid, node };
   const pid = notedPid(node);
-  if (pid !== undefined && isAlive(pid) && runsIn(pid, node.directory)) {
+  if (pid !== undefined && isAlive(pid)) {
     const moved = nodeAsKept(node);
-    const isThere = moved !== undefined && 'pid' in await askPort(moved);
-    return isThere ? { is: 'running', pid, node: moved } : { is: 'silent', pid, reason: answer.reason };
+    const there = moved && await askPort(moved);
+    if (there !== undefined && 'pid' in there) return { is: 'running', pid: there.pid, node: moved! };
+    if (runsIn(pid, node.directory)) return { is: 'silent', pid, reason: answer.reason };
   }
   return answer.isTaken ? { is: 'foreign', reason: answer.reason } : { is: 'stopped' };
 }
