@@ -90,7 +90,12 @@ export class Clock {
     return performance.now();
   }
 
+  /** Reads again if the thread was held up between the two clocks, since it would be wrong by that time. */
   synchronise(): void {
-    this.#originMs = Date.now() - performance.now();
+    let uptimeMs: number;
+    do {
+      uptimeMs = performance.now();
+      this.#originMs = Date.now() - uptimeMs;
+    } while (performance.now() - uptimeMs > 1);
   }
 }

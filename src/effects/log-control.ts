@@ -135,8 +135,9 @@ export class LogControl {
     return this.#words[secondWord]!;
   }
 
-  setSecond(second: number): void {
-    this.#words[secondWord] = second;
+  /** Returns false, and changes nothing, if another thread has replaced `former` meanwhile. */
+  setSecond(second: number, former = this.second): boolean {
+    return Atomics.compareExchange(this.#words, secondWord, former, second) === former;
   }
 
   /** How many syncs took so long that Redis would no longer have waited for them with its next write. */

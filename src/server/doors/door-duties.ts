@@ -125,8 +125,10 @@ export abstract class DoorDuties {
   /** Sets the timestamp that the AOF gets before the next write. Each door does so for its own commands, since the others may sleep. */
   protected stampLogs(): void {
     const { logControl, config, clock } = this.#node;
+    // This is read before the clock, so a door that is held up cannot put its earlier second over another's.
+    const former = logControl.second;
     const second = config.values['aof-timestamp-enabled'] ? Math.floor(clock.now() / 1000) | 0 : 0;
-    if (second !== logControl.second) logControl.setSecond(second);
+    if (second !== former && !logControl.setSecond(second, former)) this.stampLogs();
   }
 
   // These methods are DoorServices.
