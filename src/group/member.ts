@@ -251,7 +251,7 @@ export class Member {
       return;
     }
     if (this.#waitedTicks < rank * rankTicks) return;
-    if (candidates!.mayLackWrites) logger.warning('All members that were in sync have restarted. Of their copies this one reaches furthest, so it stands for election. Writes that were not on its disk are lost');
+    if (candidates!.mayLackWrites) logger.warning('All members that were in sync have restarted. Of their copies this one reaches furthest, so it stands for election. If writes had not reached its disk, they are lost');
     this.#stand();
   }
 
