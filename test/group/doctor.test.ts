@@ -1,5 +1,6 @@
 /** Why a group is slow: the latency of requests, the one view at any member, and `tessera doctor` with planted incidents. */
 import { mkdirSync } from 'node:fs';
+import { availableParallelism, loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test, type TestContext, vi } from 'vitest';
@@ -48,7 +49,8 @@ const soon = (check: () => Promise<void>) => vi.waitFor(check, { timeout: patien
 
 /** Has the diagnoses of all members checked. The test is skipped if that keeps failing while the members lack CPU time. */
 async function diagnose(skip: TestContext['skip'], check: (diagnosis: Diagnosis) => void, beside?: () => Promise<void>) {
-  let isStarved = false;
+  // Only Linux tells a process how long it has waited for a processor.
+  let isStarved = process.platform !== 'linux' && loadavg()[0]! > availableParallelism();
   const checkAll = async () => {
     const diagnoses = await examineAtAll();
     isStarved ||= diagnoses.some(({ problems }) => problems.some(({ code }) => code === 'cpu-starved'));

@@ -145,7 +145,7 @@ test.runIf(redisCli !== '')("probes log in with the password in Valkey's variabl
   await server.stop();
 });
 
-test.runIf(isRoot)('root hands over to the owner of the volume, and a volume of its own to the user of the image', async () => {
+test.runIf(isRoot && process.platform === 'linux')('root hands over to the owner of the volume, and a volume of its own to the user of the image', async () => {
   const [port, data] = [await claimPort(), join(root, 'data')];
   const words = [join(commands, 'container-entrypoint'), '--port', String(port), '--bind', '127.0.0.1', '--appendonly', 'yes'];
   writeFileSync(join(data, 'notes.txt'), '');

@@ -75,7 +75,7 @@ describe.each(hasRedis() ? ['redis-server', 'Tessera'] : ['Tessera'])('CONFIG SE
   it('repl-timeout', async () => {
     await set('repl-timeout', 1);
     await until('the silent replica is closed', () => replica.closed, waitMs);
-    expect(await fieldOf('connected_slaves')).toBe('0');
+    await expect.poll(() => fieldOf('connected_slaves')).toBe('0');
   }, timeoutMs);
 
   it('repl-backlog-ttl', async () => {

@@ -71,8 +71,10 @@ test('a flooded cache evicts its own keys, over equal and unequal shards, and a 
 test('maxmemory bounds the sum, and takes no key of a database whose policy is noeviction', async () => {
   await limit('1 0 allkeys-lfu 2 0 noeviction');
   await said('CONFIG', 'SET', 'maxmemory', '2mb', 'maxmemory-policy', 'allkeys-random');
-  expect([...await run(0, sets(1000)), ...await run(1, sets(1000)), ...await run(2, sets(800))]).toEqual([]);
-  expect([await figure(0, 'evictions') > 0, await figure(1, 'evictions') > 0, await keyCount(2)]).toEqual([true, true, 800]);
+  // The slot tables of three databases take 1.3 MB of the limit.
+  expect([...await run(0, sets(1000)), ...await run(1, sets(1000)), ...await run(2, sets(400))]).toEqual([]);
+  expect([await figure(0, 'evictions') > 0, await figure(1, 'evictions') > 0, await keyCount(2)]).toEqual([true, true, 400]);
+  await until('memory is under its limit', async () => Number(fieldsOf(String(await client.call('INFO', 'memory'))).get('used_memory')) <= 2048 * kib);
   await said('CONFIG', 'SET', 'maxmemory-policy', 'noeviction');
   const kept = await keyCount(0);
   await until('the queue has taken the room of the cache', async () => (await run(2, sets(2000, 'more'))).length > 0);
