@@ -169,6 +169,11 @@ export class EffectLog {
     return { ring: this.#buffer, control: this.control.buffer };
   }
 
+  /** The position behind all effects so far. A door publishes those of its direct commands only at the end of its turn. */
+  get head(): number {
+    return Atomics.load(this.words, LogWord.head);
+  }
+
   get written(): number {
     return Atomics.load(this.words, LogWord.written);
   }

@@ -57,11 +57,11 @@ export class LogLengths {
     return this.#start.generation;
   }
 
-  /** Returns the extent that the files have once all that is published is in them. */
+  /** Returns the extent that the files have once all effects so far are in them, and so all that the replication stream has. */
   now(): Extent {
-    for (const [shard, { written }] of this.#logs.entries()) {
-      this.#lengths[shard]! += (written - this.#positions[shard]!) | 0;
-      this.#positions[shard] = written;
+    for (const [shard, { head }] of this.#logs.entries()) {
+      this.#lengths[shard]! += (head - this.#positions[shard]!) | 0;
+      this.#positions[shard] = head;
     }
     return { ...this.#start, lengths: [...this.#lengths] };
   }

@@ -17,7 +17,7 @@ export class OutputBuffer extends Output {
   /** Told when a client that was slow to read can be written to again. */
   owner: { onWritable(): void } | undefined;
   readonly #socket: Socket;
-  /** Whether the socket has several writes to do. The next one then waits for them. */
+  /** Whether the socket has more than one write to do. The next one then waits for that. */
   #isBehind = false;
 
   constructor(socket: Socket) {
@@ -56,12 +56,11 @@ export class OutputBuffer extends Output {
     return this.#socket.writableLength;
   }
 
-  /** The kernel may take only a part of so much, and the owner may wait for the rest to go, so it is always told. */
   #writeSeveral(isSlow: boolean): void {
     const count = isSlow ? Math.min(this.queuedChunks, pieceChunks) : this.queuedChunks + Math.sign(this.collectedBytes);
     const chunks = Array.from({ length: count }, () => this.takeChunk());
     this.#socket.cork();
-    for (const chunk of chunks) this.#write(chunk, chunk === chunks.at(-1));
+    for (const chunk of chunks) this.#write(chunk, isSlow && chunk === chunks.at(-1));
     this.#socket.uncork();
     for (const chunk of chunks) pool.giveBack(chunk, this.#socket);
   }

@@ -60,7 +60,7 @@ it.runIf(isLong)('keeps all writes when all members die together under appendfsy
   expect(await served(back, 'GET', 'a')).toBe('1');
 });
 
-it.runIf(isLong)('does not elect the only member that was in sync on an older volume, if the witness knows that it had more', async () => {
+it('does not elect the only member that was in sync on an older volume, if the witness knows that it had more', async () => {
   const members = await startMembers({ appendonly: 'yes', 'group-timeout': '3000' }, { witness: 'yes', shards: '1' });
   const [primary] = members;
   const { name } = (await viewOf(primary)).members.find(({ role }) => role === 'witness')!;
@@ -117,12 +117,12 @@ it.runIf(isLong)('waits at SIGTERM for a replica that is catching up, and hands 
   await replica.kill();
   // The replica is kept from its data until the primary has begun to stop.
   await ask(primary, 'SET', 'a', '1');
-  await ask(primary, 'ACL', 'SETUSER', 'default', '-psync');
+  await ask(primary, 'CONFIG', 'SET', 'repl-diskless-sync-delay', '600');
   const back = await restart(replica);
-  await until('the replica is refused', () => back.log.includes('NOPERM'));
+  await until('the replica waits for its data', async () => String(await ask(primary, 'INFO', 'replication')).includes('state=wait_bgsave'));
   process.kill(primary.pid, 'SIGTERM');
   await until('the primary waits', () => primary.log.includes('Waiting for a replica to be in sync'));
-  await ask(primary, 'ACL', 'SETUSER', 'default', '+psync');
+  await ask(primary, 'CONFIG', 'SET', 'repl-diskless-sync-delay', '0');
   await primary.exited;
   expect(await served([back, witness], 'GET', 'a')).toBe('1');
 });

@@ -101,16 +101,6 @@ describe('OutputBuffer', () => {
     expect(Buffer.concat(socket.received).equals(Buffer.alloc(5_000_000, 'r'))).toBe(true);
   });
 
-  it('tells its owner when a first, large write is done', async () => {
-    const { socket, output } = open(true);
-    const written = new Promise((resolve) => { output.owner = { onWritable: () => resolve(output.pendingBytes) }; });
-    for (let i = 0; i < 16; i++) output.append(Buffer.alloc(65_536), 0, 65_536);
-    output.flush();
-    expect([output.isEmpty, output.pendingBytes]).toEqual([true, 2 ** 20]);
-    socket.release();
-    expect(await written).toBe(0);
-  });
-
   it('writes everything for a connection that closes', async () => {
     const { socket, output } = open(true);
     for (let i = 0; i < 3000; i++) {
@@ -124,10 +114,9 @@ describe('OutputBuffer', () => {
     expect(Buffer.concat(socket.received).length).toBe(3_000_000);
   });
 
-  it('keeps all bytes in order for any sizes', async () => {
-    await fc.assert(fc.asyncProperty(fc.array(fc.tuple(fc.integer({ min: 0, max: 40_000 }), fc.boolean()), { maxLength: 20 }), async (steps) => {
+  it('keeps all bytes in order for any sizes', () => {
+    fc.assert(fc.property(fc.array(fc.tuple(fc.integer({ min: 0, max: 40_000 }), fc.boolean()), { maxLength: 20 }), (steps) => {
       const { socket, output } = open();
-      output.owner = { onWritable: () => output.flush() };
       const expected: Buffer[] = [];
       for (const [i, [length, flushes]] of steps.entries()) {
         const bytes = Buffer.alloc(length, i);
@@ -136,7 +125,6 @@ describe('OutputBuffer', () => {
         if (flushes) output.flush();
       }
       output.flush();
-      await new Promise((resolve) => { setImmediate(resolve); });
       expect(Buffer.concat(socket.received).equals(Buffer.concat(expected))).toBe(true);
       expect(output.writtenBytes).toBe(Buffer.concat(expected).length);
     }), { numRuns: 50 });
