@@ -40,7 +40,8 @@ export class OutputBuffer extends Output {
     const isSlow = this.#socket.writableLength > 0 || this.queuedChunks > pieceChunks;
     if (this.queuedChunks > 0) return this.#writeSeveral(isSlow);
     const chunk = this.takeChunk();
-    this.#write(chunk, isSlow);
+    if (isSlow) this.#writeLast(chunk, true);
+    else this.#socket.write(viewOf(chunk));
     return pool.giveBack(chunk, this.#socket);
   }
 
@@ -60,21 +61,19 @@ export class OutputBuffer extends Output {
     const count = isSlow ? Math.min(this.queuedChunks, pieceChunks) : this.queuedChunks + Math.sign(this.collectedBytes);
     const chunks = Array.from({ length: count }, () => this.takeChunk());
     this.#socket.cork();
-    for (const chunk of chunks) this.#write(chunk, isSlow && chunk === chunks.at(-1));
+    for (const chunk of chunks.slice(0, -1)) this.#socket.write(viewOf(chunk));
+    this.#writeLast(chunks.at(-1)!, isSlow);
     this.#socket.uncork();
     for (const chunk of chunks) pool.giveBack(chunk, this.#socket);
   }
 
-  /** If `holds`, the next write waits until this one is done. */
-  #write(chunk: Chunk, holds: boolean): void {
+  /** Tells the owner when the kernel has taken all, since it may wait for that. If `holds`, the next write waits too. */
+  #writeLast(chunk: Chunk, holds: boolean): void {
     this.#isBehind = holds;
-    if (holds) this.#socket.write(viewOf(chunk), (error) => this.#noteWritten(error));
-    else this.#socket.write(viewOf(chunk));
-  }
-
-  #noteWritten(error: Error | null | undefined): void {
-    this.#isBehind = false;
-    if (error === undefined || error === null) this.owner?.onWritable();
+    this.#socket.write(viewOf(chunk), (error) => {
+      if (holds) this.#isBehind = false;
+      if (error === undefined || error === null) this.owner?.onWritable();
+    });
   }
 }
 
