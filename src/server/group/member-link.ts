@@ -75,10 +75,13 @@ export class MemberLink {
     this.#isAsking = true;
     while (this.#isDue) {
       this.#askedTicks = this.#quietTicks = 0;
+      const wasConnected = this.#connection !== undefined;
       const answer = await this.#exchange().catch((error: Error) => error.message);
       const failure = typeof answer === 'string' ? answer : this.#hooks.onStatus(answer);
       if (typeof answer !== 'string' && failure === '') this.#note('');
       else this.#fail(failure);
+      // The connection may have ended while it was idle, as by CLIENT KILL, so a new one is tried at once.
+      if (wasConnected && typeof answer === 'string' && answer !== '') this.#isDue = true;
     }
     this.#isAsking = false;
   }
