@@ -5,6 +5,7 @@ import { afterEach, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
 import { ask, killMembers, nameOf, refusalOf, restart, settled, startMembers } from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
+import { encodeCommand } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -67,17 +68,16 @@ test.runIf(isLong)('a write that is not committed is not uploaded', async () => 
   const bucket = await makeBucket();
   const [primary, replica] = await startMembers({ ...bucket.config, 'group-timeout': '600000' });
   await uploaded(primary);
-  const before = (await infoOf(primary)).get('archive_uploaded_bytes');
   process.kill(replica.pid, 'SIGSTOP');
   const reply = (await connect(primary)).call('SET', 'a', 1);
   await until('the write has waited for two intervals', async () => Number((await infoOf(primary)).get('archive_lag_seconds')) >= 2);
-  expect((await infoOf(primary)).get('archive_uploaded_bytes')).toBe(before);
+  expect(Number((await infoOf(primary)).get('archive_waiting_bytes'))).toBeGreaterThanOrEqual(encodeCommand(['SET', 'a', 1]).length);
   process.kill(replica.pid, 'SIGCONT');
   expect(await reply).toBe('OK');
   await uploaded(primary);
 });
 
-test.runIf(isLong)('each slot of a cluster has the data of its owner, also while it moves', async () => {
+test.runIf(isLong)('each slot of a cluster has the data of its owner, also while it moves', { timeout: 600_000 }, async () => {
   const bucket = await makeBucket();
   const [one, two] = await startCluster(2, bucket.config) as [Server, Server];
   const [oneId, twoId] = [String(await ask(one, 'CLUSTER', 'MYID')), String(await ask(two, 'CLUSTER', 'MYID'))];

@@ -54,7 +54,8 @@ describe('tessera backup', () => {
     expect(await runProgram(['backup', a.name, path])).toMatchObject({ code: 0, errors: expect.stringContaining('has 8192 of the 16384 slots') });
     expect(await runProgram(['backup', a.name, path, ...asSaver])).toMatchObject({ code: 0, errors: expect.stringContaining('"tessera cluster backup') });
     expect(existsSync(path)).toBe(true);
-    expect(await runProgram(['backup', a.name, path, '--node-only', ...asSaver])).toMatchObject({ code: 0, errors: '' });
+    expect(await runProgram(['backup', a.name, path, '--node-only', ...asSaver]))
+      .toMatchObject({ code: 0, errors: 'WARNING: the backup has no users and settings, since the user saver lacks +acl|list.\n' });
   });
 
   test('writes the snapshot to standard output for -, and fails if that takes none', async () => {

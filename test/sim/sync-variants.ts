@@ -43,7 +43,7 @@ class BreaksItsPromise extends SyncNode {
 
 class ForgetsItsRegisters extends SyncNode {
   override read(text: string): string {
-    return text.replaceAll(/ register-\w+ \w+/g, '');
+    return text.replaceAll(/ (register-\w+|checksum) \w+/g, '');
   }
 }
 

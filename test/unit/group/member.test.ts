@@ -24,7 +24,7 @@ it.each<Flaw>([
   'keeps its copy id without its data', 'stops waiting before the removal is stored', 'does not save its state', ...longOnly('leads before its election is stored'),
 ])('is seen to be broken where a member %s', async (flaw) => {
   const playAll = async () => {
-    for (let seed = 1; seed <= 1000; seed++) await new PlayedGroup(seed, flaw).play(faultTicks, true);
+    for (let seed = 1; seed <= 10_000; seed++) await new PlayedGroup(seed, flaw).play(faultTicks, true);
   };
   await expect(playAll()).rejects.toThrow(/two primaries|lacks an acknowledged write/);
 });
