@@ -125,7 +125,8 @@ test.runIf(isLong)('blessed keys outlive any number of others, also on a restart
   expect(await infoNumber(reader, 'blessed_keys')).toBe(names.length);
   const others = (await keysOf(reader)).filter((name) => !name.startsWith('blessed:'));
   await reader.pipelineRaw(others.map((name) => ['DEL', name]));
-  await reader.call('CONFIG', 'SET', 'maxmemory', 1000);
+  // A random policy samples one key at a time, and may take a minute to meet the only one that can go.
+  await reader.call('CONFIG', 'SET', 'maxmemory', 1000, 'maxmemory-policy', 'allkeys-lru');
   expect(await reader.call('SET', 'more', value)).toMatchObject({ text: expect.stringMatching(/^OOM /) });
   expect(await reader.call('BLESS', 'CLEAR', names[0]!, 'NO-EVICT')).toBe(1);
   await until('the key that may go is gone', async () => await reader.call('EXISTS', ...names) === names.length - 1);
