@@ -40,8 +40,7 @@ export class OutputBuffer extends Output {
     const isSlow = this.#socket.writableLength > 0 || this.queuedChunks > pieceChunks;
     if (this.queuedChunks > 0) return this.#writeSeveral(isSlow);
     const chunk = this.takeChunk();
-    if (isSlow) this.#writeLast(chunk, true);
-    else this.#socket.write(viewOf(chunk));
+    this.#write(chunk, isSlow);
     return pool.giveBack(chunk, this.#socket);
   }
 
@@ -61,19 +60,21 @@ export class OutputBuffer extends Output {
     const count = isSlow ? Math.min(this.queuedChunks, pieceChunks) : this.queuedChunks + Math.sign(this.collectedBytes);
     const chunks = Array.from({ length: count }, () => this.takeChunk());
     this.#socket.cork();
-    for (const chunk of chunks.slice(0, -1)) this.#socket.write(viewOf(chunk));
-    this.#writeLast(chunks.at(-1)!, isSlow);
+    for (const chunk of chunks) this.#write(chunk, isSlow && chunk === chunks.at(-1));
     this.#socket.uncork();
     for (const chunk of chunks) pool.giveBack(chunk, this.#socket);
   }
 
-  /** Tells the owner when the kernel has taken all, since it may wait for that. If `holds`, the next write waits too. */
-  #writeLast(chunk: Chunk, holds: boolean): void {
+  /** If `holds`, the next write waits until this one is done. */
+  #write(chunk: Chunk, holds: boolean): void {
     this.#isBehind = holds;
-    this.#socket.write(viewOf(chunk), (error) => {
-      if (holds) this.#isBehind = false;
-      if (error === undefined || error === null) this.owner?.onWritable();
-    });
+    if (holds) this.#socket.write(viewOf(chunk), (error) => this.#noteWritten(error));
+    else this.#socket.write(viewOf(chunk));
+  }
+
+  #noteWritten(error: Error | null | undefined): void {
+    this.#isBehind = false;
+    if (error === undefined || error === null) this.owner?.onWritable();
   }
 }
 

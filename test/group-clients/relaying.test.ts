@@ -202,6 +202,20 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
     await until('the whole reply has come', () => readBytes > bytes);
   });
 
+  test('goes on with a reply behind a message that leaves in one large write', async () => {
+    const bytes = 1100 * 1024;
+    await client.call('HELLO', 3);
+    await say(client, 'SUBSCRIBE ch');
+    client.write('BLPOP list 0\r\n');
+    await untilBlocked(1);
+    for (let i = 0; i < 3; i++) {
+      await direct.call('PUBLISH', 'ch', Buffer.alloc(bytes));
+      expect((await client.readReply() as Buffer).length).toBeGreaterThan(bytes);
+    }
+    await direct.call('RPUSH', 'list', 'x');
+    expect(await next(client)).toBe('*2 $4 list $1 x');
+  });
+
   test('redirects a client that asks for it', async () => {
     const redirect = `-REDIRECT ${nameOf(primary!)}`;
     expect(await say(client, 'CLIENT CAPA redirect', 'GET a', 'MULTI', 'SET a 1', 'EXEC', 'PING', 'PUBLISH ch m')).toEqual(['+OK', redirect, '+OK', '+QUEUED', redirect, '+PONG', ':0']);

@@ -213,7 +213,9 @@ export class Relay implements SessionRelay, LinkOwner {
   /** A client that is slow to read holds the primary back. One that sends on meanwhile does not: it may read only when all is sent. */
   followFlow(): void {
     const { connection: { output, input }, wait, replies } = this.#session;
-    this.link?.setReading(output.pendingBytes < pendingBytesMax || replies.forwarded === undefined || wait.held !== undefined || input.length > 0);
+    // Only an output that keeps chunks back tells when the client has read. One large write may end without a word.
+    const isBehind = output.pendingBytes >= pendingBytesMax && output.queuedChunks > 0;
+    this.link?.setReading(!isBehind || replies.forwarded === undefined || wait.held !== undefined || input.length > 0);
   }
 
   refresh(): void {

@@ -101,16 +101,6 @@ describe('OutputBuffer', () => {
     expect(Buffer.concat(socket.received).equals(Buffer.alloc(5_000_000, 'r'))).toBe(true);
   });
 
-  it('tells its owner when a first, large write is done', async () => {
-    const { socket, output } = open(true);
-    const written = new Promise((resolve) => { output.owner = { onWritable: () => resolve(output.pendingBytes) }; });
-    for (let i = 0; i < 16; i++) output.append(Buffer.alloc(65_536), 0, 65_536);
-    output.flush();
-    expect([output.isEmpty, output.pendingBytes]).toEqual([true, 2 ** 20]);
-    socket.release();
-    expect(await written).toBe(0);
-  });
-
   it('writes everything for a connection that closes', async () => {
     const { socket, output } = open(true);
     for (let i = 0; i < 3000; i++) {
