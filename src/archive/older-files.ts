@@ -22,8 +22,8 @@ export type Age = 'contained' | 'older' | 'current';
 
 export async function ageOf(files: FileFacts, vault: Vault, line: Line, tip: Point): Promise<Age> {
   const { ownTerms, place, log, reach, savedByMs } = files;
-  // Files from elsewhere, such as a backup, are there on purpose.
   const isOfGroup = ({ owner }: Term): boolean => owner === reach?.origin;
+  // Files from elsewhere, such as a backup, are there on purpose.
   if (ownTerms.length === 0 && !line.terms.some(isOfGroup)) return 'current';
   const releaseId = line.terms.findLast(({ isRelease }) => isRelease === true)?.id ?? '';
   const terms = line.grounded.filter(({ id }) => id > releaseId);

@@ -152,8 +152,7 @@ export class ShardStats {
     this.f64[counter]! += amount;
   }
 
-  /** Counts `calls` executions that took `us` microseconds together. */
-  /** Times are whole nanoseconds, since a fraction is boxed wherever V8 does not inline the method that takes it. */
+  /** Counts `calls` executions that took `ns` together. It is a whole number, since a fraction is boxed wherever V8 does not inline a method. */
   countCalls(command: number, calls: number, ns: number): void {
     const at = this.#commands + command * perCommand;
     this.f64[at]! += calls;

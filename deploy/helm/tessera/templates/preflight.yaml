@@ -1,6 +1,4 @@
-{{- /*
-Runs files/preflight.mjs before anything is applied. With `lookup` only a rollback needs it.
-*/}}
+{{- /* Runs files/preflight.mjs before anything is applied. With `lookup` only a rollback needs it. */}}
 {{- $canLookUp := ne (include "tessera.canLookUp" .) "" }}
 {{- $secrets := ternary list (include "tessera.generatedSecrets" . | fromYamlArray | default list) $canLookUp }}
 {{- if eq (toString (.Values.preflight).enabled) "false" }}
