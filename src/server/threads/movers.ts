@@ -117,7 +117,7 @@ export class Movers {
     const isLarge = Math.max(connection.input.length, connection.output.pendingBytes, transaction?.byteLength ?? 0) > bytesMax;
     // Other doors would show a monitor nothing while it is in no door.
     const hasTies = modes.isMonitor || modes.isRedirectTarget || modes.staysInDoor || modes.fieldsets !== undefined || session.remoteWatch !== undefined ||
-      (session.relay !== undefined && (session.relay.isBound || isListener)) ||
+      (session.relay !== undefined && (session.relay.isBound || session.relay.isMoving || isListener)) ||
       (modes.tracking !== undefined && (modes.tracking.redirectId !== 0 || this.#parts.services.news.tracking.keyCount > trackedKeysMax));
     const hasTlsOfNode = connection.kind === 'tls' && !(connection instanceof TlsConnection);
     return !hasTlsOfNode && session.isListed && !who.isInternal && !isLeaving && !isLarge && !hasTies;
