@@ -380,13 +380,16 @@ function* tightenPolicy(scene: Scene): Task {
   const end = world.spawn(change(world, node.machine.disk, { syncMsMax: 20 }, 100));
   yield* inBackground(scene, 'BGREWRITEAOF');
   yield* world.sleep(world.scheduler.random.float() * 50);
+  const { process } = node;
   yield* node.insist(['CONFIG', 'SET', 'appendfsync', 'always']);
   yield* world.sleep(world.scheduler.random.float() * 100);
   const value = String(world.nowMs);
   yield* node.insist(['SET', 'probe', value]);
+  // A process that the scheduler has killed comes back with the policy of its configuration.
+  const isPromised = node.process === process;
   node.losePower();
   yield* end;
-  if ((yield* node.insist(['GET', 'probe'])) !== value) fail('acknowledged', `${node.name} has lost a write that it answered under appendfsync always`);
+  if ((yield* node.insist(['GET', 'probe'])) !== value && isPromised) fail('acknowledged', `${node.name} has lost a write that it answered under appendfsync always`);
 }
 
 function* refuseWrites({ world, node }: Scene): Task {
