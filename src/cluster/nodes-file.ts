@@ -93,7 +93,10 @@ export class NodesFile implements StateFile {
   readonly #path: string;
   /** The number of writes so far. It tells whether another version was written while one was being synced. */
   #versions = 0;
-  #hasSyncedVersion = false;
+  #text = '';
+  #mayOverwrite = false;
+  /** Whether a sync has begun that is not known to have succeeded. */
+  #isInDoubt = false;
 
   constructor(path: string) {
     this.#path = path;
@@ -101,15 +104,23 @@ export class NodesFile implements StateFile {
 
   write(text: string): void {
     this.#versions++;
-    this.#hasSyncedVersion = writeNodesFile(this.#path, text, systemCalls, this.#hasSyncedVersion);
+    this.#mayOverwrite = writeNodesFile(this.#path, text, systemCalls, this.#mayOverwrite);
+    this.#text = text;
   }
 
   sync(): void {
+    this.#beginSync();
     syncNodesFile(this.#path);
-    this.#hasSyncedVersion = false;
+    this.#mayOverwrite = this.#isInDoubt = false;
   }
 
   syncLater(done: (error: Error | undefined, isWhole: boolean) => void): void {
+    try {
+      this.#beginSync();
+    } catch (error) {
+      done(error as Error, false);
+      return;
+    }
     const version = this.#versions;
     syncInBackground(this.#path, (fileError) => {
       if (fileError !== undefined) return done(fileError, false);
@@ -118,24 +129,33 @@ export class NodesFile implements StateFile {
         const isWhole = error === undefined && version === this.#versions;
         if (isWhole) {
           unlinkIfThere(syncedVersionOf(this.#path), systemCalls);
-          this.#hasSyncedVersion = false;
+          this.#mayOverwrite = this.#isInDoubt = false;
         }
         done(error, isWhole);
       });
     });
   }
+
+  /** A file whose sync has failed may lack blocks that no later sync reports, so a new file takes its place. */
+  #beginSync(): void {
+    if (this.#isInDoubt) {
+      this.#mayOverwrite = false;
+      this.write(this.#text);
+    }
+    this.#isInDoubt = true;
+  }
 }
 
 /**
  * Replaces the version at `path`. A crash of this process leaves either the old version or the new one. Throws errors of the
- * system; the old version stays then. Returns whether the last synced version lies beside the new one. `hasSyncedVersion` tells
- * that this is known to be so already.
+ * system; the old version stays then. Returns whether the last synced version lies beside the new one. `mayOverwrite` tells
+ * that an earlier call has left it so, and that its file may be used again.
  */
-export function writeNodesFile(path: string, text: string, calls: NodesFileCalls = systemCalls, hasSyncedVersion = false): boolean {
+export function writeNodesFile(path: string, text: string, calls: NodesFileCalls = systemCalls, mayOverwrite = false): boolean {
   const bytes = Buffer.from(text);
-  const synced = hasSyncedVersion ? 'before' : keepSyncedVersion(path, calls);
+  const synced = mayOverwrite ? 'before' : keepSyncedVersion(path, calls);
   // Blocks reach the disk one by one, and a mixture of two versions might be readable.
-  if (synced !== 'before' || bytes.length > blockBytes || !overwrite(path, bytes, calls)) replace(path, bytes, synced, calls);
+  if (!mayOverwrite || bytes.length > blockBytes || !overwrite(path, bytes, calls)) replace(path, bytes, synced, calls);
   return synced !== 'never';
 }
 

@@ -38,6 +38,10 @@ export function* succeeds(job: FileJob, isExpected: (error: unknown) => boolean 
   }
 }
 
+export function* syncingFile(file: number): FileJob {
+  yield { syncFile: file };
+}
+
 export function* syncingDirectory(path: string): FileJob {
   yield { syncDirectory: path };
 }

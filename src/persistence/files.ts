@@ -30,9 +30,10 @@ export interface Files {
   syncDirectory(path: string): void;
 }
 
-export type OpenMode = 'read' | 'write' | 'create';
+/** `readDirect` bypasses the page cache where the system can, and needs aligned reads. */
+export type OpenMode = 'read' | 'readDirect' | 'write' | 'create';
 
-const flags = { read: 'r', write: 'r+', create: 'w' } as const;
+const flags = { read: 'r', readDirect: fs.constants.O_RDONLY | fs.constants.O_DIRECT, write: 'r+', create: 'w' } as const;
 
 export const diskFiles: Files = {
   open: (path, mode) => fs.openSync(path, flags[mode], 0o644),

@@ -15,7 +15,7 @@ import { checkIncrement, searchLines } from './increment-check.ts';
 import { writeAgainAndSync } from './log-end.ts';
 import { chunksOf, sizeOfFile } from './with-file.ts';
 
-/** Puts all of `oldPath` on the disk, unless `newPath` is an orphan or there is no room to write it again. Throws DamageError. */
+/** Puts all of `oldPath` on the disk, unless `newPath` is an orphan or the disk does not take it again. Throws DamageError. */
 export function* secureLink(files: Files, oldPath: string, newPath: string): FileJob<'synced' | 'orphan' | 'unsynced'> {
   const isLinked = lineAt(files, newPath, 0).every((byte, i) => byte === linkLine[i] || byte === 0);
   if (!isLinked || syncedOffsets(files, newPath).some((offset) => offset >= 0)) return 'synced';

@@ -1,11 +1,12 @@
 /** What is done to the end of a log at a start and at a stop: it is kept aside before it is cut, and gets a checksum line once it is synced. */
 import { basename, dirname } from 'node:path';
-import { ChecksumLine } from '../effects/checksum-line.ts';
+import { ChecksumLine, checksumLineBytesMax } from '../effects/checksum-line.ts';
 import { crcOfRange } from './checksums.ts';
 import { errnoOf } from './errno-of.ts';
-import { type FileJob, succeeds, syncingDirectory, withSyncedFile } from './file-job.ts';
+import { type FileJob, succeeds, syncingDirectory, syncingFile, withSyncedFile } from './file-job.ts';
 import type { Files } from './files.ts';
 import { fullDiskErrno } from './full-disk.ts';
+import { isOnDisk } from './read-back.ts';
 import { chunksOf, sizeOfFile } from './with-file.ts';
 import { writeFully } from './write-fully.ts';
 
@@ -49,7 +50,7 @@ export function* dropTornEnd(files: Files, root: string, { path, offset }: { pat
 /**
  * Puts all of a file on the disk, and ends it with a line that says so and covers what had no checksum. The last process may have met a failed
  * sync, after which pages are readable in the cache and never written. So what is not known to be synced is written again first.
- * Returns how far the room on the disk has let that go.
+ * Returns how far the disk has let that go.
  */
 export function* secureEnd(files: Files, path: string, { checkedOffset, syncedOffset }: CheckedEnd): FileJob<'unsynced' | 'synced' | 'marked'> {
   const end = sizeOfFile(files, path);
@@ -57,13 +58,14 @@ export function* secureEnd(files: Files, path: string, { checkedOffset, syncedOf
   return syncedOffset === end || (yield* succeeds(endWithSyncedLine(files, path, checkedOffset, end), isDiskFull)) ? 'marked' : 'synced';
 }
 
-/** Returns false if there was no room for the writes. */
+/** Returns whether the disk has all of the file afterwards. The sync may report a failure from the time of the last process. */
 export function* writeAgainAndSync(files: Files, path: string, from: number): FileJob<boolean> {
   const file = files.open(path, 'write');
   try {
     const isRewritten = yield* succeeds(writeAgain(files, path, file, from), isDiskFull);
-    yield { syncFile: file };
-    return isRewritten;
+    const isSynced = yield* succeeds(syncingFile(file));
+    // The sync of the line that ends at `from` may have failed too.
+    return isRewritten && isSynced && (yield* isOnDisk(files, path, Math.max(0, from - checksumLineBytesMax)));
   } finally {
     files.close(file);
   }

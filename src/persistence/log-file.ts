@@ -174,7 +174,8 @@ export class LogFile {
   /** Goes back to the first byte that the ring still has, after a failed sync. */
   #goBack(errno: number): void {
     this.follow();
-    if (this.isUnsynced) this.holeErrno = errno;
+    // On ext4, blocks whose first write has failed may read as zeros even after they were overwritten. So the file gives them up.
+    if (this.isUnsynced || errnoOf(() => this.#files.truncate(this.#file, this.#fileEnd)) !== 0) this.holeErrno = errno;
     this.syncErrno = this.holeErrno === 0 ? errno : 0;
     this.wantsSync = true;
   }

@@ -41,7 +41,7 @@ export interface LogPlan extends Pick<Manifest, 'baseBytes' | 'replacedBytes'> {
   readonly paths: readonly string[];
   /** A last increment that has been emptied, and kept in `dropped/`, since the end of the one before it is lost. */
   readonly orphan?: string | undefined;
-  /** Whether the increment before the last may lack pages on the disk, which had no room to write them again. */
+  /** Whether the increment before the last may lack pages on the disk, which did not take them again. */
   readonly isLinkUnsynced?: boolean;
   /** The index of the first increment in `paths`. */
   readonly firstIncrement: number;

@@ -92,8 +92,8 @@ export function storePlanOf({ logs }: OwnPlan, log: number, databaseCount: numbe
 }
 
 /**
- * Returns the file in which a log goes on. There is none if the disk has no room to write the unsynced end again, since a later sync would vouch for
- * pages that may be lost; or for the first checksum of a log of an earlier release.
+ * Returns the file in which a log goes on. There is none if the disk does not take the unsynced end again, since a later sync would vouch for
+ * pages that may be lost; or if it has no room for the first checksum of a log of an earlier release.
  */
 export function* repairLog(files: Files, { logs, generation, hasChecksums }: OwnPlan, { log, checked }: LogReport): FileJob<LogTarget | undefined> {
   const { paths, lastSequence, isLinkUnsynced } = logs[log]!;

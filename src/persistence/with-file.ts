@@ -1,7 +1,7 @@
 /** Work on a file that is open only meanwhile. */
 import type { Files, OpenMode } from './files.ts';
 
-const chunkBytes = 1 << 20;
+export const chunkBytes = 1 << 20;
 
 /** Opens a file for the time of `use`. */
 export function withFile<T>(files: Files, path: string, mode: OpenMode, use: (file: number) => T): T {

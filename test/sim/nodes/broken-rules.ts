@@ -65,7 +65,12 @@ export const brokenRules: Record<string, PastBug> = {
   'sync-after-a-failed-one-is-believed': {
     topology: 'single', faults: ['failed syncs'],
     needs: ({ directives }) => directives['appendonly'] === 'yes' && directives['appendfsync'] === 'everysec',
-    patches: [['src/persistence/log-file.ts', 'if (this.isUnsynced) this.holeErrno =', 'if (false) this.holeErrno =']],
+    patches: [['src/persistence/log-file.ts', 'if (this.isUnsynced || errnoOf(', 'if (!this.isUnsynced && errnoOf(']],
+  },
+  'blocks-of-a-failed-sync-are-overwritten': {
+    topology: 'single', faults: ['failed syncs'],
+    needs: ({ directives }) => directives['appendonly'] === 'yes' && directives['appendfsync'] === 'always',
+    patches: [['src/persistence/log-file.ts', 'this.#files.truncate(this.#file, this.#fileEnd)', 'undefined']],
   },
   'group-is-known-by-its-list': {
     topology: 'group', faults: ['files of another group'],

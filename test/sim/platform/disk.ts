@@ -2,7 +2,7 @@
  * A simulated disk with a page cache. Each file and each directory remembers how to undo its changes since its last sync. A power loss keeps
  * some first changes of each, without regard to the others, and tears the last write that it keeps at any byte. It may also lose single
  * pages among those changes. A sync that fails may give its pages up, as Linux does: they can be read until the power fails, and no later sync
- * writes them unless they have changed again.
+ * writes them unless they have changed again. As on ext4, new pages may even then stay unwritten, until they are cut off the file.
  */
 import { constants } from 'node:os';
 import type { Scheduler } from './scheduler.ts';
@@ -32,9 +32,17 @@ export class File {
   #unsynced: Change[] = [];
   /** By offset, what the disk has of the pages that a failed sync has given up. */
   readonly #givenUp = new Map<number, Buffer>();
+  readonly #unwritten = new Set<number>();
 
   get content(): Buffer {
     return this.#bytes.subarray(0, this.size);
+  }
+
+  /** What a read past the page cache finds. */
+  get directContent(): Buffer {
+    const content = Buffer.from(this.content);
+    for (const [offset, page] of this.#givenUp) if (offset < this.size) page.copy(content, offset);
+    return content;
   }
 
   write(source: Uint8Array, position: number): void {
@@ -45,16 +53,21 @@ export class File {
 
   truncate(size: number): void {
     this.#remember(size, this.size, 0);
+    for (const offset of this.#unwritten) if (offset >= size) this.#unwritten.delete(offset);
     this.#resize(size);
   }
 
   sync(): void {
-    if (this.#givenUp.size > 0) for (const offset of this.#dirtyPages()) this.#givenUp.delete(offset);
+    if (this.#givenUp.size > 0) for (const offset of this.#dirtyPages()) if (!this.#unwritten.has(offset)) this.#givenUp.delete(offset);
     this.#unsynced = [];
   }
 
-  giveUpPages(): void {
-    for (const offset of this.#dirtyPages()) this.#giveUp(offset);
+  giveUpPages(staysUnwritten: boolean): void {
+    const oldSize = this.#unsynced.reduce((least, { size }) => Math.min(least, size), this.size);
+    for (const offset of this.#dirtyPages()) {
+      this.#giveUp(offset);
+      if (staysUnwritten && offset >= oldSize && offset < this.size) this.#unwritten.add(offset);
+    }
     this.#unsynced = [];
   }
 
@@ -75,6 +88,7 @@ export class File {
       scheduler.count('lost page');
     }
     this.#givenUp.clear();
+    this.#unwritten.clear();
     this.sync();
   }
 
@@ -201,7 +215,7 @@ export class Disk {
   sync(inode: Inode): void {
     this.#mayFail('fsync');
     if (inode instanceof File && this.lostSyncChance > 0 && this.#scheduler.chance(this.lostSyncChance)) {
-      inode.giveUpPages();
+      inode.giveUpPages(this.#scheduler.chance(0.5));
       this.#scheduler.count('sync that gives its pages up');
       throw systemError('EIO', 'fsync');
     }

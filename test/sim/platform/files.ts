@@ -8,6 +8,7 @@ import { running } from './scheduler.ts';
 export interface OpenFile {
   readonly path: string;
   readonly inode: Inode;
+  readonly isDirect: boolean;
   position: number;
 }
 
@@ -59,7 +60,10 @@ function opened(descriptor: number): OpenFile {
   return file;
 }
 
-function openSync(path: string, flags = 'r'): number {
+/** Only direct reads have a number for their flags. */
+function openSync(path: string, given: string | number = 'r'): number {
+  const isDirect = typeof given === 'number';
+  const flags = isDirect ? 'r' : given;
   const isNew = flags.includes('x') || (flags[0] !== 'r' && find(path) === undefined);
   const inode = path === randomDevice ? new File() : isNew ? create(path, new File(), 'open') : existing(path, 'open');
   if (flags[0] === 'w' && !isNew) {
@@ -69,7 +73,7 @@ function openSync(path: string, flags = 'r'): number {
   const { files } = running().process;
   let descriptor = firstDescriptor;
   while (files.has(descriptor)) descriptor++;
-  files.set(descriptor, { path, inode, position: flags[0] === 'a' ? (inode as File).size : 0 });
+  files.set(descriptor, { path, inode, isDirect, position: flags[0] === 'a' ? (inode as File).size : 0 });
   return descriptor;
 }
 
@@ -82,7 +86,7 @@ function readSync(descriptor: number, target: Uint8Array, offset = 0, length = t
   const file = opened(descriptor);
   if (file.path === randomDevice) return fillRandom(target).length;
   const from = position ?? file.position;
-  const bytes = (file.inode as File).content.subarray(from, from + length);
+  const bytes = (file.inode as File)[file.isDirect ? 'directContent' : 'content'].subarray(from, from + length);
   target.set(bytes, offset);
   if (position === null) file.position += bytes.length;
   return bytes.length;

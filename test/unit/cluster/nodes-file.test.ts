@@ -94,8 +94,9 @@ describe('writing', () => {
     const { dir, path } = tempFile();
     save(path, 'synced');
     const { calls, trace } = traced();
+    let mayOverwrite = false;
     for (const text of ['longer than it', 'short', 'longer again']) {
-      writeNodesFile(path, text, calls);
+      mayOverwrite = writeNodesFile(path, text, calls, mayOverwrite);
       expect([readFileSync(path, 'utf8'), readFileSync(`${path}.synced`, 'utf8')]).toEqual([text, 'synced']);
     }
     expect(trace).not.toContain('fsync');
@@ -109,7 +110,7 @@ describe('writing', () => {
     save(path, 'synced');
     writeNodesFile(path, 'a');
     const { calls, trace } = traced();
-    writeNodesFile(path, 'b'.repeat(4097), calls);
+    writeNodesFile(path, 'b'.repeat(4097), calls, true);
     expect(trace).toContain('rename');
     expect([readFileSync(path, 'utf8'), readFileSync(`${path}.synced`, 'utf8')]).toEqual(['b'.repeat(4097), 'synced']);
   });
@@ -119,7 +120,7 @@ describe('writing', () => {
     save(path, 'synced');
     writeNodesFile(path, 'a'.repeat(5000));
     const { calls, trace } = traced();
-    writeNodesFile(path, 'b'.repeat(5000), calls);
+    writeNodesFile(path, 'b'.repeat(5000), calls, true);
     expect(trace).toContain('rename');
   });
 
