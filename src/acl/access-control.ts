@@ -14,6 +14,7 @@ import { Denial, Judge, keyPatternsOf } from './judge.ts';
 import { refusalText } from './refusal-text.ts';
 import { Role, roleNameError } from './role.ts';
 import type { Roles } from './role.ts';
+import { type SecondPasswordChange, withSecondPassword } from './second-password.ts';
 import { blanks } from './selector.ts';
 import { joinSelectors } from './selector-list.ts';
 import { ordinaryUser, User } from './user.ts';
@@ -139,6 +140,12 @@ export class AccessControl implements Access {
     if (password !== '') changed.apply(`>${password}`, true);
     if (password !== '' && second !== '') changed.apply(`>${second}`, true);
     this.#exchange([changed], []);
+  }
+
+  setSecondPassword(change: SecondPasswordChange): void {
+    const { needsNoPassword, passwords } = this.defaultUser;
+    const rules = needsNoPassword ? ['nopass'] : passwords.map((digest) => `#${digest}`);
+    this.setUser(defaultName, ['resetpass', ...withSecondPassword(rules, change)]);
   }
 
   /** Takes over the changes of the main thread's users, in another door. */

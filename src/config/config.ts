@@ -33,6 +33,8 @@ export interface Setter {
   readonly isLocal: boolean;
   /** Whether the data set is being loaded. */
   readonly isLoading: boolean;
+  /** Whether the caller replaces the users next, so that `requirepass` is to leave the default user alone. */
+  readonly setsUsers?: boolean;
 }
 
 export interface LoadedConfig {
@@ -85,6 +87,8 @@ export class Config {
   users: () => readonly WrittenUser[] = () => [];
   /** Called with what the log should say about a CONFIG SET. */
   onIgnored: (text: string) => void = () => {};
+  /** Called with the former values once no hook can refuse a change any more, for effects that could not be taken back. */
+  onAccepted: (before: Partial<ConfigValues>, setter: Setter) => void = () => {};
   readonly #startDirectory: string;
   readonly #included: Included;
   readonly #hooks: { readonly names: readonly OptionName[]; readonly hook: ChangeHook }[] = [];
@@ -228,6 +232,7 @@ export class Config {
     }
     Object.assign(this.values, after);
     await this.#runHooks(changed, before, changes);
+    this.onAccepted(before as Partial<ConfigValues>, setter);
     for (const { found: { name, option } } of changes) {
       const reason = option.ignoredReason(this.values[name]);
       if (reason !== undefined) this.onIgnored(ignoredText([name], reason, 'CONFIG SET'));

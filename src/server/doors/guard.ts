@@ -81,7 +81,13 @@ export class Guard {
     const { access } = this;
     const setPasswords = (): void => access.setDefaultPassword(byteText(config.values.requirepass), byteText(config.values['requirepass-second']));
     setPasswords();
-    config.onChange(['requirepass', 'requirepass-second'], setPasswords);
+    config.onAccepted = (before, { setsUsers }) => {
+      if (setsUsers === true) return;
+      const { requirepass, 'requirepass-second': next } = config.values;
+      const former = before['requirepass-second'] ?? next;
+      if ((before.requirepass ?? requirepass) !== requirepass) setPasswords();
+      else if (former !== next) access.setSecondPassword({ requirepass: byteText(requirepass), former: byteText(former), next: byteText(next) });
+    };
     config.users = () => (access.hasFile ? [] : [...access.roles().map(writtenRole), ...access.listedUsers().map((user) => this.#written(user))]);
     const refusal = access.hasFile ? access.load() : undefined;
     if (refusal !== undefined) throw new StartError(refusal);
@@ -89,6 +95,10 @@ export class Guard {
     for (const kind of ['role', 'user']) for (const line of config.userLines) if (line.kind === kind) this.#add(line);
     // A line for the default user may have the password of an earlier day.
     if (config.values['requirepass-file'] !== '' && !access.hasFile) setPasswords();
+    const second = config.values['requirepass-second'];
+    if (second !== '' && !access.defaultUser.accepts(Buffer.from(byteText(second), 'latin1'))) {
+      this.#host.logger.warning('requirepass-second has no effect, since a line describes the user default: add the password to that line');
+    }
   }
 
   /** Whether only clients on this host are served. */

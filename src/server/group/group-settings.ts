@@ -14,7 +14,7 @@ import { ConfigError } from '../../config/config-error.ts';
 import type { Config } from '../../config/config.ts';
 import { groupWideNames } from '../../config/options.ts';
 import { escaped, type Settings, unescaped } from '../../group/status.ts';
-import { type Digests, namesText } from '../settings/items.ts';
+import { type Digests, isPasswordRule, namesText } from '../settings/items.ts';
 import { setDirectives } from '../settings/running-items.ts';
 
 export interface SettingsHost {
@@ -86,6 +86,8 @@ export class GroupSettings {
       const directives = await this.#setDirectives(settings.directives);
       const { changed, errors } = access.become(settings.users.map(unescaped));
       for (const error of errors) logger.warning(`One of the group's users cannot be made here: ${error}`);
+      // The default user takes the group's passwords even if its line has a rule that this release does not know.
+      if (errors.length > 0) access.setUser('default', ['resetpass', ...settings.users.find(isDefault)!.split(' ').filter(isPasswordRule)]);
       const names = [...directives, ...changed.map((name) => `user ${name}`)];
       if (isFirst && names.length > 0) {
         logger.notice(`The group's settings replace those of this member's configuration: ${namesText(names)}. What has changed in it is applied next`);
@@ -105,7 +107,7 @@ export class GroupSettings {
       if (text === own) continue;
       changed.push(name);
       try {
-        await setDirectives(config, [[name, text]]);
+        await setDirectives(config, [[name, text]], { setsUsers: true });
       } catch (error) {
         if (!(error instanceof ConfigError)) throw error;
         logger.warning(`The group's ${name} cannot be set here: ${error.message}`);
@@ -145,5 +147,5 @@ function newStamp(): string {
 /** Returns each password of a user's line, with the user's name. A user who is off has none. */
 function passwordsOf(line: string): string[] {
   const [kind, name, ...rules] = line.split(' ');
-  return kind === 'user' && rules.includes('on') ? rules.filter((rule) => rule === 'nopass' || rule.startsWith('#')).map((rule) => `${name} ${rule}`) : [];
+  return kind === 'user' && rules.includes('on') ? rules.filter(isPasswordRule).map((rule) => `${name} ${rule}`) : [];
 }

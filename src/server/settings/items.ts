@@ -8,6 +8,7 @@
  *
  * Files have only the items that they name. A running server has all.
  */
+import { hashRuleOf, withSecondPassword } from '../../acl/second-password.ts';
 import { ordinaryUser } from '../../acl/user.ts';
 import { crypto } from '../../base/lazy-modules.ts';
 import { fromBytes } from '../../base/text-file.ts';
@@ -59,7 +60,7 @@ export function userLinesOf(items: Items): string[] {
 /** Returns the value of a `passwords` item. Empty passwords do not count. */
 export function hashesOf(passwords: readonly string[]): string {
   const distinct = [...new Set(passwords)].filter((password) => password !== '');
-  return distinct.map((password) => `#${crypto().hash('sha256', Buffer.from(password, 'latin1'))}`).toSorted().join(' ');
+  return distinct.map(hashRuleOf).toSorted().join(' ');
 }
 
 /** Returns the value that an item has beside `others` if nothing names it. */
@@ -74,15 +75,19 @@ export function changesTo(items: Items, names: Iterable<string>): Map<string, st
   return new Map(Array.from(names, (name) => [name, items.get(name)]));
 }
 
-/** As with CONFIG SET, another requirepass replaces the passwords of the default user. */
+/** As with CONFIG SET, another requirepass replaces the passwords of the default user, and another second one only its predecessor. */
 export function withChanges(running: Items, changes: Changes): Items {
   const items = new Map(running);
   for (const [name, value = defaultOf(name, running)] of changes) {
     if (value === undefined) items.delete(name);
     else items.set(name, value);
   }
-  if (changes.has(defaultPasswords) || passwordDirectives.some((name) => items.get(name) !== running.get(name))) {
+  const [former = '', next = ''] = [running, items].map((each) => each.get('requirepass-second'));
+  if (changes.has(defaultPasswords) || items.get('requirepass') !== running.get('requirepass')) {
     items.set(defaultPasswords, changes.get(defaultPasswords) ?? defaultOf(defaultPasswords, items)!);
+  } else if (former !== next) {
+    const rules = items.get(defaultPasswords)!.split(' ').filter(isPasswordRule);
+    items.set(defaultPasswords, withSecondPassword(rules, { requirepass: items.get('requirepass')!, former, next }).toSorted().join(' '));
   }
   return items;
 }
@@ -119,6 +124,6 @@ export function namesText(names: readonly string[]): string {
   return `${shown.join(', ')}${names.length > shownNamesMax ? ' and more' : ''}`;
 }
 
-function isPasswordRule(rule: string): boolean {
+export function isPasswordRule(rule: string): boolean {
   return rule === 'nopass' || rule.startsWith('#');
 }

@@ -32,14 +32,16 @@ export async function changeItems(host: ItemsHost, changes: Changes): Promise<st
   const lines = userLinesOf(after);
   const { users, roles, errors: [error] } = readUsers('', Buffer.from(lines.join('\n'), 'latin1'), false);
   if (error !== undefined) throw new ConfigError(`ERR ${error.replace(/^:(\d+)/, (_, number) => lines[number - 1]!.split(' ', 2).join(' '))}`);
-  await setDirectives(host.config, names.filter(isDirective).map((name) => [name, fromBytes(after.get(name)!)]));
+  await setDirectives(host.config, names.filter(isDirective).map((name) => [name, fromBytes(after.get(name)!)]), { setsUsers: true });
   host.access.become([...roles.values(), ...users.values()].map(({ line }) => line));
   return names;
 }
 
 /** Gives directives exactly these values. Rejects with ConfigError. */
-export async function setDirectives(config: Config, pairs: readonly (readonly [name: string, text: string])[]): Promise<void> {
+export async function setDirectives(
+  config: Config, pairs: readonly (readonly [name: string, text: string])[], { setsUsers = false } = {},
+): Promise<void> {
   // A list would be merged with the present one, unless it begins with an empty word.
   const exact = pairs.map(([name, text]) => [name, findOption(name)!.option.variadic ? ` ${text}`.trimEnd() : text] as const);
-  await config.configSet(exact, { isLocal: true, isLoading: false });
+  await config.configSet(exact, { isLocal: true, isLoading: false, setsUsers });
 }
