@@ -195,6 +195,17 @@ tests:
           - { labels: '{alertname="TesseraClusterDown"}', value: 1 }
           - { labels: '{alertname="TesseraNodeCannotVote",instance="a"}', value: 1 }
 
+  - name: a member's configuration has an error
+    interval: 1m
+    input_series:
+      - { series: 'tessera_group_files_unreadable{job="shop",instance="a"}', values: '1x20' }
+      - { series: 'tessera_group_files_unreadable{job="shop",instance="b"}', values: '0x20' }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="TesseraFilesUnreadable",instance="a"}', value: 1 }
+
   - name: the replica of a synchronous cluster is out of sync
     interval: 1m
     input_series:

@@ -85,7 +85,7 @@ function describedBy<Described extends User | Role>(
   return described;
 }
 
-/** Returns the rule as it may be shown, without a password. */
+/** Returns the rule as it may be shown, without a password. An unknown word may be one that lacks its `>`. */
 function shown(rule: string): string {
-  return /^[<>]/.test(rule) ? `${rule[0]}...` : rule;
+  return /^([-+~%&(#!]|role=|db=|(on|off|nopass)$)/i.test(rule) ? rule : `${rule.slice(0, 1)}...`;
 }

@@ -24,6 +24,11 @@ test('edited files are a warning until apply or a restart puts them in force', a
   await until('the group has the new retention', async () => await setting('archive-retention') === '90d');
   expect(await setting('maxmemory')).toBe('2147483648');
 
+  await settled([primary, restarted]);
+  writeFileSync(include, 'user app on sesame\n');
+  expect(await tessera('group', 'restart', nameOf(primary), '--dry-run'))
+    .toEqual({ code: 1, text: expect.stringMatching(/may not start again: .* line 1 .* the rule 's\.\.\.'/) });
+
   writeFileSync(include, 'maxmemory 2gb\narchive-retention 30d\nuser äpp on >word +get\nrequirepass sesame\n');
   const diff = await tessera('group', 'diff', nameOf(primary));
   expect(diff).toEqual({ code: 1, text: expect.stringContaining('  archive-retention\n    running: 90d\n    files:   30d\n') });
@@ -47,4 +52,6 @@ test.runIf(isLong)("apply succeeds while other members' files differ, and says w
   const applied = await tessera('group', 'apply', nameOf(primary));
   expect(applied).toEqual({ code: 0, text: expect.stringContaining("Other members' files still differ") });
   expect(applied.text).not.toContain('tessera group apply');
+  writeFileSync(include, 'maxmemory 2gb\nuser x on +get\n');
+  expect((await tessera('group', 'apply', nameOf(primary))).text).not.toContain('is in force');
 });

@@ -30,15 +30,20 @@ export async function compareFiles(request: FilesRequest, terminal: Terminal): P
     applied: request.action === 'apply' ? await apply(myself, clients[0]!, request.prunes) : undefined,
     reports: await Promise.all(clients.map((client, i) => askReport(names[i]!, client))),
   }));
-  const isInForce = reports.every(({ error, differences }) => error === '' && differences.every(({ remedy }) => remedy === 'prune'));
+  const isInForce = areInForce(reports);
+  const shown = applied === undefined ? reports : afterApply(reports);
   const lines = [
     ...applied === undefined ? [] : [`Applied the files of ${myself}${applied.length === 0 ? ', which changed nothing.' : ':'}`],
     ...applied?.map(({ name, running, files }) => `  ${name}: ${valueText(running)} → ${valueText(files)}`) ?? [],
-    ...applied === undefined ? reportLines(reports, headings) : reportLines(afterApply(reports), headingsAfterApply),
-    ...isInForce ? ["All that the members' files name is in force."] : [],
+    ...reportLines(shown, applied === undefined ? headings : headingsAfterApply),
+    ...areInForce(shown) ? ["All that the members' files name is in force."] : [],
   ];
   for (const line of request.asJson ? [JSON.stringify({ isInForce, applied, members: reports }, undefined, 2)] : lines) terminal.say(line);
   return applied !== undefined || isInForce;
+}
+
+function areInForce(reports: readonly MemberReport[]): boolean {
+  return reports.every(({ error, differences }) => error === '' && differences.every(({ remedy }) => remedy === 'prune'));
 }
 
 /** Calls `use` with a connection to each member, or the reason why there is none. */

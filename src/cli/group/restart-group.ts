@@ -4,6 +4,7 @@
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { FilesReport } from '../../commands/call/group.ts';
 import { plural } from '../amounts.ts';
 import { addressText } from '../cluster/cluster-view.ts';
 import type { Seed } from '../cluster/collect-cluster.ts';
@@ -43,6 +44,7 @@ export async function planRestart(restart: Restart): Promise<Plan> {
   }));
   const runIds = { ...Object.fromEntries(status.members.map(({ address, runId }) => [address, runId ?? ''])), ...earlier?.runIds };
   const due = status.members.filter(({ address, runId }) => runIds[address] === runId).toSorted((a, b) => Number(a.role === 'primary') - Number(b.role === 'primary'));
+  for (const { address } of due) await checkFiles(address, seeds.get(address)!);
   if (due.length < status.members.length) report.note(`this continues an interrupted restart, with ${plural(due.length, 'member')} left; --start-over restarts all`);
   return {
     steps: due.map(({ address, role, figures }) => ({ step: 'restart', node: address, server: figures?.server, text: `restart the ${role} ${address} (${figures?.server})` })),
@@ -64,6 +66,7 @@ async function restartMember(restart: Restart, { address: name, runId, figures }
   const { report, signal, timeoutMs } = restart;
   const { address, access } = seeds.get(name)!;
   await untilWell(restart, [...seeds.values()]);
+  await checkFiles(name, { address, access });
   signal.throwIfAborted();
   await withClient(address, { ...access, silenceMsMax: timeoutMs }, async (client) => {
     if (!(await client.text('INFO', 'group')).includes(`group_myself:${name}\r`)) throw new CommandError(`another member answers in the place of ${name}: name a member, and no load balancer`);
@@ -81,6 +84,13 @@ async function restartMember(restart: Restart, { address: name, runId, figures }
   });
   report.progress(`${name} is back`);
   return after;
+}
+
+/** Refuses a member that would not start again. One that cannot be asked for its files, as one of an earlier release, passes. */
+async function checkFiles(name: string, { address, access }: Seed): Promise<void> {
+  const { error } = await withClient(address, access, async (client) => JSON.parse(await client.text('GROUP', 'DIFF')) as FilesReport)
+    .catch(() => ({ error: '' }));
+  if (error !== '') throw new CommandError(`${name} cannot read its files, and may not start again: ${error}`);
 }
 
 /** Waits until the group is well and `findMore` finds nothing. The time does not count while a member loads data. */

@@ -269,6 +269,8 @@ const tessera = textsOf('tessera_', `
   group_epoch The epoch of the group, which grows with every election.
   group_has_primary 1 while this member knows a primary that serves.
   group_has_majority 1 while this member reaches a majority.
+  group_files_differences Settings in this member's configuration files that are not in force.
+  group_files_unreadable 1 if this member's configuration files have an error.
   group_copies On the primary, the members that have every acknowledged write, with itself.
   group_member_eligible 0 for a member with sync-eligible no, and while it stops or its disk fails. Witnesses are left out.
   cluster_copies On a primary of a synchronous cluster, the nodes that have every acknowledged write, with itself.

@@ -27,7 +27,7 @@ export function* addInfo(metrics: Exposition, text: string, atSeconds: number): 
     metrics.add('gauge', 'redis_slave_info', 1, { ...primaryOf(fields), read_only: fields.get('slave_read_only') ?? '' });
   }
   const group = groupStateOf(fields);
-  if (group !== undefined) addGroup(metrics, group);
+  if (group !== undefined) addGroup(metrics, group, fields);
   addArchive(metrics, fields);
 }
 
@@ -43,11 +43,13 @@ function addArchive(metrics: Exposition, fields: Fields): void {
   metrics.add('gauge', 'tessera_archive_last_snapshot_timestamp_seconds', numberOf(fields.get('archive_last_snapshot_time')));
 }
 
-function addGroup(metrics: Exposition, { name, myself, state, epoch, primary, members }: GroupState): void {
+function addGroup(metrics: Exposition, { name, myself, state, epoch, primary, members }: GroupState, fields: Fields): void {
   metrics.add('gauge', 'tessera_group_info', 1, { name, myself });
   metrics.add('gauge', 'tessera_group_epoch', epoch);
   metrics.add('gauge', 'tessera_group_has_primary', Number(primary !== null));
   metrics.add('gauge', 'tessera_group_has_majority', Number(state !== 'no-majority'));
+  metrics.add('gauge', 'tessera_group_files_differences', numberOf(fields.get('group_files_differences')));
+  metrics.add('gauge', 'tessera_group_files_unreadable', numberOf(fields.get('group_files_unreadable')));
   if (state === 'leading') metrics.add('gauge', 'tessera_group_copies', members.filter(({ isInSync }) => isInSync).length);
   for (const { address: member, role, isReachable, isInSync, isEligible, canVote, canWrite, lagBytes } of members) {
     metrics.add('gauge', 'tessera_group_member_primary', Number(member === primary), { member });

@@ -108,6 +108,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: '{{ $labels.member }} cannot write its votes to disk, so the next failure may stop the group.' }
+      - alert: TesseraFilesUnreadable
+        expr: tessera_group_files_unreadable == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} cannot read its configuration, so its next start would fail. Run tessera group diff.' }
   - name: tessera-cluster
     rules:
       - alert: TesseraClusterDown
