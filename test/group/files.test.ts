@@ -27,7 +27,11 @@ test('edited files are a warning until apply or a restart puts them in force', a
   await settled([primary, restarted]);
   writeFileSync(include, 'user app on sesame\n');
   expect(await tessera('group', 'restart', nameOf(primary), '--dry-run'))
-    .toEqual({ code: 1, text: expect.stringMatching(/may not start again: .* line 1 .* the rule 's\.\.\.'/) });
+    .toEqual({ code: 1, text: expect.stringMatching(/would not start again: .* line 1 .* the rule 's\.\.\.'/) });
+  for (const line of ['new-directive 1', 'user app +newcommand', 'appendfsync sometimes']) {
+    writeFileSync(include, line);
+    expect(await tessera('group', 'restart', nameOf(primary), '--dry-run')).toEqual({ code: 0, text: expect.stringContaining('starts again only if') });
+  }
 
   writeFileSync(include, 'maxmemory 2gb\narchive-retention 30d\nuser äpp on >word +get\nrequirepass sesame\n');
   const diff = await tessera('group', 'diff', nameOf(primary));

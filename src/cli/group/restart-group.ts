@@ -25,6 +25,8 @@ interface Restart extends OperateRequest {
 }
 
 const askAgainMs = 200;
+/** Errors in files that may have been written for the version that the restart brings. */
+const unknownName = /unknown (directive|command)|must be one of/i;
 
 export async function planRestart(restart: Restart): Promise<Plan> {
   const { from, report, isDryRun, startsOver } = restart;
@@ -44,7 +46,7 @@ export async function planRestart(restart: Restart): Promise<Plan> {
   }));
   const runIds = { ...Object.fromEntries(status.members.map(({ address, runId }) => [address, runId ?? ''])), ...earlier?.runIds };
   const due = status.members.filter(({ address, runId }) => runIds[address] === runId).toSorted((a, b) => Number(a.role === 'primary') - Number(b.role === 'primary'));
-  for (const { address } of due) await checkFiles(address, seeds.get(address)!);
+  for (const { address } of due) await checkFiles(report, address, seeds.get(address)!);
   if (due.length < status.members.length) report.note(`this continues an interrupted restart, with ${plural(due.length, 'member')} left; --start-over restarts all`);
   return {
     steps: due.map(({ address, role, figures }) => ({ step: 'restart', node: address, server: figures?.server, text: `restart the ${role} ${address} (${figures?.server})` })),
@@ -66,7 +68,6 @@ async function restartMember(restart: Restart, { address: name, runId, figures }
   const { report, signal, timeoutMs } = restart;
   const { address, access } = seeds.get(name)!;
   await untilWell(restart, [...seeds.values()]);
-  await checkFiles(name, { address, access });
   signal.throwIfAborted();
   await withClient(address, { ...access, silenceMsMax: timeoutMs }, async (client) => {
     if (!(await client.text('INFO', 'group')).includes(`group_myself:${name}\r`)) throw new CommandError(`another member answers in the place of ${name}: name a member, and no load balancer`);
@@ -87,10 +88,12 @@ async function restartMember(restart: Restart, { address: name, runId, figures }
 }
 
 /** Refuses a member that would not start again. One that cannot be asked for its files, as one of an earlier release, passes. */
-async function checkFiles(name: string, { address, access }: Seed): Promise<void> {
+async function checkFiles(report: Report, name: string, { address, access }: Seed): Promise<void> {
   const { error } = await withClient(address, access, async (client) => JSON.parse(await client.text('GROUP', 'DIFF')) as FilesReport)
     .catch(() => ({ error: '' }));
-  if (error !== '') throw new CommandError(`${name} cannot read its files, and may not start again: ${error}`);
+  if (error === '') return;
+  if (!unknownName.test(error)) throw new CommandError(`${name} cannot read its files, so it would not start again: ${error}`);
+  report.note(`${name} starts again only if the installed version knows what the running one does not: ${error}`);
 }
 
 /** Waits until the group is well and `findMore` finds nothing. The time does not count while a member loads data. */

@@ -90,7 +90,7 @@ export class Guard {
     };
     config.users = () => (access.hasFile ? [] : [...access.roles().map(writtenRole), ...access.listedUsers().map((user) => this.#written(user))]);
     const refusal = access.hasFile ? access.load() : undefined;
-    if (refusal !== undefined) throw new StartError(refusal);
+    if (refusal !== undefined) throw new StartError(`Aborting the start because of ACL errors: ${refusal}`);
     // Roles come first: a user's line may stand before those of the user's roles.
     for (const kind of ['role', 'user']) for (const line of config.userLines) if (line.kind === kind) this.#add(line);
     // A line for the default user may have the password of an earlier day.

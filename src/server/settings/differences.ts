@@ -3,7 +3,7 @@ import { fromBytes } from '../../base/text-file.ts';
 import type { Difference } from '../../commands/call/group.ts';
 import { type ConfigValues, optionsByName } from '../../config/options.ts';
 import { secretPaths } from '../../config/secret-files.ts';
-import { defaultOf, defaultPasswords, isSecret, type Items, namesIn } from './items.ts';
+import { defaultOf, defaultPasswords, isDirective, isSecret, type Items, namesIn } from './items.ts';
 
 /** The directives that name files with a group's passwords. They take effect together with those. */
 export const passwordFileDirectives = ['requirepass-file', 'requirepass-second-file', 'user-password-file'] as const;
@@ -38,5 +38,6 @@ export function ownDifferences(files: ConfigValues, atStart: ConfigValues, runni
 }
 
 function shown(name: string, value: string): string {
-  return isSecret(name) && value !== '' ? '(secret)' : value;
+  const hasNone = value === '' || (value === 'nopass' && !isDirective(name));
+  return isSecret(name) && !hasNone ? '(secret)' : value;
 }

@@ -98,6 +98,14 @@ test.each(['requirepass pw', 'user default off nopass'])('only apply opens a gro
   expect(group.accepts('default', 'any')).toEqual(['any']);
 });
 
+test('diff shows that a user needs no password, but no password that is that word', async () => {
+  const group = await PlayedSettings.with('requirepass nopass');
+  await group.set({ requirepass: '' });
+  expect(group.members[0]!.files.report()!.differences).toMatchObject([{ name: 'requirepass', files: '(secret)', running: '' }]);
+  await group.set({ requirepass: 'nopass', 'passwords default': 'nopass' });
+  expect(group.members[0]!.files.report()!.differences).toMatchObject([{ name: 'passwords default', running: 'nopass' }]);
+});
+
 test('a higher maxmemory waits for the member with the least memory, and a lower one does not', async () => {
   const group = await PlayedSettings.with('maxmemory 75');
   for (const i of [2, 1, 0]) {
