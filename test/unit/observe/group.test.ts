@@ -76,7 +76,7 @@ test('a failing disk shows in the metrics, and holds a rolling restart up unless
 
 test('metrics tell who leads, who is in sync, and the lag', () => {
   expect(linesOf({})).toEqual([
-    'info{name="shop",myself="a:6379"} 1', 'epoch 4', 'has_primary 1', 'has_majority 1', 'copies 2',
+    'info{name="shop",myself="a:6379"} 1', 'epoch 4', 'has_primary 1', 'has_majority 1', 'files_differences 0', 'files_unreadable 0', 'copies 2',
     'member_primary{member="a:6379"} 1', 'member_primary{member="b:6379"} 0', 'member_primary{member="[::1]:6379"} 0',
     'member_reachable{member="a:6379"} 1', 'member_reachable{member="b:6379"} 1', 'member_reachable{member="[::1]:6379"} 1',
     'member_in_sync{member="a:6379"} 1', 'member_in_sync{member="b:6379"} 1',
