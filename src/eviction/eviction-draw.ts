@@ -65,7 +65,7 @@ export class EvictionDraw {
 
   /** Has `take` have about `count` keys, of which some may be the same; false if there are none. */
   sample(count: number, onlyVolatile: boolean, take: (db: number, slot: number, entry: number) => void): boolean {
-    if (this.#drawsLeft <= 0 || onlyVolatile !== this.#onlyVolatile) this.#survey(onlyVolatile);
+    if (this.#drawsLeft <= 0 || this.#length === 0 || onlyVolatile !== this.#onlyVolatile) this.#survey(onlyVolatile);
     if (this.#length === 0) return false;
     this.#drawsLeft -= count;
     if (this.#takesNeighbours) return this.#sampleNeighbours(count, take);
@@ -141,6 +141,8 @@ export class EvictionDraw {
     const keyspace = this.#keyspace;
     let sum = 0;
     for (const db of this.#databases) {
+      // A survey that finds nothing is repeated for each sample, so it has to be quick.
+      if ((this.#onlyVolatile ? keyspace.volatileCount(db) : keyspace.keyCount(db)) === 0) continue;
       for (let slot = keyspace.nextUsedSlot(db, 0); slot >= 0; slot = keyspace.nextUsedSlot(db, slot + 1)) {
         const keyCount = this.#countOf(db, slot);
         if (keyCount === 0 || this.#marks[slot] !== mark) continue;

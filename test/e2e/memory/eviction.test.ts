@@ -52,6 +52,19 @@ test('a full cache evicts keys while it is written, and at once when its limit i
   await again.stop();
 });
 
+test.each([1, ...longOnly(4)])('a full cache that has had nothing to evict goes on evicting later (%i shards)', async (shards) => {
+  const server = await startTessera({ shards, config: { maxmemory: '3mb', 'maxmemory-policy': 'volatile-lru' } });
+  const client = await connect(server);
+  await client.call('SET', 'lasting', 'x'.repeat(4 * mib));
+  expect(String(await client.callRaw('SET', 'refused', value))).toMatch(/^-OOM/);
+  await client.call('DEL', 'lasting');
+  await client.pipeline(sets('cached:', 1000));
+  await until('memory is under its limit', async () => await infoNumber(client, 'used_memory') <= 3 * mib);
+  expect(await infoNumber(client, 'evicted_keys')).toBeGreaterThan(500);
+  client.close();
+  await server.stop();
+});
+
 type Limit = [name: string, config: Record<string, string>];
 
 test.each<Limit>([
