@@ -66,9 +66,14 @@ export class Services extends DoorDuties implements DoorServices {
 
   /** Does what is overdue before commands go on that have waited, tells the logs the time, and has writes refused while they cannot be saved. */
   beforeTurn(): void {
-    const { logControl, clock, door, due } = this.wholeNode;
+    const { clock, due } = this.wholeNode;
     if (due.atMs !== Infinity && clock.now() > due.atMs) due.act();
     this.stampLogs();
+    this.#followLogError();
+  }
+
+  #followLogError(): void {
+    const { logControl, door } = this.wholeNode;
     const errno = logControl.refusal;
     if (errno === this.#logErrno) return;
     this.#logErrno = errno;
@@ -80,6 +85,8 @@ export class Services extends DoorDuties implements DoorServices {
    * that the door itself has executed in this turn.
    */
   afterReplies(): void {
+    // The turn has taken its wake-ups since `beforeTurn`, so no other turn would follow for a change in between.
+    this.#followLogError();
     this.wholeNode.doors.takeBytes();
     this.wholeNode.membership.migrations?.pump();
     this.wholeNode.replication.pump();
