@@ -30,7 +30,7 @@ const source = `
   static void meet(const char *fault) {
     static _Atomic int count;
     int goal = count++ / 8 * 8 + 8;
-    for (int ms = 0; count < goal && access(fault, F_OK) == 0; ms++) ms < 5000 ? usleep(1000) : unlink(fault);
+    for (int ms = 0; count < goal && access(fault, F_OK) == 0; ms++) ms < 20000 ? usleep(1000) : unlink(fault);
   }
   int fsync(int file) {
     if (access("shard-syncs-meet", F_OK) == 0 && hasInPath(file, "/shard-")) meet("shard-syncs-meet");
