@@ -6,6 +6,7 @@
  *         then the margin of each shard, in bytes
  */
 import type { Layout } from './layout.ts';
+import { MemoryDebts } from './memory-debts.ts';
 
 const sumWord = 0;
 const countWord = 1;
@@ -20,12 +21,14 @@ const marginPerMissedByte = 16;
 const marginShare = 1 / 1024;
 
 export class MemoryCeilings {
+  readonly debts: MemoryDebts;
   readonly #words: Int32Array;
   readonly #shardCount: number = 0;
 
   constructor(layout: Layout, shardCount: number) {
     this.#words = layout.words(firstCeilingWord + 2 * shardCount);
     this.#shardCount = shardCount;
+    this.debts = new MemoryDebts(layout, shardCount);
   }
 
   /** Whether the sum is known to be within the limit. */
@@ -35,6 +38,10 @@ export class MemoryCeilings {
 
   get sumBytes(): number {
     return (this.#words[sumWord]! >>> 0) * unitBytes;
+  }
+
+  bytesOf(shard: number): number {
+    return this.#words[firstCeilingWord + shard]! * unitBytes;
   }
 
   /** Whether all shards have a ceiling. None has one while there is no limit. */
@@ -53,7 +60,7 @@ export class MemoryCeilings {
 
   /** Moves a shard's ceiling if that is due, and returns whether it was. Without a limit it takes the ceiling away. */
   note(shard: number, usedBytes: number, limitBytes: number): boolean {
-    const ceilingBytes = this.#words[firstCeilingWord + shard]! * unitBytes;
+    const ceilingBytes = this.bytesOf(shard);
     const marginWord = firstCeilingWord + this.#shardCount + shard;
     const largestMargin = this.#largestMargin(limitBytes);
     const floorBytes = ceilingBytes - 2 * Math.min(largestMargin, this.#words[marginWord]!) - unitBytes;

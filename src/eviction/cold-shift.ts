@@ -2,7 +2,7 @@
  * Has values of a shard go to disk when memory is wanted: those of the node that have not been used for longest (candidates.ts), or
  * are used least under an LFU policy. It also compacts segments that have large gaps, so that the disk gets its room back.
  */
-import { type Control, Setting } from '../channel/control.ts';
+import type { Control } from '../channel/control.ts';
 import { coldBoard } from '../channel/rank-board.ts';
 import type { ColdFiles } from '../cold/cold-files.ts';
 import type { ColdPlace, ColdRecord } from '../cold/cold-record.ts';
@@ -14,9 +14,8 @@ import { goCold, mayGoCold } from '../persistence/cold-values.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { Candidates, elsewhere } from './candidates.ts';
-import { CompressionShift } from './compression-shift.ts';
 import { EvictionDraw } from './eviction-draw.ts';
-import { type Outcome, type Peers, type Ranking, rankOfValue, ranksValuesByFrequency, sampleSizeOf, wholeNode } from './ranking.ts';
+import { type Outcome, type Peers, type Ranking, rankOfValue, ranksValuesByFrequency, sampleSizeOf } from './ranking.ts';
 
 const [byLastUse, byFrequency] = [1, 2];
 /** The time after which the shard looks again if there was nothing to be had, and if the disk has refused a value. */
@@ -92,6 +91,11 @@ export class ColdShift implements Ranking {
     return candidates.askOthers(nowMs, insists) ? 'asked' : this.#askTheRest(insists);
   }
 
+  /** Has the next step look for values again, unless the disk has just refused one. */
+  endRest(nowMs: number): void {
+    if (this.#cold.restsUntilMs <= nowMs + searchAgainMs) this.#cold.restsUntilMs = 0;
+  }
+
   /** Moves all values to disk, even small ones, so that tests find out who forgets that they may be there. */
   moveAll(): void {
     const keyspace = this.#keyspace;
@@ -151,22 +155,4 @@ export class ColdShift implements Ranking {
     }
     return 0;
   }
-}
-
-/**
- * Returns what is to be called after each key that a shard takes in from files: it has values compressed, and then go to disk, while the
- * shard has more than an equal share of maxmemory.
- */
-export function reliefWhileLoading(keyspace: Keyspace, control: Control, random: Random, clock: { now(): number }): () => void {
-  const { cold, arena } = keyspace;
-  const shift = cold && new ColdShift(keyspace, cold, control, random);
-  let compression: CompressionShift | undefined;
-  return () => {
-    const compresses = control.settings[Setting.valueCompression] === 1;
-    if (shift === undefined && !compresses) return;
-    if (compresses) keyspace.compressed.setFigure('loadedAtMs', clock.now());
-    compression ??= new CompressionShift(keyspace, control, random, wholeNode);
-    const shareBytes = (control.settings[Setting.maxmemory]! || Infinity) / control.shardCount;
-    while (arena.usedBytes > shareBytes) if (!(compresses && compression.step(clock.now())) && shift?.step(clock.now()) !== 'freed') return;
-  };
 }

@@ -77,6 +77,11 @@ export class CompressionShift {
     return true;
   }
 
+  /** Has the next step search even if the shard counts as exhausted. */
+  endRest(): void {
+    this.#restingSteps = 0;
+  }
+
   /** Fills the pool. Returns whether a value should be compressed. */
   #search(): boolean {
     const size = sampleSizeOf(this.#control);

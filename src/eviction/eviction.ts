@@ -31,7 +31,7 @@ export class Eviction {
   /** Keys of `own` are evicted. */
   constructor(host: EvictionHost, peers: Peers, own: Keyspace, clock: Clock) {
     this.#control = host.control;
-    this.#parts = { control: host.control, peers, own, clock, freeing: new Freeing(host, own, peers, clock) };
+    this.#parts = { control: host.control, peers, own, clock, random: host.random, freeing: new Freeing(host, own, peers, clock) };
     this.#node = new LimitKeeper(this.#parts, wholeNode);
   }
 
@@ -55,7 +55,9 @@ export class Eviction {
   }
 
   /** Does so before a command. Only scripts, transactions and the like concern other databases than their client's. */
-  freeBefore({ id, db }: Call): void {
+  freeBefore(call: Call): void {
+    const { id, db } = call;
+    if (call.participants.length > 1 && this.#parts.freeing.movesValues()) this.#repayAll(call.heldKeyspaces());
     if ((flagsOf[id]! & (CommandFlag.write | CommandFlag.readonly)) === 0 || namesTarget[id] === 1) {
       this.free(true);
       return;
@@ -94,6 +96,13 @@ export class Eviction {
     this.#fullDb = Math.max(this.#fullDb, this.fullDatabase(call));
     return 0;
   };
+
+  #repayAll(keyspaces: readonly Keyspace[]): void {
+    for (let i = 0; i < keyspaces.length; i++) {
+      for (let db = 0; db < this.#control.databaseLimits.end; db++) this.#keeperOf(db).repay(keyspaces[i]!);
+      this.#node.repay(keyspaces[i]!);
+    }
+  }
 
   #freeForNode(isBeforeCommand: boolean): boolean {
     if (this.#control.settings[Setting.allCold] === 1) this.#makeAllCold();

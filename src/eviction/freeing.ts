@@ -1,7 +1,8 @@
 /**
  * What a shard gives up when memory is wanted of one database or of the whole node. Values that are removed and wait for their memory to be
  * freed go first, and next values are compressed (compression-shift.ts). For the node, values then go to disk where there is a place for them
- * (cold-shift.ts). Last, keys are evicted. No shard goes on to a later stage while another can still do an earlier one.
+ * (cold-shift.ts). Last, keys are evicted. No shard goes on to a later stage while another can still do an earlier one, unless the limit is
+ * overrun (limit-keeper.ts).
  *
  * Ranks of different policies cannot be compared. So for the node a database is drawn, among those that can evict and by its bytes, and gives a
  * few keys by its own policy.
@@ -69,30 +70,35 @@ export class Freeing {
   }
 
   /** Whether a shard can give memory back. */
-  isPossible(keyspace: Keyspace, db: number): boolean {
-    if (canCompress(this.#control, keyspace, db, this.#nowMs)) return true;
+  isPossible(keyspace: Keyspace, db: number, isOverrun: boolean): boolean {
+    if (!isOverrun && canCompress(this.#control, keyspace, db, this.#nowMs)) return true;
     if (db !== wholeNode) return keyspace.unlinked.hasAnyOf(db) || (this.#mayEvict && canEvict(this.#control.policyOf(db), keyspace, db));
     if (this.#mayEvict ? canFree(this.#control, keyspace) : keyspace.unlinked.hasAny) return true;
-    if (keyspace.cold?.takesMore(this.#nowMs) !== true) return false;
+    if (isOverrun || keyspace.cold?.takesMore(this.#nowMs) !== true) return false;
     for (let each = 0; each < keyspace.databaseCount; each++) if (canEvict(anyKey, keyspace, each)) return true;
     return false;
   }
 
   /** Frees a part of what was removed, compresses a value or moves it to disk, or evicts a key. Unless it `insists`, it asks no other shard. */
-  step(db: number, insists: boolean): Outcome {
+  step(db: number, insists: boolean, isOverrun = false): Outcome {
     const { unlinked } = this.#own;
     if (hasUnlinked(this.#own, db)) {
       if (db === wholeNode) unlinked.freeSome(blocksPerLook);
       else unlinked.freeSomeOf(db, blocksPerLook);
       return 'freed';
     }
+    if (isOverrun && this.#evict(db, insists) === 'freed') return 'freed';
     if (this.#control.settings[Setting.valueCompression] === 1) {
       if (this.#compressionOf(db).step(this.#nowMs)) return 'freed';
       if (!insists && this.#mayAnySearch(db)) return 'nothing';
     }
     if (insists && this.#askForLossless(db)) return 'asked';
     const outcome = db === wholeNode && this.cold !== undefined ? this.cold.step(this.#nowMs, insists) : 'nothing';
-    if (outcome !== 'nothing' || !this.#mayEvict) return outcome;
+    return outcome === 'nothing' ? this.#evict(db, insists) : outcome;
+  }
+
+  #evict(db: number, insists: boolean): Outcome {
+    if (!this.#mayEvict) return 'nothing';
     if (db === wholeNode && this.#control.databaseLimits.end !== 0) return this.#evictByDatabase(insists);
     return this.#evictorOf(Math.max(0, db)).evict(this.#nowMs, insists);
   }

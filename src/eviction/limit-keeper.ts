@@ -5,15 +5,21 @@
  * Nobody waits for long: a command frees for a moment and is executed, and the rest follows between commands.
  * Only when nothing is left to free are commands refused that need memory.
  *
+ * But clients can write faster than values are compressed or go to disk. So above the limit a shard first moves as much as it has grown
+ * (channel/memory-debts.ts), however long that takes. And since each write brings a value to move, such work never runs out: once the shards have
+ * grown too far in spite of it, keys are evicted or commands refused without waiting for it.
+ *
  * A write does not add up what all shards use, since other cores keep changing that. It reads the sum of their ceilings
  * (channel/memory-ceilings.ts), so freeing begins a little below the limit. Commands are refused by the exact sum.
  */
 import type { Clock } from '../base/clock.ts';
+import type { Random } from '../base/random.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import type { MemoryCeilings } from '../channel/memory-ceilings.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Freeing } from './freeing.ts';
 import { type Peers, wholeNode } from './ranking.ts';
+import { ValueMover } from './value-mover.ts';
 
 /**
  * One of several shards frees a little more than it must, so that the next writes find room without a look at other shards: at most so many
@@ -22,12 +28,15 @@ import { type Peers, wholeNode } from './ranking.ts';
 const [spareKeysMax, spareBytesMax, spareShare] = [16, 64 * 1024, 1 / 512];
 /** For so long after a shard has asked others, its commands do not look for keys again, unless the limit is exceeded by this share. */
 const [patienceMs, patienceShare] = [1, 1 / 128];
+/** Growth is a debt where the limit is exceeded by this share. */
+const debtShare = 1 / 64;
 
 export interface KeeperParts {
   readonly control: Control;
   readonly peers: Peers;
   readonly own: Keyspace;
   readonly clock: Clock;
+  readonly random: Random;
   readonly freeing: Freeing;
 }
 
@@ -37,18 +46,22 @@ export class LimitKeeper {
   readonly #askToFree: Peers['askToFree'];
   readonly #own: Keyspace;
   readonly #clock: Clock;
+  readonly #random: Random;
   readonly #freeing: Freeing;
   readonly #db: number = 0;
   readonly #ceilings: MemoryCeilings;
+  /** By shard, as far as they have been needed. */
+  readonly #movers: (ValueMover | undefined)[] = [];
   #askedAtMs = 0;
 
   /** `db` may be `wholeNode`. */
-  constructor({ control, peers, own, clock, freeing }: KeeperParts, db: number) {
+  constructor({ control, peers, own, clock, random, freeing }: KeeperParts, db: number) {
     this.#control = control;
     this.#keyspaces = peers.keyspaces;
     this.#askToFree = peers.askToFree;
     this.#own = own;
     this.#clock = clock;
+    this.#random = random;
     this.#freeing = freeing;
     this.#db = db;
     this.#ceilings = db === wholeNode ? control.ceilings : control.databaseLimits.openCeilings(db);
@@ -58,13 +71,15 @@ export class LimitKeeper {
   get hasRoom(): boolean {
     if (!this.isNeeded() || this.#freeing.keepsKeys()) return true;
     this.#freeing.begin();
-    for (const keyspace of this.#keyspaces) if (this.#freeing.isPossible(keyspace, this.#db)) return true;
+    const isOverrun = this.#isOverrun();
+    for (const keyspace of this.#keyspaces) if (this.#freeing.isPossible(keyspace, this.#db, isOverrun)) return true;
     return this.#usedBytes() <= this.#limitBytes();
   }
 
   /** Frees memory for a moment, if more is in use than allowed; false if there was nothing to do. */
   free(isBeforeCommand = false): boolean {
     const freeing = this.#freeing;
+    if (freeing.movesValues()) this.repay(this.#own);
     if (!this.isNeeded() || (!freeing.movesValues() && freeing.keepsKeys())) return false;
     const startMs = freeing.begin();
     const endMs = startMs + stepMs(this.#control.settings[Setting.evictionTenacity]!);
@@ -74,7 +89,7 @@ export class LimitKeeper {
       return false;
     }
     for (let hasFreed = false; ; hasFreed = true) {
-      const outcome = freeing.step(this.#db, true);
+      const outcome = freeing.step(this.#db, true, this.#isOverrun());
       if (outcome === 'asked') this.#askedAtMs = startMs;
       if (outcome !== 'freed') return hasFreed;
       if (!this.#isStillNeeded(limitBytes)) {
@@ -85,6 +100,20 @@ export class LimitKeeper {
         this.#askToFree(this.#own.shard);
         return true;
       }
+    }
+  }
+
+  /** Moves values of a shard whose lock is held, until it is out of debt or has none left. */
+  repay(keyspace: Keyspace): void {
+    this.noteUse(keyspace);
+    if (!this.#isInDebt(keyspace)) return;
+    const { shard } = keyspace;
+    const mover = this.#movers[shard] ??= new ValueMover(keyspace, this.#control, this.#random, this.#db);
+    mover.endRest(this.#clock.now());
+    while (this.#isInDebt(keyspace)) {
+      const hasMoved = mover.step(this.#clock.now());
+      this.noteUse(keyspace);
+      if (!hasMoved) this.#ceilings.debts.giveUp(shard, this.#ceilings.bytesOf(shard));
     }
   }
 
@@ -100,9 +129,25 @@ export class LimitKeeper {
     return this.#usedBytes() + (ceilings.areKnown ? ceilings.excessBytes(limitBytes) : 0) > limitBytes;
   }
 
-  /** Tells other shards how much this one uses. Returns whether that is news. */
-  noteUse(): boolean {
-    return this.#ceilings.note(this.#own.shard, this.#bytesOf(this.#own), this.#limitBytes());
+  /** Tells other shards how much this one uses, or another whose lock is held. Returns whether that is news. */
+  noteUse(keyspace = this.#own): boolean {
+    const ceilings = this.#ceilings;
+    const { shard } = keyspace;
+    if (!ceilings.note(shard, this.#bytesOf(keyspace), this.#limitBytes())) return false;
+    ceilings.debts.follow(shard, ceilings.bytesOf(shard), !this.#countsDebts());
+    return true;
+  }
+
+  #countsDebts(): boolean {
+    return this.#freeing.movesValues() && this.#ceilings.sumBytes > this.#limitBytes() * (1 + debtShare);
+  }
+
+  #isInDebt(keyspace: Keyspace): boolean {
+    return this.#countsDebts() && this.#bytesOf(keyspace) > this.#ceilings.debts.goalBytes(keyspace.shard);
+  }
+
+  #isOverrun(): boolean {
+    return this.#countsDebts() && this.#ceilings.debts.isOverrun(this.#limitBytes());
   }
 
   /** Answers as `isNeeded` does after this shard has freed something, and adds up only when its ceiling has come down. */

@@ -33,7 +33,7 @@ import { latin1 } from '../protocol/ascii.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
-import { reliefWhileLoading } from '../eviction/cold-shift.ts';
+import { reliefWhileLoading } from '../eviction/value-mover.ts';
 import { measureSlots, type SlotMeasurement } from './slot-memory.ts';
 import { type KeyCounts, KeyIntake } from './key-intake.ts';
 import { scanKeySizes, type SizeCursor } from './key-sizes.ts';

@@ -246,8 +246,9 @@ export function isOutOfMemory({ control, keyspaces }: { control: Control; keyspa
   const { settings, ceilings } = control;
   const limitBytes = settings[Setting.maxmemory]!;
   if (limitBytes === 0 || ceilings.areWithin(limitBytes) || keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0) <= limitBytes) return false;
-  return !keyspaces.some((keyspace) =>
-    canFree(control, keyspace) || canCompress(control, keyspace, wholeNode, clock.now()) || keyspace.cold?.takesMore(clock.now()));
+  if (keyspaces.some((keyspace) => canFree(control, keyspace))) return false;
+  return ceilings.debts.isOverrun(limitBytes) ||
+    !keyspaces.some((keyspace) => canCompress(control, keyspace, wholeNode, clock.now()) || keyspace.cold?.takesMore(clock.now()));
 }
 
 /** Logs that a defect of ours has ended a command with an error. The command has changed nothing. */

@@ -107,6 +107,15 @@ test('without eviction writes are refused only once compression is done, and a l
   expect(await fill(keyCount, client, 'more')).toBeGreaterThan(0);
 }, testMs);
 
+test.each(['noeviction', 'allkeys-lru'])('MSETs do not outrun compression under %s', async (policy) => {
+  await client.call('CONFIG', 'SET', 'maxmemory', memory, 'maxmemory-policy', policy);
+  const msets = Array.from({ length: 40 }, (_, n) => ['MSET', ...values.slice(0, 25).flatMap((value, i) => [`${n}:${i}`, value])]);
+  const replies = await client.pipelineRaw(msets.flatMap((mset) => [mset, ['INFO', 'memory']]));
+  const usedBytes = [...replies.join('').matchAll(/^used_memory:(\d+)/gm)].map((match) => Number(match[1]));
+  expect([usedBytes.length, await client.call('DBSIZE')]).toEqual([msets.length, keyCount]);
+  expect(Math.max(...usedBytes)).toBeLessThan(memory * 1.2);
+}, testMs);
+
 test('check foresees the compressed size, and data that only just fits so survives a full sync and a restart', async () => {
   await fill(keyCount);
   await pass(client, 300_000);
