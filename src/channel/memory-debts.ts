@@ -2,7 +2,7 @@
  * By how much shards have grown while a limit of memory was exceeded (eviction/limit-keeper.ts). Each shard has two marks. Within the limit both are
  * at its ceiling (memory-ceilings.ts). Above the limit they follow it only downwards, so to lower a limit puts no shard in debt.
  *
- *   the baseline   never rises
+ *   the baseline   rises only while no key may be evicted
  *   the goal       rises by what the shard has failed to free
  *
  * Only the holder of a shard's lock writes its marks.
@@ -26,6 +26,11 @@ export class MemoryDebts {
     return this.#goals[shard]! || Infinity;
   }
 
+  /** Whether a shard has growth that it has failed to free. */
+  hasUnpaid(shard: number): boolean {
+    return this.#goals[shard]! > this.#baselines[shard]!;
+  }
+
   /** Whether the shards have grown so far that writes cannot count on compression or the disk any more. */
   isOverrun(limitBytes: number): boolean {
     let baselineBytes = 0;
@@ -43,8 +48,9 @@ export class MemoryDebts {
     this.#baselines[shard] = mayRise ? ceilingBytes : Math.min(ceilingBytes, this.#baselines[shard]! || Infinity);
   }
 
-  /** Notes that a shard cannot get below its ceiling. */
-  giveUp(shard: number, ceilingBytes: number): void {
+  /** Notes that a shard cannot get below its ceiling. Growth while it `keepsKeys` is forgiven, or a replica would evict all of it at once when promoted. */
+  giveUp(shard: number, ceilingBytes: number, keepsKeys: boolean): void {
     this.#goals[shard] = ceilingBytes;
+    if (keepsKeys) this.#baselines[shard] = ceilingBytes;
   }
 }

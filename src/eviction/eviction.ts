@@ -57,7 +57,7 @@ export class Eviction {
   /** Does so before a command. Only scripts, transactions and the like concern other databases than their client's. */
   freeBefore(call: Call): void {
     const { id, db } = call;
-    if (call.participants.length > 1 && this.#parts.freeing.movesValues()) this.#repayAll(call.heldKeyspaces());
+    if (call.participants.length > 1 && this.#parts.freeing.movesValues()) this.#repayOthers(call.heldKeyspaces());
     if ((flagsOf[id]! & (CommandFlag.write | CommandFlag.readonly)) === 0 || namesTarget[id] === 1) {
       this.free(true);
       return;
@@ -97,8 +97,9 @@ export class Eviction {
     return 0;
   };
 
-  #repayAll(keyspaces: readonly Keyspace[]): void {
-    for (let i = 0; i < keyspaces.length; i++) {
+  /** The first of `keyspaces` is the own one. */
+  #repayOthers(keyspaces: readonly Keyspace[]): void {
+    for (let i = 1; i < keyspaces.length; i++) {
       for (let db = 0; db < this.#control.databaseLimits.end; db++) this.#keeperOf(db).repay(keyspaces[i]!);
       this.#node.repay(keyspaces[i]!);
     }

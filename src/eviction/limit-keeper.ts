@@ -7,7 +7,7 @@
  *
  * But clients can write faster than values are compressed or go to disk. So above the limit a shard first moves as much as it has grown
  * (channel/memory-debts.ts), however long that takes. And since each write brings a value to move, such work never runs out: once the shards have
- * grown too far in spite of it, keys are evicted or commands refused without waiting for it.
+ * grown too far in spite of it, debts are paid by evicting keys, or commands are refused.
  *
  * A write does not add up what all shards use, since other cores keep changing that. It reads the sum of their ceilings
  * (channel/memory-ceilings.ts), so freeing begins a little below the limit. Commands are refused by the exact sum.
@@ -79,8 +79,8 @@ export class LimitKeeper {
   /** Frees memory for a moment, if more is in use than allowed; false if there was nothing to do. */
   free(isBeforeCommand = false): boolean {
     const freeing = this.#freeing;
-    if (freeing.movesValues()) this.repay(this.#own);
     if (!this.isNeeded() || (!freeing.movesValues() && freeing.keepsKeys())) return false;
+    if (freeing.movesValues() && this.repay(this.#own) && !this.isNeeded()) return true;
     const startMs = freeing.begin();
     const endMs = startMs + stepMs(this.#control.settings[Setting.evictionTenacity]!);
     const limitBytes = this.#limitBytes();
@@ -89,32 +89,35 @@ export class LimitKeeper {
       return false;
     }
     for (let hasFreed = false; ; hasFreed = true) {
-      const outcome = freeing.step(this.#db, true, this.#isOverrun());
+      const isOverrun = this.#isOverrun();
+      // An evicted key may have freed room on disk, and little memory.
+      const outcome = isOverrun && this.#moverOf(this.#own).step(this.#clock.now()) ? 'freed' : freeing.step(this.#db, true, isOverrun);
       if (outcome === 'asked') this.#askedAtMs = startMs;
       if (outcome !== 'freed') return hasFreed;
       if (!this.#isStillNeeded(limitBytes)) {
         if (this.#keyspaces.length > 1 && this.#ceilings.areKnown) this.#freeSpare(limitBytes);
         return true;
       }
-      if (this.#clock.now() >= endMs) {
+      if (this.#clock.now() >= endMs && !(isOverrun && this.#ceilings.debts.hasUnpaid(this.#own.shard))) {
         this.#askToFree(this.#own.shard);
         return true;
       }
     }
   }
 
-  /** Moves values of a shard whose lock is held, until it is out of debt or has none left. */
-  repay(keyspace: Keyspace): void {
+  /** Moves values of a shard whose lock is held, until it is out of debt or has none left. Returns whether it was in debt. */
+  repay(keyspace: Keyspace): boolean {
     this.noteUse(keyspace);
-    if (!this.#isInDebt(keyspace)) return;
+    if (!this.#isInDebt(keyspace)) return false;
     const { shard } = keyspace;
-    const mover = this.#movers[shard] ??= new ValueMover(keyspace, this.#control, this.#random, this.#db);
+    const mover = this.#moverOf(keyspace);
     mover.endRest(this.#clock.now());
     while (this.#isInDebt(keyspace)) {
       const hasMoved = mover.step(this.#clock.now());
       this.noteUse(keyspace);
-      if (!hasMoved) this.#ceilings.debts.giveUp(shard, this.#ceilings.bytesOf(shard));
+      if (!hasMoved) this.#ceilings.debts.giveUp(shard, this.#ceilings.bytesOf(shard), this.#freeing.keepsKeys());
     }
+    return true;
   }
 
   /** Whether more memory is in use than allowed, or nearly so. */
@@ -138,6 +141,10 @@ export class LimitKeeper {
     return true;
   }
 
+  #moverOf(keyspace: Keyspace): ValueMover {
+    return this.#movers[keyspace.shard] ??= new ValueMover(keyspace, this.#control, this.#random, this.#db);
+  }
+
   #countsDebts(): boolean {
     return this.#freeing.movesValues() && this.#ceilings.sumBytes > this.#limitBytes() * (1 + debtShare);
   }
@@ -153,7 +160,7 @@ export class LimitKeeper {
   /** Answers as `isNeeded` does after this shard has freed something, and adds up only when its ceiling has come down. */
   #isStillNeeded(limitBytes: number): boolean {
     const ceilings = this.#ceilings;
-    return this.#keyspaces.length === 1 || this.noteUse() || !ceilings.areKnown ? this.isNeeded() : !ceilings.areWithin(limitBytes);
+    return this.noteUse() || this.#keyspaces.length === 1 || !ceilings.areKnown ? this.isNeeded() : !ceilings.areWithin(limitBytes);
   }
 
   #freeSpare(limitBytes: number): void {

@@ -10,8 +10,8 @@ import { EvictionRig } from './eviction-rig.ts';
 const limitBytes = 2 * 2 ** 20;
 const value = webValue(new Random(1), 4000);
 
-function open(policy: string, shards: number, way: 'compression' | 'disk'): EvictionRig {
-  const fixtures = way === 'disk' ? makeColdShards(2 ** 30, shards) : undefined;
+function open(policy: string, shards: number, way: 'compression' | 'disk', diskBytes = 2 ** 30): EvictionRig {
+  const fixtures = way === 'disk' ? makeColdShards(diskBytes, shards) : undefined;
   const rig = new EvictionRig(policy, shards, fixtures && { coldFilesOf: (shard) => fixtures[shard]!.files });
   rig.bench.control.settings[Setting.valueCompression] = Number(way === 'compression');
   rig.limitBytes = limitBytes;
@@ -36,6 +36,24 @@ function write(rig: EvictionRig, count: number, size: number, name = ''): { refu
   }
   return result;
 }
+
+it('large writes do not outrun eviction, which leaves a full disk full', () => {
+  const rig = open('allkeys-lru', 1, 'disk', 4 * limitBytes);
+  expect(write(rig, 200, 20).peak).toBeLessThan(1.2);
+  rig.settle();
+  expect(rig.bench.keyspaces[0]!.keyCount(0) * value.length).toBeGreaterThan(3 * limitBytes);
+});
+
+it('what has come in while keys were kept is evicted in steps', () => {
+  const rig = open('allkeys-lru', 1, 'compression');
+  rig.bench.control.settings[Setting.keepsAllKeys] = 1;
+  expect(write(rig, 250, 10).peak).toBeGreaterThan(1.5);
+  rig.bench.control.settings[Setting.keepsAllKeys] = 0;
+  rig.evictions[0]!.free();
+  expect(rig.evictedCount).toBeLessThan(10);
+  rig.settle();
+  expect(rig.usedBytes).toBeLessThanOrEqual(limitBytes);
+});
 
 describe.each([1, 4])('with %i shards', (shards) => {
   it.each([['compression', 70], ['disk', 200]] as const)('writes wait for %s, and lose nothing', (way, count) => {
