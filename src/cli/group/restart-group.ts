@@ -93,7 +93,7 @@ async function checkFiles(report: Report, name: string, { address, access }: See
     .catch(() => ({ error: '' }));
   if (error === '') return;
   if (!unknownName.test(error)) throw new CommandError(`${name} cannot read its files, so it would not start again: ${error}`);
-  report.note(`${name} starts again only if the installed version knows what the running one does not: ${error}`);
+  report.note(`${name} starts again only if the installed version knows what the running one does not, and the rest of its files is unchecked: ${error}`);
 }
 
 /** Waits until the group is well and `findMore` finds nothing. The time does not count while a member loads data. */
