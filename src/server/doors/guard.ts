@@ -87,6 +87,8 @@ export class Guard {
       const former = before['requirepass-second'] ?? next;
       if ((before.requirepass ?? requirepass) !== requirepass) setPasswords();
       else if (former !== next) access.setSecondPassword({ requirepass: byteText(requirepass), former: byteText(former), next: byteText(next) });
+      else return;
+      this.#warnOfLoneSecond(next);
     };
     config.users = () => (access.hasFile ? [] : [...access.roles().map(writtenRole), ...access.listedUsers().map((user) => this.#written(user))]);
     const refusal = access.hasFile ? access.load() : undefined;
@@ -99,6 +101,11 @@ export class Guard {
     if (second !== '' && !access.defaultUser.accepts(Buffer.from(byteText(second), 'latin1'))) {
       this.#host.logger.warning('requirepass-second has no effect, since a line describes the user default: add the password to that line');
     }
+    this.#warnOfLoneSecond(second);
+  }
+
+  #warnOfLoneSecond(second: string): void {
+    if (second !== '' && !this.access.needsPassword) this.#host.logger.warning('Clients need no password: requirepass-second counts only beside requirepass');
   }
 
   /** Whether only clients on this host are served. */

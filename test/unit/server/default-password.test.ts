@@ -39,6 +39,13 @@ test('a start warns of a second password that a line replaces', () => {
   expect(serverWith('requirepass own\nrequirepass-second two').warnings).toEqual([]);
 });
 
+test('a second password without a first is a warning, at the start and later', async () => {
+  const server = serverWith('requirepass own\nrequirepass-second two');
+  await setDirectives(server.config, [['requirepass', '']]);
+  await setDirectives(server.config, [['timeout', '1']]);
+  for (const { warnings } of [server, serverWith('requirepass-second two')]) expect(warnings).toEqual([expect.stringContaining('Clients need no password')]);
+});
+
 test('a refused CONFIG SET leaves the password alone', async () => {
   const server = withOwnPassword();
   server.config.onChange(['timeout'], () => Promise.reject(new Error('refused')));
