@@ -12,6 +12,7 @@ const plainFloats: Record<string, string> = {
   'src/channel/hot-keys.ts': 'figures',
   'src/channel/key-accesses.ts': 'figures',
   'src/channel/layout.ts': 'makes the views',
+  'src/channel/memory-debts.ts': 'the lock of a shard hands its figures over, and to other shards an older one only shifts the moment of an overrun',
   'src/channel/rank-board.ts': 'ranks are estimates from samples, and an older one only changes which key is evicted',
   'src/channel/ring.ts': 'the tail hands records over',
   'src/channel/sequence.ts': 'the lock of the sequence or of a shard hands places over',
