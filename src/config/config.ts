@@ -6,6 +6,7 @@
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isDefect } from '../base/assert.ts';
+import { OneAtATime } from '../base/one-at-a-time.ts';
 import { decodeText, encodeText } from '../base/text-file.ts';
 import { ConfigError, ConfigFileError } from './config-error.ts';
 import { appendOptions, rewriteConfigText } from './config-file-rewrite.ts';
@@ -27,6 +28,12 @@ import { shardsToHold, usualCounts } from './thread-counts.ts';
 
 /** Called after values have changed. If it throws or rejects, the change is refused with the error's message as the reason. */
 export type ChangeHook = (values: ConfigValues) => void | Promise<void>;
+
+/**
+ * Called with the proposed values before they are set, and may reject like a ChangeHook. It changes nothing itself, but
+ * resolves with a commit function, which is called once all hooks have accepted the change and must not throw.
+ */
+export type PrepareHook = (values: ConfigValues, changed: ReadonlySet<OptionName>) => Promise<() => void>;
 
 export interface Setter {
   /** Whether the client is connected through the loopback interface or a unix socket. */
@@ -92,7 +99,8 @@ export class Config {
   readonly #startDirectory: string;
   readonly #included: Included;
   readonly #hooks: { readonly names: readonly OptionName[]; readonly hook: ChangeHook }[] = [];
-  #settled: Promise<void> = Promise.resolve();
+  readonly #prepareHooks: { readonly names: readonly OptionName[]; readonly hook: PrepareHook }[] = [];
+  readonly #changes = new OneAtATime();
 
   constructor(
     values: ConfigValues = defaultValues(),
@@ -141,6 +149,16 @@ export class Config {
     this.#hooks.push({ names, hook });
   }
 
+  /** Like `onChange`, for effects that a second run with the old values would not undo, such as reading a file. */
+  onPrepare(names: readonly OptionName[], hook: PrepareHook): void {
+    this.#prepareHooks.push({ names, hook });
+  }
+
+  /** Runs `action` while no CONFIG SET is under way. */
+  exclusively(action: () => Promise<void>): Promise<void> {
+    return this.#changes.use(action);
+  }
+
   /** Returns the names and values that match any of the patterns. A name that is no pattern is returned as it was written. */
   configGet(patterns: readonly string[]): [name: string, value: string][] {
     const matches = new Map<string, string>();
@@ -162,15 +180,7 @@ export class Config {
 
   /** Carries out CONFIG SET. Rejects with ConfigError; nothing has changed then. */
   async configSet(pairs: readonly (readonly [name: string, value: string])[], setter: Setter): Promise<void> {
-    const earlier = this.#settled;
-    const { promise, resolve: settle } = Promise.withResolvers<void>();
-    this.#settled = promise;
-    try {
-      await earlier;
-      await this.#set(pairs, setter);
-    } finally {
-      settle();
-    }
+    await this.exclusively(() => this.#set(pairs, setter));
   }
 
   /** Brings the configuration file up to date, atomically. Throws ConfigError. */
@@ -230,8 +240,16 @@ export class Config {
       before[found.name] = this.values[found.name];
       if (found.option.namesFile || !isSame(found.name, after[found.name], known[found.name])) changed.add(found.name);
     }
+    const commits: (() => void)[] = [];
+    for (const { names, hook } of this.#prepareHooks) {
+      const culprit = changes.find(({ found }) => changed.has(found.name) && names.includes(found.name));
+      if (culprit === undefined) continue;
+      const proposed = { ...this.values, ...after } as ConfigValues;
+      commits.push(await hook(proposed, changed).catch((error: unknown) => { throw refusal(culprit.name, error); }));
+    }
     Object.assign(this.values, after);
     await this.#runHooks(changed, before, changes);
+    for (const commit of commits) commit();
     this.onAccepted(before as Partial<ConfigValues>, setter);
     for (const { found: { name, option } } of changes) {
       const reason = option.ignoredReason(this.values[name]);
