@@ -39,6 +39,7 @@ export function isPlaceOfBatch(place: number): boolean {
 
 /** Returns the rank of a part that is not crossed and ends now. Doors may have delivered the messages of all places up to `wholePlace`. */
 export function rankOfPart(place: number, wholePlace: number): number {
+  // Bug switch doors-differ-in-the-order-of-messages: place.
   return Math.max(place, placeBehind(wholePlace));
 }
 

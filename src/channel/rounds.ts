@@ -35,6 +35,7 @@ export class Rounds {
 
   /** Called with a shard's lock when it may have changed data, and its effects are in the stream. */
   noteChange(shard: number): void {
+    // Bug switch read-shows-what-is-not-committed: skip.
     if (this.isOn) Atomics.add(this.#i32, changesWord(shard), 1);
   }
 

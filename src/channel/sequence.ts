@@ -108,6 +108,7 @@ export class Sequence {
 
   /** Keeps all other doors from taking places until this thread next awaits something, or calls `letGo`. */
   keep(): void {
+    // Bug switch orders-at-different-places: true.
     if (this.#isKept || this.#doorCount === 1) return;
     lock(this.#i32, lockWord);
     this.#isKept = true;

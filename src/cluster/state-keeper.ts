@@ -143,6 +143,7 @@ export class StateKeeper {
 }
 
 function mustBeSynced(synced: ClusterState, state: ClusterState): boolean {
+  // Bug switch cluster-state-is-not-synced: false.
   return synced.lastVoteEpoch !== state.lastVoteEpoch || synced.currentEpoch !== state.currentEpoch || synced.myId !== state.myId ||
     synced.moves !== state.moves || synced.registers !== state.registers || myself(synced).configEpoch !== myself(state).configEpoch ||
     myself(synced).primaryId !== myself(state).primaryId || !haveSameMembers(synced, state);

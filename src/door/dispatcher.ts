@@ -271,6 +271,7 @@ export class Dispatcher {
     // A message must overtake neither a SUBSCRIBE that was read before it, nor the messages of a write that its client may have seen.
     if (goesToShard[id] === 1) return Behind.batches;
     // The reply to EXEC has had its place, and no message comes in the middle of it.
+    // Bug switch reply-of-the-door-overtakes-messages: undefined.
     return listens && !wait.isAlone ? Behind.messages : undefined;
   }
 

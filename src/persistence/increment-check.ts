@@ -99,6 +99,7 @@ class IncrementCheck {
     if (start < this.#goodEnd || (start > this.#goodEnd && this.#hasSwallowedLine(start))) return false;
     const isInMemory = line.sectionBytes <= at;
     const crc = isInMemory ? crc32(bytes.subarray(at - line.sectionBytes, at)) : crcOfRange(this.#files, path, start, itemOffset);
+    // Bug switch checksums-are-not-compared: true.
     return (crc | 0) === line.crc;
   }
 

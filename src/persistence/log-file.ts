@@ -175,6 +175,7 @@ export class LogFile {
   #goBack(errno: number): void {
     this.follow();
     // On ext4, blocks whose first write has failed may read as zeros even after they were overwritten. So the file gives them up.
+    // Bug switch sync-after-a-failed-one-is-believed: skip.
     if (this.isUnsynced || errnoOf(() => this.#files.truncate(this.#file, this.#fileEnd)) !== 0) this.holeErrno = errno;
     this.syncErrno = this.holeErrno === 0 ? errno : 0;
     this.wantsSync = true;

@@ -42,6 +42,7 @@ export class InSync {
   /** The offset up to which all have the stream; Infinity if nobody is waited for. */
   get commitOffset(): number {
     let offset = Infinity;
+    // Bug switch reply-before-replicas-have-the-write: skip.
     for (const { acknowledged } of this.#awaited.values()) offset = Math.min(offset, acknowledged);
     return offset;
   }
@@ -49,6 +50,7 @@ export class InSync {
   /** Until then nobody else can be elected. */
   get leaseUntilMs(): number {
     let untilMs = Infinity;
+    // Bug switch read-without-a-lease: skip.
     for (const { leaseUntilMs } of this.#awaited.values()) untilMs = Math.min(untilMs, leaseUntilMs);
     return untilMs;
   }

@@ -43,6 +43,7 @@ export class StreamOutput {
     if (this.#handle !== undefined && this.#handle.number !== handle.number) noteGarbage(bytesOfLogs(this.#handle.logs.map(({ log }) => log)));
     this.#handle = handle;
     this.#log = StreamLog.attach(handle.logs[this.#own]!, doorAsStreamReader(this.#control));
+    // Bug switch door-waits-for-itself: skip.
     this.#log.log.onFull = makeRoom;
     this.effects.writeTo(new EffectWriter(this.#log.log));
   }

@@ -127,6 +127,7 @@ export class ThreadTaps implements EffectReader {
   #keepKey(call: Call, i: number): void {
     const { databaseCount, shard } = call.keyspaceOf(i);
     const slot = call.slotOf(i);
+    // Bug switch snapshot-has-a-later-write: false.
     const isInOthers = (rows[call.id] as ShardCommand).changesOtherDatabases === true;
     const last = isInOthers ? databaseCount - 1 : call.db;
     for (let db = isInOthers ? 0 : call.db; db <= last; db++) {

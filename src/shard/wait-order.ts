@@ -96,6 +96,7 @@ export class WaitOrder {
       // Rare: two parts of one batch may serve the same blocked client.
       if (isCrossed && run === wholePart && place === part.place) return false;
       const order = comparePositions(place, isByRun ? sequence.nextRun(shard) : 0, part.place, isByRun ? part.i32[run + runWord.number]! : 0);
+      // Bug switch later-push-serves-a-waiting-client: skip.
       if ((order || shard - this.#parts.index) < 0) return false;
     }
     return true;

@@ -151,6 +151,7 @@ export class Waiters implements KeyWaits {
   /** Tells the clients that were served, once the replies of the part have ended. */
   tell(): void {
     for (const message of this.#messages) {
+      // Bug switch served-client-overtakes-messages: skip.
       this.#stream.tellNewsUpTo(this.#news, message.newsBytes);
       this.#stream.tell(this.#control.doorOfClient[message.connection]!, message, this.#bytes);
     }

@@ -264,6 +264,7 @@ export class ImportTask {
     const isDropping = this.state === 'clearing';
     // The source waits for an answer in these states, in the second with its writes paused.
     if (isDropping) this.#answer('establish', this.#aborted());
+    // Bug switch import-never-answers-its-source: skip.
     if (this.state === 'syncing') this.#answer('take', this.#aborted());
     this.state = 'dropping';
     this.#push({ do: 'log', text: `Import ${this.id} ${end}: ${reason}` });

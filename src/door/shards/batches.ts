@@ -198,6 +198,7 @@ export class Batches {
     const at = ring.reserve(headWords * 4 + builder.size + 4);
     assert(at >= 0, 'a lane has room: the door looks before it adds a command');
     const bytesAt = builder.writeTo(ring, at + headWords);
+    // Bug switch half-a-batch-after-a-crash: false.
     const isMarked = batch.writesAcross && (batch.isJoint || (builder.traits & Trait.writes) !== 0);
     const barriers = batch.isJoint ? batch.traits & (Trait.behindLong | Trait.behindLongWrites) : 0;
     const part = batch.replies[shard]!;

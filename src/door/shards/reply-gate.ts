@@ -168,6 +168,7 @@ export class ReplyGate {
   #isKept(shard: number, position: number): boolean {
     const log = this.#links[shard]!.effects;
     if (this.#logControl === undefined || log === undefined) return true;
+    // Bug switch reply-before-the-aof-has-the-write: true.
     return (((this.#logControl.policy === 'always' ? log.durable : log.consumed) - position) | 0) >= 0;
   }
 

@@ -245,6 +245,7 @@ export class Persistence {
   /** The door learns of this in its next turn, and an idle one has none unless it is asked to. */
   #setStale(errno: number): void {
     this.#server.logControl.setStale(errno);
+    // Bug switch idle-door-refuses-writes: skip.
     this.#server.door.planTurn();
   }
 

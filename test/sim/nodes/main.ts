@@ -14,8 +14,8 @@
  *   --keep-going                              goes on after a failure
  *   --traces DIR                              writes the trace of each failure into that directory
  *   --twice                                   plays each seed twice, and fails unless the traces are the same
- *   --bug NAME                                puts a past bug back in (past-bugs.ts), or takes a safety rule out (broken-rules.ts)
- *   --bug all|order|rules                     tells how many seeds each past bug takes, each of order-bugs.ts, or each rule
+ *   --bug NAME                                switches a planted bug on (planted-bugs.ts)
+ *   --bug all                                 tells how many seeds each planted bug takes
  *   --coverage                                tells for each folder how many of its functions were called
  *   --rest 60                                 lets the clients go on at their ease for so many simulated seconds in the end
  *
@@ -29,13 +29,11 @@ import { Random } from '../../../src/base/random.ts';
 import { toolOptions } from '../../support/tool-options.ts';
 import { Scheduler } from '../platform/scheduler.ts';
 import { Violation } from '../violation.ts';
-import { brokenRules } from './broken-rules.ts';
 import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
-import { orderBugs } from './order-bugs.ts';
 import { isPart, leaveSeeds, playInParts, Totals } from './parts.ts';
-import { type PastBug, pastBugs } from './past-bugs.ts';
 import { drawPlan, features, topologies, type Topology } from './plan.ts';
+import { type PlantedBug, plantedBugs } from './planted-bugs.ts';
 import type { Outcome } from './play.ts';
 import { Simulator } from './simulator.ts';
 import { steadyFaults } from './steady.ts';
@@ -94,16 +92,14 @@ if (possible.length === 0) refuse('no topology has all these faults');
 if (topology === 'steady') wantedFaults?.forEach((fault) => oneOf('faults', fault, steadyFaults));
 else if (topology !== undefined && !possible.includes(topology)) refuse(`these faults need --topology ${possible.join(' or ')}`);
 if (wantedFeatures.includes(features.forwarding) && ['single', 'pair', 'steady'].includes(topology!)) refuse('forwarding needs a cluster or a group');
-const bugs = { ...pastBugs, ...orderBugs, ...brokenRules };
-const bugList = new Map([['all', { ...pastBugs, ...orderBugs }], ['order', orderBugs], ['rules', brokenRules]]).get(values.bug ?? '');
-if (bugList !== undefined) findBugs(Object.keys(bugList));
+if (values.bug === 'all') findBugs(Object.keys(plantedBugs));
 else if (values.bug !== undefined || values.coverage || runCount === 1 || isPart) await run();
 else if (!await playInParts({ seeds: seedsFor(undefined), runCount, jobCount, endMs, keepsGoing: values['keep-going'] })) process.exitCode = 1;
 
 async function run(): Promise<void> {
-  const bug = values.bug === undefined ? undefined : bugs[oneOf('bug', values.bug, Object.keys(bugs))];
+  const bug = values.bug === undefined ? undefined : plantedBugs[oneOf('bug', values.bug, Object.keys(plantedBugs))];
   const endCoverage = values.coverage ? await startCoverage() : undefined;
-  const simulator = await Simulator.build(bug?.patches);
+  const simulator = await Simulator.build(values.bug);
   const totals = new Totals();
   let [playedCount, checkedCount] = [0, 0];
   for (const seed of seedsFor(bug).take(runCount)) {
@@ -165,7 +161,7 @@ function topologyForFaults(seed: number): Topology | undefined {
 }
 
 /** Returns the seeds to play: all from the first on, or those that have the wanted features and in which the bug can happen. */
-function* seedsFor(bug: PastBug | undefined): Generator<number> {
+function* seedsFor(bug: PlantedBug | undefined): Generator<number> {
   for (let seed = firstSeed; ; seed++) {
     const plan = drawPlan(new Scheduler(new Random(seed)), topology ?? bug?.topology ?? topologyForFaults(seed));
     if ((bug?.needs?.(plan) ?? true) && wantedFeatures.every((has) => has(plan))) yield seed;

@@ -1,12 +1,7 @@
 /** A few seeds of whole nodes, and that the simulator finds bugs. It runs in processes of its own, since it watches for unhandled rejections. */
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { isLong, longOnly, sized } from '../../support/long-run.ts';
-import { applyPatch } from '../platform/program.ts';
-import { brokenRules } from './broken-rules.ts';
-import { orderBugs } from './order-bugs.ts';
-import { pastBugs } from './past-bugs.ts';
 
 const root = new URL('../../../', import.meta.url);
 
@@ -51,17 +46,10 @@ test.runIf(isLong)('a process that has passed the memory limit is replaced, and 
   expect(hasFailed).toBe(false);
 });
 
-test.runIf(isLong)('a past bug is found again', patience, async () => {
+test.runIf(isLong)('a planted bug is found', patience, async () => {
   const { hasFailed, output } = await simulate('--bug', 'idle-door-refuses-writes', '--runs', '20');
   expect(output).toMatch(/^verdict: found after \d+ seeds and \d+ s of CPU time: answered: n1 has room/m);
   expect(hasFailed).toBe(true);
-});
-
-test('the patch of each past bug and broken rule fits the sources', () => {
-  for (const patch of Object.values({ ...pastBugs, ...orderBugs, ...brokenRules }).flatMap(({ patches }) => patches)) {
-    const source = readFileSync(new URL(patch[0], root), 'utf8');
-    expect(applyPatch(source, patch)).not.toBe(source);
-  }
 });
 
 test.each([

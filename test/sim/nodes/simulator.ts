@@ -1,7 +1,7 @@
 /** Plays seeds on one build of the program. An unhandled rejection is a failure, since it would have ended a real node. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { platform } from '../platform/platform.ts';
-import { buildProgram, type Patch } from '../platform/program.ts';
+import { buildProgram } from '../platform/program.ts';
 import { Realms } from '../platform/realm.ts';
 import { type Outcome, play, type PlayOptions } from './play.ts';
 
@@ -12,8 +12,8 @@ export class Simulator {
     this.#realms = realms;
   }
 
-  static async build(patches?: readonly Patch[]): Promise<Simulator> {
-    return new Simulator(new Realms(await buildProgram(patches), platform));
+  static async build(bug?: string): Promise<Simulator> {
+    return new Simulator(new Realms(await buildProgram(bug), platform));
   }
 
   async play(seed: number, options?: PlayOptions): Promise<Outcome> {

@@ -1,15 +1,13 @@
 /**
  * Bundles the sources for the simulator. Each chunk becomes a function that is given its globals and its imports, so that the program can reach
  * nothing but the platform. The sources are changed in four ways only: the constants of `sizes` and `reserves` get other values, a realm can
- * save and restore the variables of modules, locks and rare states are counted, and a patch may put a bug in.
+ * save and restore the variables of modules, locks and rare states are counted, and a bug may be switched on.
  */
 import { globSync } from 'node:fs';
 import { Script } from 'node:vm';
 import { rolldown } from 'rolldown';
+import { switchOn } from './bug-switches.ts';
 import { countStates } from './rare-states.ts';
-
-/** A text that stands once in a source file, and what replaces it. */
-export type Patch = readonly [path: string, text: string, replacement: string];
 
 /** The constants that a seed may draw anew, by file. */
 export const sizes = {
@@ -68,7 +66,7 @@ const entries = [
 /** The scripts of the chunks, by file name. */
 export type Program = ReadonlyMap<string, Script>;
 
-export async function buildProgram(patches: readonly Patch[] = []): Promise<Program> {
+export async function buildProgram(bug?: string): Promise<Program> {
   const build = await rolldown({
     input: Object.fromEntries(entries.map((entry) => [entry.replaceAll('/', '-'), `${root}${entry}.ts`])),
     platform: 'node',
@@ -78,7 +76,7 @@ export async function buildProgram(patches: readonly Patch[] = []): Promise<Prog
     plugins: [{
       name: 'simulator',
       resolveId: (id) => (id.endsWith('/loop.ts') ? { id: 'loop', external: true } : null),
-      transform: (code, id) => (id.includes('node_modules') ? null : prepare(id.slice(root.length), code, patches)),
+      transform: (code, id) => (id.includes('node_modules') ? null : prepare(id.slice(root.length), code, bug)),
     }],
   });
   const { output } = await build.generate({ format: 'cjs', dynamicImportInCjs: false, comments: false, strict: false, exports: 'named' });
@@ -99,19 +97,13 @@ function bindImports(chunk: string): string {
   return bound.replaceAll(/^const (require_[\w$]+) = require\(.*/gm, (line, from: string) => line + [...bindings.get(from) ?? []].join(''));
 }
 
-/** Returns the patched source. Blanks and line breaks need not be the same. Throws unless the text stands there once. */
-export function applyPatch(source: string, [path, text, replacement]: Patch): string {
-  return replaceOnce(source, new RegExp(text.split(/\s+/).map(RegExp.escape).join('\\s+'), 'g'), () => replacement,
-    `${path} no longer has this once: ${text}\nPut its new wording into the patch in test/sim/nodes.`);
-}
-
 function replaceOnce(source: string, pattern: RegExp, replace: (text: string) => string, complaint: string): string {
   if (source.match(pattern)?.length !== 1) throw new Error(complaint);
   return source.replace(pattern, replace);
 }
 
-function prepare(path: string, source: string, patches: readonly Patch[]): string {
-  let code = countStates(patches.filter(([patched]) => patched === path).reduce(applyPatch, source));
+function prepare(path: string, source: string, bug: string | undefined): string {
+  let code = countStates(bug === undefined ? source : switchOn(source, bug));
   const redeclare = (place: string, change: (declaration: string) => string): string | undefined => {
     const [file, name] = place.split('#');
     if (file !== path) return undefined;
