@@ -1,5 +1,5 @@
 # An image that stands where those of Redis and Valkey do: docker build -t tessera .
-FROM node:26-trixie-slim AS build
+FROM node:26.15.1-trixie-slim AS build
 WORKDIR /build
 COPY . .
 # The commit that `tessera --version` tells. Without it that is a digest of the sources.

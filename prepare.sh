@@ -15,10 +15,15 @@ fi
 root=$PWD
 node=$root/runtime/node
 version=$("$node" --version 2> /dev/null || echo none)
-if ! grep -q "\"${version#v}\"" runtime/package.json; then
-  . src/find-node.sh
+. src/find-node.sh
+name_node_package
+if ! grep -q "\"$package\": *\"${version#v}\"" runtime/package.json; then
+  # The link of an earlier run would hide the user's Node.
+  rm -f node_modules/.bin/node
   . src/fetch-node.sh
   fetch_node || find_node src/node-check.ts
 fi
 ln -sf "$node" node_modules/.bin/node
+# An install from git packs the tree without running `prepack`, so the types are built here.
+[ ! -d node_modules/typescript ] || exec "$node" build.ts --types
 exec "$node" build.ts

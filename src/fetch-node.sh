@@ -26,8 +26,16 @@ fetch_node() {
     mkdir "$new" && cp "$root/runtime/package.json" "$root/runtime/package-lock.json" "$new" && cd "$new" || exit 1
     # When an installation runs this, npm finds the options of that one in the environment.
     npm ci --no-global --include=optional --ignore-scripts --no-dry-run --no-package-lock-only --no-audit --no-fund --loglevel=error >&2 < /dev/null || exit 1
+    # npm succeeds even if it could not download an optional package.
+    [ -f "node_modules/$package/bin/node" ] || exit 1
+    "node_modules/$package/bin/node" --version > /dev/null < /dev/null || exit 2
     mv -f "node_modules/$package/bin/node" "$node"
   ) && return
+  if [ $? = 2 ]; then
+    echo 'tessera: the fetched Node cannot run on this host, and was not kept' >&2
+    reason='Install it, or the library that the fetched Node lacks (libatomic1 in slim images).'
+    return 1
+  fi
   reason="npm could not fetch one: run 'tessera --version' once where it reaches a registry, or install a newer Node."
   return 1
 }

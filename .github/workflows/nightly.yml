@@ -10,6 +10,16 @@ permissions:
   contents: read
 
 jobs:
+  node:
+    name: the pinned Node is the newest of its line
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+      - run: node test/packaging/update-node.ts && git diff --exit-code
   long:
     runs-on: ubuntu-latest
     container: { image: 'node:24-bookworm', options: --privileged }

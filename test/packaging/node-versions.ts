@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { rolldown } from 'rolldown';
 import manifest from '../../package.json' with { type: 'json' };
+import { newestRelease } from './node-releases.ts';
 
 /** The oldest and the newest release of each line that runs servers, and of the oldest line that can install tessera-server. */
 const usualVersions = ['20.0.0', '24.0.0', '24', '25.0.0', '25', '26.0.0', '26'];
@@ -49,9 +50,7 @@ async function fetchNode(version: string): Promise<string> {
   const application = mkdtempSync(join(work, 'application-'));
   const folder = join(application, 'node');
   mkdirSync(folder);
-  // npm would prefer the release that is tagged `latest` to a newer one of the same line.
-  const found = JSON.parse(await run('npm', ['view', `${nodePackage}@${version}`, 'version', '--json'], folder)) as string | string[];
-  const newest = [found].flat().toSorted(new Intl.Collator('en', { numeric: true }).compare).at(-1)!;
+  const newest = newestRelease(nodePackage, version).version;
   const archive = await run('npm', ['pack', '--silent', `${nodePackage}@${newest}`], folder);
   await run('tar', ['-xzf', archive, '--strip-components=1', 'package/bin/node'], folder);
   return join(folder, 'bin');
