@@ -1,14 +1,15 @@
 /**
  * The source of the time. All other code receives the time as a value. Wall time is read through the monotonic clock, so that one
- * reading gives both the time of day and durations; `synchronise` follows changes of the system's clock.
+ * reading gives both the time of day and durations. All threads add the same shared origin, so they agree. Whichever
+ * thread first notices a step of the host's clock moves the origin for all.
  */
 import { performance } from 'node:perf_hooks';
 
 /**
- * What tests have done to all clocks of the process (src/testing): the milliseconds that they are ahead of the system's clock, and the time
- * at which they stand still; 0 while they go.
+ * The milliseconds by which a test has put the clocks ahead of the host's (src/testing); the time at which a test has
+ * stopped them, or 0; and the origin, which is the host's time at an uptime of 0.
  */
-let moved = new Float64Array(2);
+let moved = new Float64Array(3);
 /** How long the clocks have stood still before, and the uptime at which they stopped now. Known to the thread that stops them. */
 const held = { beforeMs: 0, sinceUptimeMs: 0 };
 /** Functions that look whether their time has come. */
@@ -16,10 +17,13 @@ const alarms = new Set<() => void>();
 let seenAheadMs = 0;
 /** The longest time that a timer can wait. */
 const maxTimerMs = 2 ** 31 - 1;
+/** No reading misses a step of the host's clock that is older than this. */
+const checkPeriodMs = 10;
 
-/** Makes the clocks of this thread use two numbers that all threads share. */
+/** Makes the clocks of this thread use three numbers that all threads share. */
 export function shareMovedTime(shared: Float64Array): void {
   moved = shared as typeof moved;
+  followHostClock();
 }
 
 /** Moves all clocks forward. */
@@ -74,28 +78,33 @@ export function callAt(clock: { now(): number }, atMs: number, callback: () => v
 }
 
 export class Clock {
-  #originMs = 0;
-
-  constructor() {
-    this.synchronise();
-  }
+  #checkDueMs = -Infinity;
 
   /** Returns the milliseconds since 1970, with a fraction. */
   now(): number {
-    return moved[1]! || this.#originMs + performance.now() + moved[0]!;
+    const uptimeMs = performance.now();
+    if (uptimeMs > this.#checkDueMs) this.#checkDueMs = followHostClock() + checkPeriodMs;
+    return moved[1]! || moved[2]! + uptimeMs + moved[0]!;
   }
 
   /** Returns the milliseconds since the process began, by a clock that nobody sets. */
   uptimeMs(): number {
     return performance.now();
   }
+}
 
-  /** Reads again if the thread was held up between the two clocks, since it would be wrong by that time. */
-  synchronise(): void {
-    let uptimeMs: number;
-    do {
-      uptimeMs = performance.now();
-      this.#originMs = Date.now() - uptimeMs;
-    } while (performance.now() - uptimeMs > 1);
+/** Corrects the origin if the host's clock contradicts it. Returns the uptime. */
+function followHostClock(): number {
+  for (;;) {
+    const originMs = moved[2]!;
+    const beforeMs = performance.now();
+    const hostMs = Date.now();
+    const afterMs = performance.now();
+    // The host's time is rounded down to a millisecond.
+    if (originMs >= hostMs - afterMs && originMs <= hostMs + 1 - beforeMs) return afterMs;
+    // A thread that was preempted between the readings would be wrong by that time.
+    if (afterMs - beforeMs > 1) continue;
+    moved[2] = hostMs - afterMs;
+    return afterMs;
   }
 }

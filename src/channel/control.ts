@@ -127,9 +127,8 @@ export const Setting = {
   busyReplyThresholdMs: 34,
   /** The value of scripts-stay-in-slot, as 0 or 1. */
   scriptsStayInSlot: 43,
-  /** The milliseconds by which all clocks are ahead of the system's, and the time at which they stand still (base/clock.ts). */
-  timeAheadMs: 41,
-  timeHeldAtMs: 42,
+  /** The three numbers that all clocks share (base/clock.ts). */
+  clock: 56,
   /** The number of locks on keys that the door holds (door/key-locks.ts). */
   keyLocks: 39,
   /** 1 while a transaction has the door to itself. Clients that wait for its keys are served when it is over. */
@@ -250,7 +249,7 @@ export class Control {
 
   static attach(buffer: SharedArrayBuffer, shardCount: number): Control {
     const control = new Control(new Layout(buffer), shardCount, new Int32Array(buffer)[doorCountWord]!);
-    shareMovedTime(control.settings.subarray(Setting.timeAheadMs, Setting.timeHeldAtMs + 1));
+    shareMovedTime(control.settings.subarray(Setting.clock, Setting.clock + 3));
     return control;
   }
 

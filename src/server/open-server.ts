@@ -138,7 +138,6 @@ export async function openServer(
   const certificates = new CertificateWatch(config, logger);
   const everySecond = setInterval(() => {
     const nowMs = clock.now();
-    clock.synchronise();
     server.keyMigrations.everySecond(nowMs);
     replication.everySecond(nowMs);
     services.everySecond(nowMs);

@@ -204,7 +204,6 @@ export class ShardThread implements Loop {
   }
 
   async #everySecond(): Promise<void> {
-    this.#clock.synchronise();
     this.#statisticsDueMs = nextTickMs(this.#clock, statisticsPeriodMs);
     this.#garbage.everySecond();
     publishHeap(this.#stats);

@@ -254,7 +254,6 @@ export class DoorThread {
     services.main.pump();
     collectYoungGarbage();
     if (!isSecond) return;
-    clock.synchronise();
     services.figures.figures[Figure.busyPercent] = this.#busyShare.measure(clock.uptimeMs());
     services.everySecond(clock.now());
   }
