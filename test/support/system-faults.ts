@@ -7,7 +7,7 @@ import { makeTempDir } from './temp-dir.ts';
 
 export type SystemFault =
   'syncs-hang' | 'syncs-slow' | 'increment-syncs-hang' | 'syncs-beyond-shard-0-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail'
-  | 'shard-syncs-meet';
+  | 'shard-syncs-meet' | 'rings-fail' | 'aio-fails';
 
 export const canInjectFaults = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
 
@@ -17,8 +17,13 @@ const source = `
   #include <errno.h>
   #include <pthread.h>
   #include <stdio.h>
+  #include <stdlib.h>
   #include <string.h>
+  #include <sys/socket.h>
+  #include <sys/syscall.h>
+  #define syscall variadicSyscall
   #include <unistd.h>
+  #undef syscall
   #define REAL(name) ((__typeof__(&name)) dlsym(RTLD_NEXT, #name))
   static void hang(const char *fault) { while (access(fault, F_OK) == 0) usleep(10000); }
   static int hasInPath(int file, const char *part) {
@@ -44,6 +49,20 @@ const source = `
   }
   int fdatasync(int file) { return fsync(file); }
   ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t at) { hang("writes-hang"); return REAL(pwrite64)(file, bytes, count, at); }
+  long syscall(long number, long a, long b, long c, long d, long e, long f) {
+    static __typeof__(&syscall) real;
+    const char *fault = number == SYS_io_uring_setup ? "rings-fail" : number == SYS_io_setup ? "aio-fails" : NULL;
+    if (!real) real = REAL(syscall);
+    if (!fault || access(fault, F_OK) != 0) return real(number, a, b, c, d, e, f);
+    errno = ENOMEM;
+    return -1;
+  }
+  /* Stands for a large net.core.wmem_default. Only root can exceed wmem_max. */
+  int socketpair(int family, int type, int protocol, int pair[2]) {
+    int bytes = 16 << 20, result = REAL(socketpair)(family, type, protocol, pair);
+    if (getenv("LARGE_SEND_BUFFERS")) setsockopt(pair[0], SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof bytes);
+    return result;
+  }
   int pthread_create(pthread_t *thread, const pthread_attr_t *traits, void *(*run)(void *), void *argument) {
     return access("threads-fail", F_OK) == 0 ? EAGAIN : REAL(pthread_create)(thread, traits, run, argument);
   }`;

@@ -18,6 +18,7 @@ import type { ClientLabel } from '../../door/clients/label.ts';
 import type { ToDoor } from '../../door/threads/letters.ts';
 import type { SlotView } from '../../door/threads/node-view.ts';
 import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
+import { StartError } from '../../lifecycle/start-error.ts';
 import type { Message } from '../../messages/message.ts';
 import { latin1 } from '../../protocol/ascii.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
@@ -30,6 +31,7 @@ import type { Wire } from '../../socket/wire/wire.ts';
 import type { Host } from '../host.ts';
 import type { Services } from './services.ts';
 import type { Movers, MoveOutcome } from '../threads/movers.ts';
+import { isStartFailure } from '../threads/start-failures.ts';
 import { startThread } from '../threads/start-thread.ts';
 import { AcceptDelegation } from './accept-delegation.ts';
 import { DoorLink, type DoorLinkParts } from './door-link.ts';
@@ -121,7 +123,8 @@ export class DoorThreads implements AllDoors, SocketTakers {
   /** Resolves when so many doors take new clients, or as many as the system allows. Only one call may be under way. */
   async use(count: number): Promise<void> {
     const links = await Promise.all(this.stats.slice(0, count).map((_, i) => this.#linkOf(i + 1) ?? this.#start(i + 1).catch((error: unknown) => {
-      if (i === 0 || !this.#parts.host.workers.startFailures.take(error)) throw error;
+      if (i === 0 && isStartFailure(error)) throw new StartError(`No I/O thread starts: ${(error as Error).message}`);
+      if (!this.#parts.host.workers.startFailures.take(error)) throw error;
     })));
     this.active = links.slice(0, [...links, undefined].indexOf(undefined)) as DoorLink[];
     this.delegation?.look();

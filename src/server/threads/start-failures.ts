@@ -8,8 +8,16 @@ const pauseSeconds = 5;
 /** A failure is logged if the one before is so long ago. */
 const quietSeconds = 60;
 
+const failureCode = 'ERR_WORKER_INIT_FAILED';
+
+/** Returns the error of a new thread that the system has refused a resource. A `code` would not reach its parent. */
+export function startFailure(message: string): Error {
+  return new Error(message, { cause: failureCode });
+}
+
 export function isStartFailure(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException | undefined)?.code === 'ERR_WORKER_INIT_FAILED';
+  const { code, cause } = (error ?? {}) as NodeJS.ErrnoException;
+  return code === failureCode || cause === failureCode;
 }
 
 export class StartFailures extends Incidents {

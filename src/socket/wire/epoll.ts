@@ -81,7 +81,9 @@ export class Epoll implements SocketDriver {
     this.#eventAddress = events.address + BigInt(eventCount * eventWords * 4);
     this.#event = new Int32Array(events.buffer, eventCount * eventWords * 4);
     this.#descriptor = this.#calls.epoll_create1(closeOnExecute, 0, 0, 0);
-    if (this.#descriptor < 0) throw new Error('the system gives no epoll');
+    if (this.#descriptor >= 0) return;
+    this.#batch.close();
+    throw new Error('the system gives no epoll');
   }
 
   receive(position: number, socket: number): void {

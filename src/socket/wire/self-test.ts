@@ -2,12 +2,15 @@
  * Tries on a pair of sockets what the wire relies on, since kernels differ: a send that takes everything says nothing, one that does
  * not tells how much it took, and what arrives comes in a buffer of the driver.
  */
-import { type Ffi, openSocketCalls } from '../../base/ffi.ts';
+import { type Ffi, openAcceptCalls, openSocketCalls } from '../../base/ffi.ts';
 import { ChunkPool } from '../chunk-pool.ts';
 import { cancelled, type Completion, Purpose, type SocketDriver } from './socket-driver.ts';
 
 const unixFamily = 1;
 const streamThatDoesNotBlock = 0o4001;
+const [socketLevel, sendBufferOption] = [1, 7];
+/** Replaces net.core.wmem_default, which may have any size. */
+const sendBufferBytes = 64 * 1024;
 /** More than a pair of sockets takes at once. */
 const longBytes = 8 * 1024 * 1024;
 const text = Buffer.from('PING');
@@ -22,6 +25,7 @@ export function testSockets(ffi: Ffi, driver: SocketDriver): void {
   const pair = Buffer.alloc(8);
   if (calls.socketpair(unixFamily, streamThatDoesNotBlock, 0, pair) !== 0) throw new Error('the system gives no sockets');
   const [here, there] = [pair.readInt32LE(0), pair.readInt32LE(4)];
+  openAcceptCalls(ffi).setsockopt(here, socketLevel, sendBufferOption, Int32Array.of(sendBufferBytes), 4);
   const chunk = new ChunkPool((bytes) => ffi.getRawPointer(bytes)).take(longBytes);
   chunk.bytes.set(text);
   const { addressLow, addressHigh } = chunk;

@@ -120,7 +120,10 @@ export class Uring implements SocketDriver {
     const request = new BigUint64Array(5);
     request[0] = entries.address;
     request[1] = BigInt(count);
-    if (uringRegister(this.#ffi, this.#descriptor, registerBufferRing, request, 1) < 0) throw new Error('the system takes no ring of buffers');
+    if (uringRegister(this.#ffi, this.#descriptor, registerBufferRing, request, 1) < 0) {
+      this.#calls.close(this.#descriptor);
+      throw new Error('the system takes no ring of buffers');
+    }
     const words = new Int32Array(entries.buffer);
     const halves = new Uint16Array(entries.buffer);
     const addresses = Array.from({ length: count }, (_, i) => memory.address + BigInt(i * bufferBytes));
