@@ -15,6 +15,7 @@ import { parseArgs, promisify } from 'node:util';
 import { makeLogger } from '../../src/base/logger.ts';
 import { defaultValues } from '../../src/config/options.ts';
 import { Listeners } from '../../src/socket/listeners.ts';
+import { loadTls } from '../../src/socket/load-tls.ts';
 import { certificates } from '../../test/support/certificates.ts';
 import type { Certificates } from '../../test/support/certificates.ts';
 import { claimPort } from '../../test/support/free-port.ts';
@@ -127,5 +128,7 @@ async function serveByListeners(port: number, tls: Certificates | undefined, rep
   const where = tls === undefined
     ? { port }
     : { port: 0, 'tls-port': port, 'tls-cert-file': tls.certFile, 'tls-key-file': tls.keyFile, 'tls-auth-clients': 'no' as const };
-  await listeners.open({ ...defaultValues(), bind: ['127.0.0.1'], ...where });
+  const config = { ...defaultValues(), bind: ['127.0.0.1'], ...where };
+  if (tls !== undefined) listeners.useTls((await loadTls(config, Date.now())).settings);
+  await listeners.open(config);
 }

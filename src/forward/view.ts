@@ -31,11 +31,7 @@ export interface GroupRoute {
 }
 
 /** The directives that decide how links are opened. */
-export const socketOptions = [
-  'bind-source-addr', 'tls-cluster', 'tls-cert-file', 'tls-key-file', 'tls-key-file-pass', 'tls-ca-cert-file', 'tls-ca-cert-dir', 'tls-auth-clients',
-  'tls-auth-clients-user', 'tls-protocols', 'tls-ciphers', 'tls-ciphersuites', 'tls-prefer-server-ciphers', 'tls-session-caching',
-  'tls-session-cache-timeout', 'tls-dh-params-file', 'max-new-tls-connections-per-cycle', 'tls-client-cert-file', 'tls-client-key-file', 'tls-client-key-file-pass',
-] as const;
+export const socketOptions = ['bind-source-addr', 'tls-cluster'] as const;
 
 export interface ForwardingView {
   readonly routes: ClusterRoutes;

@@ -3,7 +3,6 @@
  * connection. Only the live page's history and events are recorded from the start.
  */
 import { createServer, type Server as Listener, type Socket } from 'node:net';
-import type { TlsOptions } from 'node:tls';
 import type { AccessControl } from '../acl/access-control.ts';
 import { NodeFlag } from '../cluster/node-info.ts';
 import type { ConfigValues } from '../config/options.ts';
@@ -16,7 +15,7 @@ import { beginListening } from '../socket/accept.ts';
 import { listenOrSkip } from '../socket/listen-error.ts';
 import { listenPlan, type PlannedPort } from '../socket/listen-plan.ts';
 import { openNodeSocket } from '../socket/node-connection.ts';
-import { tlsServerOptions } from '../socket/tls-settings.ts';
+import { currentTls } from '../socket/tls-settings.ts';
 import type { ChangeLog } from './audit/change-log.ts';
 import type { Host } from './host.ts';
 import { InternalClient } from './doors/internal-client.ts';
@@ -52,14 +51,12 @@ export class HttpPort {
   async open(): Promise<void> {
     const values = { ...this.#host.config.values };
     const former = this.#values;
-    // Certificates are read first, so that nothing has changed if they are wrong.
-    const tls = values['http-port'] !== 0 && values['tls-http'] ? tlsServerOptions(values) : undefined;
     this.#shut();
     try {
-      await this.#listen(values, tls);
+      await this.#listen(values);
     } catch (error) {
       this.#shut();
-      if (former !== undefined) await this.#listen(former, former['tls-http'] ? tlsServerOptions(former) : undefined);
+      if (former !== undefined) await this.#listen(former);
       throw error;
     }
   }
@@ -71,8 +68,8 @@ export class HttpPort {
     door?.close();
   }
 
-  async #listen(values: ConfigValues, tls: TlsOptions | undefined): Promise<void> {
-    const port = values['http-port'];
+  async #listen(values: ConfigValues): Promise<void> {
+    const { 'http-port': port, 'tls-http': tls } = values;
     const plan = listenPlan({ bind: values.bind, port, 'tls-port': 0, unixsocket: '' }) as readonly PlannedPort[];
     const opened: Listener[] = [];
     this.#open = opened;
@@ -101,11 +98,13 @@ export class HttpPort {
     this.#events.record(observer.info(eventSections, clock.now()), members, clock.now());
   }
 
-  async #take(socket: Socket, tls: TlsOptions | undefined): Promise<void> {
+  async #take(socket: Socket, overTls: boolean): Promise<void> {
     socket.on('error', () => socket.destroy());
     try {
       this.#door ??= this.#load();
       const door = await this.#door;
+      const tls = overTls ? currentTls()?.options : undefined;
+      if (overTls && tls === undefined) socket.destroy();
       if (!socket.destroyed) door.take(socket, tls);
     } catch (error) {
       // The files may be gone, as while another version is installed. The next connection tries again.

@@ -26,14 +26,13 @@ import { followView } from './doors/forwarding.ts';
 import { GroupClients } from './group/group-clients.ts';
 import { HttpPort } from './http-port.ts';
 import { limitClients, openFilesMax } from './descriptor-limit.ts';
-import { noteCertificateEnds } from './certificate-ends.ts';
-import { CertificateWatch } from './certificate-watch.ts';
 import { ClientEviction } from './doors/client-eviction.ts';
 import { checkClusterDirectives } from './cluster/cluster-directives.ts';
 import { listenToBell, openWire } from './open-wire.ts';
 import { SecretWatch } from './secret-watch.ts';
 import { makeServer, type Server } from './server.ts';
 import { followSettings } from './settings.ts';
+import { TlsConfiguration } from './tls-configuration.ts';
 
 /** The size of each shard's log of effects that are not written yet. A shard waits when it is full. */
 const effectLogBytes = 64 * 1024 * 1024;
@@ -47,12 +46,6 @@ const withdrawMsMax = 5000;
  * of it.
  */
 const savingMsMax = 24 * 60 * 60 * 1000;
-
-/** What decides how clients are spoken to over TLS. */
-const certificateOptions = [
-  'tls-cert-file', 'tls-key-file', 'tls-key-file-pass', 'tls-ca-cert-file', 'tls-ca-cert-dir', 'tls-auth-clients', 'tls-auth-clients-user',
-  'tls-protocols', 'tls-ciphers', 'tls-ciphersuites', 'tls-prefer-server-ciphers', 'tls-session-caching', 'tls-session-cache-timeout', 'tls-dh-params-file',
-] as const;
 
 export interface OpenedServer {
   readonly server: Server;
@@ -104,6 +97,11 @@ export async function openServer(
   door.loading = true;
   doors.open();
   await threads.open();
+  const tls = new TlsConfiguration(node, (settings) => {
+    listeners.useTls(settings);
+    doors.each('confirm');
+  });
+  await tls.open();
   await listeners.open({ ...values });
   const http = new HttpPort(node, services.guard.access, server.activity);
   await http.open();
@@ -130,18 +128,13 @@ export async function openServer(
   if (!values.witness) node.workers.endThreadlessTime();
   config.onChange(['bind'], (changed) => logged(listeners.reconfigure({ ...changed }), logger, 'Failed to bind to specified addresses.'));
   config.onChange(['port', 'tls-port', 'tcp-keepalive', 'max-new-connections-per-cycle'], (changed) => logged(listeners.reconfigure({ ...changed }), logger));
-  config.onChange([...certificateOptions, 'max-new-tls-connections-per-cycle'], (changed) => logged(listeners.renewTls({ ...changed }), logger));
-  config.onChange(['http-port', 'tls-http', 'bind', 'maxclients', ...certificateOptions], () => logged(http.open(), logger));
-  noteCertificateEnds(config.values, node.certificateEnds);
-  config.onChange([...certificateOptions, 'tls-client-cert-file', 'tls-port', 'tls-http', 'tls-replication', 'tls-cluster'],
-    (changed) => noteCertificateEnds(changed, node.certificateEnds));
-  const certificates = new CertificateWatch(config, logger);
+  config.onChange(['http-port', 'tls-http', 'bind', 'maxclients'], () => logged(http.open(), logger));
   const everySecond = setInterval(() => {
     const nowMs = clock.now();
     server.keyMigrations.everySecond(nowMs);
     replication.everySecond(nowMs);
     services.everySecond(nowMs);
-    void certificates.everySecond();
+    void tls.everySecond();
     secrets.everySecond().catch(onFault);
   }, 1000);
   const eviction = new ClientEviction(node);

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { hostOf } from './peer-address.ts';
 import { isSourceRefused } from './source-address.ts';
+import { closeSocket } from './tls-settings.ts';
 
 export interface BusLinkHooks {
   readonly onBytes: (bytes: Buffer) => void;
@@ -68,7 +69,7 @@ export class BusLink {
 
   close(): void {
     this.#hooks = undefined;
-    this.#socket.destroy();
+    closeSocket(this.#socket);
   }
 
   #use(socket: Socket, again?: (error: NodeJS.ErrnoException) => Socket): void {

@@ -12,10 +12,9 @@ import { BusLink } from './bus-link.ts';
 import { listenOrSkip } from './listen-error.ts';
 import { listenPlan, type PlannedPort } from './listen-plan.ts';
 import { cuttable } from './partition.ts';
-import { tlsClientOptions, tlsServerOptions } from './tls-settings.ts';
-import type { TlsClientValues } from './tls-settings.ts';
+import { busOptions, connectTls, currentTls, type TlsSettings } from './tls-settings.ts';
 
-export type BusSocketValues = Pick<ConfigValues, 'bind' | 'bind-source-addr' | 'tcp-backlog' | 'tls-cluster'> & TlsClientValues;
+export type BusSocketValues = Pick<ConfigValues, 'bind' | 'bind-source-addr' | 'tcp-backlog' | 'tls-cluster'>;
 
 /** How many nodes may be connected to this one at a time, which is more than a cluster has. */
 const inboundLinksMax = 4096;
@@ -24,7 +23,9 @@ export class BusSockets {
   readonly #logger: Logger;
   readonly #onLink: (link: BusLink) => void;
   readonly #servers: Server[] = [];
-  #connect: (to: TcpNetConnectOpts) => Socket = (to) => connectTcp(to);
+  #overTls = false;
+  /** The server that does the handshakes with given settings. It does not listen itself. */
+  readonly #tlsServers = new WeakMap<TlsSettings, Server>();
   /** The address from which connections are made; '' if the system may choose. */
   #sourceAddress = '';
 
@@ -35,21 +36,18 @@ export class BusSockets {
   }
 
   /**
-   * Listens on `port` instead of the former port; existing links stay. Rejects with ListenError. If that is about TLS, everything
-   * is as it was before; after any other error, the node listens nowhere.
+   * Listens on `port` instead of the former port; existing links stay. Rejects with ListenError.
+   * The node listens nowhere then.
    */
   async open(port: number, values: BusSocketValues): Promise<void> {
-    const overTls = values['tls-cluster'];
-    const outgoing = overTls ? tlsClientOptions(values) : undefined;
-    const incoming = overTls ? tlsServerOptions({ ...values, 'tls-auth-clients': 'yes' }) : undefined;
     this.close();
-    this.#connect = (to) => (outgoing === undefined ? connectTcp(to) : tls().connect({ ...outgoing, ...to }));
+    this.#overTls = values['tls-cluster'];
     this.#sourceAddress = this.#checkedSource(values['bind-source-addr']);
     const plan = listenPlan({ bind: values.bind, port, 'tls-port': 0, unixsocket: '' }) as PlannedPort[];
     for (const planned of plan) {
-      const server = incoming === undefined ? createTcpServer() : tls().createServer(incoming);
+      const server = createTcpServer();
       server.maxConnections = inboundLinksMax;
-      server.on(incoming === undefined ? 'connection' : 'secureConnection', (socket: Socket) => this.#onLink(new BusLink(socket)));
+      server.on('connection', (socket) => this.#accept(socket));
       const where = { host: planned.address.host, port, backlog: values['tcp-backlog'], ipv6Only: planned.address.isIpv6 };
       const listening = await listenOrSkip(planned, this.#logger, () => beginListening(server, where)).catch((error: unknown) => {
         this.close();
@@ -70,8 +68,24 @@ export class BusSockets {
   }
 
   #open(to: TcpNetConnectOpts, onConnected: () => void): Socket {
-    const socket = cuttable(this.#connect(to), to);
+    const socket = cuttable(this.#overTls ? connectTls(to) : connectTcp(to), to);
     return socket.once('encrypted' in socket ? 'secureConnect' : 'connect', onConnected);
+  }
+
+  #accept(socket: Socket): void {
+    const settings = currentTls();
+    if (!this.#overTls) this.#onLink(new BusLink(socket));
+    else if (settings === undefined) socket.destroy();
+    else (this.#tlsServers.get(settings) ?? this.#newTlsServer(settings)).emit('connection', socket);
+  }
+
+  #newTlsServer(settings: TlsSettings): Server {
+    const server = tls().createServer(busOptions(settings), (socket) => this.#onLink(new BusLink(socket)));
+    this.#tlsServers.set(settings, server);
+    return server.on('tlsClientError', (error, socket) => {
+      this.#logger.verbose(`Error accepting cluster node connection: ${socket.authorizationError ?? error.message}`);
+      socket.destroy();
+    });
   }
 
   #checkedSource(address: string): string {

@@ -7,6 +7,7 @@ import { type ConnectionHandle, handleOf, takeDescriptor, takeHandle } from './a
 import { Connection, type ConnectionKind, type ConnectionOwner } from './connection.ts';
 import { OutputBuffer } from './output-buffer.ts';
 import { addressesOf } from './peer-address.ts';
+import { closeSocket } from './tls-settings.ts';
 
 export class DirectConnection extends Connection {
   readonly socket: Socket;
@@ -78,7 +79,7 @@ export class DirectConnection extends Connection {
   }
 
   closeNow(): void {
-    this.socket.destroy();
+    closeSocket(this.socket);
   }
 }
 

@@ -23,14 +23,14 @@ import { collide, listenPlan } from './listen-plan.ts';
 import type { PlannedSocket, PlanValues } from './listen-plan.ts';
 import { type NewSocket, type NewSocketHooks, NewSockets } from './new-sockets.ts';
 import { hostOf } from './peer-address.ts';
-import { tlsSettings } from './tls-settings.ts';
-import type { TlsSettings, TlsValues } from './tls-settings.ts';
+import type { TlsSettings } from './tls-settings.ts';
 import { Turnstile } from './turnstile.ts';
 import { acceptOnUnixSocket, closeKeepingFile } from './unix-socket.ts';
 import { type AcceptedSocket, isAccepted, peerHostOf } from './wire/accepted-socket.ts';
 import type { KeepAlive } from './wire/wire-listeners.ts';
 
-export type ListenValues = PlanValues & TlsValues & Pick<ConfigValues, 'tcp-backlog' | 'tcp-keepalive' | 'unixsocketperm' | 'max-new-connections-per-cycle' | 'tcp-fast-open'>;
+export type ListenValues = PlanValues &
+  Pick<ConfigValues, 'tcp-backlog' | 'tcp-keepalive' | 'unixsocketperm' | 'max-new-connections-per-cycle' | 'tcp-fast-open'>;
 
 /** The threads that sockets are handed to. */
 export interface SocketTakers {
@@ -91,34 +91,19 @@ export class Listeners {
 
   /**
    * Changes to other values: opens what is new, then closes what is no longer wanted. Connections stay. A socket whose port is
-   * needed for a new one is closed first. TLS settings stay as they are while there is a port for TLS. Rejects with ListenError;
-   * the former values hold then.
+   * needed for a new one is closed first. Rejects with ListenError; the former values hold then.
    */
   async reconfigure(values: ListenValues): Promise<void> {
     await this.#changes.use(async () => {
-      const formerTls = this.#own.tlsSettings;
       const formerKeepAlive = this.#keepAlive;
-      if (values['tls-port'] === 0) this.#useTls(undefined);
-      else if (formerTls === undefined) this.#useTls(tlsSettings(values));
       this.#useKeepAlive(keepAliveOf(values['tcp-keepalive']));
       this.#turnstile.perTurn = values['max-new-connections-per-cycle'];
       try {
         await this.#changeTo(listenPlan(values), values);
       } catch (error) {
-        this.#useTls(formerTls);
         this.#useKeepAlive(formerKeepAlive);
         throw error;
       }
-    });
-  }
-
-  /**
-   * Reads certificates and everything else about TLS again, for later connections. Rejects with ListenError; nothing has changed
-   * then.
-   */
-  async renewTls(values: ListenValues): Promise<void> {
-    await this.#changes.use(async () => {
-      if (this.#own.tlsSettings !== undefined) this.#useTls(tlsSettings(values));
     });
   }
 
@@ -128,11 +113,12 @@ export class Listeners {
       await this.#shut([...this.#open.values()]);
       for (const { handle } of [...this.#delayed, ...this.#turnstile.sendAway()]) drop(handle);
       this.#delayed.clear();
-      this.#useTls(undefined);
+      this.useTls(undefined);
     });
   }
 
-  #useTls(settings: TlsSettings | undefined): void {
+  /** Sets the TLS settings of this thread and all doors, for later connections. */
+  useTls(settings: TlsSettings | undefined): void {
     if (settings === this.#own.tlsSettings) return;
     this.#own.useTls(settings);
     this.#hooks.threads?.useTls(settings);

@@ -6,7 +6,7 @@ import { isFinal, probationSign, turnAway } from './admission.ts';
 import type { Connection, ConnectionKind, ConnectionOwner } from './connection.ts';
 import { DirectConnection } from './direct-connection.ts';
 import { TlsGate } from './tls-gate.ts';
-import type { TlsSettings } from './tls-settings.ts';
+import { setCurrentTls, type TlsSettings } from './tls-settings.ts';
 import { type AcceptedSocket, isAccepted } from './wire/accepted-socket.ts';
 import { WireTlsGate } from './wire/tls/wire-tls-gate.ts';
 import type { Wire } from './wire/wire.ts';
@@ -67,8 +67,12 @@ export class NewSockets<Client extends NewSocket> {
     return this.#nodeTls.handshakingCount + (this.#wireTls?.handshakingCount ?? 0);
   }
 
-  /** Sets the settings for later connections. With undefined, all handshakes end. */
+  /**
+   * Sets this thread's settings for later connections in both directions. With undefined, all incoming handshakes end,
+   * but outgoing links keep their settings: a node that stops still has to reach others.
+   */
   useTls(settings: TlsSettings | undefined): void {
+    if (settings !== undefined) setCurrentTls(settings);
     this.#nodeTls.use(settings);
     this.#wireTls?.use(settings);
   }

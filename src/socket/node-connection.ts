@@ -4,17 +4,15 @@
  */
 import { connect as connectTcp, isIP } from 'node:net';
 import type { OnReadOpts, Socket } from 'node:net';
-import { tls } from '../base/lazy-modules.ts';
 import { lookup } from '../base/name-lookup.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { BusLink } from './bus-link.ts';
 import { cuttable } from './partition.ts';
-import { tlsClientOptions } from './tls-settings.ts';
-import type { TlsClientValues } from './tls-settings.ts';
+import { connectTls } from './tls-settings.ts';
 
-type SocketValues = Pick<ConfigValues, 'tls-cluster'> & TlsClientValues;
+type SocketValues = Pick<ConfigValues, 'tls-cluster'>;
 
-/** Opens a link. `onConnected` is called once the other node can be talked to. Throws what is wrong with the certificates. */
+/** Opens a link. `onConnected` is called once the other node can be talked to. */
 export function connectToNode(values: SocketValues & Pick<ConfigValues, 'bind-source-addr'>, ip: string, port: number, onConnected: () => void): BusLink {
   const source = values['bind-source-addr'];
   if (isIP(source) === 0) return new BusLink(openNodeSocket(values, ip, port, onConnected));
@@ -33,7 +31,7 @@ export function openNodeSocket(
 ): Socket {
   const { 'tls-cluster': overTls, onread } = values;
   const to = { host, port, lookup, ...(localAddress === '' ? {} : { localAddress, family: isIP(localAddress) }) };
-  const socket = cuttable(overTls ? tls().connect({ ...tlsClientOptions(values), ...to }) : connectTcp(onread === undefined ? to : { ...to, onread }), to);
+  const socket = cuttable(overTls ? connectTls(to) : connectTcp(onread === undefined ? to : { ...to, onread }), to);
   socket.once(overTls ? 'secureConnect' : 'connect', onConnected);
   return socket;
 }

@@ -51,11 +51,8 @@ export class ClusterBus implements BusDriver {
   async open(): Promise<void> {
     const { config } = this.#server;
     await this.#sockets.open(busPort(config.values), config.values);
-    config.onChange([
-      'tls-cluster', 'bind', 'bind-source-addr', 'tls-cert-file', 'tls-key-file', 'tls-key-file-pass', 'tls-ca-cert-file',
-      'tls-ca-cert-dir', 'tls-protocols',
-      'tls-ciphers', 'tls-ciphersuites', 'tls-client-cert-file', 'tls-client-key-file', 'tls-client-key-file-pass',
-    ], (values) => this.#sockets.open(busPort(values), { ...values }));
+    config.onChange(['tls-cluster', 'bind', 'bind-source-addr'],
+      (values) => this.#sockets.open(busPort(values), { ...values }));
     this.#node.connectBus(this);
     this.#server.messages.onPublish(({ channel, content, isSharded }) => this.#node.publish(channel, content, isSharded));
     this.#server.due.act = () => this.#tick();

@@ -9,6 +9,7 @@ import { encodeRequest } from '../../protocol/encode-request.ts';
 import { pieceBytes } from '../../replication/received-stream.ts';
 import { openNodeSocket } from '../../socket/node-connection.ts';
 import { isSourceRefused } from '../../socket/source-address.ts';
+import { closeSocket } from '../../socket/tls-settings.ts';
 import type { SocketAddress } from '../doors/reply-sink.ts';
 
 export interface PrimaryAddress {
@@ -79,7 +80,7 @@ export class PrimaryConnection {
     },
   };
 
-  /** Connects. Throws what is wrong with the certificates. `onBytes` is told how many bytes have come. */
+  /** Connects. `onBytes` is told how many bytes have come. */
   constructor(
     values: ConfigValues, { host, port, overTls = values['tls-replication'], source: standIn }: PrimaryAddress, now: () => number,
     onBytes: (byteCount: number) => void,
@@ -135,7 +136,7 @@ export class PrimaryConnection {
   /** Closes the connection. Whoever is reading gets an error with the text `reason`. */
   close(reason: string): void {
     this.#failure ??= new Error(reason);
-    this.#socket.destroy();
+    closeSocket(this.#socket);
     this.#wake?.();
   }
 

@@ -37,22 +37,25 @@ async function shownOn(port: number): Promise<string> {
 
 test.each(drivers)('%s: a renewed pair is shown after CONFIG SET of the same names; half of one is refused, and the former pair stays', async (_, driver) => {
   const { cert, key, ca } = makeFiles();
-  const [tlsPort, busPort] = [await claimPort(), await claimPort()];
+  const [tlsPort, busPort, httpPort] = [await claimPort(), await claimPort(), await claimPort()];
+  const http = subjectIsRedis() ? {} : { 'http-port': String(httpPort), 'tls-http': 'yes' };
   const server = await startSubject({ config: {
     ...driver, 'tls-port': String(tlsPort), 'tls-cert-file': cert, 'tls-key-file': key, 'tls-ca-cert-file': ca,
-    'cluster-enabled': 'yes', 'cluster-port': String(busPort), 'tls-cluster': 'yes',
+    'cluster-enabled': 'yes', 'cluster-port': String(busPort), 'tls-cluster': 'yes', ...http,
   } });
   const client = await connect(server);
-  const shown = async (): Promise<string[]> => [await shownOn(tlsPort), await shownOn(busPort)];
-  expect(await shown()).toEqual(['server', 'server']);
+  const ports = [tlsPort, busPort, ...subjectIsRedis() ? [] : [httpPort]];
+  const shown = (): Promise<string[]> => Promise.all(ports.map(shownOn));
+  expect(await shown()).toEqual(ports.map(() => 'server'));
 
   copyFileSync(clientCertFile, cert);
   expect(await client.call('CONFIG', 'SET', 'tls-cert-file', cert)).toMatchObject({ text: expect.stringContaining('Unable to update TLS configuration. Check server logs.') });
-  expect(await shown()).toEqual(['server', 'server']);
+  expect(await client.call('CONFIG', 'SET', 'maxclients', '500', 'bind-source-addr', '127.0.0.1')).toBe('OK');
+  expect(await shown()).toEqual(ports.map(() => 'server'));
 
   copyFileSync(clientKeyFile, key);
   expect(await client.call('CONFIG', 'SET', 'tls-cert-file', cert, 'tls-key-file', key)).toBe('OK');
-  expect(await shown()).toEqual(['client', 'client']);
+  expect(await shown()).toEqual(ports.map(() => 'client'));
   client.close();
   await server.stop();
 });

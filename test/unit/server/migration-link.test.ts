@@ -3,12 +3,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import type { SourceMessage } from '../../../src/cluster/migration/message.ts';
 import { newNode } from '../../../src/cluster/state.ts';
 import { defaultValues } from '../../../src/config/options.ts';
 import { MigrationLink } from '../../../src/server/cluster/slot-migration/migration-link.ts';
-import { tlsServerOptions } from '../../../src/socket/tls-settings.ts';
+import { loadTls } from '../../../src/socket/load-tls.ts';
+import { setCurrentTls } from '../../../src/socket/tls-settings.ts';
 import { certificates } from '../../support/certificates.ts';
 
 const id = 'a'.repeat(40);
@@ -62,7 +63,10 @@ async function cameFrom(source: string, overTls: boolean): Promise<string> {
   const { certFile, keyFile, caFile } = certificates();
   const files = { 'tls-cert-file': certFile, 'tls-key-file': keyFile, 'tls-ca-cert-file': caFile };
   const values = { ...defaultValues(), ...files, 'tls-cluster': overTls, 'bind-source-addr': source };
-  const server: Server = overTls ? createTlsServer(tlsServerOptions(values)) : createServer();
+  const { settings } = await loadTls(values, Date.now());
+  setCurrentTls(settings);
+  onTestFinished(() => setCurrentTls(undefined));
+  const server: Server = overTls ? createTlsServer(settings.options) : createServer();
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
@@ -9,9 +9,13 @@ import { connect } from 'node:tls';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeLogger } from '../../../src/base/logger.ts';
+import { Config } from '../../../src/config/config.ts';
+import { type ConfigValues, defaultValues } from '../../../src/config/options.ts';
+import { TlsConfiguration } from '../../../src/server/tls-configuration.ts';
 import { ListenError } from '../../../src/socket/listen-error.ts';
-import type { ListenerHooks, ListenValues } from '../../../src/socket/listeners.ts';
+import type { ListenerHooks } from '../../../src/socket/listeners.ts';
 import { NewSockets } from '../../../src/socket/new-sockets.ts';
+import { setCurrentTls } from '../../../src/socket/tls-settings.ts';
 import { TlsConnection } from '../../../src/socket/wire/tls/tls-connection.ts';
 import { certificates } from '../../support/certificates.ts';
 import { claimPort } from '../../support/free-port.ts';
@@ -233,7 +237,7 @@ onBothPaths((wire) => {
     expect(await echoed(port)).toMatch(/^refused/);
   });
 
-  test.runIf(wire)('a client cannot renegotiate', async () => {
+  test('a client cannot renegotiate', async () => {
     const { port } = await listening();
     const client = connectTls(port, { ...withCertificate, maxVersion: 'TLSv1.2' });
     expect(await answer(client)).toBe('hello');
@@ -242,50 +246,52 @@ onBothPaths((wire) => {
   });
 
   test('new settings hold for new connections; the old ones live on', async () => {
-    const { port, listeners, values } = await listening();
+    const { port, set } = await listening();
     const former = connectTls(port, withCertificate);
     expect(await answer(former)).toBe('hello');
     const renewed = selfSigned();
-    await listeners.renewTls({ ...values, 'tls-cert-file': renewed.certFile, 'tls-key-file': renewed.keyFile, 'tls-auth-clients': 'no' });
+    await set({ 'tls-cert-file': renewed.certFile, 'tls-key-file': renewed.keyFile, 'tls-auth-clients': 'no' });
     expect(await echoed(port)).toMatch(/^refused/);
     expect(await echoed(port, { ca: readFileSync(renewed.certFile), checkServerIdentity: () => undefined })).toBe('hello');
     expect(await answer(former)).toBe('hello');
   });
 
   test('a client that has been silent since before a change of policy does not get the former one', async () => {
-    const { port, listeners, values } = await listening({ 'tls-auth-clients': 'no' });
+    const { port, set } = await listening({ 'tls-auth-clients': 'no' });
     const socket = connectTcp(port, '127.0.0.1');
     await once(socket, 'connect');
     expect(await echoed(port)).toBe('hello');
-    await listeners.renewTls({ ...values, 'tls-auth-clients': 'yes' });
+    await set({ 'tls-auth-clients': 'yes' });
     expect(socket.destroyed ? 'refused' : await echoed(port, { socket })).toMatch(/^refused/);
   });
 
   test('a session from before a change of policy is not resumed after it', async () => {
-    const { port, listeners, values } = await listening({ 'tls-auth-clients': 'no' });
+    const { port, set } = await listening({ 'tls-auth-clients': 'no' });
     const sessions: Buffer[] = [];
     const anonymous = connectTls(port);
     anonymous.on('session', (session: Buffer) => sessions.push(session));
     expect(await answer(anonymous)).toBe('hello');
-    await listeners.renewTls({ ...values, 'tls-auth-clients': 'yes' });
+    await set({ 'tls-auth-clients': 'yes' });
     expect(await echoed(port, { session: sessions.at(-1)! })).toMatch(/^refused/);
   });
 
-  test('Diffie-Hellman parameters are taken from their file', async () => {
+  test.each([2048, 3072])('Diffie-Hellman parameters fit the key, or come from their file: %i bits', async (size) => {
     const file = join(makeTempDir('dh'), 'dh.pem');
-    execFileSync('openssl', ['genpkey', '-genparam', '-algorithm', 'DH', '-pkeyopt', 'group:ffdhe2048', '-out', file], { stdio: 'pipe' });
+    execFileSync('openssl', ['genpkey', '-genparam', '-algorithm', 'DH', '-pkeyopt', 'group:ffdhe3072', '-out', file], { stdio: 'pipe' });
     const server = selfSigned('rsa:2048');
-    const files = { 'tls-cert-file': server.certFile, 'tls-key-file': server.keyFile, 'tls-dh-params-file': file };
+    const files = {
+      'tls-cert-file': server.certFile, 'tls-key-file': server.keyFile, 'tls-dh-params-file': size === 2048 ? '' : file,
+    };
     const { port } = await listening({ ...files, 'tls-auth-clients': 'no', 'tls-ciphers': 'DHE-RSA-AES256-GCM-SHA384' });
     const limits = { maxVersion: 'TLSv1.2', ciphers: 'DHE-RSA-AES256-GCM-SHA384' } as const;
     const client = connectTls(port, { ...limits, ca: readFileSync(server.certFile), checkServerIdentity: () => undefined });
     expect(await answer(client)).toBe('hello');
-    expect(client.getEphemeralKeyInfo()).toEqual({ type: 'DH', size: 2048 });
+    expect(client.getEphemeralKeyInfo()).toEqual({ type: 'DH', size });
   });
 
   test('settings that do not work are refused and the former ones stay', async () => {
-    const { port, listeners, values } = await listening();
-    const refused = listeners.renewTls({ ...values, 'tls-cert-file': '/nonexistent.pem' });
+    const { port, set } = await listening();
+    const refused = set({ 'tls-cert-file': '/nonexistent.pem' });
     await expect(refused).rejects.toThrow('Unable to update TLS configuration. Check server logs.');
     expect(await echoed(port, withCertificate)).toBe('hello');
   });
@@ -293,14 +299,14 @@ onBothPaths((wire) => {
   test('other changes do not look at files that are just being renewed', async () => {
     const files = { 'tls-cert-file': join(makeTempDir('renewal'), 'server.crt') };
     copyFileSync(made.certFile, files['tls-cert-file']);
-    const { port, listeners, values } = await listening(files);
+    const { port, set } = await listening(files);
     copyFileSync(made.clientCertFile, files['tls-cert-file']);
-    await listeners.reconfigure({ ...values, 'tcp-keepalive': 17 });
-    await expect(listeners.renewTls(values)).rejects.toThrow(ListenError);
+    await set({ 'tcp-keepalive': '17', 'tls-port': String(await claimPort()) });
+    await expect(set(files)).rejects.toThrow('Unable to update TLS configuration.');
     expect(await echoed(port, withCertificate)).toBe('hello');
   });
 
-  test.each<[string, Partial<ListenValues>]>([
+  test.each<[string, Partial<ConfigValues>]>([
     ['No tls-cert-file configured!', { 'tls-cert-file': '' }],
     ['No tls-key-file configured!', { 'tls-key-file': '' }],
     [
@@ -312,7 +318,7 @@ onBothPaths((wire) => {
       "Invalid tls-protocols specified. Use a combination of 'TLSv1', 'TLSv1.1', 'TLSv1.2' and 'TLSv1.3'.",
       { 'tls-protocols': 'TLSv1.2 SSLv3' },
     ],
-    ['Failed to configure ciphers:  nonsense', { 'tls-ciphers': 'nonsense' }],
+    ['Failed to configure ciphers: nonsense', { 'tls-ciphers': 'nonsense' }],
     [`Failed to load private key: ${made.clientKeyFile}`, { 'tls-key-file': made.clientKeyFile }],
     [`Failed to load certificate: ${made.keyFile}`, { 'tls-cert-file': made.keyFile }],
     ['Failed to load CA certificates: /none: No such file or directory', { 'tls-ca-cert-dir': '/none' }],
@@ -320,12 +326,29 @@ onBothPaths((wire) => {
     [`Failed to load CA certificate: ${made.keyFile}`, { 'tls-ca-cert-file': made.keyFile }],
     [`Failed to load DH params: ${made.certFile}: there are none`, { 'tls-dh-params-file': made.certFile }],
   ])('refused: %s', async (line, changes) => {
-    const { listeners } = makeListening();
-    const error: unknown = await listeners.open(await tlsValues(changes)).catch((reason: unknown) => reason);
+    const error: unknown = await listening(changes).catch((reason: unknown) => reason);
     expect(error).toBeInstanceOf(ListenError);
     const { lines } = error as ListenError;
     expect(lines[0]).toContain(line);
     expect(lines[1]).toBe('Failed to configure TLS. Check logs for more info.');
+  });
+
+  test.each(['closeNow', 'closeAfterFlush'] as const)('%s sends close_notify', async (close) => {
+    const { port, sockets } = await listening();
+    const trace = traceOf(port);
+    await until('the client is idle', () => sockets[0]?.output.pendingBytes === 0);
+    sockets[0]![close]();
+    expect(await trace).toMatch(/<<< .* close_notify/);
+  });
+
+  test('the certificate request names no authority, or through Node each only once', async () => {
+    const directory = makeTempDir('ca');
+    for (const name of ['one.pem', 'two.pem']) copyFileSync(made.caFile, join(directory, name));
+    const { port, sockets } = await listening({ 'tls-ca-cert-dir': directory });
+    const trace = traceOf(port);
+    await until('the client is there', () => sockets.length === 1);
+    sockets[0]!.closeAfterFlush();
+    expect((await trace).match(/^CN ?= ?test-ca$/gm) ?? []).toHaveLength(wire === undefined ? 1 : 0);
   });
 
   test('protected mode lets this host in', async () => {
@@ -336,25 +359,34 @@ onBothPaths((wire) => {
 
 interface TlsListening extends Listening {
   readonly port: number;
-  readonly values: ListenValues;
+  readonly set: (changes: Record<string, string>) => Promise<void>;
 }
 
-async function listening(changes: Partial<ListenValues> = {}, hooks: Partial<ListenerHooks> = {}): Promise<TlsListening> {
+async function listening(changes: Partial<ConfigValues> = {}, hooks: Partial<ListenerHooks> = {}): Promise<TlsListening> {
   const values = await tlsValues(changes);
   const opened = makeListening(hooks);
+  const config = new Config(values);
+  const logger = makeLogger((_, line) => opened.logLines.push(line));
+  const host = { config, logger, clock: Date, certificateEnds: new Map<string, number>() };
+  onTestFinished(() => setCurrentTls(undefined));
+  await new TlsConfiguration(host, (settings) => opened.listeners.useTls(settings)).open();
+  expect(opened.logLines).toEqual([]);
   await opened.listeners.open(values);
   onTestFinished(() => expect(opened.logLines.join()).not.toContain('served through Node'));
-  return { ...opened, port: values['tls-port'], values };
+  const setter = { isLocal: true, isLoading: false };
+  return { ...opened, port: values['tls-port'], set: (pairs) => config.configSet(Object.entries(pairs), setter) };
 }
 
-async function tlsValues(changes: Partial<ListenValues>): Promise<ListenValues> {
-  return listenValues({
+async function tlsValues(changes: Partial<ConfigValues>): Promise<ConfigValues> {
+  return {
+    ...defaultValues(),
+    ...listenValues(),
     'tls-port': await claimPort(),
     'tls-cert-file': made.certFile,
     'tls-key-file': made.keyFile,
     'tls-ca-cert-file': made.caFile,
     ...changes,
-  });
+  };
 }
 
 function connectTls(port: number, options: ConnectionOptions = {}): TLSSocket {
@@ -362,6 +394,15 @@ function connectTls(port: number, options: ConnectionOptions = {}): TLSSocket {
   socket.on('error', () => undefined);
   onTestFinished(() => void socket.destroy());
   return socket;
+}
+
+/** Resolves with the messages that `openssl s_client` saw, once the server has closed the connection. */
+function traceOf(port: number): Promise<string> {
+  const args = `s_client -msg -connect 127.0.0.1:${port} -cert ${made.clientCertFile} -key ${made.clientKeyFile}`;
+  return new Promise((resolve) => {
+    const child = execFile('openssl', args.split(' '), (_, output) => resolve(output));
+    onTestFinished(() => void child.kill());
+  });
 }
 
 /** Returns `hello` when the server echoed it, or `refused` and why. */

@@ -55,7 +55,6 @@ function open(ffi: Ffi) {
     PEM_read_bio_Parameters: { arguments: [pointer, 'pointer'], return: 'pointer' },
     PEM_read_bio_PrivateKey: readsPem,
     PEM_read_bio_X509_AUX: readsPem,
-    SSL_CTX_add_client_CA: sets,
     SSL_CTX_ctrl: { arguments: [pointer, 'int32', 'int64', 'pointer'], return: 'int32' },
     SSL_CTX_free: acts,
     SSL_CTX_get_cert_store: getsPointer,

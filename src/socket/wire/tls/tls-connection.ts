@@ -8,6 +8,7 @@ import { recordBytes, type TlsSession } from './tls-session.ts';
 const unreadBytesMax = 64 * 1024;
 
 export class TlsConnection extends WireConnection {
+  declare readonly output: TlsOutput;
   readonly tls: TlsSession;
   /** Until the handshake is complete, this is told of input in the place of the owner. */
   onHandshakeBytes: (() => void) | undefined;
@@ -74,6 +75,12 @@ export class TlsConnection extends WireConnection {
       if (this.tls.countOutput() > 0) this.output.flush();
     }
     super.finishIfSent();
+  }
+
+  override closeNow(): void {
+    const isEstablished = !this.isClosed && this.onHandshakeBytes === undefined && this.tls.failure === undefined;
+    if (isEstablished && !this.#hasWrittenEnd) this.output.sendCloseNotify();
+    super.closeNow();
   }
 
   override drop(): void {

@@ -7,7 +7,9 @@ import type { TlsSettings } from '../../tls-settings.ts';
 import { checked, newMemoryBio, openSsl, takeError } from './openssl.ts';
 
 /** The commands of SSL_CTX_ctrl, for which C has macros. */
-const Control = { mode: 33, sessionCacheMode: 44, ticketKeys: 59, chainCertificate: 89, minVersion: 123, maxVersion: 124 } as const;
+const Control = {
+  mode: 33, sessionCacheMode: 44, ticketKeys: 59, chainCertificate: 89, autoDh: 118, minVersion: 123, maxVersion: 124,
+} as const;
 const versions = { 'TLSv1': 0x301n, 'TLSv1.1': 0x302n, 'TLSv1.2': 0x303n, 'TLSv1.3': 0x304n } as const;
 /** With this mode an idle connection holds no buffers for records. */
 const releaseBuffers = 0x10n;
@@ -31,10 +33,10 @@ export function newTlsContext(settings: TlsSettings): bigint {
 
 function setProtocols(context: bigint, { options }: TlsSettings): void {
   const ssl = openSsl();
-  const { SSL_OP_CIPHER_SERVER_PREFERENCE: serverOrder, SSL_OP_NO_RENEGOTIATION: noRenegotiation } = crypto().constants;
+  const { SSL_OP_CIPHER_SERVER_PREFERENCE: serverOrder } = crypto().constants;
   checked(ssl.SSL_CTX_ctrl(context, Control.minVersion, versions[options.minVersion!], 0n));
   checked(ssl.SSL_CTX_ctrl(context, Control.maxVersion, versions[options.maxVersion!], 0n));
-  ssl.SSL_CTX_set_options(context, BigInt(options.secureOptions! | noRenegotiation | (options.honorCipherOrder ? serverOrder : 0)));
+  ssl.SSL_CTX_set_options(context, BigInt(options.secureOptions! | (options.honorCipherOrder ? serverOrder : 0)));
   ssl.SSL_CTX_ctrl(context, Control.mode, releaseBuffers, 0n);
 }
 
@@ -43,16 +45,21 @@ function setCiphers(context: bigint, { options: { ciphers, dhparam } }: TlsSetti
   const { suites, older = [] } = Object.groupBy(ciphers!.split(':'), (name) => (/^!?TLS_/.test(name) ? 'suites' : 'older'));
   if (suites !== undefined) checked(ssl.SSL_CTX_set_ciphersuites(context, suites.join(':')));
   checked(ssl.SSL_CTX_set_cipher_list(context, older.join(':')));
-  if (dhparam === undefined) return;
-  reading(dhparam as Uint8Array, (bio) => checked(ssl.SSL_CTX_set0_tmp_dh_pkey(context, checked(ssl.PEM_read_bio_Parameters(bio, 0n)))));
+  if (dhparam === 'auto') {
+    checked(ssl.SSL_CTX_ctrl(context, Control.autoDh, 1n, 0n));
+    return;
+  }
+  reading(dhparam as string, (bio) => {
+    checked(ssl.SSL_CTX_set0_tmp_dh_pkey(context, checked(ssl.PEM_read_bio_Parameters(bio, 0n))));
+  });
 }
 
 function setIdentity(context: bigint, { options: { cert, key, passphrase = '' } }: TlsSettings): void {
   const ssl = openSsl();
-  eachCertificate(cert as Uint8Array, (certificate, index) => {
+  eachCertificate(cert as string, (certificate, index) => {
     checked(index === 0 ? ssl.SSL_CTX_use_certificate(context, certificate) : ssl.SSL_CTX_ctrl(context, Control.chainCertificate, 1n, certificate));
   });
-  reading(key as Uint8Array, (bio) => {
+  reading(key as string, (bio) => {
     const privateKey = checked(ssl.PEM_read_bio_PrivateKey(bio, 0n, 0n, passphrase));
     const result = ssl.SSL_CTX_use_PrivateKey(context, privateKey);
     ssl.EVP_PKEY_free(privateKey);
@@ -60,12 +67,12 @@ function setIdentity(context: bigint, { options: { cert, key, passphrase = '' } 
   });
 }
 
+/** As in Redis, the certificate request names no authorities. Java refuses a handshake message above 32 KB. */
 function setAuthorities(context: bigint, { options: { ca, requestCert, rejectUnauthorized } }: TlsSettings): void {
   const ssl = openSsl();
-  for (const text of ca as Uint8Array[]) {
+  for (const text of ca as string[]) {
     eachCertificate(text, (certificate) => {
       checked(ssl.X509_STORE_add_cert(ssl.SSL_CTX_get_cert_store(context), certificate));
-      checked(ssl.SSL_CTX_add_client_CA(context, certificate));
     });
   }
   if (requestCert) ssl.SSL_CTX_set_verify(context, verifyPeer | (rejectUnauthorized ? failWithoutCertificate : 0), 0n);
@@ -80,7 +87,7 @@ function setSessions(context: bigint, { options: { sessionTimeout }, ticketKeys 
   if (sessionTimeout !== undefined) ssl.SSL_CTX_set_timeout(context, BigInt(sessionTimeout));
 }
 
-function eachCertificate(pem: Uint8Array, use: (certificate: bigint, index: number) => void): void {
+function eachCertificate(pem: string, use: (certificate: bigint, index: number) => void): void {
   const ssl = openSsl();
   reading(pem, (bio) => {
     for (let index = 0; ; index++) {
@@ -96,8 +103,9 @@ function eachCertificate(pem: Uint8Array, use: (certificate: bigint, index: numb
   });
 }
 
-function reading(bytes: Uint8Array, read: (bio: bigint) => void): void {
+function reading(pem: string, read: (bio: bigint) => void): void {
   const ssl = openSsl();
+  const bytes = Buffer.from(pem);
   const bio = newMemoryBio();
   try {
     checked(ssl.BIO_write(bio, bytes, bytes.length));

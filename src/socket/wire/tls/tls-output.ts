@@ -2,6 +2,7 @@
  * Replies on their way to a TLS client. They wait as plain bytes, and are encrypted when the socket is ready for a further chunk. So all replies
  * of a turn share records, and statistics count plain bytes.
  */
+import { writeSync } from 'node:fs';
 import { type Chunk, largeBytes } from '../../chunk-pool.ts';
 import type { WireConnection } from '../wire-connection.ts';
 import { type OutputWire, WireOutput } from '../wire-output.ts';
@@ -36,6 +37,20 @@ export class TlsOutput extends WireOutput {
 
   override get queuedBytes(): number {
     return super.queuedBytes + this.#leftBytes + this.#tls.outputBytes;
+  }
+
+  /** Sends close_notify without waiting, before an abrupt close. It cannot overtake records that are still unsent. */
+  sendCloseNotify(): void {
+    if (this.unsentBytes() > 0) return;
+    this.#tls.end();
+    const chunk = this.pool.take(recordBytes);
+    const length = this.#tls.takeOutput(chunk.address, chunk.bytes.length);
+    try {
+      writeSync(this.#connection.socket, chunk.bytes, 0, length);
+    } catch {
+      // The client has gone, or its socket is full.
+    }
+    this.pool.giveBack(chunk);
   }
 
   /** Returns a chunk of encrypted bytes. */
