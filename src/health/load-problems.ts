@@ -1,6 +1,6 @@
 /** Finds what is wrong with the load of a node that was watched for some seconds: with its clients, its keys and its memory. */
 import { formatBytesHuman } from '../base/memory-size.ts';
-import { nameText } from '../base/name-text.ts';
+import { nameText, patternText } from '../base/name-text.ts';
 import type { ClientActivity } from './activity.ts';
 import type { Problem } from './problem.ts';
 import type { Watch } from './watch.ts';
@@ -95,7 +95,8 @@ function growth({ growth: found, prefix }: Watch): Finding {
   const sentence = prefix === undefined ? '' : ` Those of this prefix take ${formatBytesHuman(prefix.persistentBytes)} so far.`;
   return found !== undefined && {
     code: 'growing-prefix', level: 'advice',
-    summary: prefix === undefined ? 'keys without expiry pile up' : `${nameText(prefix.pattern)} grows without expiry`,
+    summary: prefix === undefined ? 'keys without expiry pile up'
+      : `${patternText(prefix.pattern)} grows without expiry`,
     evidence: `Database ${found.db} gains ${Math.round(found.keysPerSecond)} keys without expiry each second.${sentence}`,
     detail: 'If they are not meant to stay, write them with an expiry. tessera keys --match PATTERN --expire SECONDS gives one to those that are there.',
   };

@@ -22,7 +22,7 @@ async function changesOf(...words: string[]): Promise<string[]> {
 }
 
 test('it lists the changes of one key across a restart, and its command brings that key back', async () => {
-  const [bucket, key] = [makeDirectoryBucket(), "it's*é"];
+  const [bucket, key] = [makeDirectoryBucket(), "it's*é\x1F"];
   const first = await startWith(bucket, { appendonly: 'yes' });
   await uploaded(first);
   await run(await connect(first), [
@@ -38,11 +38,16 @@ test('it lists the changes of one key across a restart, and its command brings t
   expect(await changesOf(...bucket.words, key))
     .toEqual(['written SET', 'expiry PEXPIREAT', expect.stringMatching(/^deleted/), 'written HSET', 'flushed FLUSHDB']);
 
-  const { text } = await tessera('archive', 'history', ...bucket.words, key, '--since', since);
+  const { text } = await tessera('archive', 'history', ...bucket.words, "it's*é\\x1f", '--since', since);
   expect(text).not.toContain('HSET');
   const words = /^ {2}tessera (restore .*)HOST:PORT$/m.exec(text)![1]!;
   await promisify(execFile)('sh', ['-c', `sh ${launcher} ${words}127.0.0.1:${server.address.port}`]);
   expect([await ask(server, 'HGET', key, 'f'), await ask(server, 'DBSIZE')]).toEqual(['kept', 1]);
+  const into = ['restore', ...bucket.words, '--at', since, '--into', `127.0.0.1:${server.address.port}`];
+  for (const [pattern, error] of [['none', 'no key of that moment'], ['*\\x1f', 'nothing was restored']] as const) {
+    expect(await tessera(...into, '--match', pattern)).toEqual({ code: 1, text: expect.stringContaining(error) });
+  }
+  expect(await changesOf(...bucket.words, '"other"')).toEqual(['written SET', 'flushed FLUSHALL']);
 
   await server.stop();
   const folder = join(bucket.directory, 'changes');

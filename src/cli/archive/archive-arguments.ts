@@ -6,6 +6,7 @@ import { endpointForm, isEndpoint, parseArchiveUrl, urlForms } from '../../confi
 import { suggestion } from '../../config/nearest-name.ts';
 import { accessOptions, integer, inWords, localPath, wholeServerOf } from '../arguments.ts';
 import type { Access, Address } from '../connect.ts';
+import { parseKeyName, parseKeyPattern } from '../key-arguments.ts';
 import { serverUsage } from '../server-usage.ts';
 import { pathForChildren } from '../standard-streams.ts';
 import { type SettingsMode, settingsModeOf } from '../move/settings-mode.ts';
@@ -22,6 +23,7 @@ export interface Place {
 }
 
 export interface HistoryQuestion {
+  /** One character for each byte. */
   readonly key: string;
   readonly db: number;
   readonly sinceMs: number;
@@ -37,6 +39,7 @@ export interface RestoreRequest {
   readonly place: Place;
   /** Infinity for the latest moment. */
   readonly atMs: number;
+  /** One character for each byte. */
   readonly pattern: string | undefined;
   readonly to: { readonly path: string } | { readonly address: Address; readonly access: Access };
   readonly replaces: boolean;
@@ -53,7 +56,7 @@ export const archiveUsage = `Usage: tessera archive list URL [--json]
        tessera archive release URL
        tessera archive history URL KEY [--db 0] [--since TIME] [--limit 20] [--json]
 
-URL is a server's archive-url: s3://BUCKET/PATH or file:///PATH.
+URL is a server's archive-url: s3://BUCKET/PATH or file:///PATH. In KEY, \\xNN is a byte.
 
   list              shows which moments can be restored, the gaps between them, and the size
   verify            reads and checks every object, and loads the latest moment
@@ -72,7 +75,7 @@ Restores the data of one moment from a server's archive-url: s3://BUCKET/PATH or
 
   --at TIME         2026-12-27T09:14:03Z or as PostgreSQL and date print it, "10 minutes ago", or seconds since 1970;
                     the latest moment by default
-  --match PATTERN   only these keys, as in KEYS, and no functions or indexes
+  --match PATTERN   only these keys, as in KEYS, and no functions or indexes; \\xNN is a byte
   --output FILE     writes an RDB file; - is standard output
   --into SERVER     sends the keys to a server, a member of a group, or a cluster of any size
   --replace         overwrites keys, functions and indexes that are there, or the file
@@ -85,7 +88,7 @@ ${placeHelp}
 ${serverUsage}
 
 It needs memory for all data of one server, and room in TMPDIR for its snapshot.
-Exit codes: 0 done, 1 failed, 2 wrong arguments.`;
+Exit codes: 0 done, 1 failed or nothing to restore, 2 wrong arguments.`;
 
 const [text, flag] = [{ type: 'string', default: '' }, { type: 'boolean', default: false }] as const;
 const placeOptions = { 'archive-endpoint': text, 'archive-region': text, 'archive-key-file': text, 'archive-instance-metadata': { type: 'string', default: 'no' } } as const;
@@ -104,7 +107,8 @@ export function parseArchiveArguments(argv: readonly string[], nowMs = Date.now(
   const [place, key] = [placeOf(values, rest.toSpliced(1, 1)), rest[1]];
   if (key === undefined) throw new UsageError('the key is missing');
   return {
-    action, place, key, asJson: values.json, sinceMs: values.since === '' ? 0 : parseMoment(values.since, nowMs),
+    action, place, key: parseKeyName(key), asJson: values.json,
+    sinceMs: values.since === '' ? 0 : parseMoment(values.since, nowMs),
     db: integer('--db', values.db || '0', 0, 999_999), limit: integer('--limit', values.limit || '20', 1, 10_000),
   };
 }
@@ -121,7 +125,8 @@ export function parseRestoreArguments(argv: readonly string[], environment: Envi
   const place = placeOf(values, positionals);
   if ((values.output === '') === (values.into === '')) throw new UsageError('where to? Give one of --output FILE and --into HOST:PORT');
   return {
-    place, atMs: parseMoment(values.at ?? 'latest', nowMs), pattern: values.match, replaces: values.replace, isDryRun: values['dry-run'], allowsMissingSlots: values.partial,
+    place, atMs: parseMoment(values.at ?? 'latest', nowMs), pattern: values.match && parseKeyPattern(values.match),
+    replaces: values.replace, isDryRun: values['dry-run'], allowsMissingSlots: values.partial,
     to: values.into === '' ? { path: localPath(values.output) } : wholeServerOf('restore', values.into, values, environment),
     settings: settingsModeOf(values.settings ?? (values.match === undefined ? 'add' : 'skip')),
   };

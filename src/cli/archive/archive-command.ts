@@ -9,10 +9,12 @@ import { reasonOf } from '../reason.ts';
 import { isStandardOutput } from '../standard-streams.ts';
 import { processTerminal } from '../terminal.ts';
 import { CommandError, UsageError } from '../usage.ts';
-import { archiveUsage, parseArchiveArguments, parseRestoreArguments, type Place, restoreUsage } from './archive-arguments.ts';
+import {
+  archiveUsage, type HistoryQuestion, parseArchiveArguments, parseRestoreArguments, type Place, restoreUsage,
+} from './archive-arguments.ts';
 import { besideRetention } from './beside-retention.ts';
 import { historyLines, restoreCommand } from './history-lines.ts';
-import { readHistory } from './history.ts';
+import { type History, readHistory } from './history.ts';
 import { listArchive, listingLines, verifyArchive } from './inspect.ts';
 import { restore } from './restore.ts';
 
@@ -47,9 +49,10 @@ async function runAction(argv: readonly string[], say: Say): Promise<void> {
     say(asJson ? JSON.stringify(listing, undefined, 2) : listingLines(place.url, listing).join('\n'));
     if (listing.lines.some(({ problems }) => problems.length > 0)) process.exitCode = 1;
   } else if (request.action === 'history') {
-    const history = await besideRetention(catalog, (lines) => readHistory(catalog.vault, lines, request));
-    const changes = history.changes.map((change) => ({ ...change, restore: restoreCommand(place, request.key, change) }));
-    say(asJson ? JSON.stringify({ ...history, changes }, undefined, 2) : historyLines(place, request, history).join('\n'));
+    const [question, history] = await findHistory(catalog, request);
+    const changes = history.changes.map((change) => ({ ...change, restore: restoreCommand(place, question.key, change) }));
+    say(asJson ? JSON.stringify({ ...history, changes }, undefined, 2)
+      : historyLines(place, question, history).join('\n'));
   } else if (action === 'verify') {
     say((await interruptible((signal) => verifyArchive(place, catalog, signal), interruption('not all is checked'))).join('\n'));
   } else {
@@ -57,6 +60,19 @@ async function runAction(argv: readonly string[], say: Say): Promise<void> {
     for (const { name, terms } of await catalog.lines()) await catalog.vault.put(`terms/${nextTerm(name, terms.at(-1)?.id, randomHexId())}`, header);
     say(`${place.url} is released: the next server that tries goes on with its own data. Earlier moments stay for archive-retention.`);
   }
+}
+
+/** The quotes around a plain name may be its own, or those that `tessera compare` prints. Its own are tried first. */
+async function findHistory(catalog: Catalog, question: HistoryQuestion): Promise<[HistoryQuestion, History]> {
+  const history = await besideRetention(catalog, (lines) => readHistory(catalog.vault, lines, question));
+  const key = /^"([^"]*)"$/.exec(question.key)?.[1];
+  if (key === undefined || namesKey(history)) return [question, history];
+  const unquoted = await findHistory(catalog, { ...question, key });
+  return namesKey(unquoted[1]) ? unquoted : [question, history];
+}
+
+function namesKey({ changes, otherDatabases }: History): boolean {
+  return otherDatabases.length > 0 || changes.some(({ kind }) => kind !== 'flushed' && kind !== 'swapped');
 }
 
 async function open({ keyFile, ...place }: Place): Promise<Catalog> {

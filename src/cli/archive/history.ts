@@ -5,7 +5,6 @@ import { type Mark, type SegmentHeader, type Snapshot, timeText } from '../../ar
 import { readObjects } from '../../archive/playback.ts';
 import type { Vault } from '../../archive/vault.ts';
 import { wholeToMsOf } from '../../archive/wholeness.ts';
-import { bytesOf } from '../move/resp-reader.ts';
 import { CommandError } from '../usage.ts';
 import type { HistoryQuestion } from './archive-arguments.ts';
 import { type KeyChange, KeyChanges } from './key-changes.ts';
@@ -86,7 +85,7 @@ class RunReader {
 
   constructor(question: HistoryQuestion, startMs: number) {
     this.#question = question;
-    this.#stream = new KeyChanges(bytesOf(question.key));
+    this.#stream = new KeyChanges(question.key);
     this.#markedMs = startMs;
   }
 

@@ -55,7 +55,7 @@ class MomentReader {
 
   constructor(reading: Reading) {
     this.#reading = reading;
-    this.#glob = reading.pattern === undefined ? undefined : new Glob().of(Buffer.from(reading.pattern));
+    this.#glob = reading.pattern === undefined ? undefined : new Glob().of(Buffer.from(reading.pattern, 'latin1'));
   }
 
   async read(share: Share, path: string): Promise<void> {

@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import type { Catalog } from '../../archive/catalog.ts';
 import type { Moment } from '../../archive/moment.ts';
 import { timeText } from '../../archive/objects.ts';
+import { patternText } from '../../base/name-text.ts';
 import { parseSavedSettings } from '../../persistence/rdb/saved-settings.ts';
 import { formatAmount, plural } from '../amounts.ts';
 import { type RestoreCounts, Restorer } from '../move/restorer.ts';
@@ -13,6 +14,8 @@ import { FileSink } from './file-sink.ts';
 import { type Counts, readMoment, type Sink } from './read-moment.ts';
 import { settleMoment } from './settle-moment.ts';
 
+const noMatch = 'no key of that moment matches. If a name has * ? [ or \\, put a backslash before each';
+
 export const nowhere: Sink = { isSealed: false, define: () => undefined, add: () => undefined };
 
 export async function restore(request: RestoreRequest, catalog: Catalog, signal: AbortSignal, say: (line: string) => void): Promise<void> {
@@ -22,12 +25,19 @@ export async function restore(request: RestoreRequest, catalog: Catalog, signal:
     throw new CommandError(`${lacks.join(', and ')}: choose another moment, or restore the rest with --partial`);
   }
   for (const warning of [...lacks, ...warnings]) say(`WARNING: ${warning}.`);
-  const read = async (sink: Sink): Promise<void> => say(contentsText(moment, await readMoment({ place, moment, pattern, sink, signal }), pattern));
+  const read = async (sink: Sink): Promise<void> => {
+    const counts = await readMoment({ place, moment, pattern, sink, signal });
+    say(contentsText(moment, counts, pattern && patternText(pattern)));
+    // A pattern that matches nothing is the way to restore only users and settings.
+    if (pattern !== undefined && counts.keys === 0 && request.settings === 'skip') throw new CommandError(noMatch);
+  };
   const texts = request.settings === 'skip' ? [] : await Promise.all(moment.shares.map(({ line, point }) => line.settingsAt(point)));
   if ('address' in to) {
     const settings = { saved: texts.flatMap((text) => parseSavedSettings(text) ?? []), mode: request.settings };
     const note = (text: string): void => say(`Note: ${text}`);
-    say(outcomeText(request, await Restorer.run({ ...to, name: 'the target', replaces, settings, isDryRun, signal, note }, read)));
+    const counts = await Restorer.run({ ...to, name: 'the target', replaces, settings, isDryRun, signal, note }, read);
+    say(outcomeText(request, counts));
+    if (!isDryRun && counts.restored + counts.otherItems === 0) throw new CommandError('nothing was restored');
   } else if (isDryRun) {
     await read(nowhere);
     say(`Dry run: ${to.path} is not written.`);

@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { usualIdleSeconds } from '../../observe/prefixes/report.ts';
 import { accessOptions, type Environment, integer, inWords } from '../arguments.ts';
 import type { Endpoint } from '../connect.ts';
-import { bytesOf } from '../move/resp-reader.ts';
+import { parseKeyPattern } from '../key-arguments.ts';
 import { serverOf } from '../server-arguments.ts';
 import { serverUsage } from '../server-usage.ts';
 import { UsageError } from '../usage.ts';
@@ -27,7 +27,7 @@ ${serverUsage}`,
 Lists and counts keys, or deletes them, or has them expire. It uses SCAN, UNLINK and EXPIRE with the user's
 rights, and works with Redis 7 and Valkey too. Exit code 0: it went through all keys, and none was refused.
 
-  --match PATTERN    a glob pattern, such as 'tmp:*'
+  --match PATTERN    a glob pattern, such as 'tmp:*'; \\xNN is a byte
   --type TYPE        only keys of this type, as TYPE names it
   --count            prints only the number
   --delete           deletes the keys, after counting them and asking
@@ -93,7 +93,7 @@ export function parseKeysArguments(args: readonly string[], environment: Environ
 
 function patternOf(words: readonly string[] = ['*']): string {
   if (words.length > 1) throw new UsageError('it takes one --match');
-  return bytesOf(words[0]!);
+  return parseKeyPattern(words[0]!);
 }
 
 function databaseOf(word: string | undefined, { db }: Endpoint): number | undefined {

@@ -1,5 +1,5 @@
 /** `tessera memory`: asks each primary for its memory by prefix, and draws the sum. */
-import { nameText } from '../../base/name-text.ts';
+import { nameText, patternText } from '../../base/name-text.ts';
 import { joinReports, type Prefix, type PrefixReport, sumOf, type Usage } from '../../observe/prefixes/report.ts';
 import { formatAmount, formatCount, formatKeys } from '../amounts.ts';
 import { shareBar } from '../bars.ts';
@@ -64,7 +64,7 @@ async function readIndexes(side: Side): Promise<IndexUsage[]> {
 function rowsOf(whole: Usage, prefixes: readonly Prefix[], allBytes: number, depth: number, indent = ''): StretchCell[][] {
   const shown = prefixes.filter(({ bytes }, i) => i < alwaysShown || bytes >= shownShare * allBytes);
   const rows = shown.flatMap((prefix) => [
-    rowOf(indent + nameText(prefix.pattern), prefix, allBytes),
+    rowOf(indent + patternText(prefix.pattern), prefix, allBytes),
     ...(depth > 1 && prefix.children.length > 0 ? rowsOf(prefix, prefix.children, allBytes, depth - 1, `${indent}  `) : []),
   ]);
   const rest = sumOf(shown);
@@ -78,6 +78,7 @@ function rowOf(name: Part, { bytes, keyCount, persistentBytes, idleBytes }: Usag
   return [name, formatAmount(bytes), bar, formatCount(keyCount), percent(persistentBytes), percent(idleBytes)];
 }
 
-function asText(_: string, value: unknown): unknown {
-  return typeof value === 'string' ? nameText(value) : value;
+function asText(field: string, value: unknown): unknown {
+  if (typeof value !== 'string') return value;
+  return field === 'pattern' ? patternText(value) : nameText(value);
 }

@@ -1,9 +1,10 @@
 /** Tells people how far a move is, and shows the names of keys. */
-import { printable } from '../../base/printable.ts';
-import { quoteWord } from '../../base/words.ts';
+import { isUtf8 } from 'node:buffer';
+import { nameText } from '../../base/name-text.ts';
 import { shareBar } from '../bars.ts';
 import { paintParts } from '../table.ts';
 import type { Terminal } from '../terminal.ts';
+import { bytesOf } from './resp-reader.ts';
 
 /** The least time between two lines about a step that is still under way. */
 const heartbeatMs = 2000;
@@ -62,13 +63,9 @@ export function durationText(ms: number): string {
   return ms < 6_000_000 ? `${Math.round(ms / 60_000)} min` : `${(ms / 3_600_000).toFixed(1)} h`;
 }
 
-/** Returns a key, or its beginning, in quotes and on one line. One that is no text in UTF-8 is written as redis-cli reads it. */
-export function keyText(key: string, bytesMax = keyShownBytesMax): string {
+/** Returns a key, or its beginning, in quotes and on one line, as redis-cli and our commands read it. */
+export function keyText(key: string, charactersMax = keyShownBytesMax): string {
   const bytes = Buffer.from(key, 'latin1');
-  const text = bytes.toString();
-  const isPlain = Buffer.from(text).equals(bytes) && printable(text) === text && !text.includes('\t');
-  const more = (isPlain ? text : key).length > bytesMax ? '…' : '';
-  if (isPlain) return `${JSON.stringify(text.slice(0, bytesMax).toWellFormed())}${more}`;
-  const escaped = Array.from(bytes.subarray(0, bytesMax), (byte) => (byte < 0x80 ? quoteWord(String.fromCodePoint(byte)).slice(1, -1) : `\\x${byte.toString(16)}`));
-  return `"${escaped.join('')}"${more}`;
+  const start = isUtf8(bytes) ? bytesOf(bytes.toString().slice(0, charactersMax)) : key.slice(0, charactersMax);
+  return `"${nameText(start).replaceAll(/"|\\(?!x)/g, String.raw`\$&`)}"${start === key ? '' : '…'}`;
 }

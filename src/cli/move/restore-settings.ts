@@ -27,11 +27,14 @@ interface Step {
   readonly onlyAdds: boolean;
 }
 
-/** What the target refuses is noted, since it may be a Redis or give few rights. With `replace` that throws CommandError. */
-export async function restoreSettings(restore: SettingsRestore): Promise<void> {
+/**
+ * Resolves with the number of restored users, roles and directives. What the target refuses is noted, since it may be
+ * a Redis or give few rights. With `replace` that throws CommandError.
+ */
+export async function restoreSettings(restore: SettingsRestore): Promise<number> {
   const { address, access, info, mode, isDryRun = false, note } = restore;
   const [restored, kept, failures] = [new Set<string>(), new Set<string>(), new Set<string>()];
-  if (mode === 'skip' || usersIn(restore).size + directivesIn(restore).length === 0) return;
+  if (mode === 'skip' || usersIn(restore).size + directivesIn(restore).length === 0) return 0;
   const restoreAt = async (client: Client): Promise<void> => {
     for (const { name, words, onlyAdds } of [...await userSteps(restore, client), ...await directiveSteps(restore, client)]) {
       const isDue = onlyAdds || mode === 'replace';
@@ -56,10 +59,11 @@ export async function restoreSettings(restore: SettingsRestore): Promise<void> {
   const advice = info.has('group_state') ? '' : '. ACL SAVE or CONFIG REWRITE keeps them beyond a restart';
   if (restored.size > 0) note(`${restore.name} ${isDryRun ? 'would get' : 'has got'} ${[...restored].join(', ')}${advice}`);
   if (kept.size > 0) note(`these differ in the backup, and stay as they are without --settings replace: ${[...kept].join(', ')}`);
-  if (failures.size === 0) return;
+  if (failures.size === 0) return restored.size;
   const text = `not all users and settings were restored: ${[...failures].join('; ')}`;
   if (mode === 'replace') throw new CommandError(text);
   note(text);
+  return restored.size;
 }
 
 /** Returns the lines by `user NAME` and `role NAME`. */

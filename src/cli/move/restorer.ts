@@ -39,6 +39,8 @@ export interface RestoreCounts {
   expired: number;
   indexes: number;
   keptDefinitions: number;
+  /** The libraries, indexes, dictionaries, users and directives that were restored. */
+  otherItems: number;
 }
 
 const patienceMs = 60_000;
@@ -48,7 +50,7 @@ const payloadBytesMax = 2 ** 29 - 2 ** 10;
 
 export class Restorer {
   readonly isSealed = true;
-  readonly #counts: RestoreCounts = { restored: 0, kept: 0, expired: 0, indexes: 0, keptDefinitions: 0 };
+  readonly #counts: RestoreCounts = { restored: 0, kept: 0, expired: 0, indexes: 0, keptDefinitions: 0, otherItems: 0 };
   readonly #request: RestoreTarget;
   readonly #target: Side;
   readonly #writer: TargetWriter;
@@ -78,7 +80,9 @@ export class Restorer {
       await restorer.flush();
       if (request.isDryRun !== true) await restorer.#refuseLoss(evictions);
       // They come last, since limits and rates among them could hold up the keys.
-      if (request.settings !== undefined) await restoreSettings({ ...request, ...request.settings, info });
+      if (request.settings !== undefined) {
+        restorer.#counts.otherItems += await restoreSettings({ ...request, ...request.settings, info });
+      }
       return restorer.#counts;
     } catch (error) {
       throw error instanceof StartOver ? new CommandError(`${error.message}, and may have lost keys: run it again`) : error;
@@ -143,6 +147,7 @@ export class Restorer {
     }
     const words = ['FUNCTION', 'LOAD', ...this.#request.replaces ? ['REPLACE'] : [], code];
     const loaded = await Promise.all(target.nodes.map((node) => define(target, words, node)));
+    if (loaded.includes(true)) this.#counts.otherItems++;
     if (loaded.includes(false)) this.#counts.keptDefinitions++;
   }
 
@@ -155,6 +160,7 @@ export class Restorer {
     }
     for (const index of indexes) {
       if (await writeIndex(target, index, replaces)) {
+        this.#counts.otherItems++;
         if (!isDictionary(index)) this.#counts.indexes++;
       } else {
         this.#counts.keptDefinitions++;

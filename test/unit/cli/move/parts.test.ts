@@ -38,5 +38,6 @@ test.each(['a', 'http://:secret@a b', 'redis://:secret#@a b', 'a/0 b --db 0:1', 
 
 test('keys are shown as text, whatever bytes they have', () => {
   const keys = ['a "b"', 'größe', '\u001B[2J\n', 'a\u202Eb'].map((key) => Buffer.from(key).toString('latin1'));
-  expect([...keys, '\xff\x9b'].map((key) => keyText(key))).toEqual(['"a \\"b\\""', '"größe"', '"\\x1b[2J\\n"', '"a\\xe2\\x80\\xaeb"', '"\\xff\\x9b"']);
+  expect([...keys, '\xff\x9b'].map((key) => keyText(key)))
+    .toEqual(['"a \\"b\\""', '"größe"', '"\\x1b[2J\\x0a"', '"a\\xe2\\x80\\xaeb"', '"\\xff\\x9b"']);
 });
