@@ -3,13 +3,20 @@
  * at that place. So one thread can run the jobs of all shards with their syncs side by side, and the same code runs where nothing can be awaited.
  */
 import { fdatasync } from 'node:fs';
-import { syncDirectoryInBackground } from '../base/sync-directory.ts';
+import { syncDirectoryInBackground } from '../base/durable-file.ts';
+import { fileSystem } from '../base/lazy-modules.ts';
 import type { Files, OpenMode } from './files.ts';
 
 export type FileJob<Result = void> = Generator<Wait, Result, unknown>;
 
 /** With `pause` a long job lets its thread do something else. */
-type Wait = { readonly syncFile: number } | { readonly syncDirectory: string } | { readonly jobs: readonly FileJob<unknown>[] } | 'pause';
+type Wait = Change | { readonly jobs: readonly FileJob<unknown>[] } | 'pause';
+
+/** A change of the disk, in the forms for `runBlocking` and for `runJob`. */
+interface Change {
+  blocking(files: Files): void;
+  inBackground(): Promise<unknown>;
+}
 
 /** Runs jobs that do not depend on each other. A failure is thrown once none of them is under way. */
 export function* sideBySide<Result>(jobs: readonly FileJob<Result>[]): FileJob<Result[]> {
@@ -21,7 +28,7 @@ export function* withSyncedFile(files: Files, path: string, mode: OpenMode, use?
   const file = files.open(path, mode);
   try {
     use?.(file);
-    yield { syncFile: file };
+    yield* syncingFile(file);
   } finally {
     files.close(file);
   }
@@ -39,17 +46,40 @@ export function* succeeds(job: FileJob, isExpected: (error: unknown) => boolean 
 }
 
 export function* syncingFile(file: number): FileJob {
-  yield { syncFile: file };
+  yield {
+    blocking: (files) => files.sync(file),
+    inBackground: () => new Promise<void>((resolve, reject) => {
+      fdatasync(file, (error) => (error === null ? resolve() : reject(error)));
+    }),
+  };
 }
 
 export function* syncingDirectory(path: string): FileJob {
-  yield { syncDirectory: path };
+  yield { blocking: (files) => files.syncDirectory(path), inBackground: () => syncDirectoryInBackground(path) };
+}
+
+export function* renaming(from: string, to: string): FileJob {
+  yield { blocking: (files) => files.rename(from, to), inBackground: () => fileSystem().rename(from, to) };
+}
+
+/** Removes a file, or a directory with its content. Does nothing if there is none. */
+export function* removing(path: string): FileJob {
+  const inBackground = (): Promise<void> => fileSystem().rm(path, { recursive: true, force: true });
+  yield { blocking: (files) => files.remove(path), inBackground };
+}
+
+/** Does nothing if the directory exists. Its parent has to. */
+export function* makingDirectory(path: string): FileJob {
+  const inBackground = (): Promise<void> => fileSystem().mkdir(path).catch(async (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EEXIST' || !(await fileSystem().stat(path)).isDirectory()) throw error;
+  });
+  yield { blocking: (files) => files.makeDirectory(path), inBackground };
 }
 
 /** Runs a job on the real disk, with its syncs in Node's pool. */
 export async function runJob<Result>(job: FileJob<Result>): Promise<Result> {
   let step = job.next();
-  while (step.done !== true) step = await inBackground(step.value).then((value) => job.next(value), (error: unknown) => job.throw(error));
+  while (step.done !== true) step = await perform(step.value).then((value) => job.next(value), (error: unknown) => job.throw(error));
   return step.value;
 }
 
@@ -69,12 +99,9 @@ export function runBlocking<Result>(files: Files, job: FileJob<Result>): Result 
   return step.value;
 }
 
-async function inBackground(wait: Wait): Promise<unknown> {
+async function perform(wait: Wait): Promise<unknown> {
   if (wait === 'pause') return await new Promise((resolve) => { setImmediate(resolve); });
-  if ('syncDirectory' in wait) return await syncDirectoryInBackground(wait.syncDirectory);
-  if ('syncFile' in wait) {
-    return await new Promise<void>((resolve, reject) => { fdatasync(wait.syncFile, (error) => (error === null ? resolve() : reject(error))); });
-  }
+  if ('inBackground' in wait) return await wait.inBackground();
   const running = wait.jobs.map(runJob);
   await Promise.allSettled(running);
   return await Promise.all(running);
@@ -82,6 +109,5 @@ async function inBackground(wait: Wait): Promise<unknown> {
 
 function block(files: Files, wait: Wait): unknown {
   if (wait === 'pause') return undefined;
-  if ('syncDirectory' in wait) return files.syncDirectory(wait.syncDirectory);
-  return 'syncFile' in wait ? files.sync(wait.syncFile) : wait.jobs.map((job) => runBlocking(files, job));
+  return 'blocking' in wait ? wait.blocking(files) : wait.jobs.map((job) => runBlocking(files, job));
 }

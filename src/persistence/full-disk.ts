@@ -11,6 +11,10 @@ export function fullDiskErrno(error: unknown): number | undefined {
   return fullErrnos.find((errno) => (error as NodeJS.ErrnoException).errno === -errno);
 }
 
+export function isFullDisk(error: unknown): boolean {
+  return fullDiskErrno(error) !== undefined;
+}
+
 /** Runs `write`, and returns false if there was no room for it. Throws other errors. */
 export function ifThereIsRoom(write: () => void): boolean {
   try {

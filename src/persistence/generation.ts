@@ -15,9 +15,12 @@ import { assert } from '../base/assert.ts';
 import type { Effects } from '../effects/effects.ts';
 import { writeBaseFile } from './base-file.ts';
 import { checksumOfFile } from './checksums.ts';
+import {
+  type FileJob, makingDirectory, removing, renaming, runBlocking, succeeds, syncingDirectory,
+} from './file-job.ts';
 import type { Files } from './files.ts';
-import { ifThereIsRoom } from './full-disk.ts';
-import { emptyLayout, generationDirectory, readLayout, shardDirectory, writeLayout } from './layout.ts';
+import { isFullDisk } from './full-disk.ts';
+import { emptyLayout, generationDirectory, readingLayout, shardDirectory, writingLayout } from './layout.ts';
 import { baseName, incrementName, writeManifest } from './manifest.ts';
 import { sizeOfFile } from './with-file.ts';
 
@@ -31,20 +34,20 @@ export interface LogTarget {
  * The number that the next generation gets. It is above those of all folders into which files of another server were moved, so
  * that each folder has a number of its own.
  */
-export function nextGeneration(files: Files, root: string): number {
+export function* nextGeneration(files: Files, root: string): FileJob<number> {
   const names = [root, dirname(root)].flatMap((directory) => files.list(directory) ?? []);
   const kept = names.map((name) => Number(/^redis-server-(\d{1,9})$/.exec(name)?.[1] ?? 0));
-  return Math.max(readLayout(files, root)?.generation ?? 0, ...kept) + 1;
+  return Math.max((yield* readingLayout(files, root))?.generation ?? 0, ...kept) + 1;
 }
 
 /** Begins a new generation and returns its number. Only one can be in preparation. */
-export function beginGeneration(files: Files, root: string): number {
-  makeDurableDirectory(files, root);
-  removeLeftovers(files, root);
-  const layout = readLayout(files, root) ?? emptyLayout;
-  const generation = nextGeneration(files, root);
-  writeLayout(files, root, { ...layout, preparing: generation });
-  makeDurableDirectory(files, generationDirectory(root, generation));
+export function* beginGeneration(files: Files, root: string): FileJob<number> {
+  yield* makeDurableDirectory(root);
+  yield* removeLeftovers(files, root);
+  const layout = (yield* readingLayout(files, root)) ?? emptyLayout;
+  const generation = yield* nextGeneration(files, root);
+  yield* writingLayout(files, root, { ...layout, preparing: generation });
+  yield* makeDurableDirectory(generationDirectory(root, generation));
   return generation;
 }
 
@@ -58,7 +61,7 @@ export function createShardLog(
 ): LogTarget {
   const { root, generation, shard, appendFilename } = place;
   const directory = shardDirectory(root, generation, shard);
-  makeDurableDirectory(files, directory);
+  runBlocking(files, makeDurableDirectory(directory));
   // A shard without content gets an empty base too, because the base's line in the manifest carries `folded`.
   const base = { name: baseName(appendFilename, 1), sequence: 1 };
   const increment = { name: incrementName(appendFilename, 1), sequence: 1 };
@@ -73,28 +76,29 @@ export function createShardLog(
 }
 
 /** Puts the generation into force, removes the set before it and moves `obsolete` aside (see layout.ts). */
-export function commitGeneration(
+export function* commitGeneration(
   files: Files, root: string, generation: number, shardCount: number, obsolete: readonly string[] = [],
-): void {
-  const layout = readLayout(files, root) ?? emptyLayout;
+): FileJob {
+  const layout = (yield* readingLayout(files, root)) ?? emptyLayout;
   assert(layout.preparing === generation, 'the generation put into force is the one in preparation');
   const old = layout.generation > 0 ? [`gen-${layout.generation}`] : [];
-  writeLayout(files, root, { ...emptyLayout, generation, shardCount, obsolete: [...layout.obsolete, ...old, ...obsolete] });
-  removeLeftovers(files, root);
+  const names = [...layout.obsolete, ...old, ...obsolete];
+  yield* writingLayout(files, root, { ...emptyLayout, generation, shardCount, obsolete: names });
+  yield* removeLeftovers(files, root);
 }
 
 /** Removes or moves aside what the layout names as obsolete, and removes a generation whose preparation was interrupted. */
-export function removeLeftovers(files: Files, root: string): void {
-  const layout = readLayout(files, root);
+export function* removeLeftovers(files: Files, root: string): FileJob {
+  const layout = yield* readingLayout(files, root);
   if (layout === undefined || (layout.preparing === 0 && layout.obsolete.length === 0)) return;
-  if (layout.preparing > 0) files.remove(generationDirectory(root, layout.preparing));
+  if (layout.preparing > 0) yield* removing(generationDirectory(root, layout.preparing));
   for (const name of layout.obsolete) {
-    if (/^gen-\d+$/.test(name)) files.remove(join(root, name));
-    else moveAside(files, join(root, name), layout.generation);
+    if (/^gen-\d+$/.test(name)) yield* removing(join(root, name));
+    else yield* moveAside(files, join(root, name), layout.generation);
   }
-  files.syncDirectory(root);
+  yield* syncingDirectory(root);
   // A layout that still names them does no harm, so a full disk need not keep the node from starting.
-  ifThereIsRoom(() => writeLayout(files, root, { ...layout, preparing: 0, obsolete: [] }));
+  yield* succeeds(writingLayout(files, root, { ...layout, preparing: 0, obsolete: [] }), isFullDisk);
 }
 
 /** The folder to which a file of another server is moved when `generation` has taken its place. */
@@ -103,19 +107,19 @@ export function folderAside(path: string, generation: number): string {
 }
 
 /** Moves a file into the folder for its generation, unless that was done before a crash. */
-function moveAside(files: Files, path: string, generation: number): void {
+function* moveAside(files: Files, path: string, generation: number): FileJob {
   const directory = dirname(path);
   const folder = folderAside(path, generation);
   if (files.list(directory)?.includes(basename(path)) !== true) return;
-  makeDurableDirectory(files, folder);
-  files.rename(path, join(folder, basename(path)));
-  files.syncDirectory(folder);
-  files.syncDirectory(directory);
+  yield* makeDurableDirectory(folder);
+  yield* renaming(path, join(folder, basename(path)));
+  yield* syncingDirectory(folder);
+  yield* syncingDirectory(directory);
 }
 
-function makeDurableDirectory(files: Files, path: string): void {
-  files.makeDirectory(path);
-  files.syncDirectory(dirname(path));
+function* makeDurableDirectory(path: string): FileJob {
+  yield* makingDirectory(path);
+  yield* syncingDirectory(dirname(path));
 }
 
 function createEmptyFile(files: Files, path: string): void {

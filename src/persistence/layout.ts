@@ -17,9 +17,10 @@ import { assert } from '../base/assert.ts';
 import { quoteWord, splitWords } from '../base/words.ts';
 import { refuseDamagedText, withChecksum, withoutChecksum } from './checksums.ts';
 import { editedLines } from './edited-lines.ts';
+import { type FileJob, runBlocking } from './file-job.ts';
 import type { Files } from './files.ts';
 import { DamageError, PersistenceError } from './persistence-error.ts';
-import { readTextFile, replaceTextFile } from './text-file.ts';
+import { readingTextFile, replacingTextFile } from './text-file.ts';
 
 export interface Layout {
   /** That of the generation in force. */
@@ -49,13 +50,21 @@ export function shardDirectory(root: string, generation: number, shard: number):
 
 /** The layout of the directory `root`, or undefined if it has none. */
 export function readLayout(files: Files, root: string): Layout | undefined {
+  return runBlocking(files, readingLayout(files, root));
+}
+
+export function* readingLayout(files: Files, root: string): FileJob<Layout | undefined> {
   const path = `${root}/${layoutName}`;
-  const text = readTextFile(files, path);
+  const text = yield* readingTextFile(files, path);
   return text === undefined ? undefined : parseLayout(text, path);
 }
 
 export function writeLayout(files: Files, root: string, layout: Layout): void {
-  replaceTextFile(files, `${root}/${layoutName}`, `${root}/temp-${layoutName}`, formatLayout(layout));
+  runBlocking(files, writingLayout(files, root, layout));
+}
+
+export function* writingLayout(files: Files, root: string, layout: Layout): FileJob {
+  yield* replacingTextFile(files, `${root}/${layoutName}`, `${root}/temp-${layoutName}`, formatLayout(layout));
 }
 
 /** Notes that the logs end with checksums, and keeps releases away that would misread what is appended from now on. */

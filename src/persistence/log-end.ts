@@ -82,7 +82,7 @@ function* endWithSyncedLine(files: Files, path: string, checkedOffset: number, e
   const file = files.open(path, 'write');
   try {
     appendSyncedLine(files, file, end - checkedOffset, crcOfRange(files, path, checkedOffset, end));
-    yield { syncFile: file };
+    yield* syncingFile(file);
   } catch (error) {
     files.truncate(file, end);
     throw error;

@@ -16,7 +16,7 @@ import type { Files } from './files.ts';
 import { readableError } from './file-error.ts';
 import { folderAside, nextGeneration, removeLeftovers } from './generation.ts';
 import { secureLink } from './increment-link.ts';
-import { checksumFormat, generationDirectory, readLayout, shardDirectory } from './layout.ts';
+import { checksumFormat, generationDirectory, readingLayout, shardDirectory } from './layout.ts';
 import type { Layout } from './layout.ts';
 import { dropTornEnd } from './log-end.ts';
 import { manifestName, readManifest } from './manifest.ts';
@@ -84,8 +84,8 @@ export function* planRecovery(files: Files, options: RecoveryOptions): FileJob<R
 
 function* plan(files: Files, options: RecoveryOptions): FileJob<RecoveryPlan> {
   const { root, appendFilename } = options;
-  removeLeftovers(files, root);
-  const layout = readLayout(files, root);
+  yield* removeLeftovers(files, root);
+  const layout = yield* readingLayout(files, root);
   const manifest = yield* readManifest(files, root, appendFilename);
   if (layout !== undefined && layout.generation > 0) {
     if (manifest !== undefined) refuseTwoLayouts(root, appendFilename);
@@ -101,7 +101,8 @@ function* plan(files: Files, options: RecoveryOptions): FileJob<RecoveryPlan> {
     : isBeside(files, root, appendFilename) ? { paths: [`${dirname(root)}/${appendFilename}`], obsolete: [`../${appendFilename}`], checksums: [] }
     : undefined;
   if (found === undefined) return { ...options, kind: 'fresh' };
-  return { ...options, kind: 'foreign', ...found, keptIn: folderAside(found.paths[0]!, nextGeneration(files, root)) };
+  const keptIn = folderAside(found.paths[0]!, yield* nextGeneration(files, root));
+  return { ...options, kind: 'foreign', ...found, keptIn };
 }
 
 function refuseTwoLayouts(root: string, appendFilename: string): never {

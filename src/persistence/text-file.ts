@@ -1,8 +1,10 @@
 /** Small text files that are read whole and replaced atomically. */
 import { dirname } from 'node:path';
+import { replaceFile } from '../base/durable-file.ts';
 import { errnoOf } from './errno-of.ts';
-import { type FileJob, runBlocking, succeeds, syncingDirectory, withSyncedFile } from './file-job.ts';
+import { type FileJob, runBlocking, succeeds, syncingDirectory } from './file-job.ts';
 import type { Files } from './files.ts';
+import { withFile } from './with-file.ts';
 import { writeFully } from './write-fully.ts';
 
 /** The codes with which the system says that there is no such file, or that its directory is not a directory. */
@@ -45,16 +47,22 @@ export function* readingTextFile(files: Files, path: string): FileJob<string | u
  * path in the same directory.
  */
 export function replaceTextFile(files: Files, path: string, temporary: string, text: string): void {
-  runBlocking(files, replacingTextFile(files, path, temporary, text));
-}
-
-export function* replacingTextFile(files: Files, path: string, temporary: string, text: string): FileJob {
   try {
-    yield* withSyncedFile(files, temporary, 'create', (file) => writeFully(files, file, Buffer.from(text, 'utf8'), 0));
+    withFile(files, temporary, 'create', (file) => {
+      writeFully(files, file, Buffer.from(text, 'utf8'), 0);
+      files.sync(file);
+    });
     files.rename(temporary, path);
   } catch (error) {
     errnoOf(() => files.remove(temporary));
     throw error;
   }
-  yield* syncingDirectory(dirname(path));
+  files.syncDirectory(dirname(path));
+}
+
+export function* replacingTextFile(files: Files, path: string, temporary: string, text: string): FileJob {
+  yield {
+    blocking: () => replaceTextFile(files, path, temporary, text),
+    inBackground: () => replaceFile(path, text, { temporary }),
+  };
 }

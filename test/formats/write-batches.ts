@@ -7,6 +7,7 @@ import { EffectWriter } from '../../src/effects/effect-writer.ts';
 import type { Effects } from '../../src/effects/effects.ts';
 import { LogControl } from '../../src/effects/log-control.ts';
 import { diskFiles as files } from '../../src/persistence/files.ts';
+import { runBlocking } from '../../src/persistence/file-job.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../src/persistence/generation.ts';
 import { LogWriter } from '../../src/persistence/log-writer.ts';
 import { keyOf } from '../unit/persistence/batch-history.ts';
@@ -17,7 +18,7 @@ const appendFilename = 'appendonly.aof';
 const all = [0, 1, 2];
 
 rmSync(root, { recursive: true, force: true });
-const generation = beginGeneration(files, root);
+const generation = runBlocking(files, beginGeneration(files, root));
 const control = LogControl.create('always');
 control.setSecond(1_798_258_800);
 const writers = all.map((shard) => {
@@ -26,7 +27,7 @@ const writers = all.map((shard) => {
   log.switchFile(target.generation, target.sequence);
   return new EffectWriter(log);
 });
-commitGeneration(files, root, generation, all.length);
+runBlocking(files, commitGeneration(files, root, generation, all.length));
 
 // A batch with a single write, a MULTI block, and an empty part.
 for (const writer of writers) writer.beginBatch(10, all);

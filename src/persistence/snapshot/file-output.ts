@@ -3,9 +3,8 @@
  * Nothing waits for the disk here, so the shards can go on while it takes its time.
  */
 import type { FileHandle } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { renameFile } from '../../base/durable-file.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
-import { syncDirectoryInBackground } from '../../base/sync-directory.ts';
 import type { SnapshotOutput } from './snapshot-thread.ts';
 
 export interface FilePlace {
@@ -59,8 +58,7 @@ export class FileOutput implements SnapshotOutput {
     const syncs = this.#place.isSyncedLater !== true;
     if (syncs) await this.#file!.sync();
     await this.#close();
-    await fileSystem().rename(this.#place.temporaryPath, this.#place.path);
-    if (syncs) await syncDirectoryInBackground(dirname(this.#place.path));
+    await (syncs ? renameFile : fileSystem().rename)(this.#place.temporaryPath, this.#place.path);
   }
 
   async abandon(): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import { join, resolve } from 'node:path';
 import { hasWrongRdbChecksum } from '../../persistence/checksums.ts';
+import { ignoreSystemError, removeFile } from '../../base/durable-file.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
 import { errnoText } from '../../base/errno-text.ts';
 import { diskFiles } from '../../persistence/files.ts';
@@ -73,10 +74,7 @@ export class DamagedFiles {
   noteRepaired(): void {
     if (this.keptIn === undefined) return;
     this.keptIn = undefined;
-    errnoOf(() => {
-      diskFiles.remove(this.#markerPath);
-      diskFiles.syncDirectory(this.#directory);
-    });
+    void removeFile(this.#markerPath).catch(ignoreSystemError);
   }
 }
 

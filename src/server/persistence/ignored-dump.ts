@@ -4,7 +4,8 @@
  * A snapshot that the node has written itself is often newer than those files too. So its fingerprint is kept beside them in
  * `tessera.snapshot`, which no load depends on: without it, there is one warning too many.
  */
-import { statSync, writeFileSync } from 'node:fs';
+import { statSync } from 'node:fs';
+import { ignoreSystemError, replaceFile } from '../../base/durable-file.ts';
 import type { Logger } from '../../base/logger.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
 import { diskFiles } from '../../persistence/files.ts';
@@ -17,7 +18,7 @@ const endBytes = 128;
 
 /** Records that the append-only files in `root` have all that the snapshot has. */
 export function recordOwnDump(root: string, dumpPath: string): void {
-  errnoOf(() => writeFileSync(`${root}/${fingerprintName}`, fingerprintOf(dumpPath)));
+  errnoOf(() => void replaceFile(`${root}/${fingerprintName}`, fingerprintOf(dumpPath)).catch(ignoreSystemError));
 }
 
 /** Has to be called before the append-only files, `logPaths` in `root`, are changed. */

@@ -22,9 +22,8 @@ import { Setting } from '../../channel/control.ts';
 import type { DumpReload } from '../../commands/call/node.ts';
 import { DirectoryLock } from '../../persistence/directory-lock.ts';
 import { readableError } from '../../persistence/file-error.ts';
-import { runJob, sideBySide } from '../../persistence/file-job.ts';
+import { runJob, sideBySide, succeeds } from '../../persistence/file-job.ts';
 import { diskFiles } from '../../persistence/files.ts';
-import { errnoOf } from '../../persistence/errno-of.ts';
 import { fullDiskErrno, ifThereIsRoom } from '../../persistence/full-disk.ts';
 import { beginGeneration, commitGeneration, removeLeftovers } from '../../persistence/generation.ts';
 import { raiseFormat } from '../../persistence/layout.ts';
@@ -396,10 +395,10 @@ export class Persistence {
     const { effectLogs } = this.#server.pool;
     this.logLengths = undefined;
     try {
-      const generation = beginGeneration(diskFiles, root);
+      const generation = await runJob(beginGeneration(diskFiles, root));
       await this.#order(() => ({ order: 'begin-log', root, appendFilename, generation, foldedId: this.newestTransactionId }));
       await syncGeneration(root, generation, effectLogs.length);
-      commitGeneration(diskFiles, root, generation, this.#server.pool.links.length, obsolete);
+      await runJob(commitGeneration(diskFiles, root, generation, this.#server.pool.links.length, obsolete));
       this.generation = generation;
       this.logLengths = this.#lastLengths = new LogLengths(effectLogs, { generation, lengths: effectLogs.map(() => 0), lostBaseBytes: 0 });
     } catch (error) {
@@ -407,7 +406,7 @@ export class Persistence {
       // Shards that did begin must not go on with a generation that never comes into force.
       await this.#endLogs();
       // Files that cannot be removed now are removed at the next start.
-      errnoOf(() => removeLeftovers(diskFiles, root));
+      await runJob(succeeds(removeLeftovers(diskFiles, root)));
       throw error;
     }
   }

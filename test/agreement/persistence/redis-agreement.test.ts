@@ -7,6 +7,7 @@ import { EffectWriter } from '../../../src/effects/effect-writer.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { makeLogger } from '../../../src/base/logger.ts';
 import { diskFiles } from '../../../src/persistence/files.ts';
+import { runBlocking } from '../../../src/persistence/file-job.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../../src/persistence/generation.ts';
 import { shardDirectory } from '../../../src/persistence/layout.ts';
 import { LogWriter } from '../../../src/persistence/log-writer.ts';
@@ -24,7 +25,7 @@ const appendOnly = { appendonly: 'yes', 'aof-use-rdb-preamble': 'no', appendfile
 /** Two shards' logs on disk: bases, single effects, transactions, a batch, a value of some size, several databases. */
 function writeLogs(): { root: string; shard: (shard: number) => string } {
   const root = join(makeTempDir('aof'), 'aof');
-  const generation = beginGeneration(diskFiles, root);
+  const generation = runBlocking(diskFiles, beginGeneration(diskFiles, root));
   const targets = [0, 1].map((shard) => createShardLog(diskFiles, { root, generation, shard, appendFilename }, 3, (effects) => {
     effects.command(0, 'SET', 4);
     effects.text('base');
@@ -32,7 +33,7 @@ function writeLogs(): { root: string; shard: (shard: number) => string } {
     effects.text('PXAT');
     effects.integer(4_102_444_800_000);
   }));
-  commitGeneration(diskFiles, root, generation, 2);
+  runBlocking(diskFiles, commitGeneration(diskFiles, root, generation, 2));
   const control = LogControl.create('always');
   const logs = targets.map((target) => {
     const log = EffectLog.create(1 << 20, control).withChecksums();

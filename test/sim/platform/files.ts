@@ -99,6 +99,12 @@ export function fillRandom<Bytes extends Uint8Array>(target: Bytes): Bytes {
 
 function writeSync(descriptor: number, source: Uint8Array, offset = 0, length = source.length - offset, position: number | null = null): number {
   if (position !== null && disk().hangsWrites) hang();
+  return writeAtOnce(descriptor, source, offset, length, position);
+}
+
+function writeAtOnce(
+  descriptor: number, source: Uint8Array, offset = 0, length = source.length - offset, position: number | null = null,
+): number {
   const target = changing();
   const file = opened(descriptor);
   const written = target.write(file.inode as File, source.subarray(offset, offset + length), position ?? file.position);
@@ -227,7 +233,12 @@ function fileHandle(descriptor: number) {
     (data instanceof Uint8Array ? use((fd) => writeAll(fd, data)) : running().realm.inside.each(data, writeFile));
   return {
     writeFile,
-    write: (bytes: Uint8Array, offset?: number) => use((fd) => ({ bytesWritten: writeSync(fd, bytes, offset) })),
+    write: (bytes: Uint8Array, offset?: number, length?: number, position?: number) => use(
+      (fd) => ({ bytesWritten: writeAtOnce(fd, bytes, offset, length, position) }),
+      (position !== undefined && disk().hangsWrites && hangMs()) || undefined,
+    ),
+    stat: () => use((fd) => statOf(opened(fd).inode)),
+    truncate: (size: number) => use((fd) => files.ftruncateSync(fd, size)),
     writev: (pieces: Uint8Array[]) => use((fd) => ({ bytesWritten: writeSync(fd, Buffer.concat(pieces)) })),
     read: (buffer: Uint8Array, offset: number, length: number, position: number) => use((fd) => ({ buffer, bytesRead: readSync(fd, buffer, offset, length, position) })),
     sync: () => use(syncAtOnce, syncMs()),
@@ -278,6 +289,9 @@ export const filePromises = {
   open: (path: string, flags: string) => promised(() => fileHandle(openSync(path, flags))),
   rename: (from: string, to: string) => promised(() => renameSync(from, to)),
   rm: (path: string, options?: object) => promised(() => rmSync(path, options)),
+  link: (path: string, name: string) => promised(() => files.linkSync(path, name)),
+  mkdir: (path: string) => promised(() => mkdirSync(path)),
+  readFile: (path: string, encoding?: BufferEncoding) => promised(() => readFileSync(path, encoding)),
   stat: (path: string) => promised(() => statSync(path)),
   readdir: (path: string, options?: object) => promised(() => readdirSync(path, options)),
 };

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { runBlocking } from '../../../src/persistence/file-job.ts';
 import { beginGeneration, commitGeneration, folderAside } from '../../../src/persistence/generation.ts';
 import { readLayout } from '../../../src/persistence/layout.ts';
 import { sized } from '../../support/long-run.ts';
@@ -117,22 +118,23 @@ describe('a generation', () => {
 
   test('comes into force only as the one that was begun', () => {
     const files = diskOfShards(1);
-    const generation = beginGeneration(files, root);
-    expect(() => commitGeneration(files, root, generation + 1, 1)).toThrow('the generation put into force is the one in preparation');
+    const generation = runBlocking(files, beginGeneration(files, root));
+    expect(() => runBlocking(files, commitGeneration(files, root, generation + 1, 1)))
+      .toThrow('the generation put into force is the one in preparation');
   });
 
   test('has a number that no folder of files taken over has', () => {
     const files = emptyDisk();
     files.makeDirectory(`${root}/redis-server-3`);
     files.makeDirectory('/data/redis-server-4');
-    expect(beginGeneration(files, root)).toBe(5);
+    expect(runBlocking(files, beginGeneration(files, root))).toBe(5);
   });
 
   test('that was begun and never put into force is begun anew', () => {
     const files = diskOfShards(1);
-    expect(beginGeneration(files, root)).toBe(2);
+    expect(runBlocking(files, beginGeneration(files, root))).toBe(2);
     files.put(`${root}/gen-2/shard-0/rest`, Buffer.from('x'));
-    expect(beginGeneration(files, root)).toBe(2);
+    expect(runBlocking(files, beginGeneration(files, root))).toBe(2);
     expect(files.list(`${root}/gen-2`)).toEqual([]);
   });
 

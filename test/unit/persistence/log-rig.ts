@@ -7,6 +7,7 @@ import { FileOutput } from '../../../src/effects/file-output.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import type { FsyncPolicyName } from '../../../src/effects/log-control.ts';
 import { errnoOf } from '../../../src/persistence/errno-of.ts';
+import { runBlocking } from '../../../src/persistence/file-job.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../../src/persistence/generation.ts';
 import type { LogTarget } from '../../../src/persistence/generation.ts';
 import { shardDirectory } from '../../../src/persistence/layout.ts';
@@ -90,9 +91,9 @@ export function incrementPath(shard: number, generation = 1, sequence = 1): stri
 
 /** A first generation of empty logs, in force. */
 export function createGeneration(files: FaultyFiles, shardCount: number): LogTarget[] {
-  const generation = beginGeneration(files, root);
+  const generation = runBlocking(files, beginGeneration(files, root));
   const targets = Array.from({ length: shardCount }, (_, shard) => createShardLog(files, { root, generation, shard, appendFilename }, 0));
-  commitGeneration(files, root, generation, shardCount);
+  runBlocking(files, commitGeneration(files, root, generation, shardCount));
   return targets;
 }
 

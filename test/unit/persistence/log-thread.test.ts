@@ -8,6 +8,7 @@ import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { diskFiles } from '../../../src/persistence/files.ts';
+import { runBlocking } from '../../../src/persistence/file-job.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../../src/persistence/generation.ts';
 import { shardDirectory } from '../../../src/persistence/layout.ts';
 import type { LogTask } from '../../../src/persistence/log-thread.ts';
@@ -21,9 +22,9 @@ test.each([
   ['always', 20], ['everysec', Infinity],
 ] as const)('under %s, the log thread takes effects, says what is durable, and ends when all is written', async (policy, waitEvery) => {
   const root = join(makeTempDir('log-thread'), 'appendonlydir');
-  const generation = beginGeneration(diskFiles, root);
+  const generation = runBlocking(diskFiles, beginGeneration(diskFiles, root));
   const targets = [0, 1].map((shard) => createShardLog(diskFiles, { root, generation, shard, appendFilename }, 0));
-  commitGeneration(diskFiles, root, generation, 2);
+  runBlocking(diskFiles, commitGeneration(diskFiles, root, generation, 2));
 
   const control = Control.create(2);
   const logControl = LogControl.create(policy);

@@ -7,6 +7,7 @@ import type { Effects } from '../../../src/effects/effects.ts';
 import { type BatchCut, highestBatchId } from '../../../src/persistence/batch-cut.ts';
 import { surveyShard } from '../../../src/persistence/batch-survey.ts';
 import type { Files } from '../../../src/persistence/files.ts';
+import { runBlocking } from '../../../src/persistence/file-job.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../../src/persistence/generation.ts';
 import type { LogTarget } from '../../../src/persistence/generation.ts';
 import { checkShard, keepsCount, loadShard, openForeign } from '../../../src/persistence/recovery.ts';
@@ -133,10 +134,10 @@ function loadLog(files: Files, plan: OwnPlan, log: number, shards: readonly Mode
 export function writeGeneration(
   files: Files, shards: readonly ModelShard[], foldedId: number, obsolete: readonly string[] = [],
 ): LogTarget[] {
-  const generation = beginGeneration(files, root);
+  const generation = runBlocking(files, beginGeneration(files, root));
   const targets = shards.map((model, shard) =>
     createShardLog(files, { root, generation, shard, appendFilename }, foldedId, (effects) => model.emit(effects)));
-  commitGeneration(files, root, generation, shards.length, obsolete);
+  runBlocking(files, commitGeneration(files, root, generation, shards.length, obsolete));
   return targets;
 }
 
