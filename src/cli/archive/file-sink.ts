@@ -5,6 +5,7 @@ import { syncDirectory } from '../../base/sync-directory.ts';
 import { Crc64 } from '../../persistence/rdb/crc64.ts';
 import { writeDefinitions } from '../../persistence/rdb/index-definitions.ts';
 import { blessedFact, Opcode, type RdbFile, type RdbKey } from '../../persistence/rdb/rdb-file.ts';
+import { rdbTypeOf, typeByte, valkeyVersionMin } from '../../persistence/rdb/rdb-types.ts';
 import { RdbWriter } from '../../persistence/rdb/rdb-writer.ts';
 import { settingsFact } from '../../persistence/rdb/saved-settings.ts';
 import { reasonOf } from '../reason.ts';
@@ -64,7 +65,9 @@ export class FileSink implements Sink {
       out.byte(Opcode.expiryMs);
       out.int64(expiresAt);
     }
-    out.byte(payload[0]!);
+    // A payload of Valkey's, such as a path hash, has another type number in a file of Redis's.
+    const isValkey = payload.readUInt16LE(payload.length - footerBytes) >= valkeyVersionMin;
+    out.byte(typeByte(rdbTypeOf(payload[0]!, isValkey), false));
     out.blob(key, 0, key.length);
     if (payload.length < blockBytes) out.raw(payload, 1, payload.length - 1 - footerBytes);
     if (payload.length >= blockBytes || out.length >= blockBytes) this.#flush();
