@@ -58,6 +58,8 @@ export const Setting = {
   keepsAllKeys: 13,
   /** 1 after DEBUG SET-ALL-COLD 1: all values are compressed, or go to disk, before each command. */
   allCold: 14,
+  /** The value of DEBUG PAUSE-WALKS: snapshots and change feeds do not walk on shards below this index. */
+  pausedWalks: 55,
   /** The values of value-compression, value-compression-idle and value-compression-dictionary. */
   valueCompression: 16,
   compressionIdleSeconds: 17,

@@ -1,9 +1,10 @@
 /** The effects that make a large key again part by part (keyspace/value-parts.ts), whatever was there before. None of them is large. */
 import { formatDouble } from '../base/format-double.ts';
 import type { Effects } from '../effects/effects.ts';
-import { expiryOf, isBlessed, keyLength, keyOffset, typeOf, valueLength, valueOffset, ValueType } from '../keyspace/entry.ts';
+import { expiryOf, isBlessed, keyLength, keyOffset, typeOf, typeOfKey, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partBytes, partsEnd, readPart } from '../keyspace/value-parts.ts';
+import { stringBytes } from '../persistence/rdb/string-bytes.ts';
 import { emitBlessing } from './emit-blessing.ts';
 
 const addingCommands: Readonly<Record<number, string>> = {
@@ -33,7 +34,8 @@ export class PartEmitter {
     this.#db = db;
     this.#entry = entry;
     if (position === 0) this.#begin('DEL', 0);
-    const next = typeOf(arena, entry) === ValueType.string ? this.#emitBytes(position) : this.#emitElements(position);
+    const isString = typeOfKey(arena, entry) === ValueType.string;
+    const next = isString ? this.#emitBytes(position) : this.#emitElements(position);
     if (next !== partsEnd) return next;
     const expiry = expiryOf(arena, entry);
     if (expiry !== 'none') {
@@ -45,19 +47,19 @@ export class PartEmitter {
   }
 
   #emitBytes(position: number): number {
-    const length = valueLength(this.#keyspace.arena, this.#entry);
+    const bytes = stringBytes(this.#keyspace, this.#entry);
+    const { length } = bytes;
     // With its last byte the string has its whole length, and is not moved again and again as it grows.
-    if (position === 0) this.#emitRange(length - 1, length);
+    if (position === 0) this.#emitRange(bytes, length - 1, length);
     const end = Math.min(length, position + partBytes);
-    this.#emitRange(position, end);
+    this.#emitRange(bytes, position, end);
     return end < length ? end : partsEnd;
   }
 
-  #emitRange(start: number, end: number): void {
-    const { arena } = this.#keyspace;
+  #emitRange(bytes: Uint8Array, start: number, end: number): void {
     this.#begin('SETRANGE', 2);
     this.#effects.integer(start);
-    this.#effects.bytes(arena.u8, valueOffset(arena, this.#entry) + start, end - start);
+    this.#effects.bytes(bytes, start, end - start);
   }
 
   /** The part is read twice, since a command begins with the number of its arguments. */

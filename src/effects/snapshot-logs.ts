@@ -14,7 +14,7 @@ import { type EffectLog, type EffectLogHandle, type LogReader, LogWord } from '.
 export const SnapshotWord = { savedTable: 44, savedPlaces: 45, savedCount: 46, loss: 47, isHeld: 54 } as const;
 
 /** Why a snapshot is given up. */
-export const SnapshotLoss = { none: 0, cancelled: 1, databasesChanged: 2, noMemory: 3, keyMissed: 4, valueUnreadable: 5, stuck: 6 } as const;
+export const SnapshotLoss = { none: 0, cancelled: 1, noMemory: 2, keyMissed: 3, valueUnreadable: 4, stuck: 5 } as const;
 export type SnapshotLoss = (typeof SnapshotLoss)[keyof typeof SnapshotLoss];
 
 const signalWord = 0;
@@ -40,6 +40,8 @@ export interface SnapshotHandle {
   readonly slots: Uint8Array;
   /** Holds 1 for each database that is saved. */
   readonly databases: Uint8Array;
+  /** The state of the shards' views (keyspace/database-view.ts): for each shard an Int32 per database. */
+  readonly views: SharedArrayBuffer;
   /** Long strings are left for the reader to compress. */
   readonly compresses: boolean;
   /** Whose newer types are written. */

@@ -143,15 +143,14 @@ export class ColdShift implements Ranking {
     const keyspace = this.#keyspace;
     if (!(slot >= 0 && slot < slotCount) || slot % keyspace.shardCount !== keyspace.shard) return 0;
     const found = this.#found;
-    for (let db = 0; db < 2 * keyspace.databaseCount; db++) {
-      found.clear();
-      keyspace.scanSlot(db, slot, hash >>> 0, found);
-      for (let i = 0; i < found.length; i++) {
-        const entry = found.at(i);
-        if (!isOnDisk(keyspace.arena, entry)) continue;
-        const place = readColdPlace(keyspace.arena, entry, this.#place);
-        if (place.segment === segment && place.offset === offset) return entry;
-      }
+    found.clear();
+    for (let db = 0; db < 2 * keyspace.databaseCount; db++) keyspace.scanSlot(db, slot, hash >>> 0, found);
+    keyspace.unlinked.scanRetained(slot, hash >>> 0, found);
+    for (let i = 0; i < found.length; i++) {
+      const entry = found.at(i);
+      if (!isOnDisk(keyspace.arena, entry)) continue;
+      const place = readColdPlace(keyspace.arena, entry, this.#place);
+      if (place.segment === segment && place.offset === offset) return entry;
     }
     return 0;
   }

@@ -17,6 +17,7 @@ import type { Random } from '../base/random.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import type { MemoryCeilings } from '../channel/memory-ceilings.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { countedBytes } from '../keyspace/unlinked.ts';
 import type { Freeing } from './freeing.ts';
 import { type Peers, wholeNode } from './ranking.ts';
 import { ValueMover } from './value-mover.ts';
@@ -177,7 +178,7 @@ export class LimitKeeper {
   }
 
   #bytesOf(keyspace: Keyspace): number {
-    return this.#db === wholeNode ? keyspace.arena.usedBytes : keyspace.accounts.usedBytes(this.#db);
+    return this.#db === wholeNode ? countedBytes(keyspace.arena) : keyspace.accounts.usedBytes(this.#db);
   }
 
   #usedBytes(): number {

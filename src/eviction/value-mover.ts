@@ -2,6 +2,7 @@
 import type { Random } from '../base/random.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { countedBytes } from '../keyspace/unlinked.ts';
 import { ColdShift } from './cold-shift.ts';
 import { CompressionShift } from './compression-shift.ts';
 import { wholeNode } from './ranking.ts';
@@ -39,6 +40,6 @@ export function reliefWhileLoading(keyspace: Keyspace, control: Control, random:
     if (compresses) keyspace.compressed.setFigure('loadedAtMs', clock.now());
     mover ??= new ValueMover(keyspace, control, random, wholeNode);
     const shareBytes = (control.settings[Setting.maxmemory]! || Infinity) / control.shardCount;
-    while (keyspace.arena.usedBytes > shareBytes) if (!mover.step(clock.now())) return;
+    while (countedBytes(keyspace.arena) > shareBytes) if (!mover.step(clock.now())) return;
   };
 }

@@ -70,7 +70,8 @@ function ofMemory(info: Fields, rejections: readonly string[]): Finding[] {
   const remedy = 'Raise maxmemory, or choose a maxmemory-policy that finds keys to evict.';
   if (rejections.includes('OOM')) return [problem('out-of-memory', 'error', 'memory is full', `Writes that need more get OOM. ${remedy}`)];
   const maxBytes = Number(info.get('maxmemory'));
-  const isNearlyFull = maxBytes > 0 && Number(info.get('used_memory')) >= nearlyFullShare * maxBytes;
+  const countedBytes = Number(info.get('used_memory')) - Number(info.get('mem_not_counted_for_evict') ?? 0);
+  const isNearlyFull = maxBytes > 0 && countedBytes >= nearlyFullShare * maxBytes;
   // A cache, and a node that puts values on disk, is meant to be full.
   const makesRoom = info.get('maxmemory_policy') !== 'noeviction' || info.has('cold_keys');
   return [isNearlyFull && !makesRoom && problem('memory-nearly-full', 'advice', 'memory is nearly full', `Writes fail once it is. ${remedy}`)];

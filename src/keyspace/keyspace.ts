@@ -18,6 +18,7 @@ import { Accounts, chargeTo } from './accounts.ts';
 import { Blessings } from './blessings.ts';
 import { ChangedKeys } from './changed-keys.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
+import { DatabaseView } from './database-view.ts';
 import { DueTimes } from './due-times.ts';
 import { CompressedValues } from './compressed-values.ts';
 import {
@@ -368,8 +369,14 @@ export class Keyspace {
     return this.#roots.nextUsedSlot(db, slot);
   }
 
-  /** Removes every key of a database, and gives back its memory with all that waits to be freed. */
+  /** Returns the view whose state is in `directories`, which has a word for each database and begins zeroed. */
+  view(directories: Int32Array): DatabaseView {
+    return new DatabaseView(this, this.#roots, directories);
+  }
+
+  /** Removes every key of a database. Unless a snapshot has pinned it, frees it with all that waits to be freed. */
   flush(db: number): void {
+    if (this.unlinked.isPinned(this.#roots.directory(db))) return this.unlinkDatabase(db);
     changeMark.isSet = true;
     for (let slot = this.nextUsedSlot(db, 0); slot >= 0; slot = this.nextUsedSlot(db, slot)) this.flushSlot(db, slot);
     this.unlinked.freeAll();
@@ -379,17 +386,9 @@ export class Keyspace {
   /** Removes every key of a database; its memory comes back in steps. */
   unlinkDatabase(db: number): void {
     changeMark.isSet = true;
-    const directory = this.#roots.directory(db);
-    if (directory === 0) return;
+    if (this.#roots.directory(db) === 0) return;
     this.changedKeys.addAll(db);
-    try {
-      this.unlinked.addDatabase(directory, this.keyCount(db));
-    } catch (error) {
-      if (!(error instanceof ArenaFullError)) throw error;
-      this.flush(db);
-      return;
-    }
-    this.unlinked.disown(db);
+    this.unlinked.addDatabase(db);
     this.dueTimes.release(db);
     this.#roots.forget(db);
     this.ahead.forgetAll();

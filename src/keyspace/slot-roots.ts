@@ -9,6 +9,7 @@
  *                      behind those that clients see come as many hidden ones, for data that is to take their place
  *   slot directory     per slot of this shard a table root of 4 words; word 3 counts what active expiry
  *                        has to visit: keys with expiry and hashes with fields that expire. Behind the roots stand the times of due-times.ts
+ *                      and then the trailer (TrailerWord)
  */
 import { assert } from '../base/assert.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
@@ -31,6 +32,21 @@ const unlinkedWord = 8;
 const volatileFlags = expiryFlag | fieldExpiryFlag;
 const countedFlags = volatileFlags | ownExpiryFlag;
 
+/** The words at the end of a slot directory, with which unlinked.ts takes a database over without allocating. */
+export const TrailerWord = {
+  /** The number of snapshots that have yet to read the database. */
+  pins: 0,
+  /** The next directory in the list of unlinked or of retained databases. */
+  next: 1,
+  /** The slot index and hash position up to which the keys are freed. */
+  slot: 2,
+  position: 3,
+  /** While the database is retained: its granules, and the first of its removed values that were not freed yet. */
+  granules: 4,
+  values: 5,
+} as const;
+const trailerBytes = Object.keys(TrailerWord).length * 4;
+
 /** What a database counts, in the order of its words. */
 export type SlotCounts = [keys: number, expiring: number, expiringFields: number, ownExpiring: number, blessed: number, blessedExpiring: number];
 
@@ -38,6 +54,7 @@ export class SlotRoots {
   readonly #arena: Arena;
   readonly #shard: number = 0;
   readonly #shardCount: number = 0;
+  readonly #trailerOffsetBytes: number = 0;
   /** Those that clients see, and the hidden ones. */
   readonly databaseCount: number = 0;
   readonly slotsHere: number = 0;
@@ -48,6 +65,7 @@ export class SlotRoots {
     this.#shardCount = shardCount;
     this.databaseCount = 2 * databaseCount;
     this.slotsHere = slotsOfShard(shard, shardCount);
+    this.#trailerOffsetBytes = this.slotsHere * rootWords * 4 + dueTimesBytes(this.slotsHere);
   }
 
   /** Lays out a fresh arena. Threads that attach to it later must not. */
@@ -61,14 +79,18 @@ export class SlotRoots {
   of(db: number, slot: number): number {
     const { i32, rootIndex } = this.#arena;
     const directory = i32[i32[rootIndex]! * 2 + db * databaseWords]!;
-    if (directory === 0) return 0;
+    return directory === 0 ? 0 : this.rootIn(directory, slot);
+  }
+
+  /** Returns the Int32 index of a slot's table root in a directory. */
+  rootIn(directory: number, slot: number): number {
     return directory * 2 + (this.#shardCount === 1 ? slot : (slot / this.#shardCount) | 0) * rootWords;
   }
 
   /** Returns what `of` does, and makes the database's directory if need be. Throws ArenaFullError. */
   forWrite(db: number, slot: number): number {
     if (this.directory(db) === 0) {
-      const directory = this.#allocateZeroed(this.slotsHere * rootWords * 4 + dueTimesBytes(this.slotsHere));
+      const directory = this.#allocateZeroed(this.#trailerOffsetBytes + trailerBytes);
       this.#arena.i32[this.#database(db)] = directory;
       formatDueTimes(this.#arena, this.dueTimes(db), this.slotsHere);
     }
@@ -84,6 +106,11 @@ export class SlotRoots {
   dueTimes(db: number): number {
     const directory = this.directory(db);
     return directory === 0 ? 0 : directory + this.slotsHere * (rootWords / 2);
+  }
+
+  /** Returns the Int32 index of a directory's trailer. */
+  trailer(directory: number): number {
+    return directory * 2 + this.#trailerOffsetBytes / 4;
   }
 
   keyCount(db: number): number {
@@ -116,16 +143,20 @@ export class SlotRoots {
 
   /** Returns the first slot at or after `slot` that active expiry has to visit, or -1. */
   nextVolatileSlot(db: number, slot: number): number {
-    return this.#nextSlotWith(volatileWord, db, slot);
+    return this.#nextSlotWith(volatileWord, this.directory(db), slot);
   }
 
   nextUsedSlot(db: number, slot: number): number {
-    return this.#nextSlotWith(COUNT, db, slot);
+    return this.nextUsedSlotIn(this.directory(db), slot);
   }
 
-  #nextSlotWith(word: number, db: number, slot: number): number {
+  nextUsedSlotIn(directory: number, slot: number): number {
+    return this.#nextSlotWith(COUNT, directory, slot);
+  }
+
+  #nextSlotWith(word: number, address: number, slot: number): number {
     const { i32 } = this.#arena;
-    const directory = this.directory(db) * 2;
+    const directory = address * 2;
     if (directory === 0) return -1;
     const end = directory + this.slotsHere * rootWords;
     const first = Math.max(0, Math.ceil((slot - this.#shard) / this.#shardCount));

@@ -4,10 +4,15 @@
  * thread takes a step after each batch. Nothing is allocated to unlink a value: its entry becomes a link of a list.
  * Each database has a list (slot-roots.ts), since it pays for its values until they are freed. One more is for those that nobody pays for.
  *
+ * A flushed database that snapshots have pinned (database-view.ts) is retained: it is freed only after its last pin is
+ * gone. Like the pages of a forked Redis it does not count towards maxmemory, so no key is evicted because of it.
+ *
  *   root word 1   the first entry of that list; its word 2, the access clock before, is the next one
- *        word 2   the first database of the list, a block: the next one, its slot directory, slot and hash position reached
+ *        word 2   the slot directory of the first database to free; its trailer (slot-roots.ts) has the next one
  *        word 3   objects that wait: values, and keys of databases
  *        word 4   objects that were freed so since the start
+ *        word 18  the slot directory of the first retained database
+ *        word 19  the granules of databases that are or were retained, and are not freed yet
  *        word 31  the number of values in the lists of all databases
  */
 import type { ColdFiles } from '../cold/cold-files.ts';
@@ -20,14 +25,15 @@ import { scanEnd } from '../structures/scan-end.ts';
 import type { CompressedValues } from './compressed-values.ts';
 import { coldFlag, isCompressed, outsideFlag, readColdPlace, setFreeingPosition, typeOf, valueAddress, ValueType } from './entry.ts';
 import type { Kinds } from './kinds.ts';
-import { rootWords, type SlotRoots } from './slot-roots.ts';
+import { rootWords, type SlotRoots, TrailerWord } from './slot-roots.ts';
 
 const entriesWord = 1;
 const databasesWord = 2;
 const pendingWord = 3;
 const freedWord = 4;
+const retainedWord = 18;
+const uncountedWord = 19;
 const paidWord = 31;
-const databaseWords = 4;
 /** The most blocks of a value that is freed at once, as in Redis. */
 const blocksAtOnce = 64;
 /** Up to so much data in all shards, FLUSHALL and FLUSHDB free it at once, which takes some milliseconds. */
@@ -39,6 +45,11 @@ const elsewhereFlags = outsideFlag | coldFlag;
 interface ColdStores {
   readonly cold: ColdFiles | undefined;
   readonly compressed: CompressedValues;
+}
+
+/** Returns the bytes of a shard that count towards maxmemory. This can be asked without the lock. */
+export function countedBytes(arena: Arena): number {
+  return Math.max(0, arena.usedBytes - arena.i32[arena.rootIndex + uncountedWord]! * 8);
 }
 
 export class Unlinked {
@@ -71,6 +82,11 @@ export class Unlinked {
 
   get pendingCount(): number {
     return this.#arena.i32[this.#arena.rootIndex + pendingWord]!;
+  }
+
+  /** The bytes that do not count towards maxmemory. */
+  get uncountedBytes(): number {
+    return this.#arena.i32[this.#arena.rootIndex + uncountedWord]! * 8;
   }
 
   get freedCount(): number {
@@ -108,21 +124,46 @@ export class Unlinked {
     return true;
   }
 
-  /** Takes over a database's slot directory, whose `keyCount` keys nobody reaches any more. Throws ArenaFullError. */
-  addDatabase(directory: number, keyCount: number): void {
-    const block = this.#arena.alloc(databaseWords * 4, Purpose.index);
+  /** Takes over the slot directory and the removed values of a database, whose account is about to be closed. */
+  addDatabase(db: number): void {
     const { i32, rootIndex } = this.#arena;
-    i32[block * 2] = i32[rootIndex + databasesWord]!;
-    i32[block * 2 + 1] = directory;
-    i32[block * 2 + 2] = 0;
-    i32[block * 2 + 3] = 0;
-    i32[rootIndex + databasesWord] = block;
-    i32[rootIndex + pendingWord]! += keyCount;
+    const directory = this.#roots.directory(db);
+    const trailer = this.#roots.trailer(directory);
+    i32[rootIndex + pendingWord]! += this.#roots.keyCount(db);
+    // The values stay linked to each other as they leave the database's list.
+    i32[trailer + TrailerWord.values] = i32[this.#listOf(db)]!;
+    while (this.hasAnyOf(db)) this.#pop(db);
+    if (!this.isPinned(directory)) return this.#beginFreeing(directory);
+    i32[trailer + TrailerWord.granules] = this.#roots.usedBytes(db) / 8;
+    i32[rootIndex + uncountedWord]! += i32[trailer + TrailerWord.granules]!;
+    this.#link(retainedWord, directory);
   }
 
-  /** Has nobody pay any more for the values of a database that wait. Its account is about to be closed. */
-  disown(db: number): void {
-    while (this.hasAnyOf(db)) this.#push(nobody, this.#pop(db));
+  isPinned(directory: number): boolean {
+    return directory !== 0 && this.#arena.i32[this.#roots.trailer(directory) + TrailerWord.pins] !== 0;
+  }
+
+  pin(directory: number): void {
+    this.#arena.i32[this.#roots.trailer(directory) + TrailerWord.pins]! += 1;
+  }
+
+  unpin(directory: number): void {
+    const { i32, rootIndex } = this.#arena;
+    i32[this.#roots.trailer(directory) + TrailerWord.pins]! -= 1;
+    if (this.isPinned(directory)) return;
+    let link = rootIndex + retainedWord;
+    while (i32[link] !== 0 && i32[link] !== directory) link = this.#linkOf(i32[link]!);
+    if (i32[link] === 0) return;
+    i32[link] = i32[this.#linkOf(directory)]!;
+    this.#beginFreeing(directory);
+  }
+
+  /** Appends the entries around a hash position of a slot to `out`, from all retained databases. */
+  scanRetained(slot: number, position: number, out: AddressList): void {
+    const { i32, rootIndex } = this.#arena;
+    for (let directory = i32[rootIndex + retainedWord]!; directory !== 0; directory = i32[this.#linkOf(directory)]!) {
+      this.#table.scan(this.#roots.rootIn(directory, slot), position, out);
+    }
   }
 
   /** Frees about `budget` blocks of what waits. */
@@ -131,9 +172,11 @@ export class Unlinked {
     let left = budget;
     for (let db = 0; left > 0 && i32[rootIndex + paidWord] !== 0; db++) left = this.freeSomeOf(db, left);
     const former = chargeTo(nobody);
+    const { usedBytes } = this.#arena;
     while (left > 0 && this.hasAny) {
       left -= i32[rootIndex + entriesWord] === 0 ? this.#freeDatabase(i32[rootIndex + databasesWord]!, left) : this.#freeValue(nobody, left);
     }
+    if (i32[rootIndex + uncountedWord] !== 0) this.#reduceUncounted((usedBytes - this.#arena.usedBytes) / 8);
     chargeTo(former);
   }
 
@@ -148,6 +191,39 @@ export class Unlinked {
 
   freeAll(): void {
     while (this.hasAny) this.freeSome(budgetOfAll);
+  }
+
+  #beginFreeing(directory: number): void {
+    const { i32 } = this.#arena;
+    for (let entry = i32[this.#roots.trailer(directory) + TrailerWord.values]!; entry !== 0;) {
+      const next = i32[entry * 2 + 2]!;
+      this.#push(nobody, entry);
+      entry = next;
+    }
+    this.#link(databasesWord, directory);
+  }
+
+  /** Released databases stay uncounted until they are freed. Otherwise a release would look like sudden growth. */
+  #reduceUncounted(freedGranules: number): void {
+    const { i32, rootIndex } = this.#arena;
+    let retainedGranules = 0;
+    for (let directory = i32[rootIndex + retainedWord]!; directory !== 0; directory = i32[this.#linkOf(directory)]!) {
+      retainedGranules += i32[this.#roots.trailer(directory) + TrailerWord.granules]!;
+    }
+    const leftGranules = this.hasAny ? i32[rootIndex + uncountedWord]! - freedGranules : 0;
+    i32[rootIndex + uncountedWord] = Math.max(retainedGranules, leftGranules);
+  }
+
+  /** Puts a directory at the head of the list that begins in a root word. */
+  #link(listWord: number, directory: number): void {
+    const { i32, rootIndex } = this.#arena;
+    i32[this.#linkOf(directory)] = i32[rootIndex + listWord]!;
+    i32[rootIndex + listWord] = directory;
+  }
+
+  /** Returns the Int32 index of the word with the next directory of a list. */
+  #linkOf(directory: number): number {
+    return this.#roots.trailer(directory) + TrailerWord.next;
   }
 
   #listOf(db: number): number {
@@ -179,28 +255,27 @@ export class Unlinked {
   }
 
   /** Frees some of the list's first database, and its directory with the last slot. Returns about how many blocks. */
-  #freeDatabase(block: number, budget: number): number {
+  #freeDatabase(directory: number, budget: number): number {
     const { i32, rootIndex } = this.#arena;
-    const directory = i32[block * 2 + 1]!;
+    const trailer = this.#roots.trailer(directory);
     let freed = 0;
-    for (let slot = i32[block * 2 + 2]!; slot < this.#roots.slotsHere; slot++) {
+    for (let slot = i32[trailer + TrailerWord.slot]!; slot < this.#roots.slotsHere; slot++) {
       const root = directory * 2 + slot * rootWords;
-      i32[block * 2 + 2] = slot;
+      i32[trailer + TrailerWord.slot] = slot;
       if (freed >= budget) return freed;
-      freed += this.#freeSlot(root, block, budget - freed);
+      freed += this.#freeSlot(root, trailer, budget - freed);
       if (this.#table.count(root) > 0) return freed;
     }
-    i32[rootIndex + databasesWord] = i32[block * 2]!;
+    i32[rootIndex + databasesWord] = i32[trailer + TrailerWord.next]!;
     this.#arena.free(directory, Purpose.index);
-    this.#arena.free(block, Purpose.index);
     return freed + 1;
   }
 
-  /** Frees entries of a slot's table, from the position on that the database's block tells, and with the last of them the table. */
-  #freeSlot(root: number, block: number, budget: number): number {
+  /** Frees entries of a slot's table, from the position in the trailer on, and the table with the last entry. */
+  #freeSlot(root: number, trailer: number, budget: number): number {
     if (this.#table.count(root) === 0) return 1;
     const { i32 } = this.#arena;
-    let position = i32[block * 2 + 3]! >>> 0;
+    let position = i32[trailer + TrailerWord.position]! >>> 0;
     let freed = 1;
     while (position < scanEnd && freed < budget) {
       this.#found.clear();
@@ -208,7 +283,7 @@ export class Unlinked {
       for (let i = 0; i < this.#found.length; i++) this.#freeKey(this.#found.at(i));
       freed += this.#found.length + 1;
     }
-    i32[block * 2 + 3] = position;
+    i32[trailer + TrailerWord.position] = position;
     if (position >= scanEnd) this.#table.clear(root);
     return freed;
   }

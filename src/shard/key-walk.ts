@@ -11,8 +11,7 @@ import { fieldExpiryFlag, typeOf, valueLength, ValueType } from '../keyspace/ent
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partsEnd } from '../keyspace/value-parts.ts';
-import { ArenaFullError } from '../memory/arena.ts';
-import { comeBack, mayGoCold } from '../persistence/cold-values.ts';
+import { mayGoCold } from '../persistence/cold-values.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
@@ -26,6 +25,9 @@ const [wholeBytesMax, wholeBlocksMax] = [512 * 1024, 16_384];
 
 /** The slots and databases whose keys are wanted. */
 export type WalkPath = Pick<TapOptions, 'slots' | 'databases'>;
+
+/** Where a walk finds its keys: in the current databases, or in a snapshot's view of them. */
+type KeySource = Pick<Keyspace, 'scanSlot' | 'nextUsedSlot'>;
 
 /** What a walk does with its keys. */
 export interface KeyOutput {
@@ -42,6 +44,7 @@ export interface KeyOutput {
 
 export class KeyWalk {
   readonly #keyspace: Keyspace;
+  readonly #source: KeySource;
   readonly #log: EffectLog;
   readonly #path: WalkPath;
   readonly #output: KeyOutput;
@@ -53,8 +56,9 @@ export class KeyWalk {
   readonly #bucket = new AddressList();
   #startPosition = 0;
 
-  constructor(keyspace: Keyspace, log: EffectLog, path: WalkPath, output: KeyOutput) {
+  constructor(keyspace: Keyspace, log: EffectLog, path: WalkPath, output: KeyOutput, source: KeySource = keyspace) {
     this.#keyspace = keyspace;
+    this.#source = source;
     this.#log = log;
     this.#path = path;
     this.#output = output;
@@ -109,7 +113,7 @@ export class KeyWalk {
 
   #writePart(): void {
     const { words } = this.#log;
-    const entry = this.#findAgain(words[PartWord.database]!, words[PartWord.slot]!, words[PartWord.hash]! >>> 0);
+    const entry = this.#findOnly(words[PartWord.database]!, words[PartWord.slot]!, words[PartWord.hash]! >>> 0);
     if (entry === 0) {
       this.#log.lose();
       return;
@@ -119,23 +123,12 @@ export class KeyWalk {
     if (next === partsEnd) words[PartWord.isWithin] = 0;
   }
 
-  /** Returns the entry that is being written in parts, or 0. Its value may have been compressed since the last part. */
-  #findAgain(db: number, slot: number, hash: number): number {
-    const entry = this.#findOnly(db, slot, hash);
-    try {
-      return entry === 0 ? 0 : comeBack(this.#keyspace, db, slot, entry);
-    } catch (error) {
-      if (!(error instanceof ArenaFullError)) throw error;
-      return 0;
-    }
-  }
-
   /** Returns the entry with a hash, or 0 if there is none or more than one. */
   #findOnly(db: number, slot: number, hash: number): number {
     const bucket = this.#bucket;
     let entry = 0;
     bucket.clear();
-    this.#keyspace.scanSlot(db, slot, hash, bucket);
+    this.#source.scanSlot(db, slot, hash, bucket);
     for (let i = 0; i < bucket.length; i++) {
       if (this.#hashOf(bucket.at(i)) !== hash) continue;
       if (entry !== 0) return 0;
@@ -151,7 +144,7 @@ export class KeyWalk {
     let next = place.position;
     let buckets = 0;
     while (next < scanEnd && found.length < stepKeys && buckets < stepKeys) {
-      next = this.#keyspace.scanSlot(place.database, place.slot, next, found);
+      next = this.#source.scanSlot(place.database, place.slot, next, found);
       this.#bucketEnds[buckets] = found.length;
       this.#bucketPositions[buckets++] = next;
     }
@@ -204,8 +197,8 @@ export class KeyWalk {
     const { slots, databases } = this.#path;
     for (; place.database < this.#keyspace.databaseCount; place.database++, place.slot = 0, place.position = 0) {
       if (databases[place.database] !== 1) continue;
-      let slot = this.#keyspace.nextUsedSlot(place.database, place.slot);
-      while (slot >= 0 && slots[slot] !== 1) slot = this.#keyspace.nextUsedSlot(place.database, slot + 1);
+      let slot = this.#source.nextUsedSlot(place.database, place.slot);
+      while (slot >= 0 && slots[slot] !== 1) slot = this.#source.nextUsedSlot(place.database, slot + 1);
       if (slot < 0) continue;
       if (slot !== place.slot) place.position = 0;
       place.slot = slot;

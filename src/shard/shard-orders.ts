@@ -237,7 +237,10 @@ export class ShardOrders {
     const call = this.#call;
     call.host = { ...replayHost, get scripts() { return scripts(call); } };
     return {
-      put: (found) => intake.put(found),
+      put: (found) => {
+        if (this.#taps.areOpen && plan.isStaged !== true && found.db < plan.databaseCount) this.#taps.keep(found);
+        intake.put(found);
+      },
       apply: (effect, slot) => {
         expectDatabase(plan, effect.db);
         this.#replay(effect.db, effect, slot);

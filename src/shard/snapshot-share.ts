@@ -4,6 +4,9 @@
  * passed over later; of one that is being written in parts, the rest is saved first. So nothing has to be said of changes,
  * and what a change costs is one more writing of that key.
  *
+ * The walk reads a view of the databases (keyspace/database-view.ts), so flushes and swaps do not concern it. Callers
+ * pass the current number of a database, and everything else here uses its number in the view.
+ *
  * All state that outlives a command is in the log and in the shard's memory: whichever thread holds the lock saves keys here.
  */
 import { ColdReadError } from '../cold/cold-files.ts';
@@ -11,9 +14,10 @@ import type { ChangedKey } from '../effects/changed-key.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
-import { type EffectReader, isToldBefore } from '../effects/shared-effects.ts';
+import { isToldBefore } from '../effects/shared-effects.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, type SnapshotReader, SnapshotWord, type UseNotes } from '../effects/snapshot-logs.ts';
 import { hasPassed, isTapEmpty, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
+import type { DatabaseView } from '../keyspace/database-view.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { PieceWriter } from '../persistence/rdb/piece-writer.ts';
@@ -25,14 +29,12 @@ import { KeyWalk } from './key-walk.ts';
 import { PartEmitter } from '../commands/part-emitter.ts';
 import { SavedKeys } from './saved-keys.ts';
 
-/** So many keys are saved at once when whole databases are about to change. With more the snapshot is lost. */
-const keysAtOnceMax = 20_000;
-
-export class SnapshotShare implements EffectReader {
+export class SnapshotShare {
   readonly #log: EffectLog;
   readonly #keyspace: Keyspace;
   readonly #reader: SnapshotReader;
   readonly #handle: SnapshotHandle;
+  readonly #view: DatabaseView;
   readonly #walk: KeyWalk;
   readonly #pieces: PieceWriter;
   readonly #commands: CommandPieces;
@@ -41,15 +43,6 @@ export class SnapshotShare implements EffectReader {
   readonly #place: WalkPlace = { database: 0, slot: 0, position: 0 };
   readonly #found = new AddressList();
   #hasUnpublished = false;
-
-  /** Prepares for a change of whole databases, with all shards held: saves the keys that are left, or gives the snapshot up if these are many. */
-  static keepAll(shares: readonly SnapshotShare[]): void {
-    const areFew = shares.reduce((sum, share) => sum + share.#keysLeft(), 0) <= keysAtOnceMax;
-    for (const share of shares) {
-      if (areFew) while (!isWalkOver(share.#log) && !share.#log.isLost) share.#goOn();
-      else share.changeDatabases();
-    }
-  }
 
   constructor(keyspace: Keyspace, log: EffectLog, reader: SnapshotReader, handle: SnapshotHandle) {
     this.#log = log;
@@ -62,13 +55,20 @@ export class SnapshotShare implements EffectReader {
     this.#commands = new CommandPieces(this.#pieces);
     this.#commandParts = new PartEmitter(keyspace, this.#commands);
     this.#saved = new SavedKeys(keyspace.arena, log);
+    const { shard, databaseCount } = keyspace;
+    this.#view = keyspace.view(new Int32Array(handle.views, shard * databaseCount * 4, databaseCount));
     this.#walk = new KeyWalk(keyspace, log, handle, {
       get position() { return writer.position; },
       early: this.#saved,
       write: (db, entry) => this.#save(db, entry),
       writePart: (db, entry, position) => this.#savePart(db, entry, position),
       end: () => this.publish(),
-    });
+    }, this.#view);
+  }
+
+  /** Fixes the snapshot's moment on this shard. Only the thread that opens the snapshot calls this. */
+  open(): void {
+    for (let db = 0; db < this.#keyspace.databaseCount; db++) if (this.#handle.databases[db] === 1) this.#view.pin(db);
   }
 
   /** Functions and the definitions of indexes belong to all shards: the first one's share has them. */
@@ -114,31 +114,20 @@ export class SnapshotShare implements EffectReader {
     else if (!this.isSaved(db, slot, bytes, offset, length)) loseSnapshot(this.#log, SnapshotLoss.keyMissed);
   }
 
-  changeDatabases(): void {
-    if (!isWalkOver(this.#log)) loseSnapshot(this.#log, SnapshotLoss.databasesChanged);
-  }
-
   #goOn(): void {
+    const fromDb = this.#place.database;
     this.#walk.step();
+    readWalk(this.#log, this.#place);
+    this.#view.release(fromDb, this.#place.database);
     if (!isWalkOver(this.#log)) return;
     this.#reader.interrupt();
-    this.#saved.drop();
-  }
-
-  /** Returns the most keys that may still have to be saved. */
-  #keysLeft(): number {
-    if (isWalkOver(this.#log)) return 0;
-    readWalk(this.#log, this.#place);
-    let count = 0;
-    for (let db = this.#place.database; db < this.#keyspace.databaseCount; db++) {
-      if (this.#handle.databases[db] === 1) count += this.#keyspace.keyCount(db);
-    }
-    return count;
+    this.close();
   }
 
   /** The key is about to change: it is saved now, unless it has been. */
-  keep(db: number, slot: number, key: Uint8Array, offset: number, length: number): void {
-    if (this.isSaved(db, slot, key, offset, length)) return;
+  keep(currentDb: number, slot: number, key: Uint8Array, offset: number, length: number): void {
+    if (this.isSaved(currentDb, slot, key, offset, length)) return;
+    const db = this.#view.numberOf(currentDb);
     const hash = this.#keyspace.hashOf(key, offset, length);
     if (this.#walk.isWithin(db, slot, hash)) {
       this.#walk.settle();
@@ -153,13 +142,15 @@ export class SnapshotShare implements EffectReader {
     }
     const found = this.#found;
     found.clear();
-    this.#keyspace.scanSlot(db, slot, hash >>> 0, found);
+    this.#view.scanSlot(db, slot, hash >>> 0, found);
     for (let i = 0; i < found.length; i++) if (this.#keyspace.hashOfEntry(found.at(i)) === hash) this.#save(db, found.at(i));
   }
 
   /** Whether what happens to the key now is of no concern to the snapshot. */
-  isSaved(db: number, slot: number, key: Uint8Array, offset: number, length: number): boolean {
-    if (this.#handle.slots[slot] !== 1 || this.#handle.databases[db] !== 1 || isWalkOver(this.#log) || this.#log.isLost) return true;
+  isSaved(currentDb: number, slot: number, key: Uint8Array, offset: number, length: number): boolean {
+    if (this.#handle.slots[slot] !== 1 || isWalkOver(this.#log) || this.#log.isLost) return true;
+    const db = this.#view.numberOf(currentDb);
+    if (db < 0) return true;
     const hash = this.#keyspace.hashOf(key, offset, length);
     return (hasPassed(this.#log, db, slot, hash) && !this.#walk.isWithin(db, slot, hash)) || this.#saved.has(db, slot, hash);
   }
@@ -181,6 +172,7 @@ export class SnapshotShare implements EffectReader {
   /** Gives back what the shard's memory holds for the snapshot. */
   close(): void {
     this.#saved.drop();
+    this.#view.release();
   }
 
   #save(db: number, entry: number): void {

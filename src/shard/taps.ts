@@ -1,7 +1,8 @@
 /** The change feeds and snapshots that a worker has opened on a shard, each at one place among the commands, and their walks through its keys. */
 import type { Clock } from '../base/clock.ts';
-import type { Control } from '../channel/control.ts';
+import { type Control, Setting } from '../channel/control.ts';
 import type { TapHandle } from '../effects/tap.ts';
+import type { FoundKey } from '../persistence/rdb/found-key.ts';
 import { SnapshotShare } from './snapshot-share.ts';
 import type { StreamOutput } from './stream-output.ts';
 import { TapShare } from './tap-share.ts';
@@ -36,7 +37,8 @@ export class Taps {
 
   /** Whether some walk can go on. It is asked without the lock. */
   get mayStep(): boolean {
-    return this.areOpen && this.#shares.values().some((share) => share.mayStep);
+    if (!this.areOpen || this.#shard < this.#control.settings[Setting.pausedWalks]!) return false;
+    return this.#shares.values().some((share) => share.mayStep);
   }
 
   /** Whether the threads of snapshots have taken all that was written for them. */
@@ -47,7 +49,9 @@ export class Taps {
   open(handle: TapHandle): void {
     const share = this.#thread.open(this.#shard, handle);
     this.#shares.set(handle.id, share);
-    if (share instanceof SnapshotShare && this.#shard === 0) share.saveNodeWide(this.#control);
+    if (!(share instanceof SnapshotShare)) return;
+    share.open();
+    if (this.#shard === 0) share.saveNodeWide(this.#control);
   }
 
   /** What has been written can still be read. */
@@ -67,9 +71,17 @@ export class Taps {
     return hasSaved;
   }
 
-  /** Tells readers that all databases have changed, of which no command has told. */
+  /** Ends the change feeds, since a load changes databases without effects. */
   changeDatabases(): void {
-    for (const share of this.#shares.values()) share.changeDatabases();
+    for (const share of this.#shares.values()) if (share instanceof TapShare) share.changeDatabases();
+  }
+
+  /** Has snapshots save a key that a load is about to add or replace. */
+  keep({ db, slot, key, keyAt, keyBytes }: FoundKey): void {
+    for (const share of this.#shares.values()) {
+      share.keep(db, slot, key, keyAt, keyBytes);
+      share.publish();
+    }
   }
 
   /** Has the walks of snapshots go on by turns. */

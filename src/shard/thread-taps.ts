@@ -10,7 +10,7 @@ import { noteGarbage } from '../base/large-garbage.ts';
 import type { Control } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
-import { Place, placeOf, rows } from '../commands/table/table.ts';
+import { rows } from '../commands/table/table.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
 import { bytesOfLogs, EffectLog } from '../effects/effect-log.ts';
 import type { Effects } from '../effects/effects.ts';
@@ -94,9 +94,8 @@ export class ThreadTaps implements EffectReader {
     for (const tap of this.#known) if (tap.isSnapshot) tap.change(event, key);
   }
 
-  changeDatabases(): void {
-    for (const tap of this.#known) if (tap.isSnapshot) tap.changeDatabases();
-  }
+  /** Snapshots read their own views of the databases, which flushes and swaps leave alone. */
+  changeDatabases(): void {}
 
   /** Whether some snapshot has yet to save key argument `i`. */
   needsKey(call: Call, i: number): boolean {
@@ -110,10 +109,6 @@ export class ThreadTaps implements EffectReader {
 
   /** Has snapshots and taps write what they still need of the keys of a command that is about to write. Throws UndeclaredKeyError. */
   keep(call: Call): void {
-    if (placeOf[call.id] === Place.everyShard) {
-      for (const tap of this.#known) SnapshotShare.keepAll(tap.openShares().filter((share) => share instanceof SnapshotShare));
-      return;
-    }
     const keys = keysOf(call);
     for (let i = 0; i < keys.length; i++) this.#keepKey(call, keys.at(i));
   }
@@ -188,16 +183,15 @@ class KnownTap implements EffectReader {
     return isTapOpen(this.#logs[shard]!) ? (this.#shares[shard] ??= this.#makeShare(shard)) : undefined;
   }
 
-  openShares(): Share[] {
-    return this.#logs.flatMap((_, shard) => this.shareOf(shard) ?? []);
-  }
-
   change(event: KeyEvent, key: ChangedKey): Effects | undefined {
     return this.shareOf(key.slot % this.#logs.length)?.change(event, key);
   }
 
   changeDatabases(): void {
-    for (const share of this.openShares()) share.changeDatabases();
+    for (const shard of this.#logs.keys()) {
+      const share = this.shareOf(shard);
+      if (share instanceof TapShare) share.changeDatabases();
+    }
   }
 
   #makeShare(shard: number): Share {

@@ -44,7 +44,7 @@ export interface ShardKeys {
   readonly databaseCount: number;
   /** The number of keys that clients wait for, and of those whose removal somebody has to hear of. */
   readonly waits: { readonly lineCount: number; readonly anyChangeLineCount: number };
-  readonly unlinked: { readonly pendingCount: number; readonly freedCount: number };
+  readonly unlinked: { readonly pendingCount: number; readonly freedCount: number; readonly uncountedBytes: number };
   readonly accounts: { usedBytes(db: number): number };
   /** Keys that are never evicted. */
   readonly blessings: { count(db: number): number };

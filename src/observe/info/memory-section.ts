@@ -48,7 +48,7 @@ export function memoryFields(context: InfoContext): readonly Field[] {
     ['rss_overhead_bytes', residentBytes - heldBytes],
     ['mem_fragmentation_ratio', hundredths(figures.fragmentationRatio)],
     ['mem_fragmentation_bytes', figures.fragmentationBytes],
-    ...nothingOf('mem_not_counted_for_evict'),
+    ['mem_not_counted_for_evict', source.pool.keyspaces.reduce((sum, each) => sum + each.unlinked.uncountedBytes, 0)],
     // What comes while a replica takes in all data stays with the primary.
     ...nothingOf('mem_replica_full_sync_buffer'),
     ['mem_replication_backlog', backlogBytes],

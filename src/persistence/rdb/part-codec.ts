@@ -1,5 +1,5 @@
 /** Writes a large value for a snapshot part by part (keyspace/value-parts.ts). Together the parts are what `writeValue` writes at once. */
-import { typeOf, valueAddress, valueLength, valueOffset, ValueType } from '../../keyspace/entry.ts';
+import { typeOfKey, valueAddress, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { partBytes, partsEnd, readPart } from '../../keyspace/value-parts.ts';
 import { bytesOf } from '../../structures/list-chunk.ts';
@@ -7,11 +7,12 @@ import { writeText } from './hash-codec.ts';
 import { writeChunk } from './list-codec.ts';
 import type { PieceWriter } from './piece-writer.ts';
 import { RdbType } from './rdb-types.ts';
+import { stringBytes } from './string-bytes.ts';
 
 /** Writes the part at `position`, and before the first one the RDB type. Returns the position of the next part. */
 export function writeValuePart(writer: PieceWriter, keyspace: Keyspace, entry: number, position: number): number {
-  const type = typeOf(keyspace.arena, entry);
-  if (type === ValueType.string) return writeStringPart(writer, keyspace, entry, position);
+  const type = typeOfKey(keyspace.arena, entry);
+  if (type === ValueType.string) return writeStringPart(writer, stringBytes(keyspace, entry), position);
   if (type === ValueType.list) return writeListPart(writer, keyspace, entry, position);
   if (position === 0) {
     writer.byte(type === ValueType.set ? RdbType.set : type === ValueType.hash ? RdbType.hash : RdbType.zset2);
@@ -26,8 +27,8 @@ export function writeValuePart(writer: PieceWriter, keyspace: Keyspace, entry: n
   });
 }
 
-function writeStringPart(writer: PieceWriter, { arena }: Keyspace, entry: number, position: number): number {
-  const length = valueLength(arena, entry);
+function writeStringPart(writer: PieceWriter, bytes: Uint8Array, position: number): number {
+  const { length } = bytes;
   if (position === 0) {
     writer.byte(RdbType.string);
     writer.beginBlob(length);
@@ -35,7 +36,7 @@ function writeStringPart(writer: PieceWriter, { arena }: Keyspace, entry: number
     writer.resumeBlob(length);
   }
   const end = Math.min(length, position + partBytes);
-  writer.raw(arena.u8, valueOffset(arena, entry) + position, end - position);
+  writer.raw(bytes, position, end - position);
   return end < length ? end : partsEnd;
 }
 

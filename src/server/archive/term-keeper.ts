@@ -3,7 +3,6 @@ import { findLoss, type Loss, renewTerms } from '../../archive/audit.ts';
 import { type SnapshotHeader, timeText } from '../../archive/objects.ts';
 import { deleteBefore, deleteEndedLines, oldestNeeded } from '../../archive/retention.ts';
 import { parseDuration } from '../../config/archive-url.ts';
-import { SnapshotError } from '../persistence/snapshots.ts';
 import { HeartbeatWriter, type TermParts } from './heartbeat-writer.ts';
 import type { UploadedSnapshot, Uploader } from './uploader.ts';
 
@@ -96,10 +95,9 @@ export class TermKeeper {
       if (broken !== undefined) await this.#catalog.vault.remove(broken).catch(() => undefined);
       [this.snapshot, this.#snapshotFailure, this.#snapshotPauseMs, this.#loss] = [snapshot, '', 0, undefined];
     } catch (error) {
-      // FLUSHALL gives a snapshot up, and the next one is small.
-      this.#snapshotPauseMs = Math.min(snapshotPauseMsMax, 2 * this.#snapshotPauseMs || (error instanceof SnapshotError ? 100 : 1000));
+      this.#snapshotPauseMs = Math.min(snapshotPauseMsMax, 2 * this.#snapshotPauseMs || 1000);
       this.#snapshotAtMs = clock.uptimeMs() + this.#snapshotPauseMs;
-      if (!this.uploader.isOver && this.#snapshotPauseMs >= 1000) this.#snapshotFailure = (error as Error).message;
+      if (!this.uploader.isOver) this.#snapshotFailure = (error as Error).message;
     } finally {
       this.#isSnapshotting = false;
     }

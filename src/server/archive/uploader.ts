@@ -150,7 +150,7 @@ export class Uploader {
   /** Resolves with the snapshot's place and size, or with undefined if the term has ended meanwhile. */
   async uploadSnapshot(): Promise<UploadedSnapshot | undefined> {
     const { host: { door, persistence: { snapshots }, replication }, tape, vault, term, logSize, onUploaded } = this.#parts;
-    await snapshots.inThread('prepare');
+    await snapshots.prepare();
     if (this.isOver || door.pause.has('stop')) return undefined;
     const log = logSize();
     let at!: Mark;

@@ -17,6 +17,7 @@ import { canCompress } from '../../eviction/compression-shift.ts';
 import { canFree } from '../../eviction/freeing.ts';
 import { wholeNode } from '../../eviction/ranking.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { countedBytes } from '../../keyspace/unlinked.ts';
 import type { Message } from '../../messages/message.ts';
 import { NewsDesk } from '../../messages/news-desk.ts';
 import { defaultRequestLimits, type RequestLimits } from '../../protocol/request-limits.ts';
@@ -245,7 +246,8 @@ export abstract class DoorDuties {
 export function isOutOfMemory({ control, keyspaces }: { control: Control; keyspaces: readonly Keyspace[] }, clock: Clock): boolean {
   const { settings, ceilings } = control;
   const limitBytes = settings[Setting.maxmemory]!;
-  if (limitBytes === 0 || ceilings.areWithin(limitBytes) || keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0) <= limitBytes) return false;
+  if (limitBytes === 0 || ceilings.areWithin(limitBytes)) return false;
+  if (keyspaces.reduce((sum, { arena }) => sum + countedBytes(arena), 0) <= limitBytes) return false;
   if (keyspaces.some((keyspace) => canFree(control, keyspace))) return false;
   return ceilings.debts.isOverrun(limitBytes) ||
     !keyspaces.some((keyspace) => canCompress(control, keyspace, wholeNode, clock.now()) || keyspace.cold?.takesMore(clock.now()));

@@ -13,7 +13,6 @@ import { join, resolve } from 'node:path';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Backups, BackupState } from '../../commands/call/backups.ts';
-import { SnapshotLoss } from '../../effects/snapshot-logs.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
 import { readableError } from '../../persistence/file-error.ts';
 import { diskFiles } from '../../persistence/files.ts';
@@ -21,13 +20,11 @@ import { baseName, incrementName, type ManifestFile, manifestName, writeManifest
 import * as errors from '../../protocol/persistence-errors.ts';
 import type { Host } from '../host.ts';
 import { StreamFile } from '../replication/stream-file.ts';
-import { type RunningSnapshot, SnapshotError, type Snapshots } from './snapshots.ts';
+import type { RunningSnapshot, Snapshots } from './snapshots.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'config' | 'clock' | 'replication'>;
 
-/** A snapshot is begun anew up to this many times in all, if databases are emptied or exchanged meanwhile. */
-const triesMax = 5;
 const syncEveryBytes = 4 * 2 ** 20;
 const sequence = 1;
 const temporaryName = 'temp-changes.aof';
@@ -134,22 +131,14 @@ export class Backup implements Backups {
   }
 
   async #takeSnapshot(run: Run): Promise<void> {
-    await this.#snapshots.inThread('prepare');
-    for (let tries = 1; !run.abandoned.signal.aborted; tries++) {
-      try {
-        await this.#trySnapshot(run);
-        break;
-      } catch (error) {
-        if (!(error instanceof SnapshotError) || error.loss !== SnapshotLoss.databasesChanged || tries === triesMax) throw error;
-        await this.#forgetChanges(run);
-      }
-    }
+    await this.#snapshots.prepare();
+    if (!run.abandoned.signal.aborted) await this.#writeBase(run);
     if (run.abandoned.signal.aborted) return;
     this.state = 'incrementing';
     this.paths = [join(run.directory, baseName(run.appendFilename, sequence, true))];
   }
 
-  async #trySnapshot(run: Run): Promise<void> {
+  async #writeBase(run: Run): Promise<void> {
     const { replication } = this.#server;
     const { directory, appendFilename, abandoned: { signal } } = run;
     const changes = new StreamFile(join(directory, temporaryName));

@@ -45,7 +45,9 @@ export class DumpFile {
     const load = new ParallelLoad(this.#server, plan);
     const tellOddValues = watchValues(this.#server);
     const endLoading = beginLoading(this.#server);
-    const report = await this.#watch.during([path], () => load.loadedBytes, () => load.run<DumpReport>({ dump: plan })).finally(endLoading);
+    const allowSnapshots = this.#server.persistence.snapshots.postpone();
+    const report = await this.#watch.during([path], () => load.loadedBytes, () => load.run<DumpReport>({ dump: plan }))
+      .finally(endLoading).finally(allowSnapshots);
     if (report.hasCommands) return this.#loadWithCommands(path, isMerged);
     const { keyCount, replacedCount, damagedCount } = load.counts;
     const { expiredCount } = report;

@@ -18,7 +18,10 @@ import { loadInPlace } from './load-in-place.ts';
 import { tellLeftOut, watchValues } from './odd-values.ts';
 
 /** What is needed of the node to load data through the door. */
-export interface LoadingHost extends Pick<Host, 'config' | 'door' | 'doors' | 'hiddenDatabases' | 'logger' | 'noteDefect' | 'order' | 'pool' | 'setting'> {}
+export interface LoadingHost extends Pick<Host,
+  | 'config' | 'door' | 'doors' | 'hiddenDatabases' | 'logger' | 'noteDefect' | 'order' | 'persistence' | 'pool'
+  | 'setting'
+> {}
 
 const chunkBytes = 32 * 1024;
 /** Failed commands beyond this number are only counted. */

@@ -6,7 +6,7 @@ import type { Host } from '../host.ts';
 import { insist } from '../insist.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'hiddenDatabases' | 'noteDefect' | 'order' | 'pool' | 'doors'>;
+type Surroundings = Pick<Host, 'hiddenDatabases' | 'noteDefect' | 'order' | 'persistence' | 'pool' | 'doors'>;
 
 /** Has `load` bring all data, functions and indexes. It finds none, and nobody else may write meanwhile. */
 export async function loadInPlace<Result>(host: Surroundings, load: () => Promise<Result>): Promise<Result> {
@@ -14,6 +14,7 @@ export async function loadInPlace<Result>(host: Surroundings, load: () => Promis
   return await host.hiddenDatabases.use(async () => {
     const { libraries } = functions;
     const { all: indexes, version } = definitions;
+    const allowSnapshots = host.persistence.snapshots.postpone();
     let isLoaded = false;
     try {
       await host.order(() => ({ order: 'set-aside' }));
@@ -27,7 +28,7 @@ export async function loadInPlace<Result>(host: Surroundings, load: () => Promis
         if (!isLoaded) functions.replace(libraries);
         if (!isLoaded) definitions.replace(indexes, version);
         await host.order(() => ({ order: 'end-load', isWanted: !isLoaded }));
-      });
+      }).finally(allowSnapshots);
       host.doors.each('flushCaches');
     }
   });

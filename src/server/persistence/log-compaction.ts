@@ -32,7 +32,6 @@ const minuteMs = 60_000;
 /** The sizes of the new files are known within this time after a compaction. */
 const sizesKnownMs = 5000;
 const longestPauseMinutes = 60;
-const triesMax = 5;
 
 /** What compaction needs to know about the files that are being written. */
 export interface RunningLogs {
@@ -168,19 +167,16 @@ export class LogCompaction implements Compaction {
     return await this.#snapshots.inThread('beginCompaction', { places, sequences, isRdb }) as NextParts[];
   }
 
-  async #writeBasePatiently(place: LogPlace, firstParts: NextParts, isRdb: boolean): Promise<void> {
-    for (let tries = 1, parts = firstParts; ; tries++) {
-      try {
-        await this.#writeBase(place, parts, isRdb);
-        return;
-      } catch (error) {
-        // Only the text of an error comes from the snapshot's thread.
-        const canMakeRoom = this.#waiting.length > 0 && fullDiskErrno(new PersistenceError((error as Error).message)) !== undefined;
-        const isWorthAnother = canMakeRoom || (error instanceof SnapshotError && error.loss === SnapshotLoss.databasesChanged);
-        if (this.#isCancelled || !isWorthAnother || tries === triesMax) throw error;
-      }
+  /** If the disk fills up, the waiting bases replace their old files to make room, and the base is written again. */
+  async #writeBasePatiently(place: LogPlace, parts: NextParts, isRdb: boolean): Promise<void> {
+    try {
+      await this.#writeBase(place, parts, isRdb);
+    } catch (error) {
+      // Only the text of an error comes from the snapshot's thread.
+      const isDiskFull = fullDiskErrno(new PersistenceError((error as Error).message)) !== undefined;
+      if (this.#isCancelled || !isDiskFull || this.#waiting.length === 0) throw error;
       await this.#adoptWaiting();
-      parts = (await this.#addIncrements([place], isRdb))[0]!;
+      await this.#writeBase(place, (await this.#addIncrements([place], isRdb))[0]!, isRdb);
     }
   }
 

@@ -12,9 +12,8 @@ import type { SavePoint } from '../../config/list-kinds.ts';
 import { options, type ConfigValues } from '../../config/options.ts';
 import { readableError } from '../../persistence/file-error.ts';
 import { unsavedSnapshot } from '../../protocol/persistence-errors.ts';
-import { SnapshotLoss } from '../../effects/snapshot-logs.ts';
 import type { Host } from '../host.ts';
-import { SnapshotError, type Snapshots } from './snapshots.ts';
+import type { Snapshots } from './snapshots.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'pool' | 'replication'>;
@@ -23,8 +22,6 @@ type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'pool' | 'replicati
 const syncEveryBytes = 4 * 2 ** 20;
 /** The time after a failure in which save points begin no snapshot. */
 const retryMs = 5000;
-/** A snapshot is begun anew up to this many times in all, if databases are emptied or exchanged meanwhile. */
-const triesMax = 5;
 
 export class RdbSaves implements Saves {
   atEnd: boolean | undefined;
@@ -178,17 +175,11 @@ export class RdbSaves implements Saves {
       temporaryPath: join(values.dir, `temp-${process.pid}.rdb`),
       syncEveryBytes: values['rdb-save-incremental-fsync'] ? syncEveryBytes : 0,
     };
-    for (let tries = 1; ; tries++) {
-      try {
-        // The thread is started first, since commands that change keys would otherwise have to wait for it.
-        await this.#snapshots.inThread('prepare');
-        const { done } = await this.#server.replication.beginSnapshot((facts) => this.#snapshots.write(place, facts));
-        begin();
-        return await done;
-      } catch (error) {
-        if (!(error instanceof SnapshotError) || error.loss !== SnapshotLoss.databasesChanged || tries === triesMax) throw error;
-      }
-    }
+    // The thread is started first, since commands that change keys would otherwise have to wait for it.
+    await this.#snapshots.prepare();
+    const { done } = await this.#server.replication.beginSnapshot((facts) => this.#snapshots.write(place, facts));
+    begin();
+    return await done;
   }
 
   /** Warns once if password hashes have gone into a file that was world-readable before, and so still is. */

@@ -34,7 +34,6 @@ const idleThreadMs = 300;
 const lossTexts: Record<SnapshotLoss, string> = {
   [SnapshotLoss.none]: '',
   [SnapshotLoss.cancelled]: 'it was cancelled',
-  [SnapshotLoss.databasesChanged]: 'a database was emptied or exchanged meanwhile',
   [SnapshotLoss.noMemory]: 'there is no memory for the keys that changed meanwhile',
   [SnapshotLoss.keyMissed]: 'a key was changed by a command that did not name it',
   [SnapshotLoss.valueUnreadable]: 'the value of a key cannot be read from cold-directory',
@@ -44,11 +43,9 @@ const lossTexts: Record<SnapshotLoss, string> = {
 /** Tells that a snapshot was lost. The message says why, for the log. */
 export class SnapshotError extends Error {
   override readonly name = 'SnapshotError';
-  readonly loss: SnapshotLoss;
 
   constructor(loss: SnapshotLoss) {
     super(`The snapshot was given up: ${lossTexts[loss]}`);
-    this.loss = loss;
   }
 }
 
@@ -75,9 +72,27 @@ export class Snapshots {
   #begun = 0;
   readonly #open = new Set<RunningSnapshot>();
   #announced: readonly SnapshotHandle[] = [];
+  /** Resolves at the end of the load during which the databases hold only a part of the data. */
+  #load: Promise<void> | undefined;
 
   constructor(server: SnapshotsHost) {
     this.#server = server;
+  }
+
+  /** Resolves when a snapshot can begin: a thread is ready for it, and the data is complete. */
+  async prepare(): Promise<void> {
+    await this.#threads.run({}, { name: 'prepare' });
+    while (this.#load !== undefined) await this.#load;
+  }
+
+  /** Keeps new snapshots from seeing half-loaded data, until the returned function is called. Running ones go on. */
+  postpone(): () => void {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#load = promise;
+    return () => {
+      if (this.#load === promise) this.#load = undefined;
+      resolve();
+    };
   }
 
   /**
@@ -96,7 +111,7 @@ export class Snapshots {
   }
 
   /** Makes one of the snapshot threads do something with files (workers/snapshot.ts). */
-  async inThread(name: 'prepare' | 'beginCompaction' | 'endCompaction' | 'checksum', task: object = {}): Promise<unknown> {
+  async inThread(name: 'beginCompaction' | 'endCompaction' | 'checksum', task: object = {}): Promise<unknown> {
     return await this.#threads.run(task, { name });
   }
 
@@ -115,6 +130,7 @@ export class Snapshots {
   #begin(options: SnapshotOptions, to: FilePlace | MessagePort): RunningSnapshot {
     const { config, pool, logControl } = this.#server;
     if (this.#open.size >= snapshotsMax) throw new Error(`there are ${snapshotsMax} snapshots under way already`);
+    if (this.#load !== undefined) throw new Error('the data set is being loaded');
     const reader = new SnapshotReader();
     const logs = pool.links.map((_, shard) => {
       const isLeftOut = (options.shard ?? shard) !== shard;
@@ -184,7 +200,7 @@ export class Snapshots {
     const databases = Uint8Array.from({ length: pool.keyspaces[0]!.databaseCount }, (_, db) => Number(db < values.databases));
     return {
       id: `snapshot-${++this.#begun}`, ...this.#useNotes(), slots, databases, compresses: values.rdbcompression && !isCommands, dialect,
-      isCommands,
+      isCommands, views: new SharedArrayBuffer(logs.length * databases.length * 4),
       logs: logs.map((log) => log.handle), reader: reader.buffer,
     };
   }

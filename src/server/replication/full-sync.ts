@@ -41,7 +41,7 @@ export async function takeDataSet(host: Surroundings, source: PlaceSource, repli
     logger.warning('A client fetches a snapshot without the users and settings, since its user lacks +acl|list');
   }
   // The thread is started first, since commands that write would otherwise have to wait for it.
-  if (!wantsNoData) await snapshots.inThread('prepare');
+  if (!wantsNoData) await snapshots.prepare();
   let offset = 0;
   const hold = (position: number): void => {
     offset = position;

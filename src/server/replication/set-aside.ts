@@ -27,7 +27,7 @@ export async function saveAside(host: AsideHost, successor: string, keyCount: nu
   const { clock, config: { values }, logger, persistence: { snapshots } } = host;
   const path = join(values.dir, `replaced-${new Date(clock.now()).toISOString().replace(/[-:.]/g, '')}.rdb`);
   try {
-    await snapshots.inThread('prepare');
+    await snapshots.prepare();
     await snapshots.write({ path, temporaryPath: join(values.dir, `temp-${process.pid}.replaced.rdb`), syncEveryBytes }).done;
   } catch (error) {
     throw new Error(`the ${keyCount} keys here ${reason}, and cannot be kept in ${path} (${(readableError(error) as Error).message}). ` +

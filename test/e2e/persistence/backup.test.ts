@@ -106,7 +106,7 @@ test.runIf(isLong)('goes from state to state, refuses what does not fit, and lea
   });
 });
 
-test.runIf(isLong)('begins anew when databases are emptied meanwhile, and is the primary\'s data on a replica', async () => {
+test.runIf(isLong)('survives a FLUSHALL, and is the primary\'s data on a replica', async () => {
   await use({ shards: 2 }, async (primary, { address }) => {
     await primary.call('DEBUG', 'POPULATE', '100000', 'key', '50');
     const { paths, digest } = await use({ shards: 3, config: { replicaof: `127.0.0.1 ${address.port}` } }, async (replica) => {

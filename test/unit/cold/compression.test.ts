@@ -8,10 +8,10 @@ import { Setting } from '../../../src/channel/control.ts';
 import { Dictionaries } from '../../../src/cold/dictionaries.ts';
 import { DictionaryTrainer } from '../../../src/cold/dictionary-trainer.ts';
 import { emitEntry } from '../../../src/commands/emit-entry.ts';
+import { PartEmitter } from '../../../src/commands/part-emitter.ts';
 import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { IdleCompression } from '../../../src/eviction/idle-compression.ts';
-import { valueLength } from '../../../src/keyspace/entry.ts';
 import { PayloadScale } from '../../../src/persistence/rdb/payload-facts.ts';
 import { KeyWalk } from '../../../src/shard/key-walk.ts';
 import { jsonValue, randomValue, webValue } from '../../support/web-values.ts';
@@ -82,17 +82,23 @@ describe('compression', () => {
 
   it('may come between two parts of a string in a snapshot', () => {
     const { bench, keyspace, compressed, idle } = setUp();
-    bench.run(['SET', 'k', 'x'.repeat(1e6)]);
-    const lengths: number[] = [];
+    const value = 'abcde'.repeat(200_000);
+    bench.run(['SET', 'k', value]);
+    const effects = new RecordedEffects();
+    effects.changeDatabases();
+    const parts = new PartEmitter(keyspace, effects);
     const all = new Uint8Array(16_384).fill(1);
     const walk = new KeyWalk(keyspace, EffectLog.create(2 ** 16, LogControl.create('no')), { slots: all, databases: all }, {
-      position: 0, write: () => undefined, end: () => undefined, writePart: (_, entry) => lengths.push(valueLength(keyspace.arena, entry)),
+      position: 0, write: () => undefined, end: () => undefined, writePart: (...part) => parts.emit(...part),
     });
-    for (let i = 0; i < 3; i++) {
+    while (walk.mayStep) {
       walk.step();
       idle(60);
     }
-    expect([lengths, compressed.figure('compressions')]).toEqual([[1e6, 1e6], 3]);
+    expect(compressed.count).toBe(1);
+    bench.run('DEL k');
+    for (const { words } of effects.take()) bench.run(words.map(String));
+    expect(bench.run('GET k')).toBe(`$1000000\r\n${value}\r\n`);
   });
 
   it('tries what does not shrink only once, until it is written', () => {

@@ -36,6 +36,7 @@ function openSnapshot(rig: DoorRig): void {
   const snapshot: SnapshotHandle = {
     id: 'one', notes: { kind: 'none', nowMs: 0, decayMinutes: 0 }, slots: new Uint8Array(16384).fill(1), databases: new Uint8Array(16).fill(1),
     compresses: false, dialect: 'redis', isCommands: false, reader: reader.buffer,
+    views: new SharedArrayBuffer(1024),
     logs: [0, 1].map(() => EffectLog.create(2 << 20, rig.logControl, reader).handle),
   };
   for (const taps of rig.node.threadTaps) taps.follow([snapshot]);

@@ -118,11 +118,11 @@ describe('FLUSHALL', () => {
     bench.checkAndFlush();
   });
 
-  test('ASYNC frees at once where there is no memory to note the database', () => {
+  test('ASYNC needs no memory to unlink a database', () => {
     const bench = filled(data);
     limitAllocations(bench, 0);
     expect(bench.run('FLUSHALL ASYNC')).toBe('+OK\r\n');
-    expect(bench.keyspaces[0]!.unlinked.pendingCount).toBe(0);
+    expect(bench.keyspaces[0]!.unlinked.pendingCount).toBe(2002);
     bench.checkAndFlush();
   });
 });

@@ -77,7 +77,7 @@ function keysOf(shard: FakeShard): ShardKeys {
   return {
     databaseCount: shard.keys.length,
     waits: { lineCount: 0, anyChangeLineCount: 0 },
-    unlinked: { pendingCount: 0, freedCount: 0 },
+    unlinked: { pendingCount: 0, freedCount: 0, uncountedBytes: 0 },
     accounts: { usedBytes: (db) => (db === 0 ? shard.entryBytes : 0) },
     blessings: { count: () => 0 },
     keyCount: (db) => shard.keys[db]!,

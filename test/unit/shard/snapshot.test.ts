@@ -7,16 +7,20 @@ import { Clock } from '../../../src/base/clock.ts';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { Random } from '../../../src/base/random.ts';
 import { DatasetDigest, Sha1Digest } from '../../../src/base/sha1-digest.ts';
+import { Setting } from '../../../src/channel/control.ts';
 import { addValue } from '../../../src/commands/server/debug/value-digest.ts';
 import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
-import { SnapshotLoss, SnapshotReader, SnapshotWord } from '../../../src/effects/snapshot-logs.ts';
+import { SnapshotReader } from '../../../src/effects/snapshot-logs.ts';
 import { isWalkOver, PartWord } from '../../../src/effects/tap.ts';
+import { ColdShift } from '../../../src/eviction/cold-shift.ts';
 import { keyLength, keyOffset } from '../../../src/keyspace/entry.ts';
 import { KeyMover } from '../../../src/keyspace/key-mover.ts';
 import { Keyspace } from '../../../src/keyspace/keyspace.ts';
+import { countedBytes } from '../../../src/keyspace/unlinked.ts';
 import { Arena } from '../../../src/memory/arena.ts';
 import { EagerMover } from '../../../src/memory/block-mover.ts';
+import { compressValue } from '../../../src/persistence/compress-value.ts';
 import { FileWindow } from '../../../src/persistence/file-window.ts';
 import { diskFiles } from '../../../src/persistence/files.ts';
 import { RdbFile } from '../../../src/persistence/rdb/rdb-file.ts';
@@ -29,6 +33,7 @@ import { KeyHash } from '../../../src/structures/key-hash.ts';
 import { scanEnd } from '../../../src/structures/scan-end.ts';
 import { sized } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
+import { makeColdFiles } from '../cold/cold-fixture.ts';
 import { ShardRig } from './shard-rig.ts';
 
 const databaseCount = 16;
@@ -64,6 +69,12 @@ function execute(rig: ShardRig, commands: readonly string[], db = 0): string {
   return rig.take().map(({ text }) => text).join('');
 }
 
+/** Has each walk take a single step. */
+function stepOnce(rig: ShardRig): void {
+  let ticks = 0;
+  rig.taps.step({ now: () => ticks++ * 0.3 } as Clock, 0);
+}
+
 /** A snapshot of a rig, read in the same thread. */
 class Reading {
   readonly id: string;
@@ -88,7 +99,11 @@ class Reading {
     this.#spool = new Spool(spoolPath);
     this.#merger = new ChunkMerger([this.log], this.#spool, this);
     const slots = new Uint8Array(16384).fill(1);
-    rig.taps.open({ id, notes, slots, databases: new Uint8Array(databaseCount).fill(1), compresses, dialect: 'redis', isCommands: false, logs: [this.log.handle], reader: reader.buffer });
+    rig.taps.open({
+      id, notes, slots, databases: new Uint8Array(databaseCount).fill(1), compresses, dialect: 'redis',
+      isCommands: false, logs: [this.log.handle], reader: reader.buffer,
+      views: new SharedArrayBuffer(databaseCount * 4),
+    });
     rig.shard.takeOver();
   }
 
@@ -274,18 +289,70 @@ describe('a snapshot', () => {
     },
   );
 
-  it('saves few keys at once before their database is emptied, and is lost with many', () => {
+  it.each(sized([1, 2], [1, 2, 3, 4, 5, 6]))('survives flushes and swaps during its walk (seed %i)', (seed) => {
+    const random = new Random(seed);
     const rig = new ShardRig();
-    execute(rig, Array.from({ length: 500 }, (_, i) => `SET key:${i} ${i}`));
-    const few = new Reading(rig, 'few');
+    const { arena, accounts, unlinked } = rig.keyspace;
+    const emptyBytes = arena.usedBytes;
+    const writers = new Writers(rig, random, 300);
+    const changes = ['SWAPDB 0 5', 'SWAPDB 0 7', 'SWAPDB 5 2', 'SWAPDB 7 2', 'FLUSHDB', 'FLUSHDB ASYNC', 'FLUSHALL'];
+    const readings: Reading[] = [];
+    for (let turn = 0; turn < 80; turn++) {
+      writers.write(turn % 10 === 0 ? 800 : 40);
+      if (turn % 10 === 0) readings.push(new Reading(rig, `flush-${seed}-${turn}`));
+      if (random.below(2) === 0) execute(rig, [changes[random.below(changes.length)]!], 5 * random.below(2));
+      stepOnce(rig);
+      unlinked.freeSome(random.below(40_000));
+      accounts.check();
+    }
+    for (const reading of readings) expect(reading.finish()).toBe(reading.expected);
     execute(rig, ['FLUSHALL']);
-    expect(few.finish()).toBe(few.expected);
-    for (let i = 0; i < 30; i++) execute(rig, Array.from({ length: 1000 }, (_, j) => `SET key:${i}:${j} ${j}`));
-    const many = new Reading(rig, 'many');
+    expect([arena.usedBytes, unlinked.uncountedBytes, unlinked.pendingCount]).toEqual([emptyBytes, 0, 0]);
+  });
+
+  it('finishes a large string that is compressed and flushed between two parts', () => {
+    const rig = new ShardRig();
+    execute(rig, ['SETRANGE k 900000 end', 'SETRANGE k 400000 middle']);
+    const reading = new Reading(rig, 'compressed');
+    for (let i = 0; i < 3; i++) stepOnce(rig);
+    expect(reading.log.words[PartWord.isWithin]).toBe(1);
+    const key = Buffer.from('k');
+    const slot = keySlot(key, 0, 1);
+    const entry = rig.keyspace.find(0, slot, key, 0, 1);
+    expect(compressValue(rig.keyspace, 0, slot, entry, { usesDictionary: false })).toBe(true);
     execute(rig, ['FLUSHALL']);
-    expect(many.log.isLost).toBe(true);
-    expect(many.log.words[SnapshotWord.loss]).toBe(SnapshotLoss.databasesChanged);
-    many.close();
+    expect(reading.finish()).toBe(reading.expected);
+  });
+
+  it('has flushed values that are on disk, whose files are compacted meanwhile', () => {
+    const { files } = makeColdFiles(4 * 2 ** 20);
+    const rig = new ShardRig(false, files);
+    const shift = new ColdShift(rig.keyspace, files, rig.control, new Random(1));
+    const keys = Array.from({ length: 200 }, (_, i) => `key:${i}`);
+    execute(rig, keys.map((key) => `SETRANGE ${key} 10000 ${key}`));
+    const reading = new Reading(rig, 'cold');
+    shift.moveAll();
+    execute(rig, [`DEL ${keys.slice(40).join(' ')}`, 'FLUSHALL']);
+    const { fileBytes } = files;
+    while (shift.tidy(true));
+    expect(files.fileBytes).toBeLessThan(fileBytes / 2);
+    expect(reading.finish()).toBe(reading.expected);
+  });
+
+  it('keeps flushed keys outside maxmemory, and has them freed when it is cancelled', () => {
+    const rig = new ShardRig();
+    const { arena, unlinked } = rig.keyspace;
+    const emptyBytes = arena.usedBytes;
+    const fill = Array.from({ length: 100 }, (_, i) => `SETRANGE key:${i} 49999 x`);
+    execute(rig, [...fill, `SADD removed ${Array.from({ length: 1000 }, (_, i) => `member${i}`).join(' ')}`]);
+    const limitBytes = rig.control.settings[Setting.maxmemory] = arena.usedBytes * 1.2;
+    const reading = new Reading(rig, 'limit');
+    expect(execute(rig, ['UNLINK removed', 'FLUSHALL', ...fill])).toBe(`:1\r\n+OK\r\n${':50000\r\n'.repeat(100)}`);
+    expect(arena.usedBytes).toBeGreaterThan(limitBytes);
+    for (reading.close(); unlinked.hasAny; unlinked.freeSome(100)) expect(countedBytes(arena)).toBeLessThan(limitBytes);
+    expect(unlinked.uncountedBytes).toBe(0);
+    execute(rig, ['FLUSHALL']);
+    expect(arena.usedBytes).toBe(emptyBytes);
   });
 
   it('gives back all memory of the shard', () => {

@@ -34,6 +34,8 @@ export const debugHelp: readonly string[] = [
   '    Cut the connections that this node opens to these nodes of its cluster, and',
   '    heal all others. Asked of both sides, it leaves nothing between them. The',
   '    members of a group are named by their addresses.',
+  'PAUSE-WALKS <count>',
+  '    Pause snapshots and slot migrations on the first <count> shards, for tests.',
   'POPULATE <count> [<prefix>] [<size>]',
   '    Create <count> string keys named key:<num>. If <prefix> is specified then',
   '    it is used instead of the \'key\' prefix. Existing keys are left alone. Cluster',

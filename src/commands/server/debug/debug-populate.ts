@@ -8,6 +8,9 @@ import { NewString } from '../../../keyspace/new-string.ts';
 import { encodingOfBytes } from '../../../keyspace/string-encoding.ts';
 import { shardPart } from './debug-row.ts';
 
+/** The command names no keys, so snapshots have to be told of each before it changes. */
+const announced = new ChangedKey({ isToldBefore: true });
+
 export const populate = shardPart('populate', [3, 5], (call) => {
   const count = call.int(2);
   const sizeBytes = call.argc === 5 ? call.int(4) : 0;
@@ -26,6 +29,7 @@ function putNew(call: Call, key: Buffer, value: Buffer): void {
   const keyspace = call.keyspaceOfSlot(slot);
   const entry = keyspace.find(call.db, slot, key, 0, key.length);
   if (entry !== 0 && !call.isExpired(keyspace, entry)) return;
+  call.effects.change(KeyEvent.none, announced.at(call.db, slot, key, 0, key.length));
   const encoding = encodingOfBytes(value, 0, value.length);
   const put = keyspace.strings.put(new NewString().into(call.db, slot, entry).under(key, 0, key.length).of(value, 0, value.length, encoding));
   call.touch(keyspace, put);

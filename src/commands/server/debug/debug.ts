@@ -51,6 +51,7 @@ export const debug = containerRow('debug', {
     partition,
     threads,
     ...packetParts,
+    doorPart('pause-walks', [3, 3], pauseWalks),
     populate,
     protocol,
     doorPart('quicklist-packed-threshold', [3, 3], setPlainBytes),
@@ -76,6 +77,14 @@ function freezeTime(call: DoorCall): void {
   const state = call.int(2);
   if (state !== 0 && state !== 1) return call.fail(errors.notInteger);
   holdClocks(state === 1);
+  call.reply.ok();
+}
+
+function pauseWalks(call: DoorCall): void {
+  const shardCount = call.int(2);
+  if (Number.isNaN(shardCount)) return call.fail(errors.notInteger);
+  if (shardCount < 0) return call.fail(errors.notPositive);
+  call.server.setting(Setting.pausedWalks, shardCount);
   call.reply.ok();
 }
 

@@ -92,6 +92,7 @@ describe('a door', () => {
     const snapshot: SnapshotHandle = {
       id: 'one', notes: { kind: 'none', nowMs: 0, decayMinutes: 0 }, slots: new Uint8Array(16384).fill(1), databases: new Uint8Array(16).fill(1),
       compresses: false, dialect: 'redis', isCommands: false, logs: [log.handle], reader: reader.buffer,
+      views: new SharedArrayBuffer(1024),
     };
     rig.node.workers[0]!.taps.open(snapshot);
     expect(await executes(rig, 'GET small')).toBe(false);
