@@ -26,6 +26,25 @@ export function readFence(): void {
   if (!keepsReadsInOrder) fence();
 }
 
+/**
+ * Reads a word behind an atomic operation of this thread, and is ordered after it. On x64 every atomic write is a
+ * full barrier, and reads stay in order. V8 moves no read across a call of `Atomics`.
+ */
+export function readAfterAtomic(words: Int32Array, word: number): number {
+  return keepsReadsInOrder ? words[word]! : Atomics.load(words, word);
+}
+
+/**
+ * Spins while a word has a value, and returns the spins that are left of `spins` > 0. The reads are plain: a stale one
+ * only prolongs the spin, and the caller decides by an atomic read afterwards.
+ */
+export function spinWhile(words: Int32Array, word: number, value: number, spins: number): number {
+  let spinsLeft = spins;
+  do Atomics.pause();
+  while (--spinsLeft > 0 && words[word] === value);
+  return spinsLeft;
+}
+
 /** Floats that are `stride` places apart. They are aligned, so each is read and written whole. */
 export class OrderedFloats {
   readonly #f64: Float64Array;
@@ -56,11 +75,22 @@ export class OrderedFloats {
 
   /** Returns the lowest. They are read in no order among themselves. */
   lowest(): number {
+    fence();
+    const lowest = this.#lowest();
+    fence();
+    return lowest;
+  }
+
+  /** The same for a caller that only needs to come after its own last atomic operation, as in `readAfterAtomic`. */
+  lowestAfterAtomic(): number {
+    readFence();
+    return this.#lowest();
+  }
+
+  #lowest(): number {
     const f64 = this.#f64;
     let lowest = Infinity;
-    fence();
     for (let at = 0; at < f64.length; at += this.#stride) if (f64[at]! < lowest) lowest = f64[at]!;
-    fence();
     return lowest;
   }
 }

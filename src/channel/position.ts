@@ -3,7 +3,7 @@
  * Batches take whole places, and all fractions are made here:
  *
  *   p          the batch p. The number is that of a run
- *   p + 0.5    what a shard does by itself behind its part of p, such as to expire keys; direct commands that no log records
+ *   p + 0.5    what a shard does by itself behind its part of p, such as to expire keys; direct reads, and writes that no log records
  *   p + 0.75   a step of a door, behind all messages of p
  *
  * Observers agree on the order of whatever one client has sent, and of whatever a reply has connected. They may differ in the rest:

@@ -1,26 +1,19 @@
 /**
- * The one order of everything that a node executes. A door gives each batch a place, and puts its parts into the queues of their shards. It
- * holds a lock meanwhile, for a few stores a shard, so all queues agree on the order. An entry of a queue is the number of the door in whose
- * lane the part lies. With an atomic addition alone, a shard could not tell a place that is still to come from one that is for others.
+ * The one order of everything that a node executes. Each batch and each direct write has a place, its sequence number.
+ * A door puts a batch's parts into their shards' queues while the counter of places is frozen, so all queues agree on
+ * the order. An entry of a queue is the number of the door in whose lane the part lies.
  *
- * Shards do not wait for each other, so some parts of a batch may be done before others. Each door therefore publishes two horizons:
- * whoever must not see half a batch takes only what lies before the horizons of all doors.
+ * Shards do not wait for each other, so some parts of a batch may be done before others. Each door therefore publishes
+ * two horizons, or low-water marks. An observer that must not see half a batch stays below the horizons of all doors.
  *
- * Messages need one order for all doors too, and must not wait for a shard that is behind. So they have ranks and tickets (position.ts).
- *
- *   line 0          [0] the lock   float64 [1] the last place taken
- *   line 1          [0] the last ticket
- *   2 lines a shard [0] tail   [16] head   float64 [9] the place of the part that it took last
- *                   float64 [10] the place and int32 [22] the number of the run that it executes next, while others need to know (shard/wait-order.ts)
- *   then float64, which are read together: each door's first horizon, its second, and the place of the messages that each shard is sending
- *   then the entries of each queue, one byte each
+ * Messages need one order for all doors too, and must not wait for a slow shard. So they have ranks (position.ts).
  */
 import { assert } from '../base/assert.ts';
-import { floatsOver, type Layout } from './layout.ts';
-import { OrderedFloats, readFence } from './memory-order.ts';
+import type { Layout } from './layout.ts';
+import { OrderedFloats, readAfterAtomic } from './memory-order.ts';
+import { PlaceCounter } from './place-counter.ts';
 import { placeBehind, rankOfPart } from './position.ts';
 import { maxLaneParts } from './records.ts';
-import { lock, unlock } from './shared-lock.ts';
 
 export const Horizon = {
   /** The first batch that has a client's commands on several shards, and is not wholly executed. */
@@ -30,87 +23,97 @@ export const Horizon = {
 } as const;
 export type Horizon = (typeof Horizon)[keyof typeof Horizon];
 
+/** A direct command, as the sequence sees it. */
+export interface Placed {
+  place: number;
+  /** Whether it holds its door's horizon of saved batches. */
+  readonly isMarked: boolean;
+}
+
+/** Each shard has a cache line to itself in each array. */
 const lineWords = 16;
-const lockWord = 0;
-const lastPlace = 1;
-const ticketWord = lineWords;
-const headWord = lineWords;
-const nextPlaceWord = headWord + 4;
-const nextRunWord = headWord + 6;
+const lineFloats = 8;
 
 export class Sequence {
-  readonly #i32: Int32Array;
-  /** Holds the places that only the holder of a lock touches. */
-  readonly #f64: Float64Array;
+  readonly #counter: PlaceCounter;
+  readonly #lastTicket: Int32Array;
   readonly #horizons: readonly OrderedFloats[];
+  /** By shard: the place of the messages that it is sending. */
   readonly #sending: OrderedFloats;
-  readonly #lastPlace: OrderedFloats;
-  readonly #nextPlaces: OrderedFloats;
+  /** By shard: its queue. The frozen counter guards the tail, and the shard's lock the head. */
   readonly #entries: Uint8Array;
+  readonly #tails: Int32Array;
+  readonly #heads: Int32Array;
+  /** By shard: the place of its last part or direct write, under its lock. */
+  readonly #shardPlaces: Float64Array;
+  /** By shard: the place and the run that it executes next, while other shards need to know (shard/wait-order.ts). */
+  readonly #nextPlaces: OrderedFloats;
+  readonly #nextRuns: Int32Array;
   readonly #shardCount: number = 0;
   readonly #doorCount: number = 0;
   readonly #queueLength: number = 0;
   #isKept = false;
 
   constructor(layout: Layout, shardCount: number, doorCount: number) {
-    this.#i32 = layout.words(this.#lineOf(shardCount));
-    this.#f64 = floatsOver(this.#i32);
-    this.#lastPlace = new OrderedFloats(this.#f64.subarray(lastPlace));
-    this.#nextPlaces = new OrderedFloats(this.#f64.subarray((this.#lineOf(0) + nextPlaceWord) / 2), lineWords);
-    this.#horizons = Object.values(Horizon).map(() => new OrderedFloats(layout.floats(doorCount)));
-    this.#sending = new OrderedFloats(layout.floats(shardCount));
     this.#shardCount = shardCount;
     this.#doorCount = doorCount;
     // A part leaves its queue only after it has been answered, so the queue has room beyond what all lanes hold.
     this.#queueLength = 2 ** Math.ceil(Math.log2(doorCount * maxLaneParts + 1));
+    this.#counter = new PlaceCounter(layout);
+    this.#lastTicket = layout.words(1);
+    this.#horizons = Object.values(Horizon).map(() => new OrderedFloats(layout.floats(doorCount)));
+    this.#sending = new OrderedFloats(layout.floats(shardCount));
+    this.#tails = layout.words(shardCount * lineWords);
+    this.#heads = layout.words(shardCount * lineWords);
+    this.#shardPlaces = layout.floats(shardCount * lineFloats);
+    this.#nextPlaces = new OrderedFloats(layout.floats(shardCount * lineFloats), lineFloats);
+    this.#nextRuns = layout.words(shardCount * lineWords);
     this.#entries = layout.bytes(shardCount * this.#queueLength);
   }
 
   /** Prepares new memory. */
   format(): void {
-    for (let door = 0; door < this.#doorCount; door++) for (const horizons of this.#horizons) horizons.set(door, Infinity);
+    for (const horizons of this.#horizons) {
+      for (let door = 0; door < this.#doorCount; door++) horizons.set(door, Infinity);
+    }
     for (let shard = 0; shard < this.#shardCount; shard++) this.endMessages(shard);
   }
 
   // Doors.
 
-  /** Takes the next place for a door's batch, at which the horizons that it holds stay. The caller has the lock until it calls `end`. */
+  /** Takes the next place for a door's batch, which may hold horizons there. The counter stays frozen until `end`. */
   begin(door: number, holdsExecuted: boolean, holdsSaved: boolean): number {
-    if (!this.#isKept) lock(this.#i32, lockWord);
-    return this.#takePlace(door, holdsExecuted, holdsSaved);
-  }
-
-  #takePlace(door: number, holdsExecuted: boolean, holdsSaved: boolean): number {
-    const place = this.#f64[lastPlace]! + 1;
-    if (holdsExecuted && this.horizonOf(door, Horizon.executed) === Infinity) this.setHorizon(door, Horizon.executed, place);
-    if (holdsSaved && this.horizonOf(door, Horizon.saved) === Infinity) this.setHorizon(door, Horizon.saved, place);
-    // Whoever sees the place then sees its horizons.
-    return (this.#f64[lastPlace] = place);
+    if (!this.#isKept) this.#counter.freeze();
+    if (holdsExecuted) this.#holdAtNextPlace(door, Horizon.executed);
+    if (holdsSaved) this.#holdAtNextPlace(door, Horizon.saved);
+    const hasPlace = this.#counter.tryAdvance();
+    assert(hasPlace, 'no other thread takes a place while the counter is frozen');
+    return this.#counter.seenPlace;
   }
 
   /** Appends the next part in a door's lane to a shard's queue. */
   push(shard: number, door: number): void {
-    const line = this.#lineOf(shard);
-    const tail = this.#i32[line]!;
-    this.#entries[shard * this.#queueLength + (tail & (this.#queueLength - 1))] = door;
-    Atomics.store(this.#i32, line, (tail + 1) | 0);
+    const tail = this.#tails[shard * lineWords]!;
+    this.#entries[this.#entryAt(shard, tail)] = door;
+    Atomics.store(this.#tails, shard * lineWords, (tail + 1) | 0);
   }
 
   end(): void {
-    if (!this.#isKept) unlock(this.#i32, lockWord);
+    if (!this.#isKept) this.#counter.unfreeze();
   }
 
-  /** Leaves a place empty, so that no later direct command shares its place with an earlier one. */
-  skipPlace(door: number): void {
-    this.begin(door, false, false);
+  /** Takes a place and leaves it empty. All earlier commands lie below it, and all later ones above. */
+  skipPlace(door: number): number {
+    const place = this.begin(door, false, false);
     this.end();
+    return place;
   }
 
   /** Keeps all other doors from taking places until this thread next awaits something, or calls `letGo`. */
   keep(): void {
     // Bug switch orders-at-different-places: true.
-    if (this.#isKept || this.#doorCount === 1) return;
-    lock(this.#i32, lockWord);
+    if (this.#isKept) return;
+    this.#counter.freeze();
     this.#isKept = true;
     queueMicrotask(() => this.letGo());
   }
@@ -122,10 +125,11 @@ export class Sequence {
   }
 
   get lastPlace(): number {
-    return this.#lastPlace.get(0);
+    this.#counter.read();
+    return this.#counter.seenPlace;
   }
 
-  /** Sets a horizon of a door; Infinity if it has no such batch. Only `begin` lowers it. */
+  /** Sets a horizon of a door; Infinity if it has no such batch. */
   setHorizon(door: number, horizon: Horizon, place: number): void {
     this.#horizons[horizon]!.set(door, place);
   }
@@ -140,6 +144,11 @@ export class Sequence {
     return this.#horizons[horizon]!.lowest();
   }
 
+  /** Whether all marked batches up to a place are whole in the AOF. The caller has read that place under a lock. */
+  isSavedUpTo(place: number): boolean {
+    return place < this.#horizons[Horizon.saved]!.lowestAfterAtomic();
+  }
+
   /** Returns the last place up to which all crossed batches are wholly executed. It never falls. */
   wholePlace(): number {
     return Math.min(this.lastPlace, this.horizon(Horizon.executed) - 1);
@@ -150,85 +159,82 @@ export class Sequence {
     return Math.min(this.horizon(Horizon.executed), this.#sending.lowest());
   }
 
-  // Whoever holds a shard's lock.
+  // The holder of the shards' locks.
 
-  /** Gives a command that is not queued the next place, unless something is queued for its shards. Returns whether it has one. */
-  takePlaceIfIdle(shards: readonly number[], door: number, command: { place: number; readonly isMarked: boolean }): boolean {
-    if (this.#isKept) return false;
-    lock(this.#i32, lockWord);
-    const isIdle = this.#areEmpty(shards);
-    if (isIdle) command.place = this.#takePlace(door, false, command.isMarked);
-    unlock(this.#i32, lockWord);
-    if (isIdle) for (let i = 0; i < shards.length; i++) this.notePlace(shards[i]!, command.place);
-    return isIdle;
+  /** Gives a direct write the next place. Returns false if a batch is queued for its shards, or may be on its way. */
+  takePlaceIfIdle(shards: readonly number[], door: number, command: Placed): boolean {
+    do {
+      if (!this.#areIdle(shards)) return false;
+      // If another door wins the place, the horizon is too low until the end of the turn, which is safe.
+      if (command.isMarked) this.#holdAtNextPlace(door, Horizon.saved);
+    } while (!this.#counter.tryAdvance());
+    command.place = this.#counter.seenPlace;
+    for (let i = 0; i < shards.length; i++) this.notePlace(shards[i]!, command.place);
+    return true;
   }
 
-  /** The same without a write to what all doors share: the command stands between the last batch and the next, beside others of its kind. */
-  sharePlaceIfIdle(shards: readonly number[], command: { place: number }): boolean {
-    const last = this.#f64[lastPlace]!;
-    readFence();
-    // While the lock is held, a batch may have been executed on one shard and not be in the queue of another yet.
-    // Rare: a direct command has its locks, but a batch is queued or on its way.
-    if (Atomics.load(this.#i32, lockWord) !== 0 || !this.#areEmpty(shards)) return false;
-    for (let i = 0; i < shards.length; i++) this.#f64[this.#placeIndexOf(shards[i]!)] = last;
+  /** The same for a command that no log records. It stands between the last place and the next, beside others. */
+  sharePlaceIfIdle(shards: readonly number[], command: Placed, isExclusive: boolean): boolean {
+    if (!this.#areIdle(shards)) return false;
+    const last = this.#counter.seenPlace;
+    for (let i = 0; isExclusive && i < shards.length; i++) {
+      // A store of the same value would take the cache line from other cores.
+      if (this.placeOf(shards[i]!) !== last) this.notePlace(shards[i]!, last);
+    }
     command.place = placeBehind(last);
     return true;
   }
 
-  /** The caller has the lock of the sequence or has seen it free, so plain reads find all parts that were queued before. */
-  #areEmpty(shards: readonly number[]): boolean {
-    for (let i = 0; i < shards.length; i++) if (!this.isEmpty(shards[i]!)) return false;
-    return true;
-  }
-
-  /** Whether nothing is queued for a shard. The reads are plain, so the caller has to order them. */
+  /** Whether a shard's queue is empty. It finds all parts queued before this thread's last atomic operation. */
   isEmpty(shard: number): boolean {
-    const line = this.#lineOf(shard);
-    return this.#i32[line + headWord] === this.#i32[line];
+    return readAfterAtomic(this.#tails, shard * lineWords) === this.#heads[shard * lineWords];
   }
 
-  /** Returns the rank for the messages of a part that is not crossed. Doors deliver none from its place on until `endMessages`. */
+  /** Returns the rank for messages of a part that is not crossed. Later messages wait until `endMessages`. */
   beginMessages(shard: number, place: number): number {
     this.#sending.set(shard, place);
     return rankOfPart(place, this.wholePlace());
   }
 
   takeTicket(): number {
-    return Atomics.add(this.#i32, ticketWord, 1);
+    return Atomics.add(this.#lastTicket, 0, 1);
   }
 
   endMessages(shard: number): void {
     this.#sending.set(shard, Infinity);
   }
 
-  /** Returns the door of the first part in a shard's queue; -1 if that is empty. */
+  /** Returns the door of the first part in a shard's queue; -1 if the queue is empty. */
   first(shard: number): number {
-    const line = this.#lineOf(shard);
-    const head = this.#i32[line + headWord]!;
-    return head === Atomics.load(this.#i32, line) ? -1 : this.#entries[shard * this.#queueLength + (head & (this.#queueLength - 1))]!;
+    const head = this.#heads[shard * lineWords]!;
+    return head === Atomics.load(this.#tails, shard * lineWords) ? -1 : this.#entries[this.#entryAt(shard, head)]!;
   }
 
   pop(shard: number): void {
-    this.#i32[this.#lineOf(shard) + headWord]! += 1;
+    this.#heads[shard * lineWords]! += 1;
   }
 
   notePlace(shard: number, place: number): void {
-    const at = this.#placeIndexOf(shard);
-    assert(place > this.#f64[at]!, 'a shard takes its parts once, in the order of their places');
-    this.#f64[at] = place;
+    assert(place > this.placeOf(shard), 'a shard takes its parts once, in the order of their places');
+    this.#shardPlaces[shard * lineFloats] = place;
   }
 
-  /** Returns the place of what a shard does between two parts, such as to expire keys. */
+  /** Returns the place of a shard's last part or direct write. */
+  placeOf(shard: number): number {
+    return this.#shardPlaces[shard * lineFloats]!;
+  }
+
+  /** Returns the place of a shard's background work between two parts, such as expiry. */
   placeBetween(shard: number): number {
-    return placeBehind(this.#f64[this.#placeIndexOf(shard)]!);
+    return placeBehind(this.placeOf(shard));
   }
 
   setNext(shard: number, place: number, run: number): void {
-    Atomics.store(this.#i32, this.#lineOf(shard) + nextRunWord, run);
+    Atomics.store(this.#nextRuns, shard * lineWords, run);
     this.#nextPlaces.set(shard, place);
   }
 
-  /** Returns a place before which another shard has executed all that is queued. */
+  /** Returns a place before which another shard has executed all its queued parts. */
   nextPlace(shard: number): number {
     const place = this.#nextPlaces.get(shard);
     return this.first(shard) < 0 ? Infinity : place;
@@ -236,21 +242,30 @@ export class Sequence {
 
   /** Returns the number of that shard's next run. It may be of a later part by now. */
   nextRun(shard: number): number {
-    return Atomics.load(this.#i32, this.#lineOf(shard) + nextRunWord);
+    return Atomics.load(this.#nextRuns, shard * lineWords);
   }
 
   /** Returns once every batch that has a part in some queue has all its parts in theirs. */
   awaitQueued(): void {
-    if (this.#isKept) return;
-    lock(this.#i32, lockWord);
-    unlock(this.#i32, lockWord);
+    if (this.#isKept || this.#counter.read()) return;
+    this.#counter.freeze();
+    this.#counter.unfreeze();
   }
 
-  #placeIndexOf(shard: number): number {
-    return (this.#lineOf(shard) + headWord) / 2 + 1;
+  /** Publishes the horizon before the place is taken, so whoever sees the place also sees the horizon. */
+  #holdAtNextPlace(door: number, horizon: Horizon): void {
+    if (this.horizonOf(door, horizon) === Infinity) this.setHorizon(door, horizon, this.#counter.seenPlace + 1);
   }
 
-  #lineOf(shard: number): number {
-    return (2 + shard * 2) * lineWords;
+  /** While the counter is frozen, a batch may be executed on one shard and not be in the queue of another yet. */
+  #areIdle(shards: readonly number[]): boolean {
+    // Rare: a direct command has its locks, but a batch is on its way.
+    if (this.#isKept || !this.#counter.readUnfrozen()) return false;
+    for (let i = 0; i < shards.length; i++) if (!this.isEmpty(shards[i]!)) return false;
+    return true;
+  }
+
+  #entryAt(shard: number, position: number): number {
+    return shard * this.#queueLength + (position & (this.#queueLength - 1));
   }
 }

@@ -1,172 +1,258 @@
 /**
- * The lock of each shard. Only the holder of the lock touches a shard's memory or takes parts from its queue.
+ * The readers-writer lock of each shard. Only its exclusive holder changes the shard or takes parts from its queue.
  *
- * Nobody blocks on a lock. A door that does not get it goes on, since the holder looks at the queue again after it has unlocked. The worker
- * says that it wants the lock and sleeps: nobody else takes the lock from then on, and the holder wakes the worker when it unlocks.
+ * A door waits for a short holder: it spins, then sleeps, and gives up after `sleepMs`. The first waiter reserves the
+ * lock, so later arrivals cannot starve it. No door waits for a holder that is marked slow, as a worker always is.
+ * A worker never blocks: it sets `wanted`, which keeps all others out, and is woken when the lock is free.
  *
- *   one line of int32 words a shard:
- *     [0] Lock   [1] 1 while the worker wants it   [2] long commands that are not done   [3] those of them that write
- *   then a line with the number of shards that are parked
- *   then two float64 a shard, which all doors read in each turn: [0] since when its worker executes a part, or 0   [1] 1 while it has one that may be slow
- *   then a word a shard: the parts with slow commands that doors have queued, and had no answer to
- *   then the shards' owners
+ * A thread that queues a part and finds the lock taken goes on. So whoever unlocks has to look at the queue afterwards.
+ *
+ * The state of a lock is one word, and every decision rests on an atomic read of it.
  */
 import { assert } from '../base/assert.ts';
 import type { Layout } from './layout.ts';
-import { readFence } from './memory-order.ts';
+import { spinWhile } from './memory-order.ts';
 import { ShardOwners } from './shard-owners.ts';
 
-const Lock = {
-  free: 0,
-  held: 1,
-  /** All shards of a joint batch have come to it, and this shard's worker is to execute it. Or the worker is to go on after `parked`. */
-  handedOver: 2,
-  /** The worker has the lock, and sleeps until other shards have got further. */
-  parked: 3,
-} as const;
+const exclusive = 1;
+/** The holder may take long. The mark ends with its hold. */
+const slow = 2;
+/** The shard's worker gets the lock next. */
+const wanted = 4;
+/** A waiting door gets the lock next, unless the worker wants it. */
+const reserved = 8;
+/** Doors sleep on the word. */
+const sleepers = 16;
+/** The lock is held for the worker, which has yet to take it over. */
+const handedOver = 32;
+/** The worker holds the lock, and sleeps until other shards have caught up (shard/wait-order.ts). */
+const parked = 64;
+/** The bits from here on count the readers. */
+const oneReader = 128;
+const holders = exclusive | -oneReader;
 
+/** Each mode is the number that its holder adds to the word. */
+export const LockMode = { exclusive, shared: oneReader } as const;
+export type LockMode = (typeof LockMode)[keyof typeof LockMode];
+
+/** About as long as it takes to sleep and be woken: some tens of microseconds. */
+const spinsMax = 1000;
+/** Longer than short work takes (shard/work-bound.ts). A holder that exceeds this is marked slow. */
+const sleepMs = 2;
+/** A waiter that is woken this often without getting the lock gives up. */
+const sleepsMax = 8;
+
+/** The words in each shard's cache line. */
+const Word = { lock: 0, longCommands: 1, longWrites: 2 } as const;
 const lineWords = 16;
-const Word = { lock: 0, wanted: 1, long: 2, longWrites: 3 } as const;
 
 export class ShardLocks {
   readonly owners: ShardOwners;
-  readonly #i32: Int32Array;
-  readonly #busySince: Float64Array;
+  readonly #words: Int32Array;
+  readonly #parkedCount: Int32Array;
+  /** Hints by shard, which doors read in each turn. See the methods of the same names. */
+  readonly #busySinceMs: Float64Array;
+  readonly #mayBeSlow: Int32Array;
   readonly #slowCounts: Int32Array;
-  readonly #shardCount: number = 0;
-  readonly #parkedWord: number = 0;
 
   constructor(layout: Layout, shardCount: number) {
-    this.#i32 = layout.words((shardCount + 1) * lineWords);
-    this.#busySince = layout.floats(shardCount * 2);
+    this.#words = layout.words(shardCount * lineWords);
+    this.#parkedCount = layout.words(1);
+    this.#busySinceMs = layout.floats(shardCount);
+    this.#mayBeSlow = layout.words(shardCount);
     this.#slowCounts = layout.words(shardCount);
     this.owners = new ShardOwners(layout, shardCount);
-    this.#shardCount = shardCount;
-    this.#parkedWord = shardCount * lineWords;
   }
 
-  // Any thread.
-
-  /** Takes the lock, unless it is held or the shard's worker wants it. A wish that the plain read misses is seen by `unlock`. */
-  tryLock(shard: number): boolean {
-    return this.#i32[shard * lineWords + Word.wanted] === 0 && this.#change(shard, Lock.free);
+  /** Takes the lock, unless it is held in a conflicting mode or another thread waits for it. */
+  tryLock(shard: number, mode: LockMode = exclusive): boolean {
+    const obstacles = conflictsOf(mode) | wanted | reserved;
+    for (let state = 0; (state & obstacles) === 0; ) {
+      const found = Atomics.compareExchange(this.#words, shard * lineWords, state, state + mode);
+      if (found === state) return true;
+      state = found;
+    }
+    return false;
   }
 
-  isWanted(shard: number): boolean {
-    return Atomics.load(this.#i32, shard * lineWords + Word.wanted) === 1;
+  /** Waits for the lock. Returns false if its holder is slow. Doors that hold other locks wait in ascending order. */
+  lock(shard: number, mode: LockMode): boolean {
+    const at = shard * lineWords;
+    let reservation = 0;
+    for (let spinsLeft = spinsMax, sleepsLeft = sleepsMax; ; ) {
+      const state = this.#state(shard);
+      if ((state & (conflictsOf(mode) | wanted | (reserved - reservation))) === 0) {
+        if (this.#replace(shard, state, state - reservation + mode)) return true;
+      } else if ((state & (slow | wanted)) !== 0 || sleepsLeft === 0) {
+        if (reservation === 0 || this.#replace(shard, state, state - reservation)) return false;
+      } else if ((state & reserved) === 0) {
+        if (this.#replace(shard, state, state | reserved)) reservation = reserved;
+      } else if (spinsLeft > 0) {
+        spinsLeft = spinWhile(this.#words, at, state, spinsLeft);
+      } else if (Atomics.compareExchange(this.#words, at, state, state | sleepers) === state) {
+        sleepsLeft--;
+        // Rare: a door gives up on the preempted holder of a shard's lock.
+        if (Atomics.wait(this.#words, at, state | sleepers, sleepMs) === 'timed-out') {
+          this.#replace(shard, state | sleepers, state | slow);
+          sleepsLeft = 0;
+        }
+      }
+    }
   }
 
-  /** No read that follows is done before the lock is free. */
-  unlock(shard: number): void {
-    this.#giveUp(shard, Lock.free);
-    readFence();
-    if (this.#i32[shard * lineWords + Word.wanted] === 1) this.owners.call(shard);
+  unlock(shard: number, mode: LockMode = exclusive): void {
+    for (let state: number = mode; ; ) {
+      const isLast = (state & holders) === mode;
+      const next = isLast ? state & (wanted | reserved) : state - mode;
+      const found = Atomics.compareExchange(this.#words, shard * lineWords, state, next);
+      if (found === state) return isLast ? this.#wakeWaiters(shard, state) : undefined;
+      assert((found & holders) !== 0 && (found & exclusive) === (mode & exclusive), 'a lock is unlocked by its holder');
+      state = found;
+    }
   }
 
   /** Unlocks a shard so that its worker has it next. */
   leaveToWorker(shard: number): void {
-    Atomics.store(this.#i32, shard * lineWords + Word.wanted, 1);
+    this.#update(shard, wanted, 0);
     this.unlock(shard);
+  }
+
+  /** Has doors queue their commands instead of waiting, until the caller's hold ends. */
+  markSlow(shard: number): void {
+    this.#update(shard, slow, 0);
+  }
+
+  /** Whether a door would not wait for the lock. */
+  isSlow(shard: number): boolean {
+    return (this.#state(shard) & (slow | wanted)) !== 0;
+  }
+
+  isWanted(shard: number): boolean {
+    return (this.#state(shard) & wanted) !== 0;
+  }
+
+  /** Whether a running thread holds the lock. */
+  isHeld(shard: number): boolean {
+    const state = this.#state(shard);
+    return (state & holders) !== 0 && (state & (handedOver | parked)) === 0;
   }
 
   /** Gives the coordinator's worker all locks of the joint batch that is first in its queue. */
   handOver(coordinator: number): void {
-    this.#giveUp(coordinator, Lock.handedOver);
+    this.#update(coordinator, handedOver | slow, 0);
     this.owners.call(coordinator);
   }
 
-  /** Has the workers of all parked shards look again whether they may go on. */
+  /** Has the workers of all parked shards check again whether they may go on. */
   resumeParked(): void {
-    if (Atomics.load(this.#i32, this.#parkedWord) > 0) for (let shard = 0; shard < this.#shardCount; shard++) this.resume(shard);
+    if (Atomics.load(this.#parkedCount, 0) === 0) return;
+    for (let shard = 0; shard < this.#slowCounts.length; shard++) this.resume(shard);
   }
 
   resume(shard: number): void {
-    const lock = shard * lineWords + Word.lock;
-    if (Atomics.load(this.#i32, lock) !== Lock.parked || Atomics.compareExchange(this.#i32, lock, Lock.parked, Lock.handedOver) !== Lock.parked) return;
-    Atomics.sub(this.#i32, this.#parkedWord, 1);
-    this.owners.call(shard);
+    for (let state = this.#state(shard); (state & parked) !== 0; state = this.#state(shard)) {
+      if (!this.#replace(shard, state, state - parked + handedOver)) continue;
+      Atomics.sub(this.#parkedCount, 0, 1);
+      return this.owners.call(shard);
+    }
+    return undefined;
   }
 
-  /** Returns the time at which the worker has begun the part that it executes; 0 if there is none. */
+  // The shard's worker.
+
+  /** Takes the lock. If it is held, the worker is woken once it is free or handed over. */
+  tryLockOwn(shard: number): boolean {
+    for (;;) {
+      const state = this.#state(shard);
+      const isFree = (state & holders) === 0;
+      if (this.#replace(shard, state, isFree ? (state & ~wanted) | exclusive | slow : state | wanted)) return isFree;
+    }
+  }
+
+  /** Takes the lock if it has been handed over. */
+  takeHandedOver(shard: number): boolean {
+    if ((this.#state(shard) & handedOver) === 0) return false;
+    this.#update(shard, 0, handedOver | wanted);
+    return true;
+  }
+
+  /** Keeps the lock until somebody calls `resume`. The worker has to check its condition once more afterwards. */
+  park(shard: number): void {
+    Atomics.add(this.#parkedCount, 0, 1);
+    this.#update(shard, parked, 0);
+  }
+
+  /** Whether the lock has been handed over, or is free and the worker wants it or `hasWork`. */
+  isWorkersTurn(shard: number, hasWork: boolean): boolean {
+    const state = this.#state(shard);
+    return (state & handedOver) !== 0 || ((state & holders) === 0 && (hasWork || (state & wanted) !== 0));
+  }
+
+  // Hints about a shard's load. A stale one only changes which batch a command joins.
+
+  /** Returns the time at which the worker began its current part; 0 if there is none. */
   busySinceMs(shard: number): number {
-    return this.#busySince[shard * 2]!;
+    return this.#busySinceMs[shard]!;
   }
 
-  /** Whether a worker executes commands, in a step that has begun before an uptime. */
+  setBusySince(shard: number, ms: number): void {
+    this.#busySinceMs[shard] = ms;
+  }
+
+  /** Whether a worker executes commands, in a step that began before the uptime `beforeMs`. */
   isStuck(worker: number, beforeMs: number): boolean {
     return (this.owners.sinceMs(worker) || Infinity) < beforeMs && this.busySinceMs(this.owners.shardOf(worker)) !== 0;
   }
 
   /** Whether the worker executes a part that may be slow, or has one in its queue. */
   mayBeSlow(shard: number): boolean {
-    return this.#busySince[shard * 2 + 1] === 1 || this.#slowCounts[shard] !== 0;
+    return this.#mayBeSlow[shard] === 1 || this.#slowCounts[shard] !== 0;
   }
 
+  setMayBeSlow(shard: number, mayBeSlow: boolean): void {
+    if (this.#mayBeSlow[shard] !== Number(mayBeSlow)) this.#mayBeSlow[shard] = Number(mayBeSlow);
+  }
+
+  /** Counts the queued parts with slow commands that are not answered. */
   countSlow(shard: number, change: number): void {
     Atomics.add(this.#slowCounts, shard, change);
   }
 
-  // The holder of the lock.
+  // Counts that the lock guards.
 
-  /** Whether some thread holds the lock. */
-  isHeld(shard: number): boolean {
-    return this.#i32[shard * lineWords + Word.lock] === Lock.held;
-  }
-
-  setMayBeSlow(shard: number, mayBeSlow: boolean): void {
-    if (this.#busySince[shard * 2 + 1] !== Number(mayBeSlow)) this.#busySince[shard * 2 + 1] = Number(mayBeSlow);
-  }
-
-  setBusySince(shard: number, ms: number): void {
-    this.#busySince[shard * 2] = ms;
-  }
-
-  /** Returns the number of long commands that the worker has put off, or of those among them that write. */
+  /** Returns the number of long commands that the worker has suspended, or of the writes among them. */
   longCount(shard: number, onlyWrites: boolean): number {
-    return this.#i32[shard * lineWords + (onlyWrites ? Word.longWrites : Word.long)]!;
+    return this.#words[shard * lineWords + (onlyWrites ? Word.longWrites : Word.longCommands)]!;
   }
 
   countLong(shard: number, writes: boolean, change: number): void {
-    this.#i32[shard * lineWords + Word.long]! += change;
-    if (writes) this.#i32[shard * lineWords + Word.longWrites]! += change;
+    this.#words[shard * lineWords + Word.longCommands]! += change;
+    if (writes) this.#words[shard * lineWords + Word.longWrites]! += change;
   }
 
-  // The shard's worker.
+  #state(shard: number): number {
+    return Atomics.load(this.#words, shard * lineWords);
+  }
 
-  /** Takes the locks that were handed over, if there are any. */
-  takeHandedOver(shard: number): boolean {
-    if (!this.#change(shard, Lock.handedOver)) return false;
-    Atomics.store(this.#i32, shard * lineWords + Word.wanted, 0);
+  #wakeWaiters(shard: number, state: number): void {
+    if ((state & sleepers) !== 0) Atomics.notify(this.#words, shard * lineWords);
+    if ((state & wanted) !== 0) this.owners.call(shard);
+  }
+
+  #update(shard: number, setBits: number, clearedBits: number): void {
+    let state: number;
+    do state = this.#state(shard);
+    while (!this.#replace(shard, state, (state & ~clearedBits) | setBits));
+  }
+
+  /** Replaces the state unless it has changed, and has sleeping doors read the new one. */
+  #replace(shard: number, state: number, next: number): boolean {
+    if (Atomics.compareExchange(this.#words, shard * lineWords, state, next & ~sleepers) !== state) return false;
+    this.#wakeWaiters(shard, state & sleepers);
     return true;
   }
+}
 
-  /** Keeps the lock until somebody calls `resume`. The worker has to look once more at what it waits for. */
-  park(shard: number): void {
-    Atomics.add(this.#i32, this.#parkedWord, 1);
-    this.#giveUp(shard, Lock.parked);
-  }
-
-  /** Takes the lock. If it is held, the worker is woken once it is free or handed over. */
-  tryLockOwn(shard: number): boolean {
-    const wanted = shard * lineWords + Word.wanted;
-    Atomics.store(this.#i32, wanted, 1);
-    if (!this.#change(shard, Lock.free)) return false;
-    Atomics.store(this.#i32, wanted, 0);
-    return true;
-  }
-
-  /** Whether the worker has been given the shard, or can have it and `hasWork`. */
-  isWorkersTurn(shard: number, hasWork: boolean): boolean {
-    const lock = Atomics.load(this.#i32, shard * lineWords + Word.lock);
-    return lock === Lock.handedOver || (lock === Lock.free && (hasWork || this.isWanted(shard)));
-  }
-
-  #giveUp(shard: number, to: number): void {
-    const before = Atomics.exchange(this.#i32, shard * lineWords + Word.lock, to);
-    assert(before === Lock.held, 'only a lock that is held is given up');
-  }
-
-  #change(shard: number, from: number): boolean {
-    return Atomics.compareExchange(this.#i32, shard * lineWords + Word.lock, from, Lock.held) === from;
-  }
+function conflictsOf(mode: LockMode): number {
+  return mode === exclusive ? holders : exclusive;
 }

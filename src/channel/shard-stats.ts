@@ -2,7 +2,8 @@
  * Counters of one shard in shared memory (float64), written by the shard and read by the door at
  * any time, so that INFO answers while the shard is busy. A reader may see a counter one command old.
  *
- *   counters | errors by prefix | other errors: count, and 32 bytes of prefix | per database: hits, misses, evictions
+ *   counters | errors by prefix | other errors: count, and 32 bytes of prefix | per door: shared reads
+ *   | per database: hits, misses, evictions
  *   | per command: calls, usec, rejected, failed | per command: latency histogram | per database: mean time to live
  *   | per slot of the shard: usec, bytes in, bytes out
  */
@@ -77,6 +78,12 @@ export const Counter = {
   /** The share of a worker's time that the running pass may take, or 0 without one, and when it began. */
   defragPercent: 46,
   defragSinceMs: 47,
+  /** The commands that a door has executed directly, and those that it has queued. A transaction counts as one. */
+  directCommands: 48,
+  queuedCommands: 49,
+  /** How often and for how long a door has waited for the lock of a shard. */
+  lockWaits: 50,
+  lockWaitUs: 51,
 } as const;
 
 /** These are measured rather than counted, so they stay when statistics are reset. */
@@ -99,7 +106,11 @@ const otherErrorsMax = 64;
 const prefixBytesMax = 32;
 const perOtherError = 1 + prefixBytesMax / 8;
 const firstOtherError = counterCount + errorCount;
-const firstDatabaseCount = firstOtherError + otherErrorsMax * perOtherError;
+/** Doors that share a shard's lock count their reads in a cache line each: all, and those over several shards. */
+const firstReaderCount = firstOtherError + otherErrorsMax * perOtherError;
+const perReader = 8;
+const readersMax = 129;
+const firstDatabaseCount = firstReaderCount + readersMax * perReader;
 const perCommand = 4;
 const perSlot = 3;
 const perDatabase = 3;
@@ -141,7 +152,25 @@ export class ShardStats {
 
   /** The number of commands of clients and of a primary. */
   get executedCount(): number {
-    return this.get(Counter.commandsProcessed) + this.get(Counter.replicatedCommands);
+    return this.get(Counter.commandsProcessed) + this.get(Counter.replicatedCommands) + this.#sumOfReaders(0);
+  }
+
+  /** The number of commands over several shards. */
+  get leaseCount(): number {
+    return this.get(Counter.leases) + this.#sumOfReaders(1);
+  }
+
+  /** Counts a read under a shared lock for this shard. All its other statistics are in the door's own counters. */
+  countSharedRead(door: number, hasSeveralShards: boolean): void {
+    const at = firstReaderCount + door * perReader;
+    this.f64[at]! += 1;
+    if (hasSeveralShards) this.f64[at + 1]! += 1;
+  }
+
+  #sumOfReaders(figure: number): number {
+    let sum = 0;
+    for (let at = firstReaderCount + figure; at < firstDatabaseCount; at += perReader) sum += this.f64[at]!;
+    return sum;
   }
 
   set(counter: number, value: number): void {
@@ -236,20 +265,20 @@ export class ShardStats {
     this.f64[this.#databases + db] = ms;
   }
 
-  countLookUp(db: number, isHit: boolean): void {
-    this.f64[isHit ? Counter.keyspaceHits : Counter.keyspaceMisses]! += 1;
-    this.#countInDatabase(db, isHit ? 0 : 1);
+  countLookUp(db: number, isHit: boolean, count = 1): void {
+    this.f64[isHit ? Counter.keyspaceHits : Counter.keyspaceMisses]! += count;
+    this.#countInDatabase(db, isHit ? 0 : 1, count);
   }
 
   countEviction(db: number): void {
     this.f64[Counter.evictedKeys]! += 1;
-    this.#countInDatabase(db, 2);
+    this.#countInDatabase(db, 2, 1);
   }
 
   /** Hidden databases have no counts. */
-  #countInDatabase(db: number, figure: number): void {
+  #countInDatabase(db: number, figure: number, count: number): void {
     const at = firstDatabaseCount + db * perDatabase + figure;
-    if (at < this.#commands) this.f64[at]! += 1;
+    if (at < this.#commands) this.f64[at]! += count;
   }
 
   databaseCounts(db: number): { hits: number; misses: number; evictions: number } {

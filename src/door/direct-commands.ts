@@ -2,7 +2,7 @@
  * Has a client's command executed at once where that is possible (shard/direct-execution.ts), and hands the reply on.
  *
  * Mostly the reply goes into the client's output. One that has to wait for the AOF or for replicas joins the turn's shared batch instead,
- * and passes the same gate as all others. That batch gets an empty part for each log that is behind, whose end writes the file.
+ * and passes the same gate as all others. The batch gets an empty part for each log that is behind.
  */
 import { contextFlags, RequestFlag, RunEnd, Trait } from '../channel/records.ts';
 import { latin1 } from '../protocol/ascii.ts';
@@ -35,8 +35,12 @@ export class DirectCommands {
   execute(session: Session, request: Request, shards: readonly number[], { connection, context, number }: Sender): boolean {
     if ((contextFlags(context) & ~plainFlags) !== 0 || !isPlainClient(session)) return false;
     const { batches } = this.#links;
-    if (shards.length > 1 && session.replies.batch === undefined && batches.hasOpenRuns(shards)) this.#links.clearTheWay();
-    if (batches.hasOpenRuns(shards)) return false;
+    if (batches.hasOpenRuns(shards)) {
+      if (session.replies.batch === undefined) this.#links.clearTheWay(shards);
+      if (batches.hasOpenRuns(shards)) return false;
+    }
+    // The door must not wait for a lock that its own joint batch holds.
+    if (batches.hasUnattended) this.#links.runQueues();
     const command = this.#command;
     command.connection = connection;
     command.context = context;
@@ -46,7 +50,9 @@ export class DirectCommands {
     if (!this.#execution.tryExecute(request, shards, session.replies.batch?.unsaved ?? noShards)) return false;
 
     this.#links.noteDirect(command);
-    if (session.replies.batch !== undefined || !this.#links.gate.letsLeave(command, shards)) this.#joinBatch(session);
+    if (session.replies.batch !== undefined || !this.#links.gate.letsLeave(command, shards)) {
+      this.#joinBatch(session, shards[0]!);
+    }
     if ((command.end & RunEnd.blocked) === 0) this.#deliver(session);
     return true;
   }
@@ -57,7 +63,7 @@ export class DirectCommands {
     return (this.#command.end & RunEnd.blocked) === 0 ? undefined : latin1(bytes, 1, pos - 3);
   }
 
-  #joinBatch({ replies, index }: Session): void {
+  #joinBatch({ replies, index }: Session, firstShard: number): void {
     const command = this.#command;
     if (replies.batch === undefined) replies.join(this.#links.sharedBatch(false), index);
     const batch = replies.batch!;
@@ -68,6 +74,7 @@ export class DirectCommands {
       this.#links.batches.partOf(batch, shard).traits |= wrote ? Trait.writes : 0;
       batch.awaitPart(shard, wrote);
     }
+    if (wrote && command.isMarked && command.logged.includes(firstShard)) batch.chainWritesTo(firstShard);
   }
 
   #deliver({ replies }: Session): void {

@@ -23,6 +23,8 @@ export class DirectReply implements ReplySink {
 
   begin(pool: ChunkPool): void {
     const writer = this.#writer;
+    // A read that has started over and was then queued leaves its chunk here.
+    if (this.#chunk !== undefined) this.#pool!.giveBack(this.#chunk);
     this.#pool = pool;
     this.#chunk = undefined;
     writer.bytes = this.#short;

@@ -56,7 +56,9 @@ export class RequestTimer {
     this.#readCount += weight;
     if (++this.#sampleCount % (2 * samplesPerTick) === 0) this.#ratio *= 4;
     this.#draw();
-    this.#parts.links.directUs = 0;
+    const { links } = this.#parts;
+    links.directUs = 0;
+    if (links.direct !== undefined) links.direct.locks.waitedUs = 0;
     return this.#start(session, session.connection.receivedBytes - byteCount, weight);
   }
 
@@ -65,6 +67,7 @@ export class RequestTimer {
     if (request.session === undefined) return;
     this.#charge(request);
     request.attribute(this.#parts.links.directUs, Cause.execution);
+    request.attribute(this.#parts.links.direct?.locks.waitedUs ?? 0, Cause.shard);
     this.#follow(this.#timed.lastIndexOf(request));
   }
 

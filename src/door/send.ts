@@ -40,6 +40,8 @@ const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.reado
 const deepPipeline = 8;
 /** Shorter pipelines are queued too once a turn has had so many of their commands, since they fill a batch together. */
 const pipelinedMax = 32;
+/** So many commands behind one over several shards stay direct. The next such command would wait for their batch. */
+const ungroupedMax = 256;
 /** A command with more arguments shares its batch with no other client. */
 const sharedArgcMax = 1024;
 /** So many long waits count as one. */
@@ -97,15 +99,22 @@ export class Send {
   /** Executes a command at once, if that is possible and pays. Returns whether it has. `flags` are bits of RequestFlag that hold for it alone. */
   directly(request: Request, shards: readonly number[], flags: number): boolean {
     const session = this.#session!;
-    if (this.#direct === undefined || session.replies.hasQueued || this.#fillsBatch(request, shards)) return false;
+    if (this.#direct === undefined || session.replies.hasQueued || this.#isGrouped(request, shards)) return false;
     if (!this.#direct.execute(session, request, shards, this.#senderOf(session, this.#context | (flags << 20)))) return false;
     session.commandCount++;
     return true;
   }
 
-  #fillsBatch({ at, next }: Request, shards: readonly number[]): boolean {
-    if (this.bytesBehind === 0) return false;
-    return this.bytesBehind >= (next - at) * deepPipeline || (shards.length === 1 && ++this.links.pipelinedCount > pipelinedMax);
+  /** Whether a command is queued for speed, with the other commands of its pipeline for the same shard. */
+  #isGrouped({ at, next }: Request, shards: readonly number[]): boolean {
+    const { replies } = this.#session!;
+    const { links, bytesBehind } = this;
+    if (bytesBehind === 0 || shards.length > 1 || replies.ungroupedCount > 0) {
+      replies.ungroupedCount = bytesBehind === 0 ? 0 : shards.length > 1 ? ungroupedMax : replies.ungroupedCount - 1;
+      return false;
+    }
+    if (bytesBehind < (next - at) * deepPipeline && ++links.pipelinedCount <= pipelinedMax) return false;
+    return (links.hasPipelines = true);
   }
 
   directlyOn(request: Request, shard: number): boolean {
@@ -169,8 +178,7 @@ export class Send {
   }
 
   /**
-   * Has shards do something for a client that it has not asked for and gets no reply to, behind its commands so far. It is a few words, for
-   * which there is room.
+   * Queues an internal command without a reply, behind the client's commands so far. Lanes always have room for it.
    */
   #unasked(session: Session, request: Request, shards: readonly number[], isNotice = false): void {
     this.barrier();
@@ -208,6 +216,7 @@ export class Send {
     this.#closeIn(this.#batch!, shard, this.#traits);
     session.replies.commands += commands;
     session.commandCount += commands;
+    if (!session.who.isInternal) this.links.noteQueued(commands);
   }
 
   /** Forgets the open run, since its client ends. */

@@ -19,7 +19,7 @@
  *               19  `durable` as a line has last told it       20  float64: the number of bytes in that CRC-32
  *               32  consumed: in the file, room reusable        33  durable: fsynced
  *               34  file switches done                          35  the file's descriptor
- *               36  float64: where in the file `consumed` is
+ *               36  float64: where in the file `consumed` is  38  requests to write the file (file-output.ts)
  *               64… the ring
  *
  * Positions count bytes and wrap as int32: compare them as `(a - b) | 0`. Everything the writer
@@ -68,6 +68,7 @@ export const LogWord = {
   switchesDone: 34,
   file: 35,
   fileEnd: 36,
+  writeRequests: 38,
 } as const;
 
 export const TransactionState = {
@@ -405,6 +406,11 @@ export class EffectLog {
   }
 
   // Whoever keeps the files, and the log thread.
+
+  /** Adds to the number of open requests to write the file, and returns the new number. */
+  countWriteRequests(change: number): number {
+    return Atomics.add(this.words, LogWord.writeRequests, change) + change;
+  }
 
   /** What is before `position` is in the file, whose byte `fileEnd` comes next, and its room can be used again. */
   setConsumed(position: number, fileEnd = 0): void {

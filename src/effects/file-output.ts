@@ -1,6 +1,7 @@
 /**
- * The reader of a log that goes into a file: what is published is written there at once, in one write straight from the
- * ring, by the thread that publishes it. What that thread may not write, or the disk does not take, is left to the log thread.
+ * The reader of a log that goes into a file. The thread that has published effects writes them straight from the ring,
+ * and needs no lock of the shard for that. If another thread is writing the file, that one writes them too.
+ * The log thread takes over during a sync or a switch of files, and after an error.
  */
 import { writeSync } from 'node:fs';
 import type { EffectLog, LogReader } from './effect-log.ts';
@@ -12,6 +13,8 @@ export type WriteToFile = (file: number, source: Uint8Array, offset: number, len
 export class FileOutput implements LogReader {
   readonly #control: LogControl;
   readonly #write: WriteToFile;
+  /** Called after a write on behalf of another thread, whose replies may be waiting for it. */
+  onWrittenForOthers: () => void = () => undefined;
 
   constructor(control: LogControl, write: WriteToFile = writeSync) {
     this.#control = control;
@@ -19,10 +22,20 @@ export class FileOutput implements LogReader {
   }
 
   published(log: EffectLog): void {
+    if (log.countWriteRequests(1) > 1) return;
+    this.#writeOrHandBack(log);
+    for (let count = log.countWriteRequests(-1); count > 0; count = log.countWriteRequests(-count)) {
+      // Rare: a thread writes the AOF on behalf of another.
+      this.#writeOrHandBack(log);
+      this.onWrittenForOthers();
+    }
+  }
+
+  #writeOrHandBack(log: EffectLog): void {
     const { keeper } = this.#control;
     const { file } = log;
     if (keeper.enter(file)) {
-      const isWritten = log.isSwitched && this.#isWritten(log);
+      const isWritten = this.#isWritten(log);
       if (!isWritten) keeper.handBack();
       keeper.leave(file);
       if (isWritten) return;
@@ -36,8 +49,10 @@ export class FileOutput implements LogReader {
 
   /** False if something is left, which the log thread tries again. */
   #isWritten(log: EffectLog): boolean {
+    // The position is read first, so it cannot lie behind a switch of files that begins now.
+    const { written } = log;
     try {
-      return writeOut(log, this.#write);
+      return log.isSwitched && writeOut(log, this.#write, written);
     } catch (error) {
       if (typeof (error as NodeJS.ErrnoException).errno !== 'number') throw error;
       return false;
@@ -49,8 +64,8 @@ export class FileOutput implements LogReader {
  * Has `write` take all that is published and not yet in the file, for whoever keeps the files. False if it took nothing
  * at some point; throws what it throws.
  */
-export function writeOut(log: EffectLog, write: WriteToFile): boolean {
-  const { ring, capacityBytes, written, file } = log;
+export function writeOut(log: EffectLog, write: WriteToFile, written: number = log.written): boolean {
+  const { ring, capacityBytes, file } = log;
   let position = log.consumed;
   let end = log.fileEnd;
   while (position !== written) {

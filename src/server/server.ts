@@ -102,7 +102,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
   const { values } = config;
   const { control } = pool;
   const startedMs = clock.now();
-  const stats = ShardStats.create(rows.length);
+  const stats = ShardStats.create(rows.length, values.databases);
   const soon = wire?.soon ?? setImmediate;
   // The parts below know each other, so none can be the first. They find each other here, and not before they are made.
   const late: LateParts = {

@@ -34,6 +34,7 @@ export class CommandUse {
   readonly #keysOfShards: KeyUse[] = [];
   /** What is counted of the run in hand. */
   #counted = 0;
+  #keptShard = -1;
   /** What was received and sent for the command in hand. */
   #bytes = 0;
 
@@ -53,8 +54,16 @@ export class CommandUse {
     return this.#control.settings[Setting.hotKeys] !== 0;
   }
 
+  /** Has the next `begin` keep the last draw, since the same command starts over. */
+  keepDraw(): void {
+    this.#keptShard = this.#shard.index;
+  }
+
   /** Begins a run of clients' commands. Returns what is counted of it, as bits of SlotMetric and `countsKeys`. */
   begin(): number {
+    const isKept = this.#keptShard === this.#shard.index;
+    this.#keptShard = -1;
+    if (isKept) return this.#counted;
     const { settings } = this.#control;
     const hotKeyUsers = settings[Setting.hotKeys]! | 0;
     this.#counted = settings[Setting.slotMetrics]! | 0;

@@ -13,6 +13,8 @@ export class DirectCommand {
   isLogged = false;
   /** The shards whose AOFs it depends on, ascending; none without an AOF. Once it is executed, those of them that are not saved that far. */
   readonly logged: number[] = [];
+  /** The place of the last write in any of these files. */
+  loggedPlace = 0;
   /** Whether it counts only as a whole in those files, and so holds its door's horizon of saved batches. */
   isMarked = false;
   /** All keyspaces in which a client waits for several shards, if the command may serve one. They are locked too. */

@@ -1,81 +1,97 @@
 /**
  * Executes one command in a door, from the bytes in which it came, and holds its shards' locks for that command alone.
  *
- * That is allowed if the command is short and its shards are idle: their locks are free, their queues are empty, and no batch is on its way
- * into them. All batches with a place so far are then done on these shards and all later ones wait, so the command stands in the sequence
- * as a batch of its own would. Otherwise nothing has happened, and the door queues it.
+ * The command has to be short, and its shards' queues empty. All earlier batches are then done on these shards and all
+ * later ones wait, so the command stands in the sequence as a batch of its own would. The door waits for other doors
+ * and executes short queued parts to get there. Behind slow work it gives up, and the caller queues the command.
  *
- * Effects stay in the logs. The caller has them written to the AOF, once for all commands of its turn.
+ * Common reads share their locks. One that finds something to change, such as an expired key, starts over with
+ * exclusive locks.
  */
 import { keySlot } from '../base/crc16.ts';
 import { empty } from '../base/empty.ts';
-import type { Control } from '../channel/control.ts';
+import { insertSorted } from '../base/insert-sorted.ts';
+import { type Control, Setting } from '../channel/control.ts';
 import { contextDb, contextFlags, RequestFlag } from '../channel/records.ts';
+import { LockMode } from '../channel/shard-locks.ts';
 import { Counter } from '../channel/shard-stats.ts';
-import { CommandFlag } from '../commands/table/command.ts';
+import { CommandFlag, sharesLock } from '../commands/table/command.ts';
 import type { KeyList } from '../commands/table/keys.ts';
 import { flagsOf } from '../commands/table/table.ts';
+import { KeyEvent } from '../effects/key-events.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Request } from '../protocol/request.ts';
 import { mayServeWaiters } from './awaited-keys.ts';
 import { needsDisk } from './cold-work.ts';
 import { DirectCommand } from './direct-command.ts';
-import type { Runner } from './runner.ts';
+import type { LockSet } from './lock-set.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
 import { WorkBound } from './work-bound.ts';
 
-/** The most times that a command spins for its locks. That takes some ten microseconds, about as long as a large direct command holds them. */
-const spinsMax = 400;
+/** The result of one attempt. Unless the command is executed, nothing has changed. */
+const Attempt = { executed: 0, contended: 1, needsExclusiveLocks: 2, needsWorker: 3 } as const;
+type Attempt = (typeof Attempt)[keyof typeof Attempt];
+/** After so many attempts a command is queued, where it cannot be overtaken. */
+const attemptsMax = 6;
 
 export class DirectExecution {
-  /** The caller fills in who sends the command, and finds here what has come of it. */
+  /** The caller fills in who sends the command, and finds the result here. */
   readonly command = new DirectCommand();
   /** The caller gives it memory, and a sink that keeps all of a reply together. */
   readonly reply: ReplyWriter;
   /** The caller begins it anew for each client's commands. */
   readonly bound = new WorkBound();
+  readonly locks: LockSet;
   readonly #door: number = 0;
   /** The free bytes that each log needs. */
   readonly #effectBytesMin: number = 0;
   readonly #control: Control;
   readonly #parts: readonly ShardParts[];
-  readonly #runner: Runner;
   /** Stands for the first shard of each command. */
   readonly #shard: Shard;
-  readonly #locked: number[] = [];
-  readonly #ascending: number[] = [];
+  /** The shards to lock: the command's own, then others whose logs it depends on, then those of blocked clients. */
+  readonly #needed: number[] = [];
+  /** How many of them are of the first two kinds. */
+  #logCount = 0;
 
-  constructor(door: number, parts: readonly ShardParts[], shard: Shard, runner: Runner, effectBytesMin: number) {
+  constructor(door: number, parts: readonly ShardParts[], shard: Shard, locks: LockSet, effectBytesMin: number) {
     this.#effectBytesMin = effectBytesMin;
     this.#door = door;
     this.#control = parts[0]!.control;
     this.#parts = parts;
-    this.#runner = runner;
     this.#shard = shard;
+    this.locks = locks;
     this.reply = shard.call.reply;
   }
 
   /**
-   * Returns whether the command was executed. `unsaved` are the shards in which its client has writes that are not in the AOF yet: a
-   * further write must not survive a crash without them.
+   * Returns whether the command was executed. `unsaved` are the shards in which its client has writes that are not in
+   * the AOF yet: a further write must not survive a crash without them.
    */
   tryExecute(request: Request, shards: readonly number[], unsaved: readonly number[]): boolean {
+    const needed = this.#needed;
+    empty(needed);
+    for (let i = 0; i < shards.length; i++) needed.push(shards[i]!);
+    for (let i = 0; i < unsaved.length && mayWrite(request); i++) {
+      if (!needed.includes(unsaved[i]!)) needed.push(unsaved[i]!);
+    }
+    this.#logCount = needed.length;
     try {
-      const isExecuted = (this.#lockAll(shards) || this.#lockAllSoon(shards)) && this.#executeIfIdle(request, shards, unsaved);
-      this.#unlockAll();
-      return isExecuted;
+      return this.#lockAndExecute(request, shards);
     } catch (error) {
-      // Nobody knows what is half done, so the shards stay locked and the process ends, whatever the caller makes of the error.
-      empty(this.#locked);
-      queueMicrotask(() => { throw error; });
+      // The state of the shards is unknown, so they stay locked and the process ends, whatever the caller does.
+      empty(this.locks.held);
+      queueMicrotask(() => {
+        throw error;
+      });
       throw error;
     }
   }
 
-  /** Whether the keys that a request has in a shard need no read from disk. It is false too if the shard is locked. */
+  /** Whether the keys that a request has in a shard need no read from disk. It is false too behind slow work. */
   areAtHand(request: Request, keys: KeyList, shard: number, db: number): boolean {
-    if (!this.#lock(shard)) return false;
+    if (!this.locks.lockOne(shard)) return false;
     const keyspace = this.#shard.keyspaces[shard]!;
     let areAtHand = true;
     keyspace.arena.refresh();
@@ -86,126 +102,119 @@ export class DirectExecution {
       if (slot % keyspace.shardCount !== shard) continue;
       areAtHand = !needsDisk(this.#control, keyspace, keyspace.find(db, slot, request.bytes, offset, length));
     }
-    this.#unlockAll();
+    this.locks.unlockAll();
     return areAtHand;
   }
 
-  #executeIfIdle(request: Request, shards: readonly number[], unsaved: readonly number[]): boolean {
-    const { command } = this;
-    const shard = this.#shard.moveTo(this.#parts[shards[0]!]!);
-    const { enabled: isLogged } = this.#parts[0]!.effectWriters[shard.index]!;
-    const writes = (flagsOf[request.id]! & CommandFlag.readonly) === 0;
-    empty(command.awaited);
-    // Rare: a direct write finds the shard of its client's unsaved write locked.
-    if (writes && !this.#lockFurther(unsaved)) return false;
-    const loggedCount = this.#locked.length;
-    if (!this.#takeOverAll()) return false;
-    shard.pointAt(request, shards, command.context);
-    this.bound.cold.isPrefetched = (contextFlags(command.context) & RequestFlag.prefetched) !== 0;
-    if (!this.bound.admits(shard.call, shard.saveWork.of(shard.call)) || (writes && !this.#lockWaitersShards(request, shards))) return false;
-    command.isLogged = isLogged;
-    command.isMarked = isLogged && writes && loggedCount > 1;
-    if (!this.#takePlace(isLogged)) return false;
-
-    empty(command.logged);
-    if (isLogged) for (let i = 0; i < loggedCount; i++) insertSorted(command.logged, this.#locked[i]!);
-    shard.executeDirect(command);
-    for (let i = 0; i < this.#locked.length; i++) this.#parts[this.#locked[i]!]!.stats.f64[Counter.heldUs]! += command.tookUs;
-    return true;
+  #lockAndExecute(request: Request, shards: readonly number[]): boolean {
+    const { locks } = this;
+    let isShared = this.#mayShareLocks(request);
+    for (let attemptsLeft = attemptsMax; attemptsLeft > 0; attemptsLeft--) {
+      let attempt: Attempt = Attempt.contended;
+      if (locks.lockAll(this.#needed, isShared ? LockMode.shared : LockMode.exclusive)) {
+        attempt = this.#executeLocked(request, shards, isShared);
+      }
+      locks.unlockAll();
+      if (attempt === Attempt.executed) return true;
+      // Rare: a read starts over with exclusive locks.
+      if (attempt === Attempt.needsExclusiveLocks) isShared = false;
+      else if (attempt === Attempt.needsWorker || !locks.drainQueues(this.#needed)) return false;
+    }
+    return false;
   }
 
-  #lockAll(shards: readonly number[]): boolean {
-    for (let i = 0; i < shards.length; i++) if (!this.#lock(shards[i]!)) return false;
-    return true;
+  /** With slot statistics, `keymiss` events or DEBUG SET-ALL-COLD, reads write to their shards. */
+  #mayShareLocks({ id }: Request): boolean {
+    const { settings } = this.#control;
+    return (
+      (flagsOf[id]! & sharesLock) !== 0 &&
+      settings[Setting.slotMetrics] === 0 &&
+      settings[Setting.allCold] === 0 &&
+      (settings[Setting.eventClasses]! & KeyEvent.keyMiss.classes) === 0
+    );
+  }
+
+  #executeLocked(request: Request, shards: readonly number[], isShared: boolean): Attempt {
+    const { command, bound } = this;
+    const shard = this.#shard.moveTo(this.#parts[shards[0]!]!);
+    if (!this.#enterShards(isShared)) return Attempt.needsWorker;
+    shard.pointAt(request, shards, command.context);
+    bound.cold.isPrefetched = (contextFlags(command.context) & RequestFlag.prefetched) !== 0;
+    if (!bound.admits(shard.call, isShared ? 0 : shard.saveWork.of(shard.call))) return Attempt.needsWorker;
+    empty(command.awaited);
+    if (mayWrite(request) && !this.#lockWaitersShards(request, shards)) return Attempt.contended;
+    if (!this.#takePlace(request, isShared)) return Attempt.contended;
+
+    if (isShared) return shard.executeShared(command, this.#door) ? Attempt.executed : Attempt.needsExclusiveLocks;
+    shard.executeDirect(command);
+    const { held } = this.locks;
+    for (let i = 0; i < held.length; i++) this.#parts[held[i]!]!.stats.f64[Counter.heldUs]! += command.tookUs;
+    return Attempt.executed;
+  }
+
+  /** Updates this thread's views of the shards. Returns false if one has a long command, or a log lacks room. */
+  #enterShards(isShared: boolean): boolean {
+    const { keyspaces, effectWriters, stream, taps } = this.#parts[this.#shard.index]!;
+    for (let i = 0; i < this.#logCount; i++) {
+      const shard = this.#needed[i]!;
+      if (this.#control.locks.longCount(shard, false) > 0) return false;
+      keyspaces[shard]!.arena.refresh();
+      if (isShared) continue;
+      const { log, enabled } = effectWriters[shard]!;
+      if (log.tapCount > 0 && !taps.admitDoor(shard)) return false;
+      if (enabled && !log.hasRoom(this.#effectBytesMin)) return false;
+      if (enabled) log.startOver();
+    }
+    if (isShared || stream === undefined) return true;
+    stream.takeOver();
+    return stream.hasRoom(this.#effectBytesMin);
   }
 
   /**
-   * Spins for locks that other doors hold for direct commands. A queued command would keep those behind it from being direct as well.
-   * All doors spin in ascending order, so no two wait for each other.
+   * A client that is blocked in several shards is served by the first write in the sequence (wait-order.ts), so all
+   * such shards have to be idle. If one is locked, the next attempt waits for it.
    */
-  #lockAllSoon(shards: readonly number[]): boolean {
-    const { locks, sequence } = this.#control;
-    const ascending = this.#ascending;
-    this.#unlockAll();
-    empty(ascending);
-    for (let i = 0; i < shards.length; i++) insertSorted(ascending, shards[i]!);
-    for (let i = 0, spins = 0; i < ascending.length; i++) {
-      const shard = ascending[i]!;
-      while (!this.#lock(shard)) {
-        if (spins >= spinsMax || locks.isWanted(shard) || sequence.first(shard) >= 0) return false;
-        do Atomics.pause();
-        while (++spins < spinsMax && locks.isHeld(shard));
-      }
-    }
-    return true;
-  }
-
-  #lockFurther(shards: readonly number[]): boolean {
-    for (let i = 0; i < shards.length; i++) if (!this.#locked.includes(shards[i]!) && !this.#lock(shards[i]!)) return false;
-    return true;
-  }
-
-  #lock(shard: number): boolean {
-    if (!this.#control.locks.tryLock(shard)) return false;
-    this.#locked.push(shard);
-    return true;
-  }
-
-  /** A client that waits in several shards is served by the first write in the sequence (wait-order.ts), so all such shards have to be idle. */
   #lockWaitersShards(request: Request, shards: readonly number[]): boolean {
     const { keyspaces } = this.#shard;
+    const { context, awaited } = this.command;
     let hasWaiters = false;
     for (let i = 0; i < shards.length; i++) hasWaiters ||= keyspaces[shards[i]!]!.waits.spanningCount > 0;
-    if (!hasWaiters || !mayServeWaiters(request, contextDb(this.command.context), keyspaces, this.#control.scripts)) return true;
+    if (!hasWaiters || !mayServeWaiters(request, contextDb(context), keyspaces, this.#control.scripts)) return true;
     for (let shard = 0; shard < keyspaces.length; shard++) {
       const keyspace = keyspaces[shard]!;
       if (keyspace.waits.spanningCount === 0) continue;
-      if (!this.#locked.includes(shard) && !this.#lock(shard)) return false;
+      if (!this.#needed.includes(shard)) {
+        this.#needed.push(shard);
+        if (!this.locks.tryLock(shard)) return false;
+      }
       keyspace.arena.refresh();
-      this.command.awaited.push(keyspace);
+      awaited.push(keyspace);
     }
     return true;
   }
 
-  /** Returns false if some shard needs its worker, or effects might have to wait for room. */
-  #takeOverAll(): boolean {
-    const { keyspaces, effectWriters, stream, taps } = this.#parts[this.#shard.index]!;
-    for (let i = 0; i < this.#locked.length; i++) {
-      const shard = this.#locked[i]!;
-      const { log, enabled } = effectWriters[shard]!;
-      if ((log.tapCount > 0 && !taps.admitDoor(shard)) || this.#control.locks.longCount(shard, false) > 0) return false;
-      keyspaces[shard]!.arena.refresh();
-      if (!enabled) continue;
-      if (!log.hasRoom(this.#effectBytesMin)) return false;
-      log.startOver();
-    }
-    stream?.takeOver();
-    return stream?.hasRoom(this.#effectBytesMin) !== false;
-  }
-
-  /** Files, replicas and indexes need a place of its own for each command. Without them, doors write no word that they all share. */
-  #takePlace(isLogged: boolean): boolean {
+  /** The AOF, replicas and indexes need a place of its own for each write. Other commands only read the counter. */
+  #takePlace(request: Request, isShared: boolean): boolean {
     const { sequence, rounds, definitions } = this.#control;
+    const { effectWriters, stream, index } = this.#parts[this.#shard.index]!;
     const { command } = this;
-    const isRecorded = isLogged || rounds.isOn || this.#parts[this.#shard.index]!.stream?.isOpen === true || !definitions.isEmpty;
-    return isRecorded ? sequence.takePlaceIfIdle(this.#locked, this.#door, command) : sequence.sharePlaceIfIdle(this.#locked, command);
-  }
-
-  /** Whoever has queued a part meanwhile has found its shard locked, and relies on this thread. */
-  #unlockAll(): void {
-    const { locks, sequence } = this.#control;
-    const locked = this.#locked;
-    for (let i = 0; i < locked.length; i++) locks.unlock(locked[i]!);
-    while (locked.length > 0) {
-      const shard = locked.pop()!;
-      // Rare: a part is queued while a direct command holds its shard.
-      if (!sequence.isEmpty(shard)) this.#runner.tryRun(shard);
+    const needed = this.#needed;
+    command.isLogged = effectWriters[index]!.enabled;
+    command.isMarked = command.isLogged && this.#logCount > 1 && mayWrite(request);
+    const isRecorded = !isShared && (command.isLogged || rounds.isOn || stream?.isOpen || !definitions.isEmpty);
+    const hasPlace = isRecorded
+      ? sequence.takePlaceIfIdle(needed, this.#door, command)
+      : sequence.sharePlaceIfIdle(needed, command, !isShared);
+    empty(command.logged);
+    command.loggedPlace = 0;
+    for (let i = 0; command.isLogged && i < this.#logCount; i++) {
+      insertSorted(command.logged, needed[i]!);
+      command.loggedPlace = Math.max(command.loggedPlace, sequence.placeOf(needed[i]!));
     }
+    return hasPlace;
   }
 }
 
-function insertSorted(numbers: number[], added: number): void {
-  let at = numbers.push(added) - 1;
-  for (; at > 0 && numbers[at - 1]! > added; at--) numbers[at] = numbers[at - 1]!;
-  numbers[at] = added;
+function mayWrite({ id }: Request): boolean {
+  return (flagsOf[id]! & CommandFlag.readonly) === 0;
 }

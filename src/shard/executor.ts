@@ -123,7 +123,7 @@ export class Executor {
     return undefined;
   }
 
-  /** Executes a command that nothing speaks against. If memory runs out, it is tried again for as long as there is some to free. */
+  /** Executes an admitted command. If memory runs out, it is tried again for as long as there is some to free. */
   executeAllowed(): void {
     const call = this.#call;
     const { opened } = this.#stream;
@@ -135,6 +135,7 @@ export class Executor {
       call.fail(errors.oom);
       break;
     }
+    if (call.needsExclusiveLocks) return;
     const { stats } = this.#shard;
     if (call.failed) stats.countFailed(call.id);
     if (changeMark.isSet && !this.#hasParts) stats.f64[Counter.changes]! += call.changes || 1;

@@ -128,20 +128,51 @@ export class RunLoop {
 
   /** Executes the command at which the call points, which belongs to no part. */
   executeDirect(command: DirectCommand): void {
+    this.#beginDirect(command);
+    this.#parts.waiters.runInHand = command.number;
+    this.#parts.waiters.lockedKeyspaces = command.awaited;
+    if (this.#accounting.extras === 0) this.#executor.execute();
+    else this.#executor.executeWithExtras();
+    this.#endDirect(command);
+    if (movesAllTheTime) moveEagerly(this.#shard.keyspaces[this.#shard.index]!);
+  }
+
+  /** The same under shared locks. Returns false, and leaves no trace, if the command needs exclusive ones. */
+  executeShared(command: DirectCommand): boolean {
     const call = this.#call;
-    const { connection, context, number } = command;
+    const { stats, reply } = call;
+    const hits = stats.get(Counter.keyspaceHits);
+    const misses = stats.get(Counter.keyspaceMisses);
+    this.#beginDirect(command);
+    // A sample of hot keys is counted in the shard.
+    call.needsExclusiveLocks = (this.#accounting.extras & ~Extra.waits) !== 0;
+    call.sharesLocks = true;
+    if (!call.needsExclusiveLocks) this.#executor.executeAllowed();
+    call.sharesLocks = false;
+    if (!call.needsExclusiveLocks) {
+      this.#endDirect(command);
+      return true;
+    }
+    call.needsExclusiveLocks = false;
+    reply.pos = 0;
+    stats.countLookUp(call.db, true, Math.min(0, hits - stats.get(Counter.keyspaceHits)));
+    stats.countLookUp(call.db, false, Math.min(0, misses - stats.get(Counter.keyspaceMisses)));
+    this.#parts.use.keepDraw();
+    return false;
+  }
+
+  #beginDirect({ connection, context, number }: DirectCommand): void {
+    const call = this.#call;
     this.#enter(context | (call.spanBytes > maxRingCommandBytes ? RequestFlag.big << 20 : 0), number);
     if (assertsAll) this.#assertKeyIsHeld();
     call.connection = connection;
-    this.#parts.waiters.runInHand = number;
-    this.#parts.waiters.lockedKeyspaces = command.awaited;
     this.#stream.beginRun(call.reply, connection, (contextFlags(context) & RequestFlag.silent) !== 0);
     if (keyStepOf[call.id] !== 0 && call.argc > 2) call.fetchKeys(keyStepOf[call.id]!);
-    if (this.#accounting.extras === 0) this.#executor.execute();
-    else this.#executor.executeWithExtras();
+  }
+
+  #endDirect(command: DirectCommand): void {
     this.#accounting.endOne();
-    command.end = this.#stream.endDirect(call.reply, number, this.#parts.news.length);
-    if (movesAllTheTime) moveEagerly(this.#shard.keyspaces[this.#shard.index]!);
+    command.end = this.#stream.endDirect(this.#call.reply, command.number, this.#parts.news.length);
   }
 
   /** Reads the clock for the commands since its last reading. The next ones are executed at that time. */

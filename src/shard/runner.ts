@@ -67,7 +67,7 @@ export class Runner {
    * parked. Else it holds the lock until it calls `release`.
    */
   acquire(index: number): boolean {
-    assert(this.#isShort === undefined, 'a door never waits for the lock of a shard');
+    assert(this.#isShort === undefined, 'only a worker acquires a shard');
     const shard = this.#shardAt(index);
     if (!this.#locks.takeHandedOver(index)) {
       if (!this.#locks.tryLockOwn(index)) return false;
@@ -190,6 +190,7 @@ export class Runner {
 
   #handOver({ queue, index }: Shard, count: number): void {
     queue.peek();
+    for (let i = 0; i < count; i++) this.#locks.markSlow(queue.first.word(requestWord.shards + i));
     // Nothing runs beside a batch over all shards, so the first worker is free for it. A new one would compile its scripts while all wait.
     // Rare: a batch over all shards is handed to a worker.
     if (count === this.#shardCount) this.#locks.owners.holdFor(index, 0);

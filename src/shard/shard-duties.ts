@@ -72,8 +72,8 @@ export class ShardDuties {
   readonly #runner: Runner;
   #mustCompact = false;
   #secondsSinceShrink = 0;
-  /** For how long commands had held the shard at the last walk, and when that was last seen to have grown. */
-  #seenHeldUs = 0;
+  /** The number of the shard's commands at the last walk, and when that was last seen to have grown. */
+  #seenCommands = 0;
   #commandsMs = 0;
 
   constructor(index: number, parts: DutiesParts) {
@@ -188,9 +188,9 @@ export class ShardDuties {
   }
 
   #hasRecentCommands(nowMs: number): boolean {
-    const heldUs = this.#stats.get(Counter.heldUs);
-    if (heldUs !== this.#seenHeldUs) this.#commandsMs = nowMs;
-    this.#seenHeldUs = heldUs;
+    const commands = this.#stats.executedCount + this.#stats.get(Counter.batches);
+    if (commands !== this.#seenCommands) this.#commandsMs = nowMs;
+    this.#seenCommands = commands;
     return nowMs - this.#commandsMs < recentMs;
   }
 

@@ -6,6 +6,8 @@ import { Dictionaries } from '../cold/dictionaries.ts';
 import { DictionaryTrainer } from '../cold/dictionary-trainer.ts';
 import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
 import { renameForClients, rows } from '../commands/table/table.ts';
+import { FileOutput } from '../effects/file-output.ts';
+import { LogControl } from '../effects/log-control.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
 import { Arena } from '../memory/arena.ts';
 import type { WasmMemory } from '../memory/wasm-memory.ts';
@@ -52,5 +54,7 @@ export function attachShards(memory: ShardMemory, clock: Clock): AttachedShards 
   const trainer = new DictionaryTrainer(new Dictionaries(memory.dictionaries));
   for (const { compressed } of keyspaces) compressed.trainer = trainer;
   const stats = memory.stats.map((buffer) => new ShardStats(buffer, rows.length, databaseCount));
-  return { control, keyspaces, lanes, stats, effectLogs: EffectLog.attachAll(memory.effectLogs) };
+  const output = new FileOutput(new LogControl(memory.effectLogs[0]!.control));
+  output.onWrittenForOthers = () => control.wakeGatedDoors();
+  return { control, keyspaces, lanes, stats, effectLogs: EffectLog.attachAll(memory.effectLogs, output) };
 }

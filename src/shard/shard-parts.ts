@@ -6,6 +6,7 @@ import type { BigRequest } from '../channel/records.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
+import type { PendingWrites } from '../effects/pending-writes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { LargeCommand } from './command-reports.ts';
 import type { Defect } from './defects.ts';
@@ -44,6 +45,8 @@ export interface ShardParts {
   readonly random: Random;
   /** Absent in doors. */
   readonly worker?: WorkerParts;
+  /** The logs that a door writes to their files once it holds no lock. Absent in workers. */
+  readonly pendingWrites?: PendingWrites;
   /** Called in a door when a reply ring of a shard is full. */
   readonly onFullReplies?: () => void;
   /** Has a shard free memory soon. Without it the shard's worker is woken. */

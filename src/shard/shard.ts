@@ -66,6 +66,8 @@ export class Shard {
   /** The position up to which the log has been given to its file. */
   #savedPosition = 0;
   #part = new Part();
+  /** The place of background work. */
+  readonly #between = { place: 0.5 };
   #beganMs = 0;
   /** The shards that the part in hand lists. */
   readonly #listedShards: number[] = [];
@@ -282,10 +284,10 @@ export class Shard {
     this.#loop.endStretch();
     this.cold?.expect(false);
     if (isMarkedAlone(part)) this.#effects.endBatch();
-    this.#saveEffects();
+    this.#sealLog();
+    const mayHaveWritten = (part.traits & (Trait.writes | Trait.order)) !== 0;
     // The main thread reads the stream. Of a crossed batch its door tells it, once that is whole.
-    const hasWritten = stream?.mark(part.place, 0) === true;
-    if (hasWritten || (part.traits & (Trait.writes | Trait.order)) !== 0) control.rounds.noteChange(this.index);
+    const hasWritten = this.#commit(part, mayHaveWritten, (part.traits & Trait.joint) !== 0);
     const hasMarked = hasWritten || ((part.traits & Trait.joint) !== 0 && stream?.isOpen === true);
     if (hasMarked && (part.traits & Trait.crossed) === 0) control.wakeDoor();
     stats.f64[Counter.batches]! += 1;
@@ -296,8 +298,6 @@ export class Shard {
     this.#stream.savedUs = this.#effects.enabled ? (heldUs - executedUs) | 0 : 0;
     this.#setBusySince(0);
     this.#stream.end(this.call.reply);
-    // Only the shard's own worker frees what is unlinked, and it may be asleep.
-    if (this.#keyspace.unlinked.hasAny && (part.traits & Trait.joint) !== 0) control.wakeShard(this.index);
   }
 
   // Commands that a door executes directly (direct-execution.ts).
@@ -327,26 +327,25 @@ export class Shard {
     if (hasSeveralLogs) jointEffects.end();
     if (command.isMarked && jointEffects.count !== effectCount) command.end |= RunEnd.wrote;
     command.tookUs = Math.max(0, this.#accounting.nowMs - fromMs) * 1000;
-    this.#endDirect(command);
-  }
-
-  #endDirect(command: DirectCommand): void {
-    const { control, stream, stats, effectWriters } = this.#parts;
-    const { participants, id } = this.call;
-    const writes = (flagsOf[id]! & CommandFlag.readonly) === 0;
-    const isLimited = hasLimit(control) || control.ceilings.areAnyKnown;
-    command.isStreamed = stream?.mark(command.place, 0) === true;
-    for (let i = 0; i < participants.length; i++) {
-      const shard = participants[i]!;
-      if (writes || command.isStreamed) control.rounds.noteChange(shard);
-      if (isLimited && writes) this.#evictionOf(shard).noteUse();
-      if (participants.length > 1 && this.keyspaces[shard]!.unlinked.hasAny) control.wakeShard(shard);
-    }
-    if (participants.length > 1) stats.f64[Counter.leases]! += 1;
-    if (this.#readers.keepsKeys) this.#parts.taps.publish(participants);
-    command.keepUnsaved(effectWriters);
+    const hasSeveralShards = call.participants.length > 1;
+    if (hasSeveralShards) this.#parts.stats.f64[Counter.leases]! += 1;
+    command.isStreamed = this.#commit(command, (flagsOf[call.id]! & CommandFlag.readonly) === 0, hasSeveralShards);
+    command.keepUnsaved(this.#parts.effectWriters);
     command.hasMessages = this.#stream.hasMessages;
     if (command.hasMessages) this.#stream.sendMessages(command.place);
+  }
+
+  /** Executes a read under shared locks, with nothing to commit. Returns false if it needs exclusive locks. */
+  executeShared(command: DirectCommand, door: number): boolean {
+    const { stats, callStats = stats, effectWriters } = this.#parts;
+    const fromMs = this.#accounting.nowMs;
+    this.#parts.stats = this.call.stats = callStats;
+    if (!this.#loop.executeShared(command)) return false;
+    stats.countSharedRead(door, this.call.participants.length > 1);
+    command.tookUs = Math.max(0, this.#accounting.nowMs - fromMs) * 1000;
+    command.isStreamed = command.hasMessages = false;
+    command.keepUnsaved(effectWriters);
+    return true;
   }
 
   // What is done between parts.
@@ -361,14 +360,12 @@ export class Shard {
 
   /** Hands on the effects and messages that have come about outside of requests. */
   publishEffects(): void {
-    const { control, stream } = this.#parts;
-    const place = control.sequence.placeBetween(this.index);
-    this.#saveEffects();
-    if (stream?.mark(place, 0) === true) {
-      control.rounds.noteChange(this.index);
-      control.wakeDoor();
-    }
-    this.#stream.sendMessages(place);
+    const { control } = this.#parts;
+    const between = this.#between;
+    between.place = control.sequence.placeBetween(this.index);
+    this.#sealLog();
+    if (this.#commit(between, false, false)) control.wakeDoor();
+    this.#stream.sendMessages(between.place);
   }
 
   get eviction(): Eviction {
@@ -434,15 +431,35 @@ export class Shard {
     return this.#listedShards;
   }
 
-  #saveEffects(): void {
-    if (hasLimit(this.#parts.control) || this.#parts.control.ceilings.areAnyKnown) this.eviction.noteUse();
-    const { log, position } = this.#effects;
-    if (position !== this.#savedPosition) {
-      this.#savedPosition = position;
-      log.announce();
-      log.save();
+  /**
+   * The one commit step, for direct commands, parts and background work: shows their changes to replicas, snapshots,
+   * slot migrations and eviction. Returns whether the main thread has to be woken for the replication stream.
+   */
+  #commit(work: { readonly place: number }, mayHaveWritten: boolean, hasSeveralShards: boolean): boolean {
+    const { control, stream, taps } = this.#parts;
+    const { participants } = this.call;
+    const isLimited = hasLimit(control) || control.ceilings.areAnyKnown;
+    const isStreamed = stream?.isOpen === true && stream.mark(work.place, 0);
+    for (let i = 0; i < participants.length; i++) {
+      const shard = participants[i]!;
+      if (mayHaveWritten || isStreamed) control.rounds.noteChange(shard);
+      if (isLimited) this.#evictionOf(shard).noteUse();
+      // Only a shard's own worker frees unlinked values, and it may be asleep.
+      if (hasSeveralShards && this.keyspaces[shard]!.unlinked.hasAny) control.wakeShard(shard);
     }
-    this.#parts.taps.publish(this.call.participants);
+    taps.publish(participants);
+    return isStreamed;
+  }
+
+  /** Ends the new effects with their checksum. A worker writes them to the AOF at once, and a door after unlocking. */
+  #sealLog(): void {
+    const { log, position } = this.#effects;
+    const { pendingWrites } = this.#parts;
+    if (position === this.#savedPosition) return;
+    this.#savedPosition = position;
+    log.announce();
+    if (pendingWrites === undefined) log.save();
+    else pendingWrites.add(log);
   }
 
   /** Has effects go to `effects`, past those who read them on the way. */

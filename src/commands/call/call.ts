@@ -20,15 +20,15 @@ import { type Control, Setting } from '../../channel/control.ts';
 import { commandArgc, commandId } from '../../channel/records.ts';
 import { countReceivers } from '../../messages/count-receivers.ts';
 import { clockAfterUse } from './clock-after-use.ts';
-import { expireFields, expireKey } from './expire-fields.ts';
+import { afterUpkeep, expireKey, needsUpkeep } from './expire-fields.ts';
 import type { CommandHost } from './command-host.ts';
-import { CommandFlag, leavesValues } from '../table/command.ts';
+import { CommandFlag } from '../table/command.ts';
 import { CommandKeys, knownArgumentsMax } from '../../keyspace/command-keys.ts';
 import {
-  accessClock, coldFlag, expiryFlag, expiryMs, expiryOwner, fieldExpiryFlag, incompressibleFlag, ownExpiryFlag, setAccessClock, typeOf,
+  accessClock, expiryFlag, expiryMs, expiryOwner, fieldExpiryFlag, incompressibleFlag, ownExpiryFlag, setAccessClock,
+  typeOf,
 } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { comeBack } from '../../persistence/cold-values.ts';
 import { equalsIgnoreCase, latin1, parseInteger, parseInteger64, utf8 } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
@@ -53,8 +53,6 @@ export interface CallContext {
 
 const executePart = (call: Call): void => call.host.executePart();
 const known = new CommandKeys();
-/** What a look-up has to see to. */
-const specialFlags = expiryFlag | fieldExpiryFlag | coldFlag;
 
 export class Call {
   readonly reply: ReplyWriter;
@@ -106,6 +104,9 @@ export class Call {
   #accessClock = 0;
   /** Whether reads leave the access clock alone (CLIENT NO-TOUCH). */
   noTouch = false;
+  /** Whether other threads may be reading the shards, and whether a look-up has then found something to change. */
+  sharesLocks = false;
+  needsExclusiveLocks = false;
   effects: Effects;
   /** What the command needs of the shard that the call belongs to, which sets this. */
   host!: CommandHost;
@@ -420,10 +421,12 @@ export class Call {
     return entry;
   }
 
+  /** Readers that share a lock may race here, which at worst loses one use of an LFU counter. */
   touch({ arena }: Keyspace, entry: number, db: number = this.db): void {
     const clock = accessClock(arena, entry);
     if (clock === this.#accessClock) return;
-    setAccessClock(arena, entry, clockAfterUse(this, db, clock, (this.#flagsOf[this.id]! & CommandFlag.write) !== 0));
+    const next = clockAfterUse(this, db, clock, (this.#flagsOf[this.id]! & CommandFlag.write) !== 0);
+    if (next !== clock) setAccessClock(arena, entry, next);
   }
 
   /** Whether an entry's time is over, or that of all fields of a hash. Never while a log is loaded. */
@@ -449,7 +452,7 @@ export class Call {
   /** Answers with an error; the text starts with its prefix, without '-'. */
   fail(text: string): void {
     this.failed = true;
-    this.stats.countError(text);
+    if (!this.needsExclusiveLocks) this.stats.countError(text);
     this.reply.error(text);
   }
 
@@ -487,12 +490,8 @@ export class Call {
   }
 
   #live(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): number {
-    if (entry === 0 || (keyspace.arena.i32[entry * 2]! & specialFlags) === 0) return entry;
-    if (this.isExpired(keyspace, entry)) {
-      this.expire(keyspace, slot, entry, db);
-      return 0;
-    }
-    if ((keyspace.arena.i32[entry * 2]! & fieldExpiryFlag) !== 0) expireFields(this, db, slot, entry, Infinity);
-    return (this.#flagsOf[this.id]! & leavesValues) === 0 ? comeBack(keyspace, db, slot, entry) : entry;
+    if (entry === 0 || !needsUpkeep(keyspace, entry, this, this.#flagsOf[this.id]!)) return entry;
+    this.needsExclusiveLocks = this.sharesLocks;
+    return this.sharesLocks ? 0 : afterUpkeep(this, db, slot, entry, this.#flagsOf[this.id]!);
   }
 }

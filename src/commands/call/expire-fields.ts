@@ -7,9 +7,13 @@ import { ChangedKey } from '../../effects/changed-key.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { chargeTo } from '../../keyspace/accounts.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
-import { keyLength, keyOffset, typeOf, ValueType } from '../../keyspace/entry.ts';
+import {
+  coldFlag, expiryFlag, expiryMs, fieldExpiryFlag, keyLength, keyOffset, typeOf, ValueType,
+} from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { comeBack } from '../../persistence/cold-values.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
+import { leavesValues } from '../table/command.ts';
 import type { Call } from './call.ts';
 import { elementText, logElement } from './element.ts';
 
@@ -19,6 +23,25 @@ import { elementText, logElement } from './element.ts';
  */
 export const fieldsPerEvent = 1000;
 const changed = new ChangedKey();
+
+/** Whether a look-up has to expire something, or bring a cold value back. `flags` are the command's. */
+export function needsUpkeep(keyspace: Keyspace, entry: number, call: Call, flags: number): boolean {
+  const head = keyspace.arena.i32[entry * 2]!;
+  if ((head & expiryFlag) !== 0 && expiryMs(keyspace.arena, entry) <= call.nowMs) return true;
+  if ((head & coldFlag) !== 0 && (flags & leavesValues) === 0) return true;
+  return (head & fieldExpiryFlag) !== 0 && keyspace.expiringKindOf(entry).earliestExpiry(entry) <= call.nowMs;
+}
+
+/** Does that. Returns the entry's new address, or 0 if its key has expired. */
+export function afterUpkeep(call: Call, db: number, slot: number, entry: number, flags: number): number {
+  const keyspace = call.keyspaceOfSlot(slot);
+  if (call.isExpired(keyspace, entry)) {
+    call.expire(keyspace, slot, entry, db);
+    return 0;
+  }
+  if ((keyspace.arena.i32[entry * 2]! & fieldExpiryFlag) !== 0) expireFields(call, db, slot, entry, Infinity);
+  return (flags & leavesValues) === 0 ? comeBack(keyspace, db, slot, entry) : entry;
+}
 
 /**
  * Removes up to `countMax` fields whose time is over from a hash that has others, or expires later, as a whole.

@@ -21,6 +21,9 @@ export const leavesValues: number = 1 << 20;
 /** Stands beside the flags of commands whose rows have `linkedKeys`. */
 export const followsLinks: number = 1 << 21;
 
+/** Stands beside the flags of reads that change nothing in a shard but access clocks, and so may share its lock. */
+export const sharesLock: number = 1 << 22;
+
 /** The flags of commands that write, or may do so. */
 export const mayWrite: number = CommandFlag.write | CommandFlag.may_replicate;
 

@@ -4,7 +4,10 @@
  * The facts of the hot path are kept beside the rows in typed arrays, indexed by id.
  */
 import { assert, assertsAll } from '../../base/assert.ts';
-import { CommandFlag, type CommandRow, type ContainerCommand, type DoorCommand, followsLinks, leavesValues, type ShardCommand, usualQuickArgc } from './command.ts';
+import {
+  CommandFlag, type CommandRow, type ContainerCommand, type DoorCommand, followsLinks, leavesValues, type ShardCommand,
+  sharesLock, usualQuickArgc,
+} from './command.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { families } from './families.ts';
 import { NameTable } from './name-table.ts';
@@ -26,9 +29,12 @@ export const fullNames: readonly string[] = [
   ...topLevel.map(({ name, text }) => (text.group === 'module' ? name.toUpperCase() : name)), ...nested.map(({ name }) => name),
 ];
 
-/** The CommandFlag bits of each command, with `leavesValues` and `followsLinks`. */
+const coreTypes = ['string', 'bitmap', 'list', 'set', 'hash', 'sorted-set', 'geo', 'stream'];
+const extentsOfOneValue: readonly unknown[] = [Extent.value, Extent.range, Extent.bytes];
+
+/** The CommandFlag bits of each command, with `leavesValues`, `followsLinks` and `sharesLock`. */
 export const flagsOf = Int32Array.from(rows, (row) =>
-  row.flags.reduce((bits, flag) => bits | CommandFlag[flag], ('leavesValues' in row ? leavesValues : 0) | ('linkedKeys' in row ? followsLinks : 0)));
+  row.flags.reduce((bits, flag) => bits | CommandFlag[flag], ownFlags(row)));
 export const arityOf = Int32Array.from(rows, (row) => row.arity);
 export const Place = { door: 0, shard: 1, everyShard: 2, container: 3 } as const;
 export const placeOf = Uint8Array.from(rows, (row) =>
@@ -93,6 +99,19 @@ export function idOf(row: CommandRow): number {
   const id = idByRow.get(row);
   assert(id !== undefined, 'every row is in the table');
   return id;
+}
+
+function ownFlags(row: CommandRow): number {
+  const flags = ('leavesValues' in row ? leavesValues : 0) | ('linkedKeys' in row ? followsLinks : 0);
+  return readsInPlace(row) ? flags | sharesLock : flags;
+}
+
+/** Other reads may build temporary values or fill caches. test/unit/commands/shared-reads.test.ts checks these. */
+function readsInPlace(row: CommandRow): boolean {
+  if (!row.flags.includes('readonly') || row.keys.length === 0 || 'mayWait' in row) return false;
+  if (row.text.group === 'generic') return row.flags.includes('fast');
+  const isSimple = quickArgc(row) > 0 || ('extent' in row && extentsOfOneValue.includes(row.extent));
+  return isSimple && coreTypes.includes(row.text.group);
 }
 
 function quickArgc(row: CommandRow): number {

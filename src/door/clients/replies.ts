@@ -27,6 +27,8 @@ export class Replies implements ChunkReceiver {
   window = initialWindow;
   /** Whether some of those are queued, rather than executed directly. */
   hasQueued = false;
+  /** How many further commands of the client's pipeline are not grouped by shard (send.ts). */
+  ungroupedCount = 0;
   /** Whether a shard has blocked the client's last command. */
   isBlocked = false;
   /** The number of commands in the batch whose replies wait for more than their shards. All its replies to the client wait with them. */
@@ -197,7 +199,7 @@ export class Replies implements ChunkReceiver {
 
   #fitWindow(commands: number, replyBytes: number): void {
     const fitting = Math.max(1, Math.floor((windowBytes * commands) / Math.max(1, replyBytes)));
-    this.window = Math.min(fitting, maxWindow, this.window * 2);
+    this.window = Math.min(fitting, maxWindow, this.window * 2) | 0;
   }
 
   /** Delivers what the client is told without having asked in this moment. */

@@ -60,6 +60,8 @@ export class Batch {
   commands = 0;
   runs = 0;
   size = 0;
+  /** Whether a run was opened. Otherwise the batch only holds replies to direct commands back. */
+  needsShards = false;
   /** The Trait bits of all parts. */
   traits = 0;
   /** Whether some client has commands on several shards, and whether some has writes on several. */
@@ -201,6 +203,15 @@ export class Batch {
     this.#noteWrite(shard);
   }
 
+  /**
+   * Has the client's next write depend on one log alone, which has a part of its last marked write. That is enough,
+   * since recovery drops all that follows an incomplete batch.
+   */
+  chainWritesTo(shard: number): void {
+    empty(this.unsaved);
+    this.unsaved.push(shard);
+  }
+
   #noteWrite(shard: number): void {
     if (this.#writtenShard !== shard && this.#writtenShard >= 0) this.#hasCrossedWrites = true;
     this.#writtenShard = shard;
@@ -340,6 +351,7 @@ export class Batch {
   clear(): void {
     this.isPrivate = this.#isCrossed = this.#hasCrossedWrites = this.hasNews = this.isDirty = this.hasWaited = this.isSaved = false;
     this.commands = this.runs = this.size = this.traits = this.clientCount = this.round = this.#segmentEnd = this.#localBytes = 0;
+    this.needsShards = false;
     this.executedUs = this.savedUs = 0;
     this.onlyShard = anyShard;
     this.coordinator = this.unaskedFor = this.keptCount = -1;

@@ -7,6 +7,7 @@
 import { assert } from '../../base/assert.ts';
 import { empty } from '../../base/empty.ts';
 import type { Control } from '../../channel/control.ts';
+import { placeBehind } from '../../channel/position.ts';
 import { maxLaneParts, PartState, requestWord, Trait } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
 import { giveSharedMemoryBack } from '../../socket/input-memory.ts';
@@ -99,6 +100,7 @@ export class Batches {
   /** The same for a command that needs the shard. */
   partForRun(batch: Batch, shard: number): PartBuilder {
     this.#hasOpenRuns[shard] = 1;
+    batch.needsShards = true;
     return this.partOf(batch, shard);
   }
 
@@ -136,6 +138,24 @@ export class Batches {
     } finally {
       sequence.end();
     }
+  }
+
+  /** Closes a batch of direct commands, whose parts have their positions in the logs. No shard hears of it. */
+  complete(batch: Batch): void {
+    const { shards } = batch;
+    batch.current = -1;
+    batch.unanswered = shards.length;
+    batch.isDirty = true;
+    batch.place = placeBehind(this.#control.sequence.lastPlace);
+    for (let i = 0; i < shards.length; i++) {
+      const part = batch.replies[shards[i]!]!;
+      part.hasBegun = true;
+      part.isMarked = part.isSlow = false;
+      this.#dropBuilder(batch, shards[i]!);
+      this.answered(batch, shards[i]!);
+    }
+    this.queued.push(batch);
+    this.#control.wakeDoor(this.#door);
   }
 
   /** Has the door see to a shard's queue in this turn. */
@@ -223,6 +243,11 @@ export class Batches {
     if (jointRuns > 0) batch.listRuns(i32, at + requestWord.shards + listed.length);
     ring.commit(at, bytesAt - at * 4 + builder.byteCount);
     this.take(batch, shard, (listed.length + jointRuns) * 4);
+    this.#dropBuilder(batch, shard);
+  }
+
+  #dropBuilder(batch: Batch, shard: number): void {
+    const builder = batch.builders[shard]!;
     batch.builders[shard] = undefined;
     if (builder.clear() && this.#isWanted(this.#freeBuilders)) this.#freeBuilders.push(builder);
   }

@@ -43,9 +43,10 @@ export class ReplyGate {
   }
 
   /** Whether the reply to a command that has just been executed directly has nothing to wait for. */
-  letsLeave({ place, logged, isMarked, isLogged, hasMessages }: DirectCommand, shards: readonly number[]): boolean {
+  letsLeave(command: DirectCommand, shards: readonly number[]): boolean {
+    const { place, logged, loggedPlace, isMarked, isLogged, hasMessages } = command;
     const { sequence, rounds } = this.#control;
-    if (isLogged && (isMarked || logged.length > 0 || place >= sequence.horizon(Horizon.saved))) return false;
+    if (isLogged && (isMarked || logged.length > 0 || !sequence.isSavedUpTo(loggedPlace))) return false;
     // Rare: the messages of a direct command wait for half a batch.
     if (hasMessages && place >= sequence.horizon(Horizon.executed)) return false;
     return !rounds.isOn || (rounds.roundOfRead(shards, this.#clock) !== 0 && !rounds.isVoid(place));

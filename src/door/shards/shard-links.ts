@@ -8,10 +8,14 @@ import type { Clock } from '../../base/clock.ts';
 import { empty } from '../../base/empty.ts';
 import { claimOf, type Control } from '../../channel/control.ts';
 import { type BigRequest, Trait } from '../../channel/records.ts';
+import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
+import { type EffectLog, LogWord } from '../../effects/effect-log.ts';
 import type { LogControl } from '../../effects/log-control.ts';
+import { PendingWrites } from '../../effects/pending-writes.ts';
 import type { DirectCommand } from '../../shard/direct-command.ts';
 import { DirectExecution } from '../../shard/direct-execution.ts';
 import { DoorUpkeep } from '../../shard/door-upkeep.ts';
+import { LockSet } from '../../shard/lock-set.ts';
 import { Runner } from '../../shard/runner.ts';
 import { Shard } from '../../shard/shard.ts';
 import type { NumberedOrder } from '../../shard/shard-orders.ts';
@@ -59,11 +63,17 @@ export class ShardLinks {
   hasLoads = false;
   /** The commands with others behind them that could be executed directly since batches were last queued. */
   pipelinedCount = 0;
+  /** Whether the open batches have commands that are queued for speed. */
+  hasPipelines = false;
   /** The execution time of direct commands, since the timer of requests last set it to 0. */
   directUs = 0;
 
   readonly #links: readonly ShardLink[];
   readonly #runner: Runner | undefined;
+  readonly #logs: readonly EffectLog[] = [];
+  readonly #pendingWrites: PendingWrites;
+  /** The door's own counters. */
+  readonly #stats: ShardStats | undefined;
   readonly #upkeep: DoorUpkeep | undefined;
   /** The open batches. The shared ones are queued first, so that none stands behind a slow command of the same turn. */
   readonly #shared: Batch[] = [];
@@ -85,6 +95,7 @@ export class ShardLinks {
     this.replies = new ReplyRings(door, control, links.map(({ replies }) => replies), this.batches);
     this.gate = new ReplyGate(door, links, control, logControl, clock);
     this.loads = new Uint8Array(links.length);
+    const pendingWrites = this.#pendingWrites = new PendingWrites(control, clock);
     if (partsOf === undefined) return;
     const onFullReplies = (): void => {
       this.replies.take();
@@ -93,13 +104,16 @@ export class ShardLinks {
     const parts = links.map((_, index) => partsOf(index));
     const shards = links.map((): Shard | undefined => undefined);
     const askToFree = (shard: number): void => this.#upkeep!.askToFree(shard);
-    const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies, askToFree });
+    const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies, askToFree, pendingWrites });
     const shardAt = (index: number): Shard => shards[index] ??= make(index);
     const moving = make(0);
     const aloneAt = (index: number): Shard => moving.moveTo(parts[index]!);
     this.#runner = new Runner({ control, shardAt, aloneAt, isShort: isShortPart });
     this.#upkeep = new DoorUpkeep(parts, aloneAt, this.#runner, effectBytesMin);
-    this.direct = new DirectExecution(door, parts, make(0), this.#runner, effectBytesMin);
+    this.#logs = parts[0]!.effectWriters.map(({ log }) => log);
+    this.#stats = parts[0]!.callStats ?? parts[0]!.stats;
+    const locks = new LockSet(control, this.#runner, parts[0]!.clock, this.#stats);
+    this.direct = new DirectExecution(door, parts, make(0), locks, effectBytesMin);
   }
 
   get count(): number {
@@ -112,6 +126,7 @@ export class ShardLinks {
 
   /** Whether there are commands that no shard knows of. */
   get hasUnpublished(): boolean {
+    if (!this.#pendingWrites.isEmpty) return true;
     return this.batches.hasUnattended || this.#hasStreamed || this.#shared.length > 0 || this.#private.length > 0;
   }
 
@@ -183,18 +198,22 @@ export class ShardLinks {
 
   /** Notes what a command that was executed directly has left for the end of the turn. */
   noteDirect({ isStreamed, isMarked, place, tookUs }: DirectCommand): void {
+    this.#stats!.f64[Counter.directCommands]! += 1;
     this.directUs += tookUs;
     this.#hasExecuted = true;
     this.#hasStreamed ||= isStreamed;
     if (isMarked) this.gate.openPlace = Math.min(this.gate.openPlace, place);
   }
 
+  noteQueued(commands: number): void {
+    this.#stats?.add(Counter.queuedCommands, commands);
+  }
+
   /** Gives the open batches their places, so that whatever is sent next comes behind them. */
   enqueue(): void {
-    this.#knowsBusy = false;
+    this.#knowsBusy = this.hasPipelines = false;
     this.pipelinedCount = 0;
     this.gate.openPlace = Infinity;
-    if (this.#shared.length === 0 && this.#private.length === 0) return;
     empty(this.#newest);
     for (let i = 0; i < this.#shared.length; i++) this.batches.enqueue(this.#shared[i]!);
     for (let i = 0; i < this.#private.length; i++) this.batches.enqueue(this.#private[i]!);
@@ -202,16 +221,52 @@ export class ShardLinks {
     empty(this.#private);
   }
 
-  /** Executes the open batches ahead of the turn's end, so that a command over several shards finds them idle. Slow and joint ones stay open. */
-  clearTheWay(): void {
-    if (this.#private.length === 0 && this.#newest[1] === undefined) this.publish();
+  /**
+   * Executes the open batches ahead of the turn's end, so that a direct command can follow them. They stay open if they
+   * have to wait for slow work, or if they group pipelines, which a command for one shard can join at little cost.
+   */
+  clearTheWay(shards: readonly number[]): void {
+    if (this.#private.length > 0 || (this.hasPipelines && shards.length === 1)) return;
+    for (let i = 0; i < shards.length; i++) if (this.control.locks.isSlow(shards[i]!)) return;
+    this.publish();
   }
 
   /** Queues the open batches, and has them executed. */
   publish(): void {
+    const { queued } = this.batches;
+    const firstNew = queued.length;
+    this.runQueues();
+    while (this.#shared.length > 0 && this.#sealLogs(this.#shared[0]!)) this.batches.complete(this.#shared.shift()!);
     this.enqueue();
     if (this.#hasStreamed) this.control.wakeDoor();
     this.#hasStreamed = false;
+    this.runQueues();
+    if (this.#pendingWrites.isEmpty) return;
+    const savedUs = this.#pendingWrites.flush();
+    for (let i = firstNew; i < queued.length; i++) queued[i]!.savedUs += savedUs;
+  }
+
+  /**
+   * Publishes the effects for which a batch of direct commands waits. Returns false if the batch has to be queued:
+   * it has other commands too, or slow work has taken one of its shards.
+   */
+  #sealLogs({ needsShards, hasDirect, shards, replies }: Batch): boolean {
+    if (needsShards || !hasDirect) return false;
+    const { locks } = this.direct!;
+    for (let i = 0; i < shards.length; i++) {
+      const log = this.#logs[shards[i]!]!;
+      // Rare: slow work takes a shard between a direct write and the end of its turn.
+      if (!locks.lockOne(shards[i]!)) return false;
+      log.announce();
+      replies[shards[i]!]!.effectPosition = log.words[LogWord.head]!;
+      locks.unlockAll();
+      this.#pendingWrites.add(log);
+    }
+    return true;
+  }
+
+  /** Executes the parts that this door has queued, or leaves them to the holders of their shards. */
+  runQueues(): void {
     if (!this.batches.hasUnattended) return;
     this.batches.hasUnattended = false;
     this.#hasExecuted = true;

@@ -227,7 +227,7 @@ const tessera = textsOf('tessera_', `
   shard_widened_scripts Always 0; kept for existing dashboards.
   shard_ops_per_sec Recent commands a second of a shard.
   shard_busy_percent Share of the last second in which a worker worked for a shard.
-  shard_held_usec Time for which commands have held a shard's lock, in microseconds.
+  shard_held_usec Time for which commands have held a shard's lock exclusively, in microseconds.
   shard_request_ring_bytes Requests that wait for a shard.
   shard_reply_ring_bytes Replies of a shard that wait for the main thread.
   shard_ring_capacity_bytes Capacity of a shard's request queue.
@@ -242,6 +242,10 @@ const tessera = textsOf('tessera_', `
   running_doors Front doors that run.
   running_workers Workers that run.
   moved_clients_total Times that a client has moved to another front door.
+  direct_commands_total Commands and transactions that a front door has executed as they arrived.
+  queued_commands_total Commands and transactions that went through a shard's queue.
+  lock_waits_total Times that a front door has waited for a shard's lock.
+  lock_wait_seconds_total Time for which front doors have waited for shards' locks.
   thread_running 1 if a front door runs.
   thread_busy_percent Share of the last second in which a thread worked.
   thread_heap_used_bytes JavaScript heap of a thread.

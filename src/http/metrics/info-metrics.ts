@@ -89,7 +89,14 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
   [/^running_(doors|workers)$/, (metrics, name, value) => metrics.add('gauge', `tessera_running_${name}`, numberOf(value))],
   [/^(audit_\w+_lines)$/, (metrics, name, value) => metrics.add('counter', `tessera_${name}_total`, numberOf(value))],
   [/^audit_status()$/, (metrics, _, value) => metrics.add('gauge', 'tessera_audit_failing', Number(value !== 'ok'))],
-  [/^moved_clients()$/, (metrics, _, value) => metrics.add('counter', 'tessera_moved_clients_total', numberOf(value))],
+  [
+    /^(moved_clients|direct_commands|queued_commands|lock_waits)$/,
+    (metrics, name, value) => metrics.add('counter', `tessera_${name}_total`, numberOf(value)),
+  ],
+  [
+    /^lock_wait_usec()$/,
+    (metrics, _, value) => metrics.add('counter', 'tessera_lock_wait_seconds_total', Number(value) / 1e6),
+  ],
   [/^mem_process_(.+)/, (metrics, part, value) => metrics.add('gauge', 'tessera_process_memory_bytes', numberOf(value), { part })],
   [/^(cold_keys|disk_stalled)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],
   [/^(compressed_keys|compressed_bytes|compression_saved_bytes)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],

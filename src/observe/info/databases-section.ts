@@ -1,8 +1,10 @@
 /** Writes the section `databases` of INFO, which only this server has: a line for each database that has a limit, holds data, or has been read. */
+import { allStats } from './info-source.ts';
 import type { Field, InfoContext } from './section.ts';
 
 export function databaseFields(context: InfoContext): readonly Field[] {
-  const { pool: { keyspaces, stats }, config: { values } } = context.source;
+  const { pool: { keyspaces }, config: { values } } = context.source;
+  const stats = allStats(context.source);
   const fields: Field[] = [];
   for (let db = 0; db < keyspaces[0]!.databaseCount; db++) {
     const limit = values['database-maxmemory'].find((each) => each.db === db);

@@ -6,7 +6,7 @@
 import { Figure } from '../../channel/door-figures.ts';
 import { publishHeap } from '../../channel/gc-watch.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
-import type { ShardKeys, ShardRings } from './info-source.ts';
+import { counted, type ShardKeys, type ShardRings } from './info-source.ts';
 import type { Field, InfoContext } from './section.ts';
 
 /** The number of microseconds in one percent of a second. */
@@ -32,6 +32,10 @@ export function shardFields({ source, sampler }: InfoContext): readonly Field[] 
   };
   const counts: Field[] = [
     ['running_doors', Math.max(1, source.doors.figures.sum(Figure.isRunning))], ['running_workers', workers.length], ['moved_clients', source.threads.movedCount],
+    ['direct_commands', counted(source, Counter.directCommands)],
+    ['queued_commands', counted(source, Counter.queuedCommands)],
+    ['lock_waits', counted(source, Counter.lockWaits)],
+    ['lock_wait_usec', Math.round(counted(source, Counter.lockWaitUs))],
   ];
   const doors = sockets.map(([, value], index): Field => [`door${index + 1}`, value]);
   return [...shards, ...sockets, ['door', pairs(door)], ...workers, ...counts, ['main_thread', pairs(door)], ...doors];
@@ -50,7 +54,7 @@ function work(stats: ShardStats, perSecond: number): Record<string, number> {
   return {
     commands: stats.executedCount,
     batches: stats.get(Counter.batches),
-    leases: stats.get(Counter.leases),
+    leases: stats.leaseCount,
     // Programs may read these two fields. No script begins with fewer shards than it may need, so they stay 0.
     narrow_scripts: 0,
     widened_scripts: 0,

@@ -89,7 +89,7 @@ export class DoorThread {
     const { control, keyspaces, effectLogs } = shards;
     const logControl = effectLogs[0]!.control;
     const logger = threadLogger(task.loggerPort);
-    const stats = new ShardStats(task.stats, rows.length, 0);
+    const stats = new ShardStats(task.stats, rows.length, task.shards.databaseCount);
     const wire = this.#wire = task.driver && openDoorWire(task.driver, task.values, task.bell, logger);
     const toWorkers: BroadcastChannel[] = [];
     const portOf = (worker: number): BroadcastChannel => toWorkers[worker] ??= channelBetween(task.shards, task.door, worker);

@@ -89,7 +89,8 @@ export class DoorThreads implements AllDoors, SocketTakers {
     });
     this.#parts = parts;
     this.#soon = wire?.soon ?? setImmediate;
-    this.stats = Array.from({ length: host.pool.control.doorCount - 1 }, () => ShardStats.create(rows.length));
+    const newStats = (): ShardStats => ShardStats.create(rows.length, host.config.values.databases);
+    this.stats = Array.from({ length: host.pool.control.doorCount - 1 }, newStats);
   }
 
   /** From here on doors are told of every change. */
@@ -153,6 +154,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
     this.delegation?.readLogs();
     const { port1, port2 } = new MessageChannel();
     const locked = [...links.keys()].filter((shard) => locks.tryLock(shard));
+    for (const shard of locked) locks.markSlow(shard);
     const isStill = locked.length === links.length && to.now('isDrained', []) === true;
     const { positions, outcome } = from.now('releaseMovers', [port1, isStill]) as ReturnType<Movers['releaseMovers']>;
     to.now('adoptMovers', [port2]);

@@ -75,7 +75,10 @@ export class RoundKeeper {
 
   async #endVoiding(count: number): Promise<void> {
     await this.#host.order(() => ({ order: 'hello' }));
-    if (count === this.voidCount) this.#rounds.voidBefore(this.#host.door.links.newestPlace + 1);
+    if (count !== this.voidCount) return;
+    const { links } = this.#host.door;
+    links.enqueue();
+    this.#rounds.voidBefore(links.control.sequence.skipPlace(links.door));
   }
 
   #publish(round: number): void {

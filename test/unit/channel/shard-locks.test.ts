@@ -1,5 +1,5 @@
-import { beforeEach, describe, expect, it } from 'vitest';
-import { ShardLocks } from '../../../src/channel/shard-locks.ts';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { LockMode, ShardLocks } from '../../../src/channel/shard-locks.ts';
 import { twoViews } from './two-views.ts';
 
 /** A sleep that is not ended fails the test by its timeout. */
@@ -21,6 +21,49 @@ function sleepWhile(action: () => void): void {
   });
 }
 
+/** Has a door wait for shard 1, and other threads act whenever it sleeps. Returns its result and its sleeps. */
+function waitWhile(mode: LockMode, action: () => 'ok' | 'timed-out') {
+  using wait = vi.spyOn(Atomics, 'wait').mockImplementation(action);
+  return [door.lock(1, mode), wait.mock.calls.length];
+}
+
+describe('a door that waits for a lock', () => {
+  const { exclusive, shared } = LockMode;
+
+  it.each([
+    [exclusive, shared],
+    [shared, exclusive],
+    [exclusive, exclusive],
+  ])('in mode %d behind mode %d is woken, and overtaken by nobody', (mode, held) => {
+    using notify = vi.spyOn(Atomics, 'notify');
+    worker.tryLock(1, held);
+    const result = waitWhile(mode, () => {
+      expect(worker.tryLock(1, shared)).toBe(false);
+      worker.unlock(1, held);
+      expect([notify.mock.calls.length, worker.tryLock(1), worker.tryLock(1, shared)]).toEqual([1, false, false]);
+      return 'ok';
+    });
+    expect([result, worker.tryLock(1, shared)]).toEqual([[true, 1], mode === shared]);
+  });
+
+  it('gives up on a stalled holder, for which nobody waits again', () => {
+    worker.tryLock(1);
+    expect(waitWhile(exclusive, () => 'timed-out')).toEqual([false, 1]);
+    expect(waitWhile(shared, () => 'timed-out')).toEqual([false, 0]);
+    worker.unlock(1);
+    expect([door.isSlow(1), door.tryLock(1)]).toEqual([false, true]);
+  });
+
+  it('gives way to the worker, and does not wait for it', () => {
+    door.tryLock(1);
+    expect(waitWhile(exclusive, () => (worker.tryLockOwn(1) ? 'timed-out' : 'ok'))).toEqual([false, 1]);
+    door.unlock(1);
+    expect([worker.tryLockOwn(1), waitWhile(shared, () => 'ok')]).toEqual([true, [false, 0]]);
+    worker.unlock(1);
+    expect(door.tryLock(1)).toBe(true);
+  });
+});
+
 describe("a shard's lock", () => {
   it('has one holder at a time', () => {
     expect([door.tryLock(1), worker.tryLock(1), worker.tryLock(0)]).toEqual([true, false, true]);
@@ -36,6 +79,14 @@ describe("a shard's lock", () => {
     expect([door.tryLock(1), worker.isWorkersTurn(1, false), worker.tryLockOwn(1)]).toEqual([false, true, true]);
     worker.unlock(1);
     expect(door.tryLock(1)).toBe(true);
+  });
+
+  it('is shared by readers, the last of which wakes the worker', () => {
+    const read = () => door.tryLock(1, LockMode.shared);
+    expect([read(), read(), door.tryLock(1), worker.tryLockOwn(1), read()]).toEqual([true, true, false, false, false]);
+    door.unlock(1, LockMode.shared);
+    sleepWhile(() => door.unlock(1, LockMode.shared));
+    expect(worker.tryLockOwn(1)).toBe(true);
   });
 
   it('can be left to the worker, which is woken', () => {

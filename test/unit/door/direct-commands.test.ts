@@ -1,5 +1,6 @@
 /** Commands that a door executes at once, with the locks of their shards alone. */
 import { describe, expect, it, vi } from 'vitest';
+import { LockMode } from '../../../src/channel/shard-locks.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { DoorRig, type DoorRigOptions } from './door-rig.ts';
 
@@ -56,6 +57,25 @@ describe('a command of idle shards', () => {
     expect([reader.received, parts()]).toEqual(['*2\r\n$2\r\n60\r\n$-1\r\n', [1, 0, 0]]);
   });
 
+  it('stays direct behind the queued command of a subscriber', async () => {
+    const { rig, send, a } = open();
+    const subscriber = send('SUBSCRIBE news');
+    await rig.settle();
+    subscriber.session.modes.resp = 3;
+    subscriber.send(`INCR ${a}`);
+    const client = send(`INCR ${a}`);
+    await rig.settle();
+    const counts = [Counter.directCommands, Counter.queuedCommands].map((each) => rig.node.shardStats[0]!.get(each));
+    expect([client.received, counts]).toEqual([':2\r\n', [1, 1]]);
+  });
+
+  it('over several shards keeps its deep pipeline direct', async () => {
+    const { rig, send, parts, a, b } = open();
+    const client = send(...Array.from({ length: 30 }, () => [`MSET ${a} 1 ${b} 1`, `INCR ${b}`]).flat());
+    await rig.settle();
+    expect([client.received, parts()]).toEqual(['+OK\r\n:2\r\n'.repeat(30), [0, 0, 0]]);
+  });
+
   it('is queued while another door puts a batch into the queues', async () => {
     const { rig, send, parts, a } = open({ doorCount: 2 });
     rig.control.sequence.begin(1, false, false);
@@ -66,12 +86,58 @@ describe('a command of idle shards', () => {
   });
 });
 
+describe('beside a reader in another door', () => {
+  it('reads are executed at once, and a write only after that reader', async () => {
+    const { rig, send, a, b } = open();
+    send(`MSET ${a} 1 ${b} 2`);
+    rig.control.locks.tryLock(0, LockMode.shared);
+    const clients = [send(`MGET ${a} ${b}`), send(`INCR ${a}`)];
+    await rig.settle();
+    expect(clients.map(({ received }) => received)).toEqual(['*2\r\n$1\r\n1\r\n$1\r\n2\r\n', '']);
+    rig.control.locks.unlock(0, LockMode.shared);
+    await rig.drain();
+    expect(clients[1]!.received).toBe(':2\r\n');
+  });
+
+  it.each([false, true])('an expired key goes only under an exclusive lock, and counts once: %s', async (isHeld) => {
+    const { rig, send, a, b } = open();
+    const large = 'v'.repeat(9000);
+    const counters = [Counter.keyspaceHits, Counter.keyspaceMisses, Counter.expiredKeys];
+    const counts = () => counters.map((each) => rig.node.shardStats[1]!.get(each));
+    send(`SET ${a} 1 PX 10`);
+    send(`SET ${b} ${large}`);
+    rig.nowMs += 20;
+    if (isHeld) rig.control.locks.tryLock(0, LockMode.shared);
+    const client = send(`MGET ${b} ${a}`);
+    await rig.settle();
+    expect(rig.node.keyspaces[0]!.keyCount(0)).toBe(Number(isHeld));
+    if (isHeld) rig.control.locks.unlock(0, LockMode.shared);
+    await rig.drain();
+    expect([client.received, counts()]).toEqual([`*2\r\n$9000\r\n${large}\r\n$-1\r\n`, [1, 1, 1]]);
+  });
+});
+
 describe('with an AOF', () => {
-  it('a write and its readers wait for the file, which gets one part a turn, and readers of other shards do not', async () => {
+  it.each([1, 60])('the file is written once for %d writes, while no lock is held', async (count) => {
+    const { rig, send, a } = open({ logged: true });
+    using save = vi.spyOn(rig.logs[0]!, 'save').mockImplementation(() => rig.control.locks.isHeld(0));
+    send(...Array<string>(count).fill(`INCR ${a}`));
+    await rig.settle();
+    expect(save.mock.results.map(({ value }) => value)).toEqual([false]);
+  });
+
+  it('a read takes no place, and does not wait for an unsaved transaction of other shards', async () => {
+    const { rig, send, a, b, c } = open({ logged: true });
+    const clients = [send(`MSET ${a} 1 ${b} 1`), send(`GET ${c}`)];
+    await rig.settle();
+    expect([...clients.map(({ received }) => received), rig.control.sequence.lastPlace]).toEqual(['', '$-1\r\n', 1]);
+  });
+
+  it('a write and its readers wait for the file, without a part, and readers of other shards do not', async () => {
     const { rig, send, parts, sync, a, b } = open({ logged: true });
     const clients = [send(`INCR ${a}`), send(`INCR ${a}`), send(`MGET ${b} ${a}`), send(`GET ${b}`)];
     await rig.settle();
-    expect([clients.map(({ received }) => received), parts()]).toEqual([['', '', '', '$-1\r\n'], [1, 0, 0]]);
+    expect([clients.map(({ received }) => received), parts()]).toEqual([['', '', '', '$-1\r\n'], [0, 0, 0]]);
     await sync(0);
     expect(clients.map(({ received }) => received)).toEqual([':1\r\n', ':2\r\n', '*2\r\n$-1\r\n$1\r\n2\r\n', '$-1\r\n']);
   });
@@ -82,8 +148,16 @@ describe('with an AOF', () => {
     send(`GET ${c}`);
     writer.send(`SET ${b} 2`);
     await rig.settle();
-    expect(logOf(0).slice(0, 7)).toEqual(['SELECT', '0', 'SET', a, '1', '#B:3:3', '#E']);
-    expect(logOf(1).slice(0, 7)).toEqual(['#B:3:3', 'SELECT', '0', 'SET', b, '2', '#E']);
+    expect(logOf(0).slice(0, 7)).toEqual(['SELECT', '0', 'SET', a, '1', '#B:2:3', '#E']);
+    expect(logOf(1).slice(0, 7)).toEqual(['#B:2:3', 'SELECT', '0', 'SET', b, '2', '#E']);
+  });
+
+  it('a third write is tied to the file of the second alone', async () => {
+    const { rig, send, logOf, a, b, c } = open({ logged: true });
+    send(`SET ${a} 1`, `SET ${b} 2`, `SET ${c} 3`);
+    await rig.settle();
+    const batchesOf = (shard: number) => logOf(shard).filter((line) => line.startsWith('#B'));
+    expect([0, 1, 2].map(batchesOf)).toEqual([['#B:2:3'], ['#B:2:3', '#B:3:6'], ['#B:3:6']]);
   });
 
   it('nobody reads a transaction of which only one file is saved', async () => {

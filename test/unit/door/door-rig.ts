@@ -57,7 +57,7 @@ export class DoorRig {
   onNews: (news: NewsReader, door: number) => void = () => undefined;
 
   constructor(shardCount = 2, options: DoorRigOptions = {}) {
-    const clock = { now: () => this.nowMs } as unknown as Clock;
+    const clock = { now: () => this.nowMs, uptimeMs: () => this.nowMs } as unknown as Clock;
     this.node = new RigNode(shardCount, { ...options, clock });
     this.control = this.node.control;
     this.logControl = this.node.logControl;

@@ -194,7 +194,10 @@ describe('figures', () => {
       narrow_scripts: '0', widened_scripts: '0',
     });
     expect(Number(pairs(door!)['heap_used_bytes'])).toBeGreaterThan(1e6);
-    expect(Object.keys(fields('shards'))).toEqual(['shard0', 'shard1', 'door', 'running_doors', 'running_workers', 'moved_clients', 'main_thread']);
+    expect(Object.keys(fields('shards'))).toEqual([
+      'shard0', 'shard1', 'door', 'running_doors', 'running_workers', 'moved_clients',
+      'direct_commands', 'queued_commands', 'lock_waits', 'lock_wait_usec', 'main_thread',
+    ]);
   });
 
   it('of the threads are those of the door, where it serves all clients itself', () => {

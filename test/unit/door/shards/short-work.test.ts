@@ -69,19 +69,19 @@ describe('a door', () => {
     expect([await executes(rig, 'GET k'), await executes(rig, 'GET none')]).toEqual([true, true]);
   });
 
-  it('never executes while what replicas are to be sent could fill its ring', async () => {
+  it('never writes while what replicas are to be sent could fill its ring', async () => {
     const rig = new DoorRig(1, { doorsExecute: true });
     rig.node.openStream({ number: 1, doorLogs: [], logs: [StreamLog.create(1 << 20, rig.logControl, doorAsStreamReader(rig.control)).handle] });
-    expect(await executes(rig, 'GET k')).toBe(false);
+    expect([await executes(rig, 'SET k v'), await executes(rig, 'GET k')]).toEqual([false, true]);
   });
 
-  it('never executes while the shard writes into a tap, in which only the door could make room', async () => {
+  it('never writes while the shard has a tap that it does not know', async () => {
     const rig = new DoorRig(1, { doorsExecute: true });
     const logs = createTapLogs(1, 4096, rig.logControl, doorAsReader(rig.control, false)).map(({ handle }) => handle);
     rig.node.workers[0]!.taps.open({ id: 'one', slots: new Uint8Array(16384), databases: new Uint8Array(16), mayFallBehind: false, logs });
-    expect(await executes(rig, 'GET k')).toBe(false);
+    expect([await executes(rig, 'SET k v'), await executes(rig, 'GET k')]).toEqual([false, true]);
     rig.node.workers[0]!.taps.close('one');
-    expect(await executes(rig, 'GET k')).toBe(true);
+    expect(await executes(rig, 'SET k v')).toBe(true);
   });
 
   it('executes during a snapshot that it knows, unless a large key has to be saved first', async () => {
@@ -95,7 +95,7 @@ describe('a door', () => {
       views: new SharedArrayBuffer(1024),
     };
     rig.node.workers[0]!.taps.open(snapshot);
-    expect(await executes(rig, 'GET small')).toBe(false);
+    expect(await executes(rig, 'DEL none')).toBe(false);
     for (const taps of rig.node.threadTaps) taps.follow([snapshot]);
     for (const command of ['GET small', 'STRLEN large', 'SET small after', 'SET small last']) expect(await executes(rig, command)).toBe(true);
     expect(Buffer.from(log.ring.subarray(0, log.written)).toString().match(/before|after|last/g)).toEqual(['before']);

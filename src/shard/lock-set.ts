@@ -1,0 +1,107 @@
+/**
+ * The shard locks that a door holds for one direct command.
+ *
+ * It first tries them in any order. If one is taken, it releases all and waits for them in ascending order, so no two
+ * doors wait for each other.
+ */
+import type { Clock } from '../base/clock.ts';
+import { empty } from '../base/empty.ts';
+import { insertSorted } from '../base/insert-sorted.ts';
+import type { Control } from '../channel/control.ts';
+import type { Sequence } from '../channel/sequence.ts';
+import { LockMode, type ShardLocks } from '../channel/shard-locks.ts';
+import { Counter, type ShardStats } from '../channel/shard-stats.ts';
+import type { Runner } from './runner.ts';
+
+export class LockSet {
+  readonly held: number[] = [];
+  /** The time spent waiting, since the timer of requests last set it to 0. */
+  waitedUs = 0;
+  readonly #locks: ShardLocks;
+  readonly #sequence: Sequence;
+  readonly #runner: Runner;
+  readonly #clock: Clock;
+  readonly #stats: ShardStats;
+  readonly #ascending: number[] = [];
+  #mode: LockMode = LockMode.exclusive;
+
+  /** `stats` are the door's. */
+  constructor({ locks, sequence }: Control, runner: Runner, clock: Clock, stats: ShardStats) {
+    this.#locks = locks;
+    this.#sequence = sequence;
+    this.#runner = runner;
+    this.#clock = clock;
+    this.#stats = stats;
+  }
+
+  /** Returns false if some shard has a slow holder or queued parts. `unlockAll` has to follow in either case. */
+  lockAll(shards: readonly number[], mode: LockMode): boolean {
+    this.#mode = mode;
+    for (let i = 0; i < shards.length; i++) if (!this.tryLock(shards[i]!)) return this.#waitForAll(shards);
+    return true;
+  }
+
+  /** Takes one exclusive lock, with no other held. Returns false if its holder is slow. */
+  lockOne(shard: number): boolean {
+    this.#mode = LockMode.exclusive;
+    if (!this.#wait(shard, this.#mode)) return false;
+    this.held.push(shard);
+    return true;
+  }
+
+  /** Adds a lock in the mode of the others, without waiting. */
+  tryLock(shard: number): boolean {
+    if (!this.#locks.tryLock(shard, this.#mode)) return false;
+    this.held.push(shard);
+    return true;
+  }
+
+  /** Also executes the parts that were queued meanwhile: their doors found the shard locked, and rely on this one. */
+  unlockAll(): void {
+    const { held } = this;
+    for (let i = 0; i < held.length; i++) this.#locks.unlock(held[i]!, this.#mode);
+    while (held.length > 0) {
+      const shard = held.pop()!;
+      // Rare: a part is queued while a direct command holds its shard.
+      if (!this.#sequence.isEmpty(shard)) this.#runner.tryRun(shard);
+    }
+  }
+
+  /** Executes the parts that are queued for these shards, with no lock held before. Returns false at slow work. */
+  drainQueues(shards: readonly number[]): boolean {
+    for (let i = 0; i < shards.length; i++) if (this.#locks.isSlow(shards[i]!)) return false;
+    for (let i = 0; i < shards.length; i++) {
+      const shard = shards[i]!;
+      if (this.#sequence.isEmpty(shard)) continue;
+      if (!this.lockOne(shard)) return false;
+      this.#runner.release(this.held.pop()!);
+    }
+    return true;
+  }
+
+  #waitForAll(shards: readonly number[]): boolean {
+    const ascending = this.#ascending;
+    this.unlockAll();
+    empty(ascending);
+    for (let i = 0; i < shards.length; i++) insertSorted(ascending, shards[i]!);
+    for (let i = 0; i < ascending.length; i++) {
+      const shard = ascending[i]!;
+      // A queued joint batch keeps its shards locked until it has them all, and may need one that this door holds.
+      if ((i > 0 && !this.#sequence.isEmpty(shard)) || !this.#wait(shard, this.#mode)) return false;
+      this.held.push(shard);
+    }
+    return true;
+  }
+
+  #wait(shard: number, mode: LockMode): boolean {
+    if (this.#locks.tryLock(shard, mode)) return true;
+    if (this.#locks.isSlow(shard)) return false;
+    const fromMs = this.#clock.uptimeMs();
+    const isLocked = this.#locks.lock(shard, mode);
+    const us = (this.#clock.uptimeMs() - fromMs) * 1000;
+    this.waitedUs += us | 0;
+    this.#stats.f64[Counter.lockWaits]! += 1;
+    this.#stats.f64[Counter.lockWaitUs]! += us;
+    return isLocked;
+  }
+}
