@@ -117,7 +117,7 @@ export class ThreadKeeper {
     const doors = sharesOf(before, now, 'doors').slice(1, 1 + this.#doors.active.length);
     for (const [i, link] of this.#doors.active.entries()) link.busyShare = doors[i]!;
     return {
-      doors, workers, usedBytes: pool.usedBytes, commands: Math.max(0, now.commands - before.commands),
+      doors, workers, usedBytes: pool.usedBytes,
       stuckCount: workers.filter((_, worker) => locks.isStuck(worker, before.atMs)).length,
       indexes: definitions.isEmpty ? undefined : {
         usedBytes: pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedByPurpose().index, 0), workerCount: locks.owners.indexerCount,
@@ -138,7 +138,6 @@ export class ThreadKeeper {
     const atMs = clock.uptimeMs();
     return {
       atMs, doors: figures.ofDoors.map((ofDoor) => ofDoor[Figure.busyMs]!),
-      commands: [...stats, ...this.#doors.stats].reduce((sum, each) => sum + each.executedCount, 0),
       workers: stats.map((_, worker) => owners.workerMs(worker, atMs)), shards: stats.map((_, shard) => owners.shardMs(shard, atMs)),
     };
   }
@@ -175,7 +174,6 @@ export class ThreadKeeper {
 
 interface Times {
   readonly atMs: number;
-  readonly commands: number;
   readonly doors: readonly number[];
   readonly workers: readonly number[];
   readonly shards: readonly number[];

@@ -2,9 +2,8 @@
  * Decides how many doors and workers run, and between which doors clients move. It is given the load ten times a second, and knows no clock.
  *
  * More threads start when those that run are three quarters busy and the host has a free core. Some end when fewer would have been less than half
- * busy for 15 seconds. Between those two nothing changes, so the number does not flap. Doors also have to help (door-gain.ts).
+ * busy for 15 seconds. Between those two nothing changes, so the number does not flap.
  */
-import { DoorGain } from './door-gain.ts';
 
 export const samplePeriodMs = 100;
 /** The weight of the newest sample. A thread that turns fully busy counts as busy after half a second. */
@@ -31,8 +30,6 @@ export interface Load {
   readonly usedBytes: number;
   /** The size of the indexes, and how many of the first workers see to them. Absent without indexes. */
   readonly indexes?: { readonly usedBytes: number; readonly workerCount: number } | undefined;
-  /** The number of commands in the last period. */
-  readonly commands: number;
   /** Asked only while threads are busy. */
   readonly freeCores: () => number;
 }
@@ -64,7 +61,6 @@ export class ThreadRule {
   readonly #doors: Demand;
   readonly #workers: Demand;
   readonly #indexers: Demand;
-  readonly #gain = new DoorGain();
 
   constructor(doorsMax: number, shardCount: number) {
     this.#doors = new Demand(doorsMax);
@@ -72,15 +68,13 @@ export class ThreadRule {
     this.#indexers = new Demand(shardCount);
   }
 
-  decide({ doors, workers, stuckCount, usedBytes, indexes, commands, freeCores }: Load): Decision {
+  decide({ doors, workers, stuckCount, usedBytes, indexes, freeCores }: Load): Decision {
     const indexers = indexes === undefined ? 1
       : this.#indexers.next(workers.slice(0, indexes.workerCount), Math.ceil(indexes.usedBytes / bytesPerIndexer) || 1, freeCores);
     // During a slot migration workers execute what doors do otherwise, so there are as many.
     const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, indexers, Math.ceil(usedBytes / bytesPerWorker));
     const wanted = this.#doors.next(doors, 1, freeCores);
-    const usedCores = this.#doors.shares.reduce((sum, share) => sum + share, 0);
-    const helpful = this.#gain.next({ count: doors.length, usedCores, areBusy: usedCores >= doors.length * busyShare, commands, freeCores });
-    return { doors: Math.min(wanted, helpful), workers: this.#workers.next(workers, workersMin, freeCores), indexers, moves: this.#balance() };
+    return { doors: wanted, workers: this.#workers.next(workers, workersMin, freeCores), indexers, moves: this.#balance() };
   }
 
   /** Pairs the busiest doors with the least busy. */

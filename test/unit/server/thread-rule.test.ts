@@ -4,19 +4,18 @@ import { type Load, ThreadRule } from '../../../src/server/threads/thread-rule.t
 import recorded from './recorded-loads.json' with { type: 'json' };
 
 /** Plays a load, in cores for each tenth of a second, on doors that share it evenly. Returns their number after each sample. */
-function play(loads: readonly number[], cores = 16, usefulCores = Infinity): number[] {
+function play(loads: readonly number[], cores = 16): number[] {
   const rule = new ThreadRule(16, 16);
   let count = 1;
   return loads.map((load) => {
     const doors = Array<number>(count).fill(Math.min(1, load / count));
-    const commands = 10_000 * Math.min(load, count, usefulCores);
-    return (count = rule.decide({ doors, workers: [0, 0], stuckCount: 0, usedBytes: 0, commands, freeCores: () => cores - Math.min(load, count) }).doors);
+    return (count = rule.decide({ doors, workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => cores - Math.min(load, count) }).doors);
   });
 }
 
 const seconds = (count: number, load: number): number[] => Array<number>(count * 10).fill(load);
 const changes = (counts: readonly number[]): number[] => counts.filter((count, i) => count !== (counts[i - 1] ?? 1));
-const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16)) => rule.decide({ doors: [0], workers: [0, 0], stuckCount: 0, usedBytes: 0, commands: 0, freeCores: () => 8, ...load });
+const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16)) => rule.decide({ doors: [0], workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => 8, ...load });
 
 test('doors double while they are busy, and end 15 seconds after the load', () => {
   const counts = play([...seconds(5, 0.05), ...seconds(10, 14), ...seconds(20, 0.05)]);
@@ -36,17 +35,6 @@ test.each([0.45, 0.6, 0.75, 1, 1.5, 3])('a noisy load of about %d cores does not
   // Doubling may start one too many.
   expect(counts.filter((count, i) => count < (counts[i - 1] ?? 0)).length).toBeLessThanOrEqual(1);
   expect(counts.length).toBeLessThanOrEqual(4);
-});
-
-test('doors that serve no more than fewer did end, and are tried ever more seldom', () => {
-  const counts = play(seconds(150, 14), 16, 2);
-  expect(changes(counts)).toEqual([2, 4, 2, 4, 2, 4, 2]);
-  expect(counts.filter((count) => count === 4).length).toBeLessThan(310);
-});
-
-test.each([[0.6, 1], [0.85, 2]])('two doors that get %d of a core each on a full host become %d', (share, count) => {
-  const rule = new ThreadRule(16, 16);
-  expect(seconds(5, share).map(() => decide({ doors: [share, share], freeCores: () => 0.1 }, rule).doors).at(-1)).toBe(count);
 });
 
 test('no door starts for a core that is free only now and then, or by half', () => {
