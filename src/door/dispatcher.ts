@@ -268,7 +268,7 @@ export class Dispatcher {
     // The list may wait for a commit, of which a replica learns from its primary's stream. So the node's own clients go on, and only
     // what they publish becomes an entry.
     if (who.isInternal && !listens) return undefined;
-    // A message must overtake neither a SUBSCRIBE that was read before it, nor the messages of a write that its client may have seen.
+    // During a load the door publishes itself. The message must not overtake a SUBSCRIBE that was read before it.
     if (goesToShard[id] === 1) return Behind.batches;
     // The reply to EXEC has had its place, and no message comes in the middle of it.
     // Bug switch reply-of-the-door-overtakes-messages: undefined.

@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Clock } from '../base/clock.ts';
-import { type Control, Setting } from '../channel/control.ts';
+import type { Control } from '../channel/control.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
 import type { RequestLimits } from '../protocol/request-limits.ts';
@@ -139,10 +139,9 @@ export class Door {
       onEnd: (session, isLeft) => this.#endTransaction(session, isLeft),
     });
     const defects = this.#defects = new ClientDefects({ ...common, alone });
-    const shardsPublish = (): boolean => control.doorCount > 1 || (control.settings[Setting.clusterEnabled] !== 1 && (links.linkOf(0).effects?.streamNumber ?? 0) !== 0);
     const rollCall = this.rollCall = new RollCall(common, given);
     const judge = this.judge = new Judge({
-      shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish, rollCall,
+      shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, rollCall,
     });
     const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, patience: local.patience });
     const timer = this.timer = new RequestTimer(common, given.wire);

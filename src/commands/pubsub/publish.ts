@@ -1,6 +1,6 @@
 /**
- * PUBLISH and SPUBLISH. A shard executes them, which gives the message its place in the sequence. The main thread does so itself if it is the only
- * door and no replica gets messages from it, and while the shards load data.
+ * PUBLISH and SPUBLISH. A shard executes them, which gives the message its place in the sequence.
+ * While the shards load data, the main thread does so itself.
  */
 import { refusalOfShardChannels } from './shard-channels.ts';
 import { channelKeys, doorRow } from './family.ts';

@@ -41,8 +41,6 @@ const loginId = fullNames.indexOf('auth');
 export interface JudgeParts extends KeyJudgeParts {
   /** Has the client whose transaction has the node to itself, or may begin to. */
   readonly alone: { readonly session: Session | undefined; readonly granted: Session | undefined };
-  /** Whether messages need a place in the sequence, for other doors or for replicas. */
-  readonly shardsPublish: () => boolean;
   readonly rollCall: { holds(session: Session, request: Request): boolean };
 }
 
@@ -65,7 +63,6 @@ export class Judge {
   readonly #scripts: ScriptStore;
   readonly #refusals: Refusals;
   readonly #alone: JudgeParts['alone'];
-  readonly #shardsPublish: () => boolean;
   readonly #rollCall: JudgeParts['rollCall'];
 
   constructor(parts: JudgeParts) {
@@ -74,7 +71,6 @@ export class Judge {
     this.#scripts = parts.scripts;
     this.#refusals = parts.refusals;
     this.#alone = parts.alone;
-    this.#shardsPublish = parts.shardsPublish;
     this.#rollCall = parts.rollCall;
   }
 
@@ -222,7 +218,7 @@ export class Judge {
     const { id } = request;
     if (placeOf[id] === Place.door || placeOf[id] === Place.container) {
       if (this.#awaitsDoors(session, request)) return this.verdict.wait(Wait.doors);
-      if (goesToShard[id] === 1 && this.#shardsPublish() && !this.#refusals.isLoading) return this.#ofMessage(session, request);
+      if (goesToShard[id] === 1 && !this.#refusals.isLoading) return this.#ofMessage(session, request);
       return this.keys.ofPause(session, request) || Outcome.door;
     }
     const key = singleKeyOf[id]!;

@@ -3,7 +3,7 @@ import { assert } from '../../base/assert.ts';
 import { isForAnyDoor } from '../../commands/table/command.ts';
 import { fullNames, Place, placeOf, rows } from '../../commands/table/table.ts';
 
-/** Holds 1 for each command of the door that a shard executes where there are several doors, as in a transaction: PUBLISH and SPUBLISH. */
+/** Holds 1 for each command of the door that a shard executes unless data is being loaded: PUBLISH and SPUBLISH. */
 export const goesToShard = Uint8Array.from(rows, (row) => ('isCarried' in row ? 1 : 0));
 
 /** Holds 1 for each command that the main thread executes, since it needs more of the node than a door has. */

@@ -138,6 +138,7 @@ it.each(['PUBLISH channel text', 'CLIENT TRACKING on', 'MONITOR'])('%s in the do
   send(rig, `SET ${a} 1`);
   await rig.settle();
   rig.node.work();
+  rig.door.loading = line.startsWith('PUBLISH');
   send(rig, line);
   await finish(rig);
   expect(order).toEqual(['event', 'command']);
@@ -155,6 +156,8 @@ it.each(['', 'S'])('the stream of a primary goes on behind %sPUBLISH while messa
   rounds.turnOn();
   const stream = rig.connect();
   stream.session.who.isInternal = stream.session.who.isPrimary = true;
+  // The door publishes by itself only during a load.
+  rig.door.loading = true;
   stream.send(`SET ${a} 1`, `${prefix}PUBLISH channel text`, 'PING');
   await finish(rig);
   expect([stream.received, subscriber.received]).toEqual(['+OK\r\n:1\r\n+PONG\r\n', confirmation]);

@@ -104,22 +104,25 @@ it.each([false, true])('the end of a wait for keys follows earlier messages (the
   expect([blocked.received.slice(before), blocked.session.replies.owed, rig.defects]).toEqual([leaves ? '' : 'event _\r\n', 0, []]);
 });
 
-it('a PUBLISH in the door does not overtake the messages of a batch whose first half its client has read', async () => {
+it('a PUBLISH during a load does not overtake the messages of a batch whose first half its client has read', async () => {
   const { rig, heard } = await open();
   await executeHalfABatch(rig);
   const publisher = rig.connect();
-  publisher.send(`GET ${rig.keyOf(0)}`, 'PUBLISH news text');
+  publisher.send(`GET ${rig.keyOf(0)}`);
+  rig.door.loading = true;
+  publisher.send('PUBLISH news text');
   await rig.drain(0);
   expect(publisher.received).toMatch(/^\$1\r\n1\r\n/);
   await rig.drain();
   expect(heard()).toBe('event event message news text');
 });
 
-it('a PUBLISH in the door does not overtake a SUBSCRIBE that waits', async () => {
+it('a PUBLISH during a load does not overtake a SUBSCRIBE that waits', async () => {
   const { rig } = await open();
   const [late, publisher] = [rig.connect(), rig.connect()];
   await executeHalfABatch(rig);
   late.send('SUBSCRIBE other');
+  rig.door.loading = true;
   publisher.send('PUBLISH other text');
   await rig.drain();
   expect([publisher.received, late.received]).toEqual([':1\r\n', expect.stringContaining('text')]);
