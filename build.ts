@@ -182,7 +182,7 @@ async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry:
     transform: { define: {
       __dirname: 'moduleDirectory', 'import.meta.dirname': 'moduleDirectory', 'import.meta.url': 'moduleUrl', quickShardEntry: "'../quick-shard.js'",
     } },
-    plugins: [stampCommit, { name: 'all at once', transform: importAtOnce }],
+    plugins: [stampCommit, { name: 'all at once', transform: importAtOnce }, includeFamilies(entry)],
   });
   const { output: [{ code }] } = await program.generate({ format: 'esm', codeSplitting: false, comments: false });
   const body = takeBuiltins(takeLateLibraries(code, 'src/shared')).replaceAll('import.meta.url', 'moduleUrl')
@@ -211,10 +211,7 @@ async function writeStart(rolldown: typeof import('rolldown').rolldown, entry: s
  */
 function importAtOnce(code: string, path: string): string {
   if (path === `${root}/src/families/load.ts`) {
-    const names = familyNames();
-    return `${names.map((name, i) => `import { code as code${i} } from './${name}/code.ts';\n`).join('')}
-      const codes = { ${names.map((name, i) => `'${name}': code${i}`).join(', ')} };
-      export const loadCode = ({ name }) => codes[name];`;
+    return 'export const codes = {}; export const loadCode = ({ name }) => codes[name];';
   }
   const imports: string[] = [];
   const changed = code.replaceAll(/await import\('(\.[^']*)'\)|createRequire\(import\.meta\.url\)\(`(\.[^`$]*)\$\{.*?\}`\)/g, (_, module: string | undefined, sources: string | undefined) => {
@@ -222,6 +219,15 @@ function importAtOnce(code: string, path: string): string {
     return `late${imports.length - 1}`;
   });
   return imports.join('') + changed;
+}
+
+/** Has the entry import the families' code. Imports in src/families/load.ts would form a cycle with the core. */
+function includeFamilies(entry: string): import('rolldown').Plugin {
+  const lines = familyNames().map((name, i) =>
+    `import { code as code${i} } from ${JSON.stringify(`${root}/src/families/${name}/code.ts`)};
+    codes['${name}'] = code${i};`);
+  const head = `import { codes } from ${JSON.stringify(`${root}/src/families/load.ts`)};${lines.join('')}\n`;
+  return { name: 'families', transform: (code, path) => (path === `${root}/${entry}.ts` ? head + code : undefined) };
 }
 
 /** What tests import runs on their own Node, which may be older and knows ES modules or CommonJS. */
