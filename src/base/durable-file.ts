@@ -48,7 +48,7 @@ export async function renameFile(from: string, to: string): Promise<void> {
 
 export async function syncFile(path: string): Promise<void> {
   const file = await fileSystem().open(path, 'r');
-  await file.sync().finally(() => file.close());
+  await file.sync().finally(() => void file.close().catch(ignoreSystemError));
 }
 
 export async function syncDirectoryInBackground(path: string): Promise<void> {

@@ -1,16 +1,14 @@
 /**
  * The log of the server: pino in the main thread, with readable lines on a terminal and JSON elsewhere.
  *
- * Writing is synchronous, so the last lines before an exit are never lost. A log file is opened for each line, so log rotation
- * may rename or remove it at any time. Lines that other threads have posted and that have not arrived yet are written by `drain`,
- * at exit.
+ * Lines that other threads have posted and that have not arrived yet are written by `drain`, at exit.
  */
-import { appendFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { isatty } from 'node:tty';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import type { MessagePort } from 'node:worker_threads';
 import { destination, pino, stdSerializers } from 'pino';
+import { LogAppender } from './log-appender.ts';
 import { makeLogger } from './logger.ts';
 import type { Logger, LogLevel, LogMethod, PostedLine } from './logger.ts';
 import { printable, printableLines } from './printable.ts';
@@ -38,9 +36,11 @@ export class ServerLogger implements Logger {
   readonly warning: LogMethod;
   readonly #threads: ReturnType<typeof makePino>;
   readonly #drains = new Set<() => void>();
+  readonly #file: LogAppender | undefined;
 
   constructor(options: ServerLoggerOptions) {
-    this.#threads = makePino(options);
+    this.#file = options.path === '' ? undefined : new LogAppender(options.path);
+    this.#threads = makePino(options, this.#file);
     const { debug, verbose, notice, warning } = this.#methods('door');
     this.debug = debug;
     this.verbose = verbose;
@@ -69,8 +69,14 @@ export class ServerLogger implements Logger {
     return port2;
   }
 
+  /** From now until `drain`, the thread does not wait for the log file. */
+  writeInBackground(): void {
+    this.#file?.beginBackground();
+  }
+
   /** Writes what other threads have posted so far. */
   drain(): void {
+    this.#file?.endBackground();
     for (const drain of this.#drains) drain();
   }
 
@@ -88,8 +94,8 @@ export function logsToTerminal(path: string): boolean {
   return path === '' && isatty(1);
 }
 
-function makePino({ level, path, write, isReadable }: ServerLoggerOptions) {
-  const sink = write ?? (path === '' ? standardOutput() : fileAppender(path));
+function makePino({ level, path, write, isReadable }: ServerLoggerOptions, file: LogAppender | undefined) {
+  const sink = write ?? file?.append ?? standardOutput();
   const format = (isReadable ?? (write === undefined && logsToTerminal(path))) ? readableFormat() : undefined;
   return pino({
     level: level === 'nothing' ? 'silent' : level,
@@ -111,16 +117,6 @@ function standardOutput(): (line: string) => void {
   // The reader of the output has gone, and the server goes on without it.
   output.on('error', () => {});
   return (line) => void output.write(line);
-}
-
-function fileAppender(path: string): (line: string) => void {
-  return (line) => {
-    try {
-      appendFileSync(path, line);
-    } catch {
-      // A full disk or a missing directory must not stop the server, and there is nowhere else to say so.
-    }
-  };
 }
 
 function readableFormat(): (line: string) => string {

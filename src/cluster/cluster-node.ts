@@ -2,12 +2,11 @@
  * This node as a member of its cluster. It alone holds the current state and the slot table made from it; the CLUSTER commands
  * and the bus change the state through it.
  *
- * What a command changes is in nodes.conf before anybody sees it. If it cannot be saved, nothing has changed, and the caller gets
- * the error's text. What the bus brings is saved before anything that follows from it is sent, if others rely on it, and within a
- * tick otherwise (state-keeper.ts). All changes happen in one thread, one after the other.
+ * A change takes effect here at once, and nobody outside sees it before it is in nodes.conf (save-gate.ts). So a caller
+ * awaits `saved` before it answers. All changes happen in one thread, one after the other.
  */
 import * as clusterErrors from '../protocol/cluster-errors.ts';
-import type { Random } from '../base/random.ts';
+import type { ClusterHost } from './cluster-host.ts';
 import { clusterInfoText, type FormingInfo } from './cluster-info.ts';
 import { ClusterCore } from './core/cluster-core.ts';
 import type { Output } from './core/output.ts';
@@ -18,7 +17,7 @@ import type { FailoverKind } from './core/manual-failover.ts';
 import { clientIp, clientPort, clientPorts, isReplica } from './node-info.ts';
 import type { NodeInfo } from './node-info.ts';
 import { nodeLines } from './node-lines.ts';
-import type { ReplicationPort } from './replication-port.ts';
+import { printNodesConf } from './nodes-conf.ts';
 import { RoleFollower } from './role-follower.ts';
 import { changeSlotRanges, changeSlots, claimSlotsWithKeys, flushSlots, setSlot } from './slot-operations.ts';
 import type { SlotChange } from './slot-operations.ts';
@@ -27,35 +26,14 @@ import { changeMoves, rangesInMoves } from './migration/moves.ts';
 import type { MoveChange } from './migration/moves.ts';
 import { buildSlotTable, markIncomplete, noHandover } from './slot-table.ts';
 import type { Handover, SlotTable, WholeSlotsOf } from './slot-table.ts';
-import { StateKeeper } from './state-keeper.ts';
-import type { StateFile } from './state-keeper.ts';
+import { type Cause, SaveGate } from './save-gate.ts';
 import { NO_OWNER } from './slot-owners.ts';
 import { memberOf, myself, replicasOf } from './state.ts';
 import type { ClusterState, Outcome } from './state.ts';
-import { type SyncPort, SyncState } from './sync/sync-state.ts';
+import { SyncState } from './sync/sync-state.ts';
 import { Term } from './sync/term.ts';
 import { clusterShards, servedRanges } from './topology.ts';
 import type { ClusterShard, ServedRange } from './topology.ts';
-
-/** What a cluster node needs of the server around it. */
-export interface ClusterHost {
-  readonly file: StateFile;
-  /** Returns 40 random hex digits. */
-  newId(): string;
-  keyCount(): number;
-  slotKeyCount(slot: number): number;
-  /** Removes all keys. Called when a replica is reset. */
-  dropKeys(): Promise<void>;
-  /** Returns the time in milliseconds since 1970. */
-  now(): number;
-  /** Returns the milliseconds since some moment, by a clock that nobody sets. */
-  uptimeMs(): number;
-  readonly random: Random;
-  /** The link to a primary; undefined while this node cannot follow one. */
-  readonly replication: ReplicationPort | undefined;
-  /** Undefined where replication is asynchronous. */
-  readonly syncPort?: SyncPort | undefined;
-}
 
 /** Owns the sockets of the bus, and carries out what the node wants done with them. */
 export interface BusDriver {
@@ -76,11 +54,13 @@ export interface LinkView {
   readonly waitingBytes: number;
 }
 
+const tickMs = 100;
+
 export class ClusterNode {
   readonly #host: ClusterHost;
   readonly #role = new RoleFollower(() => this.#host.replication);
   readonly #core: ClusterCore;
-  readonly #keeper: StateKeeper;
+  readonly #gate: SaveGate;
   readonly #listeners: ((table: SlotTable) => void)[] = [];
   #settings: ClusterSettings;
   #table: SlotTable;
@@ -90,7 +70,6 @@ export class ClusterNode {
     linksOverLimit: 0, waitingBytes: () => 0, failedToSave() {}, perform: (output) => { if (output.do === 'log') this.#earlyLines.push(output); },
   };
   #isHeld: boolean;
-  #canVote = true;
   #whole: WholeSlotsOf | undefined;
   #isLoading = false;
   #handover = noHandover;
@@ -124,7 +103,10 @@ export class ClusterNode {
       this.#core.reviseRoster(host.now());
       this.#settle(true);
     });
-    this.#keeper = new StateKeeper(host.file, announced);
+    this.#gate = new SaveGate(host.file, announced, {
+      onSaved: (freesSlots) => this.#settle(freesSlots),
+      onFailure: (failure) => { if (!this.#settings.savesBestEffort) this.#bus.failedToSave(failure); },
+    });
     this.#isHeld = this.#core.isHeld;
     this.#table = buildSlotTable(announced, settings.requireFullCoverage, this.#isHeld);
   }
@@ -151,6 +133,16 @@ export class ClusterNode {
     return !isReplica(this.myself) && this.state.owners.owns(this.state.myId);
   }
 
+  /** Whether the state has a change that nobody may hear of yet. */
+  get isSaving(): boolean {
+    return this.#gate.isHolding;
+  }
+
+  /** Resolves when the changes so far are in nodes.conf, or with the text of an error reply. */
+  saved(): Promise<string | undefined> {
+    return this.#gate.passed();
+  }
+
   /** Calls `listener` with every new table. */
   onChange(listener: (table: SlotTable) => void): void {
     this.#listeners.push(listener);
@@ -161,12 +153,12 @@ export class ClusterNode {
   configure(settings: ClusterSettings): string | undefined {
     const keepsIp = settings.address.ip === '' && this.#settings.address.ip === '';
     const next = announcing(this.state, settings, keepsIp ? this.myself.ip : settings.address.ip);
-    const failure = this.#keeper.keep(next);
-    if (failure !== undefined) return failure;
+    const changesFile = printNodesConf(next) !== printNodesConf(this.state);
+    if (changesFile && this.#gate.refusal !== undefined) return this.#gate.refusal;
     this.#settings = settings;
     this.#core.configure(this.#host.now(), settings);
     this.#core.adopt(this.#host.now(), next);
-    this.#settle(true);
+    this.#settle(true, changesFile ? this.#undoable(next) : 'bus');
     return undefined;
   }
 
@@ -201,7 +193,7 @@ export class ClusterNode {
 
   /** Carries out a step of a slot migration. A defect may have kept the step before it from reaching the table, but not the core. */
   changeMoves(change: MoveChange): string | undefined {
-    return this.adopt(changeMoves(this.#core.state, change));
+    return this.adopt(changeMoves(this.#core.state, change), false, 'migration');
   }
 
   /**
@@ -233,14 +225,17 @@ export class ClusterNode {
   }
 
   async reset(hard: boolean): Promise<string | undefined> {
+    const former = this.state;
     const wasReplica = isReplica(this.myself);
     const ids = { nodeId: this.#host.newId(), shardId: this.#host.newId() };
     const failure = this.adopt(resetNode(this.state, hard, ids, this.#host.keyCount()));
     if (failure !== undefined) return failure;
+    const unsaved = await this.saved();
+    if (unsaved !== undefined && this.state === former) return unsaved;
     this.#core.clearBlacklist();
     this.forming = undefined;
     if (wasReplica) await this.#host.dropKeys();
-    return undefined;
+    return unsaved;
   }
 
   /** Makes this node a replica of a primary. A node that has slots or keys refuses, since it would lose them. */
@@ -273,8 +268,8 @@ export class ClusterNode {
     this.#settle();
   }
 
-  saveConfig(): string | undefined {
-    return this.#keeper.rewrite(this.state);
+  saveConfig(): Promise<string | undefined> {
+    return this.#gate.flush(this.state, 'rewrite');
   }
 
   /** Makes the node at an address join the cluster. `port` is its client port of the kind that the bus uses. */
@@ -302,15 +297,14 @@ export class ClusterNode {
    * the next pings. Slots that are added one by one are told like that, as in Redis: `redis-cli --cluster fix` has to tell a
    * former owner first that it is to keep its keys.
    */
-  adopt(outcome: Outcome, canWait = false): string | undefined {
+  adopt(outcome: Outcome, canWait = false, cause?: Cause): string | undefined {
     if (typeof outcome === 'string') return outcome;
     if (outcome === this.state) return undefined;
     const misuse = misuseOfWitness(outcome);
     if (misuse !== undefined && misuseOfWitness(this.state) === undefined) return misuse;
-    const failure = this.#keeper.keep(outcome);
-    if (failure !== undefined) return failure;
+    if (this.#gate.refusal !== undefined) return this.#gate.refusal;
     this.#core.adopt(this.#host.now(), outcome, canWait);
-    this.#settle();
+    this.#settle(false, cause ?? this.#undoable(outcome));
     return undefined;
   }
 
@@ -326,14 +320,12 @@ export class ClusterNode {
   tick(): void {
     this.#core.tick(this.#host.now());
     this.#settle();
-    const failure = this.#keeper.tick(this.state);
-    this.#canVote = failure === undefined;
-    if (failure !== undefined) this.#noteUnsaved(failure);
+    this.#gate.tick(this.state, this.#settings.nodeTimeoutMs / tickMs);
   }
 
   /** Saves the state at an orderly stop, as the node's last act. Returns what has failed, if anything. */
-  close(): string | undefined {
-    return this.#keeper.close(this.state);
+  close(): Promise<string | undefined> {
+    return this.#gate.flush(this.state, 'sync');
   }
 
   /** Adds a link that another node has opened, and returns its number. An ip is '' if the connection does not tell it. */
@@ -397,8 +389,9 @@ export class ClusterNode {
     const sentByType = this.#core.sentByType();
     const receivedByType = this.#core.receivedByType();
     const text = clusterInfoText(this.#table, { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit }, this.forming, this.term?.inSyncIds);
+    const canVote = this.#gate.refusal === undefined;
     // Any other node ends when it cannot save.
-    return this.#settings.savesBestEffort ? `${text}cluster_can_vote:${Number(this.#canVote)}\r\n` : text;
+    return this.#settings.savesBestEffort ? `${text}cluster_can_vote:${Number(canVote)}\r\n` : text;
   }
 
   links(): LinkView[] {
@@ -468,31 +461,33 @@ export class ClusterNode {
   }
 
   /** Takes over the result of a step of the core, and has its outputs carried out. */
-  #settle(mustReplace = false): void {
+  #settle(mustReplace = false, cause: Cause = 'bus'): void {
     const { state, isHeld } = this.#core;
     const former = this.state;
-    const outputs = this.#core.takeOutputs();
-    const failure = state === former ? undefined : this.#keeper.keepNews(state);
-    const isSaved = this.#keeper.hasRegistersOf(state);
+    this.#gate.admit(former, state, this.#core.takeOutputs(), cause);
+    const isSaved = this.#gate.hasRegistersOf(state);
     if (this.term?.follow(isSaved) === true || state !== former || isHeld !== this.#isHeld || mustReplace) this.#replace(state, isHeld);
-    if (failure !== undefined) this.#noteUnsaved(failure);
-    for (const output of outputs) if ((failure === undefined || !sends(output, 'auth-ack')) && (isSaved || !sends(output, 'module'))) this.#bus.perform(output);
+    for (const output of this.#gate.takeReleased()) this.#bus.perform(output);
   }
 
-  #noteUnsaved(failure: string): void {
-    if (!this.#settings.savesBestEffort) this.#bus.failedToSave(failure);
+  #undoable(outcome: ClusterState): Cause {
+    const former = this.state;
+    const undo = (): boolean => {
+      if (this.#core.state !== outcome) return false;
+      this.#core.revert(this.#host.now(), former);
+      return true;
+    };
+    return { undo };
   }
 
   #replace(state: ClusterState, isHeld: boolean): void {
     this.#isHeld = isHeld;
-    this.#table = buildSlotTable(state, this.#settings.requireFullCoverage, isHeld || this.#isLoading, this.#handover, this.term?.uncommittedSlots);
+    const waiting = this.#gate.heldSlots.concat(this.term?.uncommittedSlots ?? []);
+    const isDown = isHeld || this.#isLoading;
+    this.#table = buildSlotTable(state, this.#settings.requireFullCoverage, isDown, this.#handover, waiting);
     if (this.#whole?.primaryId !== myself(state).primaryId || !isReplica(myself(state))) this.#whole = undefined;
     if (this.#whole !== undefined) markIncomplete(this.#table, this.#whole);
     if (!this.#isLoading) this.#role.follow(state, this.#settings.overTls);
     for (const listener of this.#listeners) listener(this.#table);
   }
-}
-
-function sends(output: Output, kind: BusMessage['kind']): boolean {
-  return output.do === 'send' && output.message.kind === kind;
 }

@@ -9,45 +9,38 @@
  * After a power failure, a file that was not synced may have only a part of a version, or parts of several. A start that cannot
  * read nodes.conf then takes the version beside it.
  */
-import {
-  close, closeSync, fstatSync, fsync, fsyncSync, ftruncateSync, linkSync, open, openSync, readFileSync, renameSync, unlinkSync, writeSync,
-} from 'node:fs';
+import { readFileSync } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { syncFile } from '../base/durable-file.ts';
+import { fileSystem } from '../base/lazy-modules.ts';
 import { cannotSyncDirectories } from '../base/sync-directory.ts';
 import { decodeText } from '../base/text-file.ts';
 import { NodesConfError, parseNodesConf } from './nodes-conf.ts';
-import type { StateFile } from './state-keeper.ts';
 import type { ClusterState } from './state.ts';
 
-/** The system calls that are used, as node:fs has them. Tests replace them to inject faults. */
+/** The system calls that are used, all in the background. Tests replace them to inject faults. */
 export interface NodesFileCalls {
-  readonly open: (path: string, flags: string) => number;
+  readonly open: (path: string, flags: string) => Promise<FileHandle>;
   /** Writes the bytes from `offset` on to where the last write has ended. Returns the number of bytes written. */
-  readonly write: (fd: number, bytes: Uint8Array, offset: number) => number;
-  readonly size: (fd: number) => number;
-  readonly truncate: (fd: number, byteCount: number) => void;
-  readonly fsync: (fd: number) => void;
-  readonly close: (fd: number) => void;
-  readonly rename: (from: string, to: string) => void;
+  readonly write: (file: FileHandle, bytes: Uint8Array, offset: number) => Promise<number>;
+  /** Syncs a file or a directory. */
+  readonly fsync: (path: string) => Promise<void>;
+  readonly rename: (from: string, to: string) => Promise<void>;
   /** Gives a file a second name. */
-  readonly link: (path: string, name: string) => void;
-  readonly unlink: (path: string) => void;
+  readonly link: (path: string, name: string) => Promise<void>;
 }
 
 /** The size of a file on disk grows by multiples of this. */
 const blockBytes = 4096;
 const lineEnd = 0x0a;
 
-const systemCalls: NodesFileCalls = {
-  open: openSync,
-  write: writeSync,
-  size: (fd) => fstatSync(fd).size,
-  truncate: ftruncateSync,
-  fsync: fsyncSync,
-  close: closeSync,
-  rename: renameSync,
-  link: linkSync,
-  unlink: unlinkSync,
+export const systemCalls: NodesFileCalls = {
+  open: (path, flags) => fileSystem().open(path, flags),
+  write: async (file, bytes, offset) => (await file.write(bytes, offset)).bytesWritten,
+  fsync: syncFile,
+  rename: (from, to) => fileSystem().rename(from, to),
+  link: (path, name) => fileSystem().link(path, name),
 };
 
 export interface LoadedNodesFile {
@@ -88,11 +81,9 @@ function isCut(bytes: Buffer, synced: Buffer): boolean {
   return bytes.length % blockBytes === 0 || !decodeText(synced).text.endsWith(`\n${lastLine}\n`);
 }
 
-/** The file of a running node. */
-export class NodesFile implements StateFile {
+/** The file of a running node. One call has to end before the next begins. */
+export class NodesFile {
   readonly #path: string;
-  /** The number of writes so far. It tells whether another version was written while one was being synced. */
-  #versions = 0;
   #text = '';
   #mayOverwrite = false;
   /** Whether a sync has begun that is not known to have succeeded. */
@@ -102,47 +93,20 @@ export class NodesFile implements StateFile {
     this.#path = path;
   }
 
-  write(text: string): void {
-    this.#versions++;
-    this.#mayOverwrite = writeNodesFile(this.#path, text, systemCalls, this.#mayOverwrite);
+  async write(text: string): Promise<void> {
+    this.#mayOverwrite = await writeNodesFile(this.#path, text, systemCalls, this.#mayOverwrite);
     this.#text = text;
   }
 
-  sync(): void {
-    this.#beginSync();
-    syncNodesFile(this.#path);
-    this.#mayOverwrite = this.#isInDoubt = false;
-  }
-
-  syncLater(done: (error: Error | undefined, isWhole: boolean) => void): void {
-    try {
-      this.#beginSync();
-    } catch (error) {
-      done(error as Error, false);
-      return;
-    }
-    const version = this.#versions;
-    syncInBackground(this.#path, (fileError) => {
-      if (fileError !== undefined) return done(fileError, false);
-      return syncInBackground(dirname(this.#path), (directoryError) => {
-        const error = directoryError !== undefined && cannotSyncDirectories(directoryError) ? undefined : directoryError;
-        const isWhole = error === undefined && version === this.#versions;
-        if (isWhole) {
-          unlinkIfThere(syncedVersionOf(this.#path), systemCalls);
-          this.#mayOverwrite = this.#isInDoubt = false;
-        }
-        done(error, isWhole);
-      });
-    });
-  }
-
-  /** A file whose sync has failed may lack blocks that no later sync reports, so a new file takes its place. */
-  #beginSync(): void {
+  async sync(): Promise<void> {
+    // A file whose sync has failed may lack blocks that no later sync reports, so a new file takes its place.
     if (this.#isInDoubt) {
       this.#mayOverwrite = false;
-      this.write(this.#text);
+      await this.write(this.#text);
     }
     this.#isInDoubt = true;
+    await syncNodesFile(this.#path);
+    this.#mayOverwrite = this.#isInDoubt = false;
   }
 }
 
@@ -151,23 +115,24 @@ export class NodesFile implements StateFile {
  * system; the old version stays then. Returns whether the last synced version lies beside the new one. `mayOverwrite` tells
  * that an earlier call has left it so, and that its file may be used again.
  */
-export function writeNodesFile(path: string, text: string, calls: NodesFileCalls = systemCalls, mayOverwrite = false): boolean {
+export async function writeNodesFile(
+  path: string, text: string, calls: NodesFileCalls = systemCalls, mayOverwrite = false,
+): Promise<boolean> {
   const bytes = Buffer.from(text);
-  const synced = mayOverwrite ? 'before' : keepSyncedVersion(path, calls);
+  const synced = mayOverwrite ? 'before' : await keepSyncedVersion(path, calls);
   // Blocks reach the disk one by one, and a mixture of two versions might be readable.
-  if (!mayOverwrite || bytes.length > blockBytes || !overwrite(path, bytes, calls)) replace(path, bytes, synced, calls);
+  const isOverwritten = mayOverwrite && bytes.length <= blockBytes && await overwrite(path, bytes, calls);
+  if (!isOverwritten) await replace(path, bytes, synced, calls);
   return synced !== 'never';
 }
 
 /** Syncs the version at `path` to the disk. Throws errors of the system. */
-export function syncNodesFile(path: string, calls: NodesFileCalls = systemCalls): void {
-  sync(path, calls);
-  try {
-    sync(dirname(path), calls);
-  } catch (error) {
+export async function syncNodesFile(path: string, calls: NodesFileCalls = systemCalls): Promise<void> {
+  const directorySync = calls.fsync(dirname(path)).catch((error: unknown) => {
     if (!cannotSyncDirectories(error)) throw error;
-  }
-  unlinkIfThere(syncedVersionOf(path), calls);
+  });
+  await Promise.all([calls.fsync(path), directorySync]);
+  await unlinkIfThere(syncedVersionOf(path));
 }
 
 /** Returns the path of the last synced version, which exists while nodes.conf itself is not synced. */
@@ -181,29 +146,30 @@ function syncedVersionOf(path: string): string {
  */
 type Kept = 'now' | 'before' | 'never';
 
-function keepSyncedVersion(path: string, calls: NodesFileCalls): Kept {
+async function keepSyncedVersion(path: string, calls: NodesFileCalls): Promise<Kept> {
   try {
-    calls.link(path, syncedVersionOf(path));
+    await calls.link(path, syncedVersionOf(path));
     return 'now';
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'EEXIST' ? 'before' : 'never';
   }
 }
 
-function replace(path: string, bytes: Buffer, synced: Kept, calls: NodesFileCalls): void {
+async function replace(path: string, bytes: Buffer, synced: Kept, calls: NodesFileCalls): Promise<void> {
   const temporary = `${path}.tmp-${process.pid}`;
   try {
-    writeNew(temporary, bytes, calls);
-    if (synced === 'never') sync(temporary, calls);
-    calls.rename(temporary, path);
+    await writeNew(temporary, bytes, calls);
+    if (synced === 'never') await calls.fsync(temporary);
+    await calls.rename(temporary, path);
   } catch (error) {
-    unlinkIfThere(temporary, calls);
+    await unlinkIfThere(temporary);
     // Both names now belong to the synced version, which must not be written in place. So the second one is removed.
-    if (synced === 'now') unlinkIfThere(syncedVersionOf(path), calls);
+    if (synced === 'now') await unlinkIfThere(syncedVersionOf(path));
     // On a full disk, the only room for another version is in the synced version itself. A power failure at this moment would
     // cost both.
-    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC' || synced === 'never' || !overwrite(path, bytes, calls)) throw error;
-    sync(path, calls);
+    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC' || synced === 'never') throw error;
+    if (!await overwrite(path, bytes, calls)) throw error;
+    await calls.fsync(path);
   }
 }
 
@@ -211,17 +177,17 @@ function replace(path: string, bytes: Buffer, synced: Kept, calls: NodesFileCall
  * Writes the bytes into the file in place, if it has room for them even on a full disk. That is done with one write, so that a
  * crash leaves either version. If the old version was longer, line ends fill the difference.
  */
-function overwrite(path: string, bytes: Buffer, calls: NodesFileCalls): boolean {
-  const fd = calls.open(path, 'r+');
+async function overwrite(path: string, bytes: Buffer, calls: NodesFileCalls): Promise<boolean> {
+  const file = await calls.open(path, 'r+');
   try {
-    const oldBytes = calls.size(fd);
+    const oldBytes = (await file.stat()).size;
     if (bytes.length > Math.ceil(oldBytes / blockBytes) * blockBytes) return false;
     const padding = Buffer.alloc(Math.max(0, oldBytes - bytes.length), lineEnd);
-    writeAll(fd, Buffer.concat([bytes, padding]), calls);
-    if (padding.length > 0) calls.truncate(fd, bytes.length);
+    await writeAll(file, Buffer.concat([bytes, padding]), calls);
+    if (padding.length > 0) await file.truncate(bytes.length);
     return true;
   } finally {
-    calls.close(fd);
+    await file.close();
   }
 }
 
@@ -234,41 +200,21 @@ function readIfThere(path: string): Buffer | undefined {
   }
 }
 
-function writeNew(path: string, bytes: Buffer, calls: NodesFileCalls): void {
-  const fd = calls.open(path, 'w');
+async function writeNew(path: string, bytes: Buffer, calls: NodesFileCalls): Promise<void> {
+  const file = await calls.open(path, 'w');
   try {
-    writeAll(fd, bytes, calls);
+    await writeAll(file, bytes, calls);
   } finally {
-    calls.close(fd);
+    await file.close();
   }
 }
 
-function writeAll(fd: number, bytes: Buffer, calls: NodesFileCalls): void {
-  for (let offset = 0; offset < bytes.length; ) offset += calls.write(fd, bytes, offset);
+async function writeAll(file: FileHandle, bytes: Buffer, calls: NodesFileCalls): Promise<void> {
+  for (let offset = 0; offset < bytes.length; ) offset += await calls.write(file, bytes, offset);
 }
 
-/** Syncs a file or a directory. */
-function sync(path: string, calls: NodesFileCalls): void {
-  const fd = calls.open(path, 'r');
-  try {
-    calls.fsync(fd);
-  } finally {
-    calls.close(fd);
-  }
-}
-
-/** Syncs a file or a directory, while the thread goes on. */
-function syncInBackground(path: string, done: (error: Error | undefined) => void): void {
-  open(path, 'r', (openError, fd) => {
-    if (openError !== null) return done(openError);
-    return fsync(fd, (error) => close(fd, () => done(error ?? undefined)));
+async function unlinkIfThere(path: string): Promise<void> {
+  await fileSystem().unlink(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
   });
-}
-
-function unlinkIfThere(path: string, calls: NodesFileCalls): void {
-  try {
-    calls.unlink(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-  }
 }

@@ -4,7 +4,7 @@
  */
 import { randomHexId } from '../base/random-hex.ts';
 import { ClusterNode } from './cluster-node.ts';
-import type { ClusterHost } from './cluster-node.ts';
+import type { ClusterHost } from './cluster-host.ts';
 import { printNodesConf } from './nodes-conf.ts';
 import { NodesFile, loadNodesFile } from './nodes-file.ts';
 import type { ClusterSettings } from './settings.ts';
@@ -19,17 +19,25 @@ export interface OpenedCluster {
   readonly wasCut: boolean;
 }
 
-/** Opens the node. `path` is that of nodes.conf, and `around` is the server. While `isDiskStalled`, the file is not touched. */
-export function openClusterNode(
+/** Watches the disk of nodes.conf. */
+export interface DiskWatcher {
+  track(work: Promise<void>): Promise<void>;
+  /** As in StateFile. */
+  isStalled(): boolean;
+}
+
+/** Opens the node. `path` is that of nodes.conf, and `around` is the server. */
+export async function openClusterNode(
   path: string,
   settings: ClusterSettings,
   around: Omit<ClusterHost, 'file' | 'newId'>,
-  isDiskStalled: () => boolean = () => false,
-): OpenedCluster {
+  disk: DiskWatcher = { track: (work) => work, isStalled: () => false },
+): Promise<OpenedCluster> {
+  const file = new NodesFile(path);
   const loaded = loadNodesFile(path, around.now(), randomHexId());
   const state = loaded?.state ?? newClusterState(randomHexId(), randomHexId());
   const host: ClusterHost = {
-    file: unlessStalled(new NodesFile(path), isDiskStalled),
+    file: watched(file, disk),
     newId: randomHexId,
     keyCount: () => around.keyCount(),
     slotKeyCount: (slot) => around.slotKeyCount(slot),
@@ -43,16 +51,15 @@ export function openClusterNode(
     },
   };
   const node = new ClusterNode(host, settings, state);
-  host.file.write(printNodesConf(node.state));
-  host.file.sync();
+  await file.write(printNodesConf(node.state));
+  await file.sync();
   return { node, wasKnown: loaded !== undefined, wasCut: loaded?.wasCut === true };
 }
 
-/** Returns a file that fails where it would block the main thread. */
-function unlessStalled(file: StateFile, isDiskStalled: () => boolean): StateFile {
-  const usable = (): StateFile => {
-    if (isDiskStalled()) throw new Error('The disk does not answer');
-    return file;
+function watched(file: NodesFile, disk: DiskWatcher): StateFile {
+  return {
+    write: (text, onEnd) => void disk.track(file.write(text)).then(onEnd, onEnd),
+    sync: (onEnd) => void disk.track(file.sync()).then(onEnd, onEnd),
+    isStalled: () => disk.isStalled(),
   };
-  return { write: (text) => usable().write(text), sync: () => usable().sync(), syncLater: (done) => file.syncLater(done) };
 }

@@ -78,6 +78,16 @@ export function buildSlotTable(state: ClusterState, requireFullCoverage: boolean
   return { situations, state, health };
 }
 
+/** Returns the slots that this node serves differently in two states, leaving the cluster's health aside. */
+export function changedSlots(former: ClusterState, state: ClusterState): number[] {
+  const [before, after] = [buildSlotTable(former, false, true), buildSlotTable(state, false, true)];
+  const slots: number[] = [];
+  for (let slot = 0; slot < SLOT_COUNT; slot++) {
+    if (before.situations[slot] !== after.situations[slot]) slots.push(slot);
+  }
+  return slots;
+}
+
 /** The slots of which a primary has said in its stream that it has all keys. */
 export interface WholeSlotsOf {
   readonly primaryId: string;

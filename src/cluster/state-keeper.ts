@@ -27,22 +27,23 @@ import { printNodesConf } from './nodes-conf.ts';
 import { myself } from './state.ts';
 import type { ClusterState } from './state.ts';
 
-/**
- * Limits in ticks, ten of which are a second. After the first one, unsynced changes are synced in the background; after the
- * second one, everybody waits for the disk.
- */
+/** Ten ticks are a second. */
 const syncAfterTicks = 10;
-const unsyncedTicksMax = 20;
 
-/** The file nodes.conf. `write` and `sync` throw errors of the system. */
+/** The file nodes.conf. It does one thing at a time, in the background, and tells errors of the system to `done`. */
 export interface StateFile {
-  /** Replaces the text of the file. */
-  write(text: string): void;
-  /** Returns when everything that was written is on the disk. */
-  sync(): void;
-  /** Syncs in the background. `isWhole` tells that nothing was written meanwhile. */
-  syncLater(done: (error: Error | undefined, isWhole: boolean) => void): void;
+  /** Replaces the text of the file. After a failure the old text stays. */
+  write(text: string, done: (error?: unknown) => void): void;
+  sync(done: (error?: unknown) => void): void;
+  /** Whether the disk hangs, and the node is to go on without it. */
+  isStalled?(): boolean;
 }
+
+/** `write` syncs only as the table above says. `rewrite` writes and syncs even an unchanged text. */
+export type SaveMode = 'write' | 'sync' | 'rewrite';
+
+/** Gets the text of an error reply if the save has failed. */
+type OnSaved = (failure: string | undefined) => void;
 
 export class StateKeeper {
   readonly #file: StateFile;
@@ -52,9 +53,8 @@ export class StateKeeper {
   #synced: ClusterState;
   #isSynced = true;
   #unsyncedTicks = 0;
-  #isSyncing = false;
-  /** The text of an error that syncing in the background has met. */
-  #failure: string | undefined;
+  #isBusy = false;
+  readonly #requests: { readonly state: ClusterState; readonly mode: SaveMode; readonly done: OnSaved }[] = [];
 
   /** `state` must already be in the file and synced, before anybody hears of this node. */
   constructor(file: StateFile, state: ClusterState) {
@@ -64,9 +64,10 @@ export class StateKeeper {
     this.#synced = state;
   }
 
-  /** Saves a state, and syncs it if that is necessary. Returns the text of an error reply if that fails. */
-  keep(state: ClusterState): string | undefined {
-    return this.#save(state, mustBeSynced(this.#synced, state));
+  /** Saves a state. Of the states that come while the file is busy, only the last is written. */
+  save(state: ClusterState, mode: SaveMode, done: OnSaved): void {
+    this.#requests.push({ state, mode, done });
+    this.#saveNext();
   }
 
   /** Whether the registers of a state are on the disk. */
@@ -74,72 +75,50 @@ export class StateKeeper {
     return this.#synced.registers === registers;
   }
 
-  /** Saves a state that the bus has brought. Most of it can wait for the next tick. */
-  keepNews(state: ClusterState): string | undefined {
-    const canWait = this.#written.owners === state.owners && !mustBeSynced(this.#synced, state);
-    return canWait ? undefined : this.keep(state);
-  }
-
-  /** Saves and syncs what is due. Called ten times a second. */
-  tick(state: ClusterState): string | undefined {
+  /** Called ten times a second. Returns whether a save is due. */
+  tick(state: ClusterState, hasFailed: boolean): boolean {
     if (!this.#isSynced) this.#unsyncedTicks++;
-    const mustWait = this.#unsyncedTicks >= unsyncedTicksMax && !this.#isSyncing;
-    const failure = mustWait ? this.#save(state, true) : this.#written === state ? this.#failure : this.keep(state);
-    this.#failure = undefined;
-    if (this.#unsyncedTicks >= syncAfterTicks && !this.#isSyncing && failure === undefined) this.#syncLater();
-    return failure;
+    return !this.#isBusy && (hasFailed || this.#written !== state || this.#unsyncedTicks >= syncAfterTicks);
   }
 
-  /** Syncs what was only written. Called before the node stops. */
-  close(state: ClusterState): string | undefined {
-    return this.#isSynced && this.#written === state ? undefined : this.#save(state, true);
-  }
-
-  /** Writes and syncs the file in any case, since somebody may have changed or removed it. */
-  rewrite(state: ClusterState): string | undefined {
-    this.#text = '';
-    return this.#save(state, true);
-  }
-
-  #syncLater(): void {
-    const state = this.#written;
-    this.#isSyncing = true;
-    this.#file.syncLater((error, isWhole) => {
-      this.#isSyncing = false;
-      if (error !== undefined) this.#failure = clusterErrors.saveFailed(systemReason(error));
-      else if (isWhole && !this.#isSynced) this.#noteSynced(state);
+  #saveNext(): void {
+    if (this.#isBusy || this.#requests.length === 0) return;
+    const requests = this.#requests.splice(0);
+    const { state } = requests.at(-1)!;
+    const text = printNodesConf(state);
+    const mustSync = requests.some(({ mode }) => mode !== 'write') || this.#unsyncedTicks >= syncAfterTicks ||
+      mustBeSynced(this.#synced, state);
+    const finish = (error?: unknown): void => {
+      const failure = error === undefined ? undefined : clusterErrors.saveFailed(systemReason(error));
+      for (const { done } of requests) done(failure);
+      this.#isBusy = false;
+      this.#saveNext();
+    };
+    this.#isBusy = true;
+    if (text === this.#text && requests.every(({ mode }) => mode !== 'rewrite')) {
+      return this.#afterWrite(state, mustSync, finish);
+    }
+    this.#file.write(text, (error) => {
+      if (error !== undefined) return finish(error);
+      [this.#text, this.#isSynced] = [text, false];
+      return this.#afterWrite(state, mustSync, finish);
     });
   }
 
-  #noteSynced(state: ClusterState): void {
-    this.#isSynced = true;
-    this.#synced = state;
-    this.#unsyncedTicks = 0;
+  #afterWrite(state: ClusterState, mustSync: boolean, finish: (error?: unknown) => void): void {
+    this.#written = state;
+    if (this.#isSynced) this.#synced = state;
+    if (this.#isSynced || !mustSync) return finish();
+    return this.#file.sync((error) => {
+      if (error === undefined) [this.#isSynced, this.#synced, this.#unsyncedTicks] = [true, state, 0];
+      finish(error);
+    });
   }
+}
 
-  /**
-   * Writes a state, and syncs it if it must be. If syncing fails, the caller may refuse the state although it was written; the
-   * next tick then writes the one that the node has.
-   */
-  #save(state: ClusterState, mustSync: boolean): string | undefined {
-    const text = printNodesConf(state);
-    try {
-      if (text !== this.#text) {
-        this.#file.write(text);
-        this.#text = text;
-        this.#isSynced = false;
-      }
-      this.#written = state;
-      if (mustSync && !this.#isSynced) {
-        this.#file.sync();
-        this.#isSynced = true;
-      }
-    } catch (error) {
-      return clusterErrors.saveFailed(systemReason(error));
-    }
-    if (this.#isSynced) this.#noteSynced(state);
-    return undefined;
-  }
+/** Whether a change that the bus has brought has to be saved before others hear of it. Most can wait for a tick. */
+export function isUrgent(former: ClusterState, state: ClusterState): boolean {
+  return former.owners !== state.owners || mustBeSynced(former, state);
 }
 
 function mustBeSynced(synced: ClusterState, state: ClusterState): boolean {

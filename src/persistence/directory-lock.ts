@@ -2,35 +2,33 @@
  * Keeps a second node off a data directory, by a lock that ends with its process (base/file-lock.ts). The process id of the
  * holder stands in a file beside the lock, which only serves the error message.
  */
+import { replaceFile } from '../base/durable-file.ts';
 import { FileLock } from '../base/file-lock.ts';
-import type { Files } from './files.ts';
-import { ifThereIsRoom } from './full-disk.ts';
+import { fileSystem } from '../base/lazy-modules.ts';
+import { makingDirectory, runJob } from './file-job.ts';
+import { isFullDisk } from './full-disk.ts';
 import { PersistenceError } from './persistence-error.ts';
-import { readTextFile, replaceTextFile } from './text-file.ts';
 
-export class DirectoryLock {
-  readonly #lock: FileLock;
-
-  /** Creates the directory `root` if it does not exist, and locks it. Throws PersistenceError if another process holds the lock. */
-  constructor(files: Files, root: string, pid: number) {
-    files.makeDirectory(root);
-    const lock = FileLock.take(`${root}/tessera.lock`);
-    if (lock === undefined) {
-      const holder = readTextFile(files, `${root}/tessera.pid`)?.trim() ?? 'unknown';
-      throw new PersistenceError(`${root} is in use by another node (pid ${holder}). Give each node its own dir or appenddirname`);
-    }
-    this.#lock = lock;
-    try {
-      // On a full disk no pid is better than that of an earlier holder.
-      files.remove(`${root}/tessera.pid`);
-      ifThereIsRoom(() => replaceTextFile(files, `${root}/tessera.pid`, `${root}/temp-tessera.pid`, `${pid}\n`));
-    } catch (error) {
-      lock.release();
-      throw error;
-    }
+/** Creates the directory `root` if need be, and locks it. Rejects with PersistenceError if it is locked already. */
+export async function lockDirectory(root: string, pid: number): Promise<FileLock> {
+  const [lockPath, pidPath] = [`${root}/tessera.lock`, `${root}/tessera.pid`];
+  await runJob(makingDirectory(root));
+  // Creating the file may wait for the disk. An existing one is not opened, and `take` reports any other failure.
+  await fileSystem().open(lockPath, 'wx', 0o644).then((file) => file.close(), () => undefined);
+  const lock = FileLock.take(lockPath);
+  if (lock === undefined) {
+    const holder = await fileSystem().readFile(pidPath, 'utf8').catch(() => 'unknown');
+    const remedy = 'Give each node its own dir or appenddirname';
+    throw new PersistenceError(`${root} is in use by another node (pid ${holder.trim()}). ${remedy}`);
   }
-
-  release(): void {
-    this.#lock.release();
+  try {
+    // On a full disk no pid is better than that of an earlier holder.
+    await fileSystem().rm(pidPath, { force: true });
+    await replaceFile(pidPath, `${pid}\n`, { temporary: `${root}/temp-tessera.pid` });
+  } catch (error) {
+    if (isFullDisk(error)) return lock;
+    lock.release();
+    throw error;
   }
+  return lock;
 }

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import type { Piscina } from 'piscina';
 import { Clock } from '../base/clock.ts';
+import { fileChangesEnded } from '../base/durable-file.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
 import { collectYoungGarbage } from '../base/young-garbage.ts';
@@ -109,22 +110,26 @@ export async function openServer(
     await attempt(`open the cluster config file ${resolve(values.dir, values['cluster-config-file'])}`, () => membership.open(replication));
   }
   await groupMembership.open();
-  const loading = attempt(`open the append only files in ${join(values.dir, values.appenddirname)}`, () => {
+  const opening = `open the append only files in ${join(values.dir, values.appenddirname)}`;
+  if (values.appendonly) await attempt(opening, () => persistence.lock());
+  const loading = attempt(opening, () => {
     replication.recall();
     return persistence.open(groupMembership.hasOtherCopies || membership.hasOtherCopies);
   });
-  // If another node has the files, that is noticed within this turn.
+  // A load that fails at once is not announced.
   await Promise.race([loading, nextTurn()]);
   onLoading();
   await loading;
   await replication.begin(groupMembership.name || membership.syncName);
   const archiver = values['archive-url'] === '' || values.witness ? undefined
     : await (await import('./archive/archiver.ts')).openArchiver(node, replication, groupMembership.backup);
+  await fileChangesEnded();
   let groupClients: GroupClients | undefined;
   await groupMembership.start((group, scouted) => { groupClients = group.handover = new GroupClients(node, group, scouted); });
   if (values['cluster-enabled']) await membership.join();
   if (values['cluster-forward']) followView(membership.node!, config, (view) => doors.each('followCluster', view));
   door.loading = false;
+  logger.writeInBackground();
   if (!values.witness) node.workers.endThreadlessTime();
   config.onChange(['bind'], (changed) => logged(listeners.reconfigure({ ...changed }), logger, 'Failed to bind to specified addresses.'));
   config.onChange(['port', 'tls-port', 'tcp-keepalive', 'max-new-connections-per-cycle'], (changed) => logged(listeners.reconfigure({ ...changed }), logger));

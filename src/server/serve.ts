@@ -35,7 +35,7 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   const reductions = fitToNode(config.values);
   const refusal = tooFewFiles(config, openFilesMax()) ?? tooLittleAddressSpace(config.values);
   if (refusal !== undefined) refuse(refusal);
-  sizeFilePool(shards);
+  sizeFilePool(shards, config.values['cluster-enabled'] || config.values.group.length > 0);
   process.chdir(dir);
   config.onChange(['dir'], (values) => process.chdir(values.dir));
   const threads = isSmall(config.values) ? [] : Array.from({ length: config.values['io-threads-always-active'] ? shards : workersAtRest(shards) }, () => startThread('shard'));

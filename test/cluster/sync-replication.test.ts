@@ -139,10 +139,10 @@ test('a primary that cannot write to its disk hands the shard over', async () =>
 
 test.runIf(canInjectFaults)('a primary whose disk hangs hands the shard over, and sends its clients there', async () => {
   const [primary, replica] = await settled();
+  // The first sync to hang is that of the checkpoints' directory, which the main thread asks for.
+  const repair = inject(primary.server, 'syncs-after-checkpoint-hang');
   expect(await say(primary, 'CONFIG', 'SET', 'appendonly', 'yes', 'appendfsync', 'always', 'disk-timeout', '1000')).toBe('+OK\r\n');
-  await countUp();
   await until('the files say how far they reach', () => existsSync(join(primary.server.dir, 'appendonlydir', 'replication.reach')));
-  const repair = inject(primary.server, 'syncs-hang');
   expect(await countUp()).toBe(replica);
   expect(String(await (await connect(primary.server)).callRaw('INCR', key))).toBe(`-MOVED ${slot} 127.0.0.1:${replica.port}\r\n`);
   await kill(primary);

@@ -4,7 +4,8 @@
  */
 import type { BusMessage } from '../../src/cluster/bus/message.ts';
 import { ClusterNode } from '../../src/cluster/cluster-node.ts';
-import type { BusDriver, ClusterHost } from '../../src/cluster/cluster-node.ts';
+import type { ClusterHost } from '../../src/cluster/cluster-host.ts';
+import type { BusDriver } from '../../src/cluster/cluster-node.ts';
 import type { Output } from '../../src/cluster/core/output.ts';
 import { isPrimary } from '../../src/cluster/node-info.ts';
 import { parseNodesConf, printNodesConf } from '../../src/cluster/nodes-conf.ts';
@@ -39,12 +40,8 @@ export class SimNode implements ClusterHost, BusDriver {
   written = '';
   synced = '';
   readonly file: StateFile = {
-    write: (text) => this.write(text),
-    sync: () => this.sync(),
-    syncLater: (done) => {
-      this.sync();
-      done(undefined, true);
-    },
+    write: (text, done) => done(this.write(text)),
+    sync: (done) => done(this.sync()),
   };
   clockOffsetMs = 0;
   /** Counts the node's starts, since what a former process had asked for does not reach the next. */

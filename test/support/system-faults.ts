@@ -7,7 +7,7 @@ import { makeTempDir } from './temp-dir.ts';
 
 export type SystemFault =
   'syncs-hang' | 'syncs-slow' | 'increment-syncs-hang' | 'syncs-beyond-shard-0-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail'
-  | 'shard-syncs-meet' | 'rings-fail' | 'aio-fails';
+  | 'shard-syncs-meet' | 'rings-fail' | 'aio-fails' | 'syncs-after-checkpoint-hang' | 'main-thread-aborts';
 
 export const canInjectFaults = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
 
@@ -37,9 +37,14 @@ const source = `
     int goal = count++ / 8 * 8 + 8;
     for (int ms = 0; count < goal && access(fault, F_OK) == 0; ms++) ms < 20000 ? usleep(1000) : unlink(fault);
   }
+  static void notOnMain(void) { if (gettid() == getpid() && access("main-thread-aborts", F_OK) == 0) abort(); }
+  int rename(const char *from, const char *to) { notOnMain(); return REAL(rename)(from, to); }
+  int unlink(const char *path) { notOnMain(); return REAL(unlink)(path); }
   int fsync(int file) {
+    notOnMain();
     if (access("shard-syncs-meet", F_OK) == 0 && hasInPath(file, "/shard-")) meet("shard-syncs-meet");
     hang("syncs-hang");
+    if (access("appendonlydir/replication.reach", F_OK) == 0) hang("syncs-after-checkpoint-hang");
     if (access("syncs-slow", F_OK) == 0 && hasInPath(file, ".incr.aof")) usleep(800000);
     if (hasInPath(file, ".incr.aof")) hang("increment-syncs-hang");
     if (!hasInPath(file, "/shard-0/")) hang("syncs-beyond-shard-0-hang");
@@ -48,7 +53,11 @@ const source = `
     return -1;
   }
   int fdatasync(int file) { return fsync(file); }
-  ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t at) { hang("writes-hang"); return REAL(pwrite64)(file, bytes, count, at); }
+  ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t at) {
+    if (access("main-thread-aborts", F_OK) == 0 && !hasInPath(file, ".aof")) notOnMain();
+    hang("writes-hang");
+    return REAL(pwrite64)(file, bytes, count, at);
+  }
   long syscall(long number, long a, long b, long c, long d, long e, long f) {
     static __typeof__(&syscall) real;
     const char *fault = number == SYS_io_uring_setup ? "rings-fail" : number == SYS_io_setup ? "aio-fails" : NULL;

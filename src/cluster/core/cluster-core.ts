@@ -31,6 +31,7 @@ import { begin, greet, lose, tick } from './tick.ts';
 
 export class ClusterCore {
   readonly #core: CoreContext;
+  #formerTakenEpoch = 0n;
 
   constructor(parts: CoreParts, nowMs: number) {
     this.#core = new CoreContext(parts, nowMs);
@@ -126,12 +127,19 @@ export class ClusterCore {
     const former = this.state;
     this.#step(nowMs, (core) => {
       core.state = state;
+      this.#formerTakenEpoch = core.takenEpoch;
       if (myself(former).configEpoch !== core.me.configEpoch) core.takenEpoch = core.me.configEpoch;
       // Once such a slot has another owner, it no longer matters that the former owner did not claim it.
       for (const slot of core.unclaimed) if (state.owners.at(slot) !== former.owners.at(slot)) core.unclaimed.delete(slot);
       core.syncPeers();
       if (!canWait && isNewsOfMine(former, state)) broadcastPong(core);
     });
+  }
+
+  /** Returns to the state before the last `adopt`. Nobody may have heard of that one, since the epoch can fall. */
+  revert(nowMs: number, state: ClusterState): void {
+    this.#core.state = state;
+    this.#step(nowMs, (core) => { core.takenEpoch = this.#formerTakenEpoch; });
   }
 
   configure(nowMs: number, settings: ClusterSettings): void {

@@ -35,7 +35,8 @@ export function advance(core: CoreContext, sync: SyncState): void {
   settleRole(core, sync);
   const register = myRegister(core);
   if (sync.epoch !== 0n && (register.epoch !== sync.epoch || register.writerId !== core.me.id || isVain(core, sync))) endBid(core, sync);
-  if (sync.epoch === 0n && core.isPrimary && core.uptimeMs() >= sync.yieldsUntilMs && copiesToLeadWith(core, sync) !== undefined) bid(core, sync);
+  const mayBid = sync.epoch === 0n && core.isPrimary && !isYielding(core, sync);
+  if (mayBid && copiesToLeadWith(core, sync) !== undefined) bid(core, sync);
   while (sync.epoch !== 0n && writeNext(core, sync));
   const { tenure } = sync;
   if (tenure?.committed !== undefined) tenure.mayServe ||= !sync.port.isPromised() || sync.heard.get(tenure.predecessorId)?.register.roster?.primaryId === core.me.id;
@@ -72,6 +73,16 @@ function endBid(core: CoreContext, sync: SyncState): void {
   if (core.candidacy?.epoch === sync.epoch) core.candidacy = undefined;
   sync.epoch = 0n;
   sync.yieldsUntilMs = core.uptimeMs() + yieldMs + core.random.below(yieldMs);
+}
+
+/** Whether a primary leaves time to another node's bid: for a manual failover, and anew after each step of the bid. */
+function isYielding(core: CoreContext, sync: SyncState): boolean {
+  const [register, nowMs] = [myRegister(core), core.uptimeMs()];
+  const hasProgressed = nowMs < sync.yieldsUntilMs && register.epoch === sync.yieldedTo?.epoch &&
+    compareRosters(register.roster, sync.yieldedTo.roster) > 0;
+  if (hasProgressed) sync.yieldsUntilMs += yieldMs;
+  sync.yieldedTo = register;
+  return nowMs < sync.yieldsUntilMs || (core.manual?.isPaused === true && register.writerId !== core.me.id);
 }
 
 /** Writes the next roster if a majority has confirmed the register as it is. Returns whether it has. */

@@ -46,6 +46,8 @@ export class SyncState {
   beganMs: number | undefined;
   /** The uptime before which a primary leaves the register to another node that has asked for it. */
   yieldsUntilMs = 0;
+  /** The register when this primary last considered a bid. */
+  yieldedTo: Register | undefined;
   /** The last statement of each node about this shard. */
   readonly heard = new Map<string, Statement>();
   /** What each node was last told, and at which uptime. */

@@ -11,10 +11,10 @@ export interface Backups {
   /** The paths of the files that are complete. */
   readonly paths: readonly string[];
   /** Begins a backup. This and the functions below return an error reply if they cannot do what is asked. */
-  start(): string | undefined;
+  start(): Promise<string | undefined>;
   /** Resolves once everything that was answered before is in the files, and these are on the disk. */
   seal(): Promise<string | undefined>;
   abort(): Promise<string | undefined>;
   /** Removes the files. */
-  cleanUp(): string | undefined;
+  cleanUp(): Promise<string | undefined>;
 }

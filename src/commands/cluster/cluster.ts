@@ -157,7 +157,7 @@ const subcommands: readonly (DoorCommand | ShardCommand)[] = [
   clusterRow('saveconfig', {
     arity: 2, flags: admin,
     since: '3.0.0', summary: 'Writes nodes.conf now.', syntax: 'CLUSTER SAVECONFIG',
-    execute: (call, cluster) => answer(call, cluster.saveConfig()),
+    execute: async (call, cluster) => await answer(call, await cluster.saveConfig()),
   }),
   clusterRow('set-config-epoch', {
     arity: 3, flags: admin,
@@ -240,14 +240,20 @@ function clusterRow(name: string, { execute, ...facts }: Omit<DoorFacts, 'execut
       const { cluster } = call.server;
       // A server outside the cluster may replay a primary's stream, as in a restore from its archive.
       if (cluster === undefined) return namesSuccessor(call) ? call.reply.ok() : call.fail(clusterErrors.clusterDisabled);
-      return execute(call, cluster);
+      return cluster.isSaving && call.mayTakeTime ? executeWhenSaved(call, cluster, execute) : execute(call, cluster);
     },
   });
 }
 
-/** Answers with +OK, or with the error whose text a change of the cluster has returned. */
-function answer(call: DoorCall, failure: string | undefined): void {
-  if (failure === undefined) call.reply.ok();
+async function executeWhenSaved(call: DoorCall, cluster: ClusterNode, execute: Handler): Promise<void> {
+  while (cluster.isSaving) await cluster.saved();
+  await execute(call, cluster);
+}
+
+/** Answers with `status` once a change of the cluster is saved, or with the error whose text it has returned. */
+async function answer(call: DoorCall, refusal: string | undefined, status = 'OK'): Promise<void> {
+  const failure = refusal ?? await call.server.cluster!.saved();
+  if (failure === undefined) call.reply.simple(status);
   else call.fail(failure);
 }
 
@@ -266,8 +272,8 @@ function changeSlots(change: 'add' | 'delete'): Handler {
 function changeSlotRanges(change: 'add' | 'delete'): Handler {
   return (call, cluster) => {
     const bounds = argumentsOf(call);
-    if (bounds.length % 2 === 0) answer(call, cluster.changeSlotRanges(change, bounds));
-    else call.fail(errors.wrongArity(`cluster|${change === 'add' ? 'addslotsrange' : 'delslotsrange'}`));
+    if (bounds.length % 2 === 0) return answer(call, cluster.changeSlotRanges(change, bounds));
+    return call.fail(errors.wrongArity(`cluster|${change === 'add' ? 'addslotsrange' : 'delslotsrange'}`));
   };
 }
 
@@ -291,7 +297,8 @@ async function committed(call: DoorCall, term: NonNullable<ClusterNode['term']>,
   } finally {
     release();
   }
-  answer(call, failure ?? (await term.commit() ? undefined : clusterErrors.notCommitted));
+  failure ??= await call.server.cluster!.saved();
+  await answer(call, failure ?? (await term.commit() ? undefined : clusterErrors.notCommitted));
 }
 
 /**
@@ -301,7 +308,7 @@ async function committed(call: DoorCall, term: NonNullable<ClusterNode['term']>,
 async function settled(call: DoorCall, slots: readonly number[], change: () => string | undefined | Promise<string | undefined>): Promise<void> {
   const release = await call.server.settleWrites(slots);
   try {
-    answer(call, await change());
+    await answer(call, await change());
   } finally {
     release();
   }
@@ -311,17 +318,16 @@ function allSlots(): number[] {
   return Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
 }
 
-function bumpEpoch(call: DoorCall, cluster: ClusterNode): void {
+function bumpEpoch(call: DoorCall, cluster: ClusterNode): Promise<void> {
   const before = cluster.state;
   const failure = cluster.bumpEpoch();
-  if (failure === undefined) call.reply.simple(`${cluster.state === before ? 'STILL' : 'BUMPED'} ${cluster.myself.configEpoch}`);
-  else call.fail(failure);
+  return answer(call, failure, `${cluster.state === before ? 'STILL' : 'BUMPED'} ${cluster.myself.configEpoch}`);
 }
 
-function setConfigEpoch(call: DoorCall, cluster: ClusterNode): void {
+async function setConfigEpoch(call: DoorCall, cluster: ClusterNode): Promise<void> {
   const epoch = call.int64(FIRST);
   if (epoch === undefined) call.fail(errors.notInteger);
-  else answer(call, cluster.setConfigEpoch(epoch));
+  else await answer(call, cluster.setConfigEpoch(epoch));
 }
 
 async function reset(call: DoorCall, cluster: ClusterNode): Promise<void> {
@@ -336,7 +342,7 @@ function namesSuccessor(call: DoorCall): boolean {
   return call.session.who.isReplaying && call.argc === FIRST + 3 && call.latin1(FIRST + 1).toLowerCase() === 'replicaid';
 }
 
-function failOver(call: DoorCall, cluster: ClusterNode): void {
+async function failOver(call: DoorCall, cluster: ClusterNode): Promise<void> {
   if (namesSuccessor(call)) {
     // An error reply in the stream would count as a sign that the data differs.
     const refusal = call.latin1(FIRST + 2) === cluster.state.myId ? cluster.failOver('force') : undefined;
@@ -346,7 +352,7 @@ function failOver(call: DoorCall, cluster: ClusterNode): void {
   }
   const kind = call.argc === FIRST ? 'agreed' : call.latin1(FIRST).toLowerCase();
   const isKnown = kind === 'agreed' ? call.argc === FIRST : call.argc === FIRST + 1 && (kind === 'force' || kind === 'takeover');
-  if (isKnown) answer(call, cluster.failOver(kind as FailoverKind));
+  if (isKnown) await answer(call, cluster.failOver(kind as FailoverKind));
   else call.fail(errors.syntax);
 }
 

@@ -27,7 +27,7 @@ export class ArchiveSource implements PrimarySource {
   /** The last point that has been sent, and the uptime at which the archive had no later one. */
   sent: { readonly point: Point; readonly lookedAtMs: number } | undefined;
   /** Called before the node takes writes. */
-  onPromotion: () => void = () => undefined;
+  onPromotion: () => void | Promise<void> = () => undefined;
   /** Called before the stream up to a new point is sent. */
   onGoal: (goal: Goal) => Promise<void> | void = () => undefined;
   readonly #host: SourceHost;
@@ -85,7 +85,7 @@ export class ArchiveSource implements PrimarySource {
     while (!isWhole() && this.failure === '' && clock.uptimeMs() - askedAtMs < catchUpMsMax) await delay(lookMs);
     if (this.isOnlySource && this.sent === undefined) throw new PromotionRefusal(standbyWithoutData(this.failure || 'it is still reading it'));
     Object.assign(values, { 'archive-standby': false });
-    this.onPromotion();
+    await this.onPromotion();
   }
 
   async #next(reached: Point | undefined): Promise<Goal> {

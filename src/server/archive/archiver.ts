@@ -91,6 +91,7 @@ class Archiver implements ArchivePart {
   }
 
   async open(): Promise<void> {
+    await this.#claim.saved;
     const { config: { values }, cluster, logger } = this.#host;
     if (this.#claim.isPromoted) {
       logger.warning('This standby was promoted, so it starts as a primary. Remove archive-standby, or empty its directory to make it a standby');
@@ -215,7 +216,10 @@ class Archiver implements ArchivePart {
   async #follow(source: ArchiveSource): Promise<void> {
     this.#source = source;
     source.isOnlySource = !this.#claim.hasKeys;
-    source.onPromotion = () => this.#notePromotion(source.sent?.point.term.id);
+    source.onPromotion = () => {
+      this.#notePromotion(source.sent?.point.term.id);
+      return this.#claim.saved;
+    };
     await this.#replication.standBy(source.primary);
   }
 
@@ -252,7 +256,8 @@ class Archiver implements ArchivePart {
     if (isWanted()) await this.#restoreSettings(goal, true);
     if (!isWanted()) return false;
     // The dump of a server of its own stays as it is, so it still counts if the restore fails.
-    if (age === undefined || values.appendonly || !isAtStart) this.#claim.noteRestoring();
+    if (age === undefined || values.appendonly || !isAtStart) await this.#claim.noteRestoring();
+    if (!isWanted()) return false;
     const source = new ArchiveSource(this.#host, this.#catalog, goal, isAtStart);
     this.#isRestoring = true;
     try {
@@ -267,6 +272,7 @@ class Archiver implements ArchivePart {
       [this.#isRestoring, this.#source] = [false, undefined];
     }
     this.#claim.noteOrigin('archive', [goal.line.terms.at(-1)!.id]);
+    await this.#claim.saved;
     this.#failure = undefined;
     logger.notice('The archive is restored');
     return true;

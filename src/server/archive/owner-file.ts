@@ -1,7 +1,8 @@
 /** What a data directory remembers of its archive, so that a server is known as the same one after a crash. */
 import { resolve } from 'node:path';
+import { replaceFile } from '../../base/durable-file.ts';
 import { diskFiles } from '../../persistence/files.ts';
-import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
+import { readTextFile } from '../../persistence/text-file.ts';
 
 /**
  * `forked`: as in archive/succession.ts. `promoted`: it is a standby no more, whatever the configuration says. `new-aof`: the sizes that its terms
@@ -26,8 +27,8 @@ export function readOwnership(dir: string): Ownership | undefined {
   return { data: data as Ownership['data'], terms: terms!.split(' ').slice(1), flags: (flags?.split(' ') ?? []) as Flag[] };
 }
 
-export function writeOwnership(dir: string, { data, terms, flags }: Ownership): void {
+export async function writeOwnership(dir: string, { data, terms, flags }: Ownership): Promise<void> {
   const path = resolve(dir, fileName);
   const flagLine = flags.length === 0 ? '' : `flags ${flags.join(' ')}\n`;
-  replaceTextFile(diskFiles, path, `${path}.new`, `tessera archive owner 1\ndata ${data}\n${['terms', ...terms].join(' ')}\n${flagLine}`);
+  await replaceFile(path, `tessera archive owner 1\ndata ${data}\n${['terms', ...terms].join(' ')}\n${flagLine}`);
 }

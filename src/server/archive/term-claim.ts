@@ -36,6 +36,8 @@ export interface Claimed {
 }
 
 export class TermClaim {
+  /** Resolves when all that has been noted is in tessera.archive, or has failed to get there. */
+  saved: Promise<void> = Promise.resolve();
   origin: Candidate['origin'];
   /** Whether a restore has begun and not ended, in this process or an earlier one. */
   isPartial: boolean;
@@ -99,9 +101,9 @@ export class TermClaim {
   }
 
   /** Throws if that cannot be written down. */
-  noteRestoring(): void {
+  async noteRestoring(): Promise<void> {
     this.isPartial = true;
-    writeOwnership(this.#host.config.values.dir, { data: 'partial', terms: [], flags: [...this.#flags] });
+    await writeOwnership(this.#host.config.values.dir, { data: 'partial', terms: [], flags: [...this.#flags] });
   }
 
   noteOrigin(origin: Candidate['origin'], terms = this.#terms): void {
@@ -166,12 +168,14 @@ export class TermClaim {
     const termsBefore = this.#terms;
     this.#terms = [...termsBefore.filter((id) => id === last?.id), term];
     this.#keep();
-    if (!await this.#catalog.beginTerm(term, header, this.isExclusive)) {
+    await this.saved;
+    if (!isLeading() || !await this.#catalog.beginTerm(term, header, this.isExclusive)) {
       this.#terms = termsBefore;
       this.#keep();
       return undefined;
     }
     this.noteOrigin('term', [term]);
+    await this.saved;
     const isBehind = tip !== undefined && !me.hasTip && line.chainOf(tip.term).some(({ historyIds }) => me.historyIds.includes(historyIds[0]!));
     return { term, header, line, tip, isBehind };
   }
@@ -224,11 +228,10 @@ export class TermClaim {
   #keep(): void {
     const { config: { values }, logger } = this.#host;
     const data: Ownership['data'] = this.isPartial ? 'partial' : this.origin === 'blank' ? 'blank' : 'whole';
-    try {
-      writeOwnership(values.dir, { data, terms: this.#terms, flags: [...this.#flags] });
-    } catch (error) {
+    const ownership = { data, terms: this.#terms, flags: [...this.#flags] };
+    this.saved = writeOwnership(values.dir, ownership).catch((error: unknown) => {
       logger.warning(`Can't write tessera.archive in ${values.dir} (${systemReason(error)}), so the archive may not know this server after a crash`);
-    }
+    });
   }
 }
 

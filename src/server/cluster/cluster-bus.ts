@@ -66,7 +66,7 @@ export class ClusterBus implements BusDriver {
     this.#sockets.close();
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
-    const failure = this.#node.close();
+    const failure = await this.#node.close();
     if (failure !== undefined) this.#server.logger.warning(failure);
   }
 

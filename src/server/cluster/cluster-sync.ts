@@ -29,7 +29,7 @@ export class ClusterSync implements SyncPort {
   /** CLUSTER RESET HARD gives the node another id, which is part of its copy id. */
   followName(id: string): void {
     const { copy } = this.#host.replication.sync;
-    if (copy.name !== '' && copy.name !== id) copy.begin(id);
+    if (copy.name !== '' && copy.name !== id) copy.setName(id);
   }
 
   copyId(): string {

@@ -65,8 +65,8 @@ export class Membership {
    * Reads nodes.conf, or creates it. Called before the data is loaded: the node then serves no keys yet, and its bus is closed.
    * Throws NodesFileInUseError, and errors that keep nodes.conf from being read or written.
    */
-  open(replication: Replication): void {
-    const { config, clock, logger } = this.#host;
+  async open(replication: Replication): Promise<void> {
+    const { config, clock, disk, logger } = this.#host;
     // The port is checked first, so that an impossible one is neither told to other nodes nor written to nodes.conf.
     const bus = busPort(config.values);
     if (bus > portMax) throw new StartError(`the port of the cluster bus would be ${bus}, and there are none above ${portMax}: choose it with cluster-port`);
@@ -74,7 +74,7 @@ export class Membership {
     const path = resolve(config.values.dir, configured);
     this.#lock = lockNodesFile(path, configured);
     const sync = config.values['sync-replication'] === 'yes' && !config.values.witness ? new ClusterSync({ clock, config, replication }) : undefined;
-    const { node, wasKnown, wasCut } = openClusterNode(path, settings(config.values), {
+    const { node, wasKnown, wasCut } = await openClusterNode(path, settings(config.values), {
       keyCount: () => this.#host.pool.keyCount(0),
       slotKeyCount: (slot) => this.#host.pool.slotKeyCount(slot),
       dropKeys: async () => { await runInternally(this.#host.door, 'FLUSHALL'); },
@@ -84,7 +84,7 @@ export class Membership {
       random: new Random(systemRandom(4).readUInt32LE()),
       replication: inBusTime(sync?.port ?? replication.port),
       syncPort: sync,
-    }, () => sync !== undefined && this.#host.disk.isStalled);
+    }, { track: (work) => disk.track(work), isStalled: () => sync !== undefined && disk.isStalled });
     const wasInSync = rosterOf(node.state, node.state.myId)?.copies.map(nameInCopyId).includes(node.state.myId) === true;
     if (wasInSync && config.values['sync-replication'] === 'auto') {
       throw new StartError(`${configured} says that this node has run with sync-replication yes: set that again, or turn it off with sync-replication no`);
@@ -96,8 +96,8 @@ export class Membership {
     node.setLoading(true);
     this.node = node;
     this.#followTable(node);
-    config.onChange(followed, (values) => {
-      const reason = node.configure(settings(values));
+    config.onChange(followed, async (values) => {
+      const reason = node.configure(settings(values)) ?? await node.saved();
       if (reason !== undefined) throw new Error(reason);
     });
   }
@@ -111,7 +111,7 @@ export class Membership {
     if (node.settings.isWitness && (node.isVoter || isReplica(node.myself) || this.#host.pool.keyCount(0) > 0)) {
       throw new StartError('a witness has no slots, no primary and no keys, and this node has: remove it from its cluster, or start the witness in an empty directory');
     }
-    const failure = node.claimSlotsWithKeys();
+    const failure = node.claimSlotsWithKeys() ?? await node.saved();
     if (failure !== undefined) throw new Error(failure);
     node.setLoading(false);
     if (this.#host.config.values['cluster-seeds'].length > 0) this.#forming = new Forming(this.#host, node);

@@ -12,11 +12,14 @@
 import { join, resolve } from 'node:path';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import type { Logger } from '../../base/logger.ts';
+import { OneAtATime } from '../../base/one-at-a-time.ts';
 import type { Backups, BackupState } from '../../commands/call/backups.ts';
-import { errnoOf } from '../../persistence/errno-of.ts';
 import { readableError } from '../../persistence/file-error.ts';
+import { type FileJob, makingDirectory, removing, runJob, succeeds } from '../../persistence/file-job.ts';
 import { diskFiles } from '../../persistence/files.ts';
-import { baseName, incrementName, type ManifestFile, manifestName, writeManifest } from '../../persistence/manifest.ts';
+import {
+  baseName, incrementName, type ManifestFile, manifestName, writingManifest,
+} from '../../persistence/manifest.ts';
 import * as errors from '../../protocol/persistence-errors.ts';
 import type { Host } from '../host.ts';
 import { StreamFile } from '../replication/stream-file.ts';
@@ -49,6 +52,7 @@ export class Backup implements Backups {
   readonly #server: Surroundings;
   readonly #snapshots: Snapshots;
   readonly #logger: Logger;
+  readonly #directoryChanges = new OneAtATime();
   #run: Run | undefined;
 
   constructor(server: Surroundings, snapshots: Snapshots, logger: Logger) {
@@ -61,13 +65,17 @@ export class Backup implements Backups {
     return this.#run !== undefined;
   }
 
-  start(): string | undefined {
+  start(): Promise<string | undefined> {
+    return this.#directoryChanges.use(() => this.#start());
+  }
+
+  async #start(): Promise<string | undefined> {
     if (this.isRunning) return errors.backupRunning;
     if (this.state === 'sealed') return errors.backupSealed;
     const { clock, config: { values } } = this.#server;
     const directory = this.#directory;
     try {
-      diskFiles.makeDirectory(directory);
+      await runJob(makingDirectory(directory));
       if (diskFiles.list(directory)!.length > 0) return errors.backupDirectoryInUse(values.backupdirname);
     } catch (error) {
       return errors.backupFailed(reasonOf(error));
@@ -103,10 +111,14 @@ export class Backup implements Backups {
     return undefined;
   }
 
-  cleanUp(): string | undefined {
+  cleanUp(): Promise<string | undefined> {
+    return this.#directoryChanges.use(() => this.#cleanUp());
+  }
+
+  async #cleanUp(): Promise<string | undefined> {
     if (this.isRunning) return errors.backupInProgress;
     try {
-      removeFiles(this.#directory, this.#server.config.values.appendfilename);
+      await runJob(removeFiles(this.#directory, this.#server.config.values.appendfilename));
     } catch (error) {
       return errors.backupFailed(reasonOf(error));
     }
@@ -117,7 +129,7 @@ export class Backup implements Backups {
   /** Removes a backup that has been sealed for long enough. Persistence calls this once a second. */
   everySecond(nowMs: number): void {
     const ttlSeconds = this.#server.config.values['backup-sealed-ttl'];
-    if (this.state === 'sealed' && ttlSeconds > 0 && nowMs >= (this.sealedAt + ttlSeconds) * 1000) this.cleanUp();
+    if (this.state === 'sealed' && ttlSeconds > 0 && nowMs >= (this.sealedAt + ttlSeconds) * 1000) void this.cleanUp();
   }
 
   /** Gives up a backup that is not sealed. Called when the node stops. */
@@ -173,7 +185,8 @@ export class Backup implements Backups {
       ({ name, sequence, checksum: await this.#snapshots.inThread('checksum', { path: join(directory, name) }) as string });
     const manifest = { base: await listed(base), history: [], increments: [await listed(increment)], foldedId: 0 };
     run.abandoned.signal.throwIfAborted();
-    writeManifest(diskFiles, directory, appendFilename, manifest);
+    await this.#directoryChanges.use(() => runJob(writingManifest(diskFiles, directory, appendFilename, manifest)));
+    run.abandoned.signal.throwIfAborted();
     this.#run = undefined;
     this.state = 'sealed';
     this.sealedAt = Math.floor(clock.now() / 1000);
@@ -189,7 +202,7 @@ export class Backup implements Backups {
     this.#logger.warning(`The backup has ended without a result: ${reason}`);
     await this.#forgetChanges(run);
     await run.snapshot?.catch(() => undefined);
-    errnoOf(() => removeFiles(run.directory, run.appendFilename));
+    await this.#directoryChanges.use(() => runJob(succeeds(removeFiles(run.directory, run.appendFilename))));
     this.#run = undefined;
   }
 
@@ -205,12 +218,12 @@ function reasonOf(error: unknown): string {
 }
 
 /** Removes the files of a backup: only names that a backup gives are touched. */
-function removeFiles(directory: string, appendFilename: string): void {
+function* removeFiles(directory: string, appendFilename: string): FileJob {
   const own = [
     baseName(appendFilename, sequence, true), incrementName(appendFilename, sequence), manifestName(appendFilename),
     `temp-${manifestName(appendFilename)}`, temporaryName,
   ];
   for (const name of diskFiles.list(directory) ?? []) {
-    if (own.includes(name) || /^temp-\d+\.base$/.test(name)) diskFiles.remove(join(directory, name));
+    if (own.includes(name) || /^temp-\d+\.base$/.test(name)) yield* removing(join(directory, name));
   }
 }

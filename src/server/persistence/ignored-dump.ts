@@ -17,8 +17,12 @@ const fingerprintName = 'tessera.snapshot';
 const endBytes = 128;
 
 /** Records that the append-only files in `root` have all that the snapshot has. */
-export function recordOwnDump(root: string, dumpPath: string): void {
-  errnoOf(() => void replaceFile(`${root}/${fingerprintName}`, fingerprintOf(dumpPath)).catch(ignoreSystemError));
+export async function recordOwnDump(root: string, dumpPath: string): Promise<void> {
+  try {
+    await replaceFile(`${root}/${fingerprintName}`, fingerprintOf(dumpPath));
+  } catch (error) {
+    ignoreSystemError(error);
+  }
 }
 
 /** Has to be called before the append-only files, `logPaths` in `root`, are changed. */

@@ -14,13 +14,14 @@ import { constants } from 'node:os';
 import { resolve } from 'node:path';
 import { Piscina } from 'piscina';
 import { assert, isDefect } from '../../base/assert.ts';
+import type { FileLock } from '../../base/file-lock.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import type { ServerLogger } from '../../base/server-logger.ts';
 import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
 import { Setting } from '../../channel/control.ts';
 import type { DumpReload } from '../../commands/call/node.ts';
-import { DirectoryLock } from '../../persistence/directory-lock.ts';
+import { lockDirectory } from '../../persistence/directory-lock.ts';
 import { readableError } from '../../persistence/file-error.ts';
 import { runJob, sideBySide, succeeds } from '../../persistence/file-job.ts';
 import { diskFiles } from '../../persistence/files.ts';
@@ -72,7 +73,7 @@ export class Persistence {
   logLengths: LogLengths | undefined;
   /** The same, but kept while the files wait to be rewritten. */
   #lastLengths: LogLengths | undefined;
-  #lock: DirectoryLock | undefined;
+  #lock: FileLock | undefined;
   #logThread: Promise<void> | undefined;
   #logPool: Piscina | undefined;
   /** Whether append-only files are written. */
@@ -90,7 +91,7 @@ export class Persistence {
     this.#logger = logger;
     this.root = resolve(values.dir, values.appenddirname);
     this.snapshots = new Snapshots(server);
-    this.saves = new RdbSaves(server, this.snapshots, logger, (path) => { if (this.isOn) recordOwnDump(this.root, path); });
+    this.saves = new RdbSaves(server, this.snapshots, logger, (path) => this.isOn && recordOwnDump(this.root, path));
     this.compaction = new LogCompaction(server, this.snapshots, this, logger);
     this.backup = new Backup(server, this.snapshots, logger);
     this.damaged = new DamagedFiles(server);
@@ -116,6 +117,11 @@ export class Persistence {
   /** Whether the start has loaded less than the last process had left. */
   get hasDroppedData(): boolean {
     return this.found?.wasCut === true || this.damaged.keptIn !== undefined;
+  }
+
+  /** Keeps other nodes off the files. With `appendonly` it comes before `open`. Throws PersistenceError. */
+  async lock(): Promise<void> {
+    this.#lock = await lockDirectory(this.root, process.pid).catch((error: unknown) => { throw readableError(error); });
   }
 
   /** Loads what is on disk, and follows the configuration from then on. Throws PersistenceError; with `hasOtherCopies` not for damage. */
@@ -278,7 +284,6 @@ export class Persistence {
   async #loadOrMoveAside(hasOtherCopies: boolean): Promise<void> {
     const { appendonly } = this.#server.config.values;
     const load = (): Promise<void> => (appendonly ? this.#load() : this.#loadWithoutLogs());
-    if (appendonly) this.#lock = new DirectoryLock(diskFiles, this.root, process.pid);
     this.damaged.recall();
     try {
       await load();
@@ -427,16 +432,14 @@ export class Persistence {
   }
 
   async #switchOn(): Promise<void> {
-    try {
-      await this.#beginLogs();
-    } catch (error) {
+    await this.#beginLogs().catch((error: unknown) => {
       this.#logger.warning('Could not begin the append only files', { error: error as Error });
       throw new Error('Unable to turn on AOF. Check server logs.', { cause: error });
-    }
+    });
   }
 
   async #beginLogs(): Promise<void> {
-    this.#lock = new DirectoryLock(diskFiles, this.root, process.pid);
+    await this.lock();
     try {
       this.#startLogThread();
       await this.#beginGeneration();

@@ -41,7 +41,7 @@ export class RdbSaves implements Saves {
   readonly #server: Surroundings;
   readonly #snapshots: Snapshots;
   readonly #logger: Logger;
-  readonly #onSaved: (path: string) => void;
+  readonly #onSaved: (path: string) => unknown;
   /** The number of changes since the start, and the sum of the shards' counters when they were last added to it. */
   #changes = 0;
   #countedChanges = 0;
@@ -52,7 +52,7 @@ export class RdbSaves implements Saves {
   /** Whether `appendonly` has been on since the start. Files that CONFIG SET begins may be incomplete, or unknown to the next start. */
   #wasAlwaysLogged: boolean;
 
-  constructor(server: Surroundings, snapshots: Snapshots, logger: Logger, onSaved: (path: string) => void) {
+  constructor(server: Surroundings, snapshots: Snapshots, logger: Logger, onSaved: (path: string) => unknown) {
     this.#server = server;
     this.#snapshots = snapshots;
     this.#logger = logger;
@@ -136,7 +136,7 @@ export class RdbSaves implements Saves {
     try {
       const byteCount = await this.#write(values, begin);
       const path = join(values.dir, values.dbfilename);
-      this.#onSaved(path);
+      await this.#onSaved(path);
       await this.#checkMode(path);
       this.hasFailed = false;
       this.failureCount = 0;

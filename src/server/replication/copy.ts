@@ -5,11 +5,12 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { ignoreSystemError, removeFile, replaceFile } from '../../base/durable-file.ts';
 import { randomHexId } from '../../base/random-hex.ts';
 import type { Config } from '../../config/config.ts';
 import type { LogControl } from '../../effects/log-control.ts';
 import { diskFiles } from '../../persistence/files.ts';
-import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
+import { readTextFile } from '../../persistence/text-file.ts';
 import { copyIdOf } from '../../replication/in-sync.ts';
 import { logDirectory } from './kept-history.ts';
 
@@ -26,6 +27,10 @@ export class Copy {
   readonly #config: Config;
   readonly #logControl: LogControl;
   #keptId = '';
+  /** Whether a start might find an id. */
+  #mayHaveFile = false;
+  /** The removal of the file, while that is under way and no id has been kept since. */
+  #removal: Promise<void> | undefined;
 
   constructor(config: Config, logControl: LogControl) {
     this.#config = config;
@@ -44,22 +49,27 @@ export class Copy {
     if (!this.#config.values.appendonly) return;
     this.isFromLog = existsSync(join(logDirectory(this.#config.values), 'tessera.layout'));
     if (this.isFromLog) this.#keptId = readTextFile(diskFiles, this.#path)?.trim() ?? '';
+    this.#mayHaveFile = this.#keptId !== '';
   }
 
-  /** Called once the data is loaded, and before it changes. `name` is '' where replication is asynchronous. */
-  begin(name: string, wasCut = false): void {
-    this.name = name;
-    if (name !== '') this.id = this.#newId();
+  /** Called once the data is loaded, which must not change until this resolves. */
+  async begin(isSynchronous: boolean, wasCut: boolean): Promise<void> {
     if (wasCut) this.isFromLog = false;
-    if (name === '' || wasCut || !this.#isDurable()) this.#forget();
+    if (!isSynchronous || wasCut || !this.#isDurable()) await this.#forget();
     else this.#logControl.setFilesTrusted(this.#keptId !== '');
   }
 
+  /** Takes a name, and a new id with it. */
+  setName(name: string): void {
+    this.name = name;
+    this.id = this.#newId();
+  }
+
   /** Takes a new id, before the data is replaced or after it was harmed. */
-  renew(): void {
+  async renew(): Promise<void> {
     this.isFromLog = false;
     this.id = this.#newId();
-    this.#forget();
+    await this.#forget();
   }
 
   /** Keeps the id if all that the node acknowledges from now on is synced first. Called when it has caught up with a primary, or become one. */
@@ -68,24 +78,19 @@ export class Copy {
     this.#logControl.setFilesTrusted(true);
     if (this.#keptId === this.id) return;
     this.#keptId = this.id;
-    try {
-      replaceTextFile(diskFiles, this.#path, `${this.#path}.new`, `${this.id}\n`);
-    } catch (error) {
-      // Without the file the next start takes a new id, which is safe.
-      if ((error as NodeJS.ErrnoException).errno === undefined) throw error;
-    }
+    this.#mayHaveFile = true;
+    this.#removal = undefined;
+    // Without the file the next start takes a new id, which is safe.
+    void replaceFile(this.#path, `${this.id}\n`).catch(ignoreSystemError);
   }
 
-  /** Stops keeping the id if the files have failed, so that reads may show what only memory and replicas have. Returns true if it has done so now. */
-  forgetAfterFailure(): boolean {
-    if (this.#keptId === '' || this.#logControl.error === 0) return false;
-    try {
-      this.#forget();
-    } catch (error) {
-      // Reads wait until a later call succeeds, or the disk takes the writes.
-      if ((error as NodeJS.ErrnoException).errno === undefined) throw error;
-    }
-    return this.#keptId === '';
+  /**
+   * Stops keeping the id if the files have failed, so that reads may show what only memory and replicas have. If the
+   * file cannot be removed, reads wait until a later call succeeds, or the disk takes the writes.
+   */
+  forgetAfterFailure(onForgotten: () => void): void {
+    if (!this.#mayHaveFile || this.#removal !== undefined || this.#logControl.error === 0) return;
+    void this.#forget().then(onForgotten, ignoreSystemError);
   }
 
   get #path(): string {
@@ -101,11 +106,17 @@ export class Copy {
     return values.appendonly && values.appendfsync === 'always';
   }
 
-  #forget(): void {
-    if (this.#keptId === '') return;
-    diskFiles.remove(this.#path);
-    diskFiles.syncDirectory(logDirectory(this.#config.values));
+  async #forget(): Promise<void> {
+    if (!this.#mayHaveFile) return;
     this.#keptId = '';
-    this.#logControl.setFilesTrusted(false);
+    const removal = this.#removal ??= removeFile(this.#path);
+    try {
+      await removal;
+      if (removal !== this.#removal) return;
+      this.#mayHaveFile = false;
+      this.#logControl.setFilesTrusted(false);
+    } finally {
+      if (removal === this.#removal) this.#removal = undefined;
+    }
   }
 }

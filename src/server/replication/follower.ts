@@ -192,6 +192,8 @@ export class Follower {
 
   async #follow(): Promise<void> {
     const { host: { config, clock, logger, stats }, primary } = this.#parts;
+    // After a crash, nodes.conf must not give the data of another node to this one's former role.
+    while (this.#parts.host.cluster?.isSaving === true) await delay(5, undefined, { signal: this.#stopping.signal });
     await this.#awaitDisk();
     this.attempts.total++;
     this.attempts.current++;
@@ -301,9 +303,9 @@ export class Follower {
       // Whoever awaits `whole` gets its failure, which may be some time after it has failed.
       whole.catch(() => undefined);
       const placeAtEnd = await takeOver(host, { path, arrival, whole, expectGoingOn: () => this.#expectGoingOn(connection) }, () => {
-        sync?.loseCopy();
         history.isExact = false;
         feed.end();
+        return sync?.loseCopy();
       });
       const db = placeAtEnd === undefined ? await whole : Number(placeAtEnd['repl-stream-db'] ?? 0);
       const offset = Number(placeAtEnd?.['repl-offset'] ?? next.offset);
@@ -404,14 +406,15 @@ export class Follower {
     if (client.isClosed) throw new Error('its client was closed here');
     const { sync, host, history } = this.#parts;
     // Without files, a piece that is sure to be executed is as safe as one that has been. The primary's clients need not wait for that.
-    if (sync !== undefined && !host.config.values.appendonly) this.#acknowledge(connection, history.offset + piece.bytes.length);
+    const hasFiles = host.config.values.appendonly || host.logControl.areFilesTrusted;
+    if (sync !== undefined && !hasFiles) this.#acknowledge(connection, history.offset + piece.bytes.length);
     try {
       await applyPiece(host, client, piece);
     } catch (error) {
       history.isExact = false;
       this.#parts.feed.end();
       // This comes last, since it writes to the disk, which has just failed.
-      sync?.copy.renew();
+      await sync?.copy.renew();
       throw error;
     }
   }
@@ -423,7 +426,7 @@ export class Follower {
   async #awaitDisk(connection?: PrimaryConnection): Promise<void> {
     const { logControl, door } = this.#parts.host;
     const isHeldUp = (): boolean => logControl.refusal !== 0 || (connection !== undefined && door.loading && this.primary.source?.isAtStart !== true);
-    while (isHeldUp()) {
+    while (isHeldUp() || this.#parts.sync?.reach.isForgetting === true) {
       if (connection?.isOpen === false) throw new Error('the connection was lost while nothing could be saved');
       await delay(diskLookMs, undefined, { signal: this.#stopping.signal });
     }
@@ -449,9 +452,11 @@ export class Follower {
 
   #acknowledge(connection: PrimaryConnection, offset = this.#parts.history.offset): void {
     this.#acknowledgedOffset = offset;
-    this.#parts.sync?.reach.advance();
-    const { isLogging } = this.#parts.host.persistence;
-    connection.send('REPLCONF', 'ACK', String(offset), ...(isLogging ? ['FACK', String(this.#synced.at(offset))] : []));
+    const { sync, host: { persistence: { isLogging } } } = this.#parts;
+    sync?.reach.advance();
+    const words = ['REPLCONF', 'ACK', String(offset), ...(isLogging ? ['FACK', String(this.#synced.at(offset))] : [])];
+    if (sync === undefined) connection.send(...words);
+    else sync.reach.whenRecorded(() => connection.isOpen && connection.send(...words));
   }
 
   #noteError({ message }: Error): void {

@@ -53,7 +53,7 @@ export class DiskHandOver {
     await this.#failingDisk.look(hasFailed && cluster.term.isOpen && cluster.isVoter, async () => {
       if (!heirsOf(host, this.#feed).some(isWanted)) return false;
       // With fewer than three voters, the election needs the vote of this node.
-      if (votersOf(cluster.state).length < 3 && cluster.saveConfig() !== undefined) return true;
+      if (votersOf(cluster.state).length < 3 && await cluster.saveConfig() !== undefined) return true;
       await handSlotsOver(host, this.#feed, 'cannot write to its disk', isWanted);
       if (isReplica(cluster.myself)) this.#heirs.set(cluster.myself.primaryId, clock.uptimeMs());
       return true;

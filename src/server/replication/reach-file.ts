@@ -7,13 +7,17 @@
  * Lines are padded to one size and overwritten in place, so a checkpoint takes one write, needs no room on the disk, and cannot tear another.
  * The first line keeps the oldest checkpoint, and the next two those that were last synced. Of the rest, line n takes every 2^n-th checkpoint,
  * so that there are some of every age.
+ *
+ * Changes happen in the background, in the order of their calls, and reject with errors of the file system.
  */
+import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ignoreSystemError, removeFile, replaceFile } from '../../base/durable-file.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
+import { OneAtATime } from '../../base/one-at-a-time.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import type { Extent } from '../../persistence/log-lengths.ts';
-import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
-import { writeFully } from '../../persistence/write-fully.ts';
+import { readTextFile } from '../../persistence/text-file.ts';
 import { compareReaches, nowhereIn, parseReach, printReach, type Reach } from '../../replication/reach.ts';
 
 export interface Checkpoint extends Extent {
@@ -28,20 +32,19 @@ const firstRotatingLine = 3;
 const lineCount = 32;
 
 export class ReachFile {
-  readonly #directory: string;
+  /** Whether the file takes checkpoints: from `rewrite` on, until that fails or the file is closed. */
+  isOpen = false;
+  readonly #changes = new OneAtATime();
   readonly #path: string;
   #lines: (Checkpoint | undefined)[] = [];
-  #file: number | undefined;
+  #file: FileHandle | undefined;
+  /** A write that has not begun. A newer checkpoint takes the place of its own. */
+  #waiting: { checkpoint: Checkpoint; readonly written: Promise<void> } | undefined;
   #writeCount = 0;
   #syncCount = 0;
 
   constructor(directory: string) {
-    this.#directory = directory;
     this.#path = join(directory, fileName);
-  }
-
-  get isOpen(): boolean {
-    return this.#file !== undefined;
   }
 
   /**
@@ -61,54 +64,79 @@ export class ReachFile {
     return { ...found, reach: { ...last.reach, offset }, floor: last.floor, isIntact: last.isIntact && next === undefined };
   }
 
-  /** Writes the file anew and syncs it, with one more checkpoint. Throws what the file system throws. */
-  rewrite(checkpoint: Checkpoint): void {
-    this.close();
-    const lines = Array.from({ length: lineCount }, (_, i) => this.#lines[i])
-      .map((line) => (line?.generation === checkpoint.generation && line.reach.origin === checkpoint.reach.origin ? line : undefined));
-    lines[0] ??= checkpoint;
-    lines[this.#nextSyncedLine()] = checkpoint;
-    this.#lines = lines;
-    replaceTextFile(diskFiles, this.#path, `${this.#path}.new`, lines.map((line) => printLine(line, checkpoint.lengths.length)).join(''));
-    this.#file = diskFiles.open(this.#path, 'write');
+  /** Writes the file anew and syncs it, with one more checkpoint. */
+  rewrite(checkpoint: Checkpoint): Promise<void> {
+    void this.close();
+    this.isOpen = true;
+    const { generation, reach: { origin }, lengths } = checkpoint;
+    return this.#changes.use(async () => {
+      const lines = this.#lines = Array.from({ length: lineCount }, (_, i) => this.#lines[i])
+        .map((line) => (line?.generation === generation && line.reach.origin === origin ? line : undefined));
+      lines[0] ??= checkpoint;
+      lines[this.#nextSyncedLine()] = checkpoint;
+      try {
+        await replaceFile(this.#path, lines.map((line) => printLine(line, lengths.length)).join(''));
+        this.#file = await fileSystem().open(this.#path, 'r+');
+      } catch (error) {
+        this.isOpen = false;
+        throw error;
+      }
+    });
   }
 
-  /** Adds a checkpoint to the open file. Throws what the file system throws. */
-  write(checkpoint: Checkpoint): void {
-    const count = this.#writeCount = (this.#writeCount + 1) | 0;
-    this.#writeLine(Math.min(lineCount - 1, firstRotatingLine + 31 - Math.clz32((count & -count) || 1)), checkpoint);
+  /** Adds a checkpoint to the open file. Calls that share a write get the same promise. */
+  write(checkpoint: Checkpoint): Promise<void> {
+    const waiting = this.#waiting ??= {
+      checkpoint,
+      written: this.#changes.use((): Promise<void> => {
+        if (this.#waiting === waiting) this.#waiting = undefined;
+        const count = this.#writeCount = (this.#writeCount + 1) | 0;
+        const index = Math.min(lineCount - 1, firstRotatingLine + 31 - Math.clz32((count & -count) || 1));
+        return this.#writeLine(index, waiting.checkpoint);
+      }),
+    };
+    waiting.checkpoint = checkpoint;
+    return waiting.written;
   }
 
-  /** Adds a checkpoint whose logs are synced to the open file, and resolves when it is on the disk too. */
-  async sync(checkpoint: Checkpoint): Promise<void> {
-    this.#writeLine(this.#nextSyncedLine(), checkpoint);
+  /** Adds a checkpoint whose logs are synced, and resolves with whether it is on the disk. No write waits for that. */
+  async sync(checkpoint: Checkpoint): Promise<boolean> {
+    await this.#changes.use(() => this.#writeLine(this.#nextSyncedLine(), checkpoint));
+    if (this.#file === undefined) return false;
     const file = await fileSystem().open(this.#path, 'r+');
     await file.datasync().finally(() => file.close());
+    return true;
   }
 
-  close(): void {
-    const file = this.#file;
-    this.#file = undefined;
-    if (file !== undefined) diskFiles.close(file);
+  close(): Promise<void> {
+    this.isOpen = false;
+    this.#waiting = undefined;
+    return this.#changes.use(async () => {
+      await this.#file?.close().catch(ignoreSystemError);
+      this.#file = undefined;
+    });
   }
 
-  /** Throws what the file system throws. */
-  remove(): void {
-    this.close();
-    this.#lines = [];
-    if (diskFiles.list(this.#directory)?.includes(fileName) !== true) return;
-    diskFiles.remove(this.#path);
-    diskFiles.syncDirectory(this.#directory);
+  remove(): Promise<void> {
+    void this.close();
+    return this.#changes.use(async () => {
+      this.#lines = [];
+      const isAbsent = await fileSystem().stat(this.#path).then(() => false, ({ code }) => code === 'ENOENT');
+      if (!isAbsent) await removeFile(this.#path);
+    });
   }
 
   #nextSyncedLine(): number {
     return 1 + (this.#syncCount++ % 2);
   }
 
-  #writeLine(index: number, checkpoint: Checkpoint): void {
+  async #writeLine(index: number, checkpoint: Checkpoint): Promise<void> {
+    if (this.#file === undefined) return;
     const bytes = Buffer.from(printLine(checkpoint, checkpoint.lengths.length), 'latin1');
     this.#lines[index] = checkpoint;
-    writeFully(diskFiles, this.#file!, bytes, index * bytes.length);
+    for (let done = 0; done < bytes.length;) {
+      done += (await this.#file.write(bytes, done, bytes.length - done, index * bytes.length + done)).bytesWritten;
+    }
   }
 }
 

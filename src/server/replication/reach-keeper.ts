@@ -3,9 +3,10 @@
  * (reach-file.ts). The reach follows the stream while the node is a primary in its term or is linked to one, and stands still otherwise.
  *
  * A checkpoint is written for each acknowledgement, once the logs have what it names, and one is synced each second. One that is missing only
- * makes the files claim less, so failures to write are passed over.
+ * makes the files claim less, so failures to write are passed over. An acknowledgement waits for the write of its
+ * checkpoint, unless the disk is stalled.
  */
-import { errnoOf } from '../../persistence/errno-of.ts';
+import { ignoreSystemError } from '../../base/durable-file.ts';
 import type { LogLengths } from '../../persistence/log-lengths.ts';
 import type { History } from '../../replication/history.ts';
 import type { Facts } from '../../replication/place.ts';
@@ -17,7 +18,7 @@ import { logDirectory } from './kept-history.ts';
 import { type Checkpoint, ReachFile } from './reach-file.ts';
 
 /** What is needed of the node. */
-export type ReachHost = Pick<Host, 'config' | 'logger' | 'onFault' | 'persistence'> & {
+export type ReachHost = Pick<Host, 'config' | 'disk' | 'logger' | 'onFault' | 'persistence'> & {
   readonly persistence: {
     readonly found?: LoadedLogs | undefined;
     readonly logLengths?: LogLengths | undefined;
@@ -34,6 +35,8 @@ export class ReachKeeper {
   isIntact = false;
   /** Whether the append-only files were shorter at the start than they once were. */
   wasCut = false;
+  /** Whether the file is being removed. The data must not change meanwhile. */
+  isForgetting = false;
   readonly #host: ReachHost;
   readonly #history: History;
   readonly #file: ReachFile;
@@ -46,8 +49,14 @@ export class ReachKeeper {
   #unsynced: Checkpoint | undefined;
   #synced: Checkpoint | undefined;
   #isSyncing = false;
+  /** The writes that are under way, oldest first, each with the offset of the checkpoint before it. */
+  readonly #writes: { readonly work: Promise<void>; readonly formerOffset: number; waiter?: () => void }[] = [];
+  #lastWork: Promise<void> | undefined;
+  readonly #onRecorded: () => void;
 
-  constructor(host: ReachHost, history: History) {
+  /** `onRecorded` is called when `recordedOffset` has grown. */
+  constructor(host: ReachHost, history: History, onRecorded: () => void) {
+    this.#onRecorded = onRecorded;
     this.#host = host;
     this.#history = history;
     this.#file = new ReachFile(logDirectory(host.config.values));
@@ -56,6 +65,18 @@ export class ReachKeeper {
   /** As in `Evidence`. */
   get isDamaged(): boolean {
     return this.#host.persistence.damaged?.keptIn !== undefined;
+  }
+
+  /** The offset up to which writes may be acknowledged. */
+  get recordedOffset(): number {
+    return this.#writes[0]?.formerOffset ?? Infinity;
+  }
+
+  /** Calls `acknowledge` once the checkpoints so far are written, unless a later call has superseded it. */
+  whenRecorded(acknowledge: () => void): void {
+    const last = this.#writes.at(-1);
+    if (last === undefined) acknowledge();
+    else last.waiter = acknowledge;
   }
 
   /** What the node tells its replicas as their primary. */
@@ -70,7 +91,7 @@ export class ReachKeeper {
   }
 
   /** Finds out how far the data reaches that has been loaded. Called before it changes. */
-  recall(): void {
+  async recall(): Promise<void> {
     const { logger, persistence: { dump, found: logs, logLengths } } = this.#host;
     const found = logs && this.#file.recall(logs.extent, logs.checksumBytesBehind);
     this.reach = found?.reach ?? parseReach(dump?.facts[factName] ?? '');
@@ -80,8 +101,9 @@ export class ReachKeeper {
     if (this.wasCut) logger.warning('The append only files are shorter than they once were, so this node may lack writes that it has acknowledged');
     this.wasCut ||= this.isDamaged;
     if (this.reach !== undefined && logLengths !== undefined) this.#write(this.#checkpoint());
+    await new Promise<void>((resolve) => this.whenRecorded(resolve));
     // Logs that grow again must not meet the checkpoints that they have lost.
-    if (!this.#file.isOpen && logLengths !== undefined && !this.isIntact) this.#file.remove();
+    if (!this.#file.isOpen && logLengths !== undefined && !this.isIntact) await this.#file.remove();
   }
 
   /** Notes that the data in memory is about to be replaced. */
@@ -91,9 +113,12 @@ export class ReachKeeper {
   }
 
   /** Has the files claim nothing either, since they are about to change in a way that no reach tells. */
-  forget(): void {
+  async forget(): Promise<void> {
     this.drop();
-    if (this.#host.config.values.appendonly) errnoOf(() => this.#file.remove());
+    if (!this.#host.config.values.appendonly) return;
+    this.isForgetting = true;
+    await this.#file.remove().catch(ignoreSystemError);
+    this.isForgetting = false;
   }
 
   /** Begins this node's own term. */
@@ -107,7 +132,7 @@ export class ReachKeeper {
   /** Notes that the data is that of a primary, up to the present offset. Earlier releases tell no lineage. */
   follow(lineage: Lineage | undefined): void {
     this.#host.persistence.damaged?.noteRepaired();
-    if (lineage === undefined) return this.reach === undefined ? undefined : this.forget();
+    if (lineage === undefined) return this.reach === undefined ? undefined : void this.forget();
     this.#lineage = lineage;
     this.floor = lineage.floor;
     this.isIntact = this.#isCounting = true;
@@ -137,10 +162,11 @@ export class ReachKeeper {
   /** Syncs a checkpoint, which on a primary becomes the floor as far as it is committed. `commitOffset` is -1 on all others. */
   everySecond(commitOffset: number): void {
     const { persistence: { logLengths }, onFault } = this.#host;
-    if (logLengths === undefined) return this.#file.close();
+    if (this.#host.disk.isStalled && this.#writes.length > 0) this.#endWrites(this.#writes.length);
+    if (logLengths === undefined) return void this.#file.close();
     const isRecorded = this.#file.isOpen && this.#written?.generation === logLengths.generation;
     if (!isRecorded) {
-      this.#file.close();
+      void this.#file.close();
       this.#written = undefined;
       this.#unwritten ??= this.reach && this.#checkpoint();
     }
@@ -157,7 +183,7 @@ export class ReachKeeper {
     const isOwn = commitOffset >= 0 && reach.term === this.#lineage?.start.term;
     this.#isSyncing = true;
     try {
-      await this.#file.sync(checkpoint);
+      if (!await this.#file.sync(checkpoint)) return;
       this.#synced = checkpoint;
       if (isOwn && this.#isCounting && reach.term === this.reach?.term) this.floor = { ...reach, offset: Math.min(reach.offset, commitOffset) };
     } catch (error) {
@@ -176,8 +202,19 @@ export class ReachKeeper {
     const former = this.#written;
     const isFirst = former?.generation !== checkpoint.generation || former.reach.term !== checkpoint.reach.term || former.reach.origin !== checkpoint.reach.origin;
     this.#written = checkpoint;
-    if (isFirst) errnoOf(() => this.#file.rewrite(checkpoint));
-    else if (this.#file.isOpen) errnoOf(() => this.#file.write(checkpoint));
+    if (!isFirst && !this.#file.isOpen) return;
+    const work = isFirst ? this.#file.rewrite(checkpoint) : this.#file.write(checkpoint);
+    if (work === this.#lastWork) return;
+    this.#lastWork = work;
+    const { disk } = this.#host;
+    if (!disk.isStalled) this.#writes.push({ work, formerOffset: isFirst ? -1 : former.reach.offset });
+    void disk.track(work).catch(ignoreSystemError)
+      .then(() => this.#endWrites(this.#writes.findIndex((write) => write.work === work) + 1));
+  }
+
+  #endWrites(count: number): void {
+    for (const { waiter } of this.#writes.splice(0, count)) waiter?.();
+    this.#onRecorded();
   }
 }
 

@@ -114,7 +114,7 @@ export class Replication implements Commands, StreamSource {
     if (hasDroppedData) Object.assign(this.history, new History());
     const place = placeIn(dump?.facts ?? {});
     if (place !== undefined) this.history.replace(place.id, place.offset, place.db);
-    this.sync.begin(syncName);
+    await this.sync.begin(syncName);
     if (syncName !== '') return;
     if (replicaof !== undefined && !isInCluster) void this.#change(replicaof, undefined);
     else if (this.history.isExact) await this.#role.openStream();

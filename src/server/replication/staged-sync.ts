@@ -35,20 +35,22 @@ export type Facts = Readonly<Record<string, string>>;
  * of its place in the stream if the primary went on changing the data while it sent them: the place at the end is another one then than at
  * the beginning. Throws PersistenceError.
  */
-export async function takeOver(host: TakeOverHost, file: ComingFile, beforeChange: () => void): Promise<Facts | undefined> {
+export async function takeOver(
+  host: TakeOverHost, file: ComingFile, beforeChange: () => unknown,
+): Promise<Facts | undefined> {
   const isDone = await host.hiddenDatabases.use(() => takeStaged(host, file, beforeChange));
   return isDone ? undefined : await loadWithCommands(host, file.path);
 }
 
 /** Returns false if there are commands among the keys, so that the data has to be loaded in another way. */
-async function takeStaged(host: TakeOverHost, file: ComingFile, beforeChange: () => void): Promise<boolean> {
+async function takeStaged(host: TakeOverHost, file: ComingFile, beforeChange: () => unknown): Promise<boolean> {
   const endLoading = beginLoading(host);
   let isWanted = false;
   try {
     const report = (file.arrival.isWhole ? undefined : await stageEarly(host, file)) ?? await stage(host, file);
     await file.whole;
     file.expectGoingOn();
-    beforeChange();
+    await beforeChange();
     if (report.hasCommands) return false;
     await replaceFunctions(host, report.functions);
     host.pool.control.definitions.replace(report.definitions, report.definitionsVersion);

@@ -7,6 +7,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StopWait } from '../../commands/call/replication.ts';
+import { fileChangesEnded } from '../../base/durable-file.ts';
 import type { Host } from '../host.ts';
 import type { Feed } from './feed.ts';
 import { keepHistory, logDirectory } from './kept-history.ts';
@@ -96,13 +97,15 @@ export class StreamEnd implements StopWait {
   }
 
   /** Keeps the history beside the append-only files, which are closed by now, if they hold exactly what the stream does. */
-  keep(): void {
+  async keep(): Promise<void> {
+    // The record has the sizes of all files beside it.
+    await fileChangesEnded();
     const { config: { values }, logger, persistence, pool: { effectLogs } } = this.#host;
     const { history } = this.#feed;
     if (!persistence.isLogging || !history.isExact || (!history.isOwn && hasOwnKeysNow(this.#host))) return;
     // Bug switch offset-kept-on-a-full-disk: true.
     const isSaved = effectLogs.every(({ written, durable, control }) => written === durable && control.staleError === 0);
-    if (isSaved && this.#positions === this.#written()) keepHistory(logDirectory(values), history);
+    if (isSaved && this.#positions === this.#written()) await keepHistory(logDirectory(values), history);
     else logger.warning('The append only files do not end where the replication stream does, so replicas will need a full sync');
   }
 

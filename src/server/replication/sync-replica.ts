@@ -70,9 +70,9 @@ export class SyncReplica {
   }
 
   /** Called before the data is replaced. The files keep their checkpoints until they are. */
-  loseCopy(): void {
+  async loseCopy(): Promise<void> {
     this.reach.drop();
-    this.copy.renew();
+    await this.copy.renew();
   }
 
   /** Called when the data is the primary's. */

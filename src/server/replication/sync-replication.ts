@@ -65,7 +65,7 @@ export class SyncReplication {
     this.#parts = parts;
     this.#rounds = new RoundKeeper(host);
     this.copy = new Copy(host.config, host.logControl);
-    this.reach = new ReachKeeper(host, parts.feed.history);
+    this.reach = new ReachKeeper(host, parts.feed.history, () => this.primary && this.pump());
     this.replica = new SyncReplica(host, this.copy, this.reach, {
       onProgress: () => this.pump(),
       onLink: () => (this.replica.isLinked ? parts.tellDoor() : this.#withdraw()),
@@ -74,19 +74,15 @@ export class SyncReplication {
   }
 
   /** Called once the data is loaded. `name` is the node's among those who elect; '' where replication is asynchronous. */
-  begin(name: string): void {
-    if (name !== '') {
-      this.reach.recall();
-      this.turnOn(name);
-    } else {
-      this.reach.forget();
-      this.copy.begin('');
-    }
+  async begin(name: string): Promise<void> {
+    await (name === '' ? this.reach.forget() : this.reach.recall());
+    await this.copy.begin(name !== '', this.reach.wasCut);
+    if (name !== '') this.turnOn(name);
   }
 
   /** Makes replication synchronous. */
   turnOn(name: string): void {
-    this.copy.begin(name, this.reach.wasCut);
+    this.copy.setName(name);
     this.isOn = true;
     this.#host.pool.control.rounds.turnOn();
     this.#parts.tellDoor();
@@ -139,6 +135,8 @@ export class SyncReplication {
     this.replica.isFollowing = false;
     this.replica.endLink();
     if (this.primary === undefined) return;
+    // Committed writes that only wait for their checkpoint are answered.
+    this.#rounds.release(this.primary.releasedOffset);
     this.reach.leave();
     this.primary.end();
     this.primary = undefined;
@@ -150,10 +148,7 @@ export class SyncReplication {
   /** Closes the open round, and releases what is committed. */
   pump(): void {
     if (!this.isOn) return;
-    if (this.copy.forgetAfterFailure()) {
-      this.#host.door.planTurn();
-      this.#host.pool.control.wakeGatedDoors();
-    }
+    this.copy.forgetAfterFailure(this.#wakeReaders);
     const { primary, replica } = this;
     const rounds = this.#rounds;
     this.#host.pool.control.rounds.setLease(primary?.leaseUntilMs ?? (replica.isLinked ? Infinity : 0));
@@ -161,7 +156,7 @@ export class SyncReplication {
     if (primary !== undefined) this.reach.advance();
     if (rounds.awaitedOffset === undefined) return;
     primary?.noteAwaited();
-    if (primary !== undefined) return rounds.release(primary.releasedOffset);
+    if (primary !== undefined) return rounds.release(Math.min(primary.releasedOffset, this.reach.recordedOffset));
     // What is executed without a primary or a link has seen no data.
     rounds.release(replica.isLinked ? replica.commitOffset : Infinity);
     if (rounds.awaitedOffset !== undefined) replica.awaitCommit(rounds.awaitedOffset);
@@ -182,6 +177,11 @@ export class SyncReplication {
     await this.#rounds.passed();
     return voidCount === this.#rounds.voidCount;
   }
+
+  readonly #wakeReaders = (): void => {
+    this.#host.door.planTurn();
+    this.#host.pool.control.wakeGatedDoors();
+  };
 
   /** The turn ends the gathering if nothing is owed any more, as when a replica has been given up. */
   #onProgress(): void {

@@ -7,8 +7,6 @@ import { connect, startTessera } from '../../support/start-server.ts';
 import { thinVolume } from '../../support/thin-volume.ts';
 import { until } from '../../support/until.ts';
 
-const syncLater = (file: NodesFile) => new Promise((resolve, reject) => { file.syncLater((error) => (error ? reject(error) : resolve(undefined))); });
-
 describe.skipIf(thinVolume() === undefined)('what is synced after a failed sync survives a reboot', () => {
   test.each([
     { appendfsync: 'always', isKilled: false }, { appendfsync: 'everysec', isKilled: true },
@@ -39,20 +37,20 @@ describe.skipIf(thinVolume() === undefined)('what is synced after a failed sync 
     expect(found).toEqual(['2', digest]);
   });
 
-  describe.each([['at once', async (file: NodesFile) => file.sync()], ['in the background', syncLater]])('nodes.conf, synced %s', (_, sync) => {
+  describe('nodes.conf', () => {
     test.each(['as it is', 'after a change', 'by the next process'])('%s', async (how) => {
       const volume = thinVolume()!;
       const path = `${volume.dir}/nodes.conf`;
       let file = new NodesFile(path);
-      file.write('first\n');
-      file.sync();
+      await file.write('first\n');
+      await file.sync();
       volume.exhaust();
-      file.write(how === 'as it is' ? 'last\n' : 'second\n');
-      await expect(sync(file)).rejects.toThrow('fsync');
+      await file.write(how === 'as it is' ? 'last\n' : 'second\n');
+      await expect(file.sync()).rejects.toThrow('fsync');
       volume.extend();
       if (how === 'by the next process') file = new NodesFile(path);
-      if (how !== 'as it is') file.write('last\n');
-      await sync(file);
+      if (how !== 'as it is') await file.write('last\n');
+      await file.sync();
       volume.remount();
       expect(readFileSync(path, 'utf8')).toBe('last\n');
     });

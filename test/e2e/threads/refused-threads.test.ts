@@ -26,8 +26,9 @@ test.runIf(canInjectFaults)('goes on with the threads that run, says so, and sta
   await server.kill();
 });
 
-test.runIf(canInjectFaults)('a door without io_uring uses epoll, and one without both does not start', async (test) => {
-  test.skip(!(Wire.open('io_uring') instanceof Wire));
+const canRefuseRings = canInjectFaults && Wire.open('io_uring') instanceof Wire;
+
+test.runIf(canRefuseRings)('a door without io_uring uses epoll, and one without both does not start', async () => {
   const config = { 'io-threads': '2', 'io-threads-always-active': 'no', 'socket-driver': 'auto' };
   const environment = { ...faultEnvironment(), LARGE_SEND_BUFFERS: 'yes' };
   const server = await startTessera({ shards: 1, config, environment, asOperatorsDo: true });

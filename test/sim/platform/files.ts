@@ -290,6 +290,7 @@ export const filePromises = {
   rename: (from: string, to: string) => promised(() => renameSync(from, to)),
   rm: (path: string, options?: object) => promised(() => rmSync(path, options)),
   link: (path: string, name: string) => promised(() => files.linkSync(path, name)),
+  unlink: (path: string) => promised(() => rmSync(path)),
   mkdir: (path: string) => promised(() => mkdirSync(path)),
   readFile: (path: string, encoding?: BufferEncoding) => promised(() => readFileSync(path, encoding)),
   stat: (path: string) => promised(() => statSync(path)),

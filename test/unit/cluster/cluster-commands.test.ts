@@ -146,7 +146,8 @@ describe('changes', () => {
     expect(await client.call('CLUSTER', 'BUMPEPOCH')).toBe(failure);
     expect(await client.call('CLUSTER', 'SAVECONFIG')).toBe(failure);
     expect(await client.call('CLUSTER', 'RESET', 'HARD')).toBe(failure);
-    expect(client.node!.table).toBe(before);
+    expect(client.node!.state).toBe(before.state);
+    expect(client.node!.table).toEqual(before);
     client.host.saveError = undefined;
     expect(await client.call('CLUSTER', 'SAVECONFIG')).toBe('+OK\r\n');
   });

@@ -1,8 +1,10 @@
-import { closeSync, fstatSync, fsyncSync, ftruncateSync, linkSync, openSync, readFileSync, readdirSync, renameSync, unlinkSync, writeFileSync, writeSync } from 'node:fs';
+import { readFileSync, readdirSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { printNodesConf } from '../../../src/cluster/nodes-conf.ts';
-import { NodesFile, loadNodesFile, syncNodesFile, writeNodesFile } from '../../../src/cluster/nodes-file.ts';
+import {
+  NodesFile, loadNodesFile, syncNodesFile, systemCalls, writeNodesFile,
+} from '../../../src/cluster/nodes-file.ts';
 import type { NodesFileCalls } from '../../../src/cluster/nodes-file.ts';
 import { openClusterNode } from '../../../src/cluster/open-cluster-node.ts';
 import { makeTempDir, removeTempDir } from '../../support/temp-dir.ts';
@@ -19,23 +21,11 @@ function tempFile(): { dir: string; path: string } {
   return { dir, path: join(dir, 'nodes.conf') };
 }
 
-const real: NodesFileCalls = {
-  open: openSync,
-  write: writeSync,
-  size: (fd) => fstatSync(fd).size,
-  truncate: ftruncateSync,
-  fsync: fsyncSync,
-  close: closeSync,
-  rename: renameSync,
-  link: linkSync,
-  unlink: unlinkSync,
-};
-
 /** Returns the calls with some of them replaced, and the order in which they come. */
 function traced(replaced: Partial<NodesFileCalls> = {}): { calls: NodesFileCalls; trace: string[] } {
   const trace: string[] = [];
   const calls = Object.fromEntries(
-    Object.entries({ ...real, ...replaced }).map(([name, call]) => [
+    Object.entries({ ...systemCalls, ...replaced }).map(([name, call]) => [
       name,
       (...args: never[]) => {
         trace.push(name);
@@ -50,113 +40,107 @@ function noSpace(): never {
   throw Object.assign(new Error('ENOSPC'), { code: 'ENOSPC', errno: -28 });
 }
 
-function save(path: string, text: string, calls?: NodesFileCalls): void {
-  writeNodesFile(path, text, calls);
-  syncNodesFile(path, calls);
-}
-
-/** Whether all that was written is synced. */
-async function synced(file: NodesFile, meanwhile = (): void => {}): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    file.syncLater((error, isWhole) => (error === undefined ? resolve(isWhole) : reject(error)));
-    meanwhile();
-  });
+async function save(path: string, text: string, calls?: NodesFileCalls): Promise<void> {
+  await writeNodesFile(path, text, calls);
+  await syncNodesFile(path, calls);
 }
 
 describe('syncing in the background', () => {
-  test('is whole when nothing was written meanwhile; until then the last synced version stays', async () => {
+  test('leaves the last synced version in place until it has ended', async () => {
     const { dir, path } = tempFile();
     const file = new NodesFile(path);
-    file.write('first\n');
-    file.sync();
-    file.write('second\n');
-    expect(await synced(file, () => file.write('third\n'))).toBe(false);
+    await file.write('first\n');
+    await file.sync();
+    await file.write('second\n');
+    await file.write('third\n');
     expect([readFileSync(path, 'utf8'), readFileSync(`${path}.synced`, 'utf8')]).toEqual(['third\n', 'first\n']);
-    expect(await synced(file)).toBe(true);
+    await file.sync();
     expect(readdirSync(dir)).toEqual(['nodes.conf']);
   });
 
   test('tells what the system says', async () => {
-    await expect(synced(new NodesFile('/nowhere/nodes.conf'))).rejects.toThrow('ENOENT');
+    await expect(new NodesFile('/nowhere/nodes.conf').sync()).rejects.toThrow('ENOENT');
   });
 });
 
 describe('writing', () => {
-  test('syncs a first version, as it has none to go back to', () => {
+  test('syncs a first version, as it has none to go back to', async () => {
     const { dir, path } = tempFile();
     const { calls, trace } = traced();
-    writeNodesFile(path, 'first\n', calls);
-    expect(trace).toEqual(['link', 'open', 'write', 'close', 'open', 'fsync', 'close', 'rename']);
+    await writeNodesFile(path, 'first\n', calls);
+    expect(trace).toEqual(['link', 'open', 'write', 'fsync', 'rename']);
     expect(readdirSync(dir)).toEqual(['nodes.conf']);
   });
 
-  test('syncs no other, but keeps the last synced one beside it until the next sync', () => {
+  test('syncs no other, but keeps the last synced one beside it until the next sync', async () => {
     const { dir, path } = tempFile();
-    save(path, 'synced');
+    await save(path, 'synced');
     const { calls, trace } = traced();
     let mayOverwrite = false;
     for (const text of ['longer than it', 'short', 'longer again']) {
-      mayOverwrite = writeNodesFile(path, text, calls, mayOverwrite);
+      mayOverwrite = await writeNodesFile(path, text, calls, mayOverwrite);
       expect([readFileSync(path, 'utf8'), readFileSync(`${path}.synced`, 'utf8')]).toEqual([text, 'synced']);
     }
     expect(trace).not.toContain('fsync');
     expect(trace.filter((name) => name === 'rename')).toHaveLength(1);
-    syncNodesFile(path);
+    await syncNodesFile(path);
     expect(readdirSync(dir)).toEqual(['nodes.conf']);
   });
 
-  test('makes a new file of a version that may need room on the disk', () => {
+  test('makes a new file of a version that may need room on the disk', async () => {
     const { path } = tempFile();
-    save(path, 'synced');
-    writeNodesFile(path, 'a');
+    await save(path, 'synced');
+    await writeNodesFile(path, 'a');
     const { calls, trace } = traced();
-    writeNodesFile(path, 'b'.repeat(4097), calls, true);
+    await writeNodesFile(path, 'b'.repeat(4097), calls, true);
     expect(trace).toContain('rename');
     expect([readFileSync(path, 'utf8'), readFileSync(`${path}.synced`, 'utf8')]).toEqual(['b'.repeat(4097), 'synced']);
   });
 
-  test('makes a new file of each version of several blocks, of which a power failure could mix two', () => {
+  test('makes a new file of each version of several blocks, of which a power failure could mix two', async () => {
     const { path } = tempFile();
-    save(path, 'synced');
-    writeNodesFile(path, 'a'.repeat(5000));
+    await save(path, 'synced');
+    await writeNodesFile(path, 'a'.repeat(5000));
     const { calls, trace } = traced();
-    writeNodesFile(path, 'b'.repeat(5000), calls, true);
+    await writeNodesFile(path, 'b'.repeat(5000), calls, true);
     expect(trace).toContain('rename');
   });
 
-  test('syncs each version where files cannot have two names', () => {
+  test('syncs each version where files cannot have two names', async () => {
     const { dir, path } = tempFile();
-    save(path, 'old');
+    await save(path, 'old');
     const { calls, trace } = traced({ link: () => { throw Object.assign(new Error('EPERM'), { code: 'EPERM' }); } });
-    writeNodesFile(path, 'new', calls);
+    await writeNodesFile(path, 'new', calls);
     expect(trace.indexOf('fsync')).toBeLessThan(trace.indexOf('rename'));
     expect(trace).toContain('fsync');
     expect(readdirSync(dir)).toEqual(['nodes.conf']);
   });
 
-  test('goes on after a short write', () => {
+  test('goes on after a short write', async () => {
     const { path } = tempFile();
-    const { calls } = traced({ write: (fd, bytes, offset) => writeSync(fd, bytes, offset, 1) });
-    save(path, 'whole', calls);
+    const { calls } = traced({ write: (file, bytes, at) => systemCalls.write(file, bytes.subarray(0, at + 1), at) });
+    await save(path, 'whole', calls);
     expect(readFileSync(path, 'utf8')).toBe('whole');
   });
 
-  test('on a full disk writes into the file that there is, and syncs it', () => {
+  test('on a full disk writes into the file that there is, and syncs it', async () => {
     const { dir, path } = tempFile();
-    save(path, 'old, and longer');
-    const { calls, trace } = traced({ open: (file, flags) => (flags === 'w' ? noSpace() : openSync(file, flags)) });
-    writeNodesFile(path, 'new', calls);
+    await save(path, 'old, and longer');
+    const { calls, trace } = traced({
+      open: (file, flags) => (flags === 'w' ? noSpace() : systemCalls.open(file, flags)),
+    });
+    await writeNodesFile(path, 'new', calls);
     expect(readFileSync(path, 'utf8')).toBe('new');
-    expect(trace.at(-2)).toBe('fsync');
+    expect(trace.at(-1)).toBe('fsync');
     expect(readdirSync(dir)).toEqual(['nodes.conf']);
-    expect(() => writeNodesFile(path, 'x'.repeat(5000), calls)).toThrow('ENOSPC');
+    await expect(writeNodesFile(path, 'x'.repeat(5000), calls)).rejects.toThrow('ENOSPC');
     expect(readFileSync(path, 'utf8')).toBe('new');
   });
 
-  test.each<keyof NodesFileCalls>(['open', 'write'])('leaves the old version alone when %s fails', (name) => {
+  test.each<keyof NodesFileCalls>(['open', 'write'])('leaves the old version alone when %s fails', async (name) => {
     const { dir, path } = tempFile();
-    save(path, 'old');
-    expect(() => writeNodesFile(path, 'new', traced({ [name]: noSpace }).calls)).toThrow('ENOSPC');
+    await save(path, 'old');
+    await expect(writeNodesFile(path, 'new', traced({ [name]: noSpace }).calls)).rejects.toThrow('ENOSPC');
     expect(readFileSync(path, 'utf8')).toBe('old');
     expect(readdirSync(dir)).toEqual(['nodes.conf']);
   });
@@ -170,32 +154,32 @@ describe('after a power failure', () => {
     ['only a block of it is left', () => Buffer.from(`${printNodesConf(fresh).trimEnd().padStart(4097)}`).subarray(0, 4096)],
     ['zeros are left', (text: string) => Buffer.alloc(text.length)],
     ['its second half is that of another version', (text: string) => Buffer.from(text.slice(0, 150) + text.slice(0, 150))],
-  ])('the synced version is taken when %s', (_, cut) => {
+  ])('the synced version is taken when %s', async (_, cut) => {
     const { path } = tempFile();
-    save(path, printNodesConf(old));
-    writeNodesFile(path, printNodesConf(fresh));
+    await save(path, printNodesConf(old));
+    await writeNodesFile(path, printNodesConf(fresh));
     expect(loadNodesFile(path, 0, myShard)).toEqual({ state: fresh, wasCut: false });
     writeFileSync(path, cut(printNodesConf(fresh)));
     expect(loadNodesFile(path, 0, myShard)).toEqual({ state: old, wasCut: true });
   });
 
-  test('a file that is cut at any byte gives one whole version', () => {
+  test('a file that is cut at any byte gives one whole version', async () => {
     const { path } = tempFile();
     const kept = { ...old, currentEpoch: 123n, lastVoteEpoch: 123n };
     const written = { ...fresh, currentEpoch: 123n, lastVoteEpoch: 123n };
     const text = printNodesConf(written);
-    save(path, printNodesConf(kept));
-    writeNodesFile(path, text);
+    await save(path, printNodesConf(kept));
+    await writeNodesFile(path, text);
     for (let length = 0; length < text.length; length++) {
       writeFileSync(path, text.slice(0, length));
       expect(loadNodesFile(path, 0, myShard)?.state, `${length} bytes`).toEqual(length < text.length - 1 ? kept : written);
     }
   });
 
-  test('a file that somebody has removed or edited is not brought back', () => {
+  test('a file that somebody has removed or edited is not brought back', async () => {
     const { path } = tempFile();
-    save(path, printNodesConf(old));
-    writeNodesFile(path, printNodesConf(old));
+    await save(path, printNodesConf(old));
+    await writeNodesFile(path, printNodesConf(old));
     writeFileSync(path, printNodesConf(fresh).trimEnd());
     expect(loadNodesFile(path, 0, myShard)).toEqual({ state: fresh, wasCut: false });
     unlinkSync(path);
@@ -211,19 +195,19 @@ describe('loading', () => {
     expect(loadNodesFile(path, 0, myShard)).toBeUndefined();
   });
 
-  test('gives back what was saved', () => {
+  test('gives back what was saved', async () => {
     const { path } = tempFile();
     const state = stateWith({ id: me, port: 7001, busPort: 17001 });
-    save(path, printNodesConf(state));
+    await save(path, printNodesConf(state));
     expect(loadNodesFile(path, 0, idOf('f'))).toEqual({ state, wasCut: false });
   });
 
-  test.each<BufferEncoding>(['utf8', 'utf16le'])('reads a file that an editor has saved as %s with a byte-order mark', (encoding) => {
+  test.each<BufferEncoding>(['utf8', 'utf16le'])('reads a file that an editor has saved as %s with a byte-order mark', async (encoding) => {
     const { path } = tempFile();
     const state = stateWith({ id: me, port: 7001, busPort: 17001 });
     writeFileSync(path, `\uFEFF${printNodesConf(state).replaceAll('\n', '\r\n')}`, encoding);
     expect(loadNodesFile(path, 0, idOf('f'))?.state).toEqual(state);
-    const { node } = openClusterNode(path, settings, new TestHost());
+    const { node } = await openClusterNode(path, settings, new TestHost());
     expect(readFileSync(path, 'utf8')).toBe(printNodesConf(node.state));
   });
 
@@ -242,29 +226,30 @@ describe('loading', () => {
 });
 
 describe('opening a node', () => {
-  test('makes a new one with ids of its own and writes the file at once', () => {
+  test('makes a new one with ids of its own and writes the file at once', async () => {
     const { path } = tempFile();
-    const { node, wasKnown } = openClusterNode(path, settings, new TestHost());
+    const { node, wasKnown } = await openClusterNode(path, settings, new TestHost());
     expect(wasKnown).toBe(false);
     expect(node.myself.id).toMatch(/^[0-9a-f]{40}$/);
     expect(node.myself.shardId).not.toBe(node.myself.id);
     expect(readFileSync(path, 'utf8')).toBe(printNodesConf(node.state));
   });
 
-  test('id, shard, epochs and slots survive a restart; the address is that of the configuration', () => {
+  test('id, shard, epochs and slots survive a restart; the address is that of the configuration', async () => {
     const { path } = tempFile();
-    const first = openClusterNode(path, settings, new TestHost()).node;
+    const { node: first } = await openClusterNode(path, settings, new TestHost());
     expect(first.changeSlotRanges('add', ['0', '99'])).toBeUndefined();
-    expect(first.bumpEpoch()).toBeUndefined();
-    const { node, wasKnown } = openClusterNode(path, { ...settings, address: { ...address, port: 8001, busPort: 18001 } }, new TestHost());
+    expect(first.bumpEpoch() ?? await first.saved()).toBeUndefined();
+    const { node, wasKnown } = await openClusterNode(path, { ...settings, address: { ...address, port: 8001, busPort: 18001 } }, new TestHost());
     expect(wasKnown).toBe(true);
     expect(node.state).toMatchObject({ myId: first.state.myId, currentEpoch: 1n, owners: first.state.owners });
     expect(node.myself).toEqual({ ...first.myself, port: 8001, busPort: 18001 });
     expect(readFileSync(path, 'utf8')).toContain(':8001@18001,,');
   });
 
-  test('fails when the file cannot be written', () => {
+  test('fails when the file cannot be written', async () => {
     const { dir } = tempFile();
-    expect(() => openClusterNode(join(dir, 'absent', 'nodes.conf'), settings, new TestHost())).toThrow('ENOENT');
+    await expect(openClusterNode(join(dir, 'absent', 'nodes.conf'), settings, new TestHost()))
+      .rejects.toThrow('ENOENT');
   });
 });

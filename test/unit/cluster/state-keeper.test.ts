@@ -15,9 +15,12 @@ function stateWith(role: string, otherAddress = '127.0.0.2') {
 test('a node that becomes a replica has that on disk at once, since no other node would tell it after a power failure', () => {
   const calls: string[] = [];
   const first = stateWith('master -');
-  const keeper = new StateKeeper({ write: () => calls.push('write'), sync: () => calls.push('sync'), syncLater: () => undefined }, first);
-  keeper.keep({ ...first, nodes: stateWith('master -', '127.0.0.3').nodes });
+  const keeper = new StateKeeper({
+    write: (_, done) => done(void calls.push('write')),
+    sync: (done) => done(void calls.push('sync')),
+  }, first);
+  keeper.save({ ...first, nodes: stateWith('master -', '127.0.0.3').nodes }, 'write', () => {});
   expect(calls.splice(0)).toEqual(['write']);
-  keeper.keep({ ...first, nodes: stateWith(`slave ${other}`).nodes });
+  keeper.save({ ...first, nodes: stateWith(`slave ${other}`).nodes }, 'write', () => {});
   expect(calls).toEqual(['write', 'sync']);
 });

@@ -1,7 +1,7 @@
 /** Ids and states that the cluster tests share, a node without a server, and a way to call its commands. */
 import { Random } from '../../../src/base/random.ts';
 import { ClusterNode } from '../../../src/cluster/cluster-node.ts';
-import type { ClusterHost } from '../../../src/cluster/cluster-node.ts';
+import type { ClusterHost } from '../../../src/cluster/cluster-host.ts';
 import { NodeFlag } from '../../../src/cluster/node-info.ts';
 import type { AnnouncedAddress, NodeInfo } from '../../../src/cluster/node-info.ts';
 import type { ReplicationPort } from '../../../src/cluster/replication-port.ts';
@@ -86,16 +86,13 @@ export class TestHost implements ClusterHost {
   readonly random = new Random(1);
   replication: ReplicationPort | undefined;
   nowMs = 1_700_000_000_000;
-  readonly file = {
-    write: (text: string): void => {
-      if (this.saveError !== undefined) throw this.saveError;
+  readonly file: ClusterHost['file'] = {
+    write: (text, done) => {
+      if (this.saveError !== undefined) return queueMicrotask(() => done(this.saveError));
       this.saved.push(text);
+      return done();
     },
-    sync: (): void => {},
-    syncLater: (done: (error: Error | undefined, isWhole: boolean) => void): void => {
-      this.file.sync();
-      done(undefined, true);
-    },
+    sync: (done) => done(),
   };
   #ids = 0;
 

@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { DirectoryLock } from '../../../src/persistence/directory-lock.ts';
+import { lockDirectory } from '../../../src/persistence/directory-lock.ts';
 import { diskFiles } from '../../../src/persistence/files.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
@@ -20,9 +20,9 @@ describe('a directory lock', () => {
   test('refuses a second process and names the first', async () => {
     const root = join(makeTempDir('lock'), 'appendonlydir');
     const first = await holder(root);
-    expect(() => new DirectoryLock(diskFiles, root, process.pid))
+    await expect(lockDirectory(root, process.pid)).rejects
       .toThrow(`${root} is in use by another node (pid ${first.pid}).`);
-    expect(() => new DirectoryLock(diskFiles, root, process.pid)).toThrow('in use by another node');
+    await expect(lockDirectory(root, process.pid)).rejects.toThrow('in use by another node');
     expect(diskFiles.list(root)).toEqual(['tessera.lock', 'tessera.pid']);
     first.kill('SIGKILL');
     await once(first, 'close');
@@ -33,17 +33,17 @@ describe('a directory lock', () => {
     const first = await holder(root);
     first.kill('SIGKILL');
     await once(first, 'close');
-    const lock = new DirectoryLock(diskFiles, root, process.pid);
-    expect(() => new DirectoryLock(diskFiles, root, process.pid)).toThrow(`pid ${process.pid}`);
+    const lock = await lockDirectory(root, process.pid);
+    await expect(lockDirectory(root, process.pid)).rejects.toThrow(`pid ${process.pid}`);
     lock.release();
   });
 
   test('can be given back and taken again', async () => {
     const root = join(makeTempDir('lock'), 'appendonlydir');
-    for (let i = 0; i < 3; i++) new DirectoryLock(diskFiles, root, process.pid).release();
+    for (let i = 0; i < 3; i++) (await lockDirectory(root, process.pid)).release();
     const first = await holder(root);
     first.stdin!.end();
     await once(first, 'close');
-    expect(() => new DirectoryLock(diskFiles, root, process.pid).release()).not.toThrow();
+    await expect(lockDirectory(root, process.pid).then((lock) => lock.release())).resolves.toBeUndefined();
   });
 });

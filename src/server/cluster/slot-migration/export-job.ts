@@ -246,11 +246,13 @@ export class ExportJob {
     }
   }
 
-  /** Under synchronous replication the destination hears of a grant, and of its end, only when a successor of this node would know of it. */
+  /** The destination hears of a grant, and of its end, only when a restart or a synchronous successor knows it. */
   async #send(message: SourceMessage): Promise<void> {
     const { term, state } = this.#host.cluster;
     const link = this.#link;
-    if (term !== undefined && (message.kind === 'take' || message.kind === 'done') && !await term.commit()) return;
+    const isDecisive = message.kind === 'take' || message.kind === 'done';
+    if (isDecisive && this.#host.cluster.isSaving) await this.#host.cluster.saved();
+    if (term !== undefined && isDecisive && !await term.commit()) return;
     if (link === this.#link) link?.send(message, state.myId, this.task.ranges);
   }
 

@@ -333,7 +333,7 @@ export class ImportJob {
 
   #settleWaiting(waiting: Waiting, answer: Answer): void {
     this.#waiting.splice(this.#waiting.indexOf(waiting), 1);
-    waiting.resolve(answer);
+    void this.#host.cluster.saved().then(() => waiting.resolve(answer));
   }
 
   #aborted(): Answer {

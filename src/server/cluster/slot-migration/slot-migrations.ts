@@ -294,6 +294,7 @@ export class SlotMigrations implements JobHost {
 
   async #drop(slots: readonly number[]): Promise<boolean> {
     const { cluster, server } = this;
+    await cluster.saved();
     // Once this deletion is over, keys of the slots may come. An earlier one must not still be looking for some.
     await server.lostSlots.removed;
     if (this.#isStopped) return false;

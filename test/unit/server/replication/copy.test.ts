@@ -1,34 +1,41 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
+import { fileChangesEnded } from '../../../../src/base/durable-file.ts';
 import { Config } from '../../../../src/config/config.ts';
 import { LogControl } from '../../../../src/effects/log-control.ts';
 import { Copy } from '../../../../src/server/replication/copy.ts';
 import { makeTempDir, removeTempDir } from '../../../support/temp-dir.ts';
 
-test('a copy tells under which id it has synced every write, until its files fail to take one or are cut', () => {
+test('a copy tells under which id it has synced every write, until its files fail to take one or are cut', async () => {
   const dir = makeTempDir();
   onTestFinished(() => removeTempDir(dir));
   mkdirSync(`${dir}/appendonlydir`);
   writeFileSync(`${dir}/appendonlydir/tessera.layout`, '');
-  const start = (wasCut = false) => {
+  const start = async (wasCut = false) => {
+    await fileChangesEnded();
     const [config, logControl] = [new Config(), LogControl.create('always')];
     Object.assign(config.values, { dir, appendonly: true, appendfsync: 'always' });
     const copy = new Copy(config, logControl);
     copy.recall();
-    copy.begin('a:6379', wasCut);
+    await copy.begin(true, wasCut);
+    copy.setName('a:6379');
     return { copy, logControl };
   };
-  const first = start().copy;
+  const { copy: first } = await start();
   first.keep();
-  start();
-  const { copy, logControl } = start();
+  await start();
+  const { copy, logControl } = await start();
   expect(copy.id).not.toBe(first.id);
-  expect([copy.syncedId, copy.forgetAfterFailure(), logControl.areFilesTrusted]).toEqual([first.id, false, true]);
+  copy.forgetAfterFailure(() => {});
+  expect([copy.syncedId, logControl.areFilesTrusted]).toEqual([first.id, true]);
 
   logControl.setError(constants.errno.ENOSPC);
-  expect([copy.forgetAfterFailure(), logControl.areFilesTrusted, start().copy.syncedId]).toEqual([true, false, '']);
+  const forgotten = new Promise<void>((resolve) => copy.forgetAfterFailure(resolve));
+  expect(logControl.areFilesTrusted, 'while the file is there').toBe(true);
+  await forgotten;
+  expect([logControl.areFilesTrusted, (await start()).copy.syncedId]).toEqual([false, '']);
 
-  start().copy.keep();
-  expect([start(true).copy.syncedId, start().copy.syncedId]).toEqual(['', '']);
+  (await start()).copy.keep();
+  expect([(await start(true)).copy.syncedId, (await start()).copy.syncedId]).toEqual(['', '']);
 });

@@ -8,13 +8,13 @@ const checkpoint = (count: number): Checkpoint =>
   ({ ...extent(10 * count, 10 * count), reach: { origin: 'a1', term: 2, since: 1, offset: 20 * count }, floor: undefined, isIntact: true });
 
 /** Writes checkpoints until both logs have 1000 bytes, and the stream 2000. */
-function written() {
+async function written() {
   const dir = makeTempDir();
   onTestFinished(() => removeTempDir(dir));
   const file = new ReachFile(dir);
-  file.rewrite(checkpoint(0));
-  for (let count = 1; count <= 100; count++) file.write(checkpoint(count));
-  file.close();
+  await file.rewrite(checkpoint(0));
+  for (let count = 1; count <= 100; count++) await file.write(checkpoint(count));
+  await file.close();
   return dir;
 }
 
@@ -25,22 +25,22 @@ it.each([
   ['logs of which one is cut, as far as that one', extent(1000, 100), 200, false],
   ['logs whose base is cut', extent(1000, 1000, { lostBaseBytes: 1 }), 0, false],
   ['logs of another generation', extent(1000, 1000, { generation: 4 }), undefined, undefined],
-])('tells the reach of %s', (_, found, offset, isIntact) => {
-  const recalled = new ReachFile(written()).recall(found);
+])('tells the reach of %s', async (_, found, offset, isIntact) => {
+  const recalled = new ReachFile(await written()).recall(found);
   expect([recalled?.reach.offset, recalled?.isIntact]).toEqual([offset, isIntact]);
 });
 
-it('passes over a line that is torn', () => {
-  const dir = written();
+it('passes over a line that is torn', async () => {
+  const dir = await written();
   const path = `${dir}/replication.reach`;
   writeFileSync(path, readFileSync(path, 'latin1').replace('/2000 ', '/9000 '));
   expect(new ReachFile(dir).recall(extent(1000, 1000))?.reach.offset).toBe(2000);
 });
 
-it('remembers a cut over the next start, and forgets the checkpoints that were lost', () => {
-  const dir = written();
+it('remembers a cut over the next start, and forgets the checkpoints that were lost', async () => {
+  const dir = await written();
   const file = new ReachFile(dir);
-  file.rewrite(file.recall(extent(1000, 100))!);
-  file.close();
+  await file.rewrite(file.recall(extent(1000, 100))!);
+  await file.close();
   expect(new ReachFile(dir).recall(extent(1000, 1000))).toMatchObject({ reach: { offset: 1100 }, isIntact: false });
 });
