@@ -29,8 +29,8 @@ import { acceptOnUnixSocket, closeKeepingFile } from './unix-socket.ts';
 import { type AcceptedSocket, isAccepted, peerHostOf } from './wire/accepted-socket.ts';
 import type { KeepAlive } from './wire/wire-listeners.ts';
 
-export type ListenValues = PlanValues &
-  Pick<ConfigValues, 'tcp-backlog' | 'tcp-keepalive' | 'unixsocketperm' | 'max-new-connections-per-cycle' | 'tcp-fast-open'>;
+export type ListenValues = PlanValues & Pick<ConfigValues,
+  'tcp-backlog' | 'tcp-keepalive' | 'unixsocketperm' | 'max-new-connections-per-cycle' | 'tcp-fast-open'>;
 
 /** The threads that sockets are handed to. */
 export interface SocketTakers {
@@ -120,8 +120,8 @@ export class Listeners {
   /** Sets the TLS settings of this thread and all doors, for later connections. */
   useTls(settings: TlsSettings | undefined): void {
     if (settings === this.#own.tlsSettings) return;
-    this.#own.useTls(settings);
     this.#hooks.threads?.useTls(settings);
+    this.#own.useTls(settings);
   }
 
   #useKeepAlive(keepAlive: KeepAlive): void {

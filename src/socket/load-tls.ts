@@ -103,7 +103,9 @@ function cipherList({ values, problems }: Load): string {
   return (['ciphersuites', 'ciphers'] as const).flatMap((kind) => {
     const text = values[`tls-${kind}`] || tls().DEFAULT_CIPHERS;
     const words = text.split(':').map((name) => name.trim()).filter((name) => name !== '');
-    const names = words.filter((name) => /^!?TLS_/.test(name) === (kind === 'ciphersuites'));
+    // Node takes every name that begins with TLS_ for TLS 1.3. A comma, which OpenSSL skips, hides older IANA names.
+    const marked = words.map((name) => (name.includes('_WITH_') ? `,${name}` : name));
+    const names = marked.filter((name) => /^!?TLS_/.test(name) === (kind === 'ciphersuites'));
     const line = `Failed to configure ${kind}: ${text}`;
     if (names.length === 0) problems.push(line);
     else tryContext(line, { ciphers: names.join(':') });

@@ -12,6 +12,8 @@ import { tls } from '../base/lazy-modules.ts';
 import type { Logger } from '../base/logger.ts';
 import { type ConnectionHandle, socketOver } from './accept.ts';
 import { certifiedNames } from './certified-names.ts';
+import type { Addresses } from './connection.ts';
+import { addressesOf } from './peer-address.ts';
 import { handshakeMsMax, type TlsSettings } from './tls-settings.ts';
 import { Turnstile } from './turnstile.ts';
 
@@ -31,6 +33,10 @@ interface Greeting {
 
 const firstBytesMax = 4096;
 
+export function logFailedHandshake(logger: Logger, reason: string, { peerAddress, localAddress }: Addresses): void {
+  logger.warning(`Error accepting a client connection: ${reason.trim()} (addr=${peerAddress} laddr=${localAddress})`);
+}
+
 export class TlsGate<Client> {
   /** Those that `use` has put in force. */
   settings: TlsSettings | undefined;
@@ -40,6 +46,8 @@ export class TlsGate<Client> {
   #server: Server | undefined;
   /** The clients that have entered and are not reported yet, by the socket below the TLS socket. */
   readonly #handshaking = new Map<Socket, Client>();
+  /** Noted before the handshake, since a socket that has failed no longer knows its addresses. */
+  readonly #addresses = new WeakMap<Socket, Addresses>();
   readonly #readBuffer = Buffer.alloc(firstBytesMax);
   readonly #turnstile = new Turnstile<Greeting>(1, (greeting) => this.#shakeHands(greeting));
 
@@ -83,6 +91,7 @@ export class TlsGate<Client> {
     socket.off('close', onGone);
     socket.setTimeout(0);
     socket.unshift(bytes);
+    this.#addresses.set(socket, addressesOf(socket, 'tls', ''));
     this.#server ??= this.#serverFor(this.settings!);
     this.#server.emit('connection', socket);
   }
@@ -96,7 +105,9 @@ export class TlsGate<Client> {
       } else if (this.settings === undefined) this.#turnAway(socket, 'there is no TLS port any more');
       else this.#welcome(socket, certifiedNames(socket, userField));
     });
-    server.on('tlsClientError', (error, socket) => this.#turnAway(socket, error.message));
+    server.on('tlsClientError', (error, socket) => {
+      this.#turnAway(socket, String(socket.authorizationError ?? error.message));
+    });
     return server;
   }
 
@@ -107,7 +118,7 @@ export class TlsGate<Client> {
   }
 
   #turnAway(socket: TLSSocket, reason: string): void {
-    this.#logger.verbose(`Error accepting a client connection: ${reason}`);
+    logFailedHandshake(this.#logger, reason, this.#addresses.get(socketBelow(socket))!);
     this.#fail(socketBelow(socket));
     socket.destroy();
   }

@@ -27,14 +27,12 @@ import { echoingOwner } from './reading-owner.ts';
 
 const ecKey = 'ec -pkeyopt ec_paramgen_curve:P-256';
 const made = certificates();
-/** OpenSSL's SSL_OP_NO_TX_CERTIFICATE_COMPRESSION. Otherwise a client spends most of each handshake in Brotli. */
-const secureOptions = 2 ** 33;
-const withCertificate: ConnectionOptions = { cert: readFileSync(made.clientCertFile), key: readFileSync(made.clientKeyFile), secureOptions };
+const withCertificate = { cert: readFileSync(made.clientCertFile), key: readFileSync(made.clientKeyFile) };
 
 onBothPaths((wire) => {
   test('a client with a certificate is served, one without is not, by default', async () => {
     const { port, sockets } = await listening();
-    expect(await echoed(port, { ...withCertificate, secureOptions: 0 })).toBe('hello');
+    expect(await echoed(port, withCertificate)).toBe('hello');
     expect(await echoed(port)).toMatch(/^refused/);
     expect(sockets).toMatchObject([{ kind: 'tls' }]);
     expect(sockets[0] instanceof TlsConnection).toBe(wire !== undefined);
@@ -55,12 +53,14 @@ onBothPaths((wire) => {
   });
 
   test('a certificate of another authority is refused by default', async () => {
-    const { port, sockets } = await listening();
+    const { port, sockets, logLines } = await listening();
     const stranger = selfSigned();
     for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
       expect(await echoed(port, { maxVersion, cert: readFileSync(stranger.certFile), key: readFileSync(stranger.keyFile) })).toMatch(/^refused/);
     }
     expect(sockets).toHaveLength(0);
+    expect(logLines[0]).toMatch(/^warning: Error accepting a client connection: .*cert.* \(addr=127.0.0.1:\d+ /i);
+    expect(logLines[0]).toContain(` laddr=127.0.0.1:${port})`);
   });
 
   test('all certificates of a file count: the chain of the server, and the authorities', async () => {
@@ -106,6 +106,11 @@ onBothPaths((wire) => {
     const { port } = await listening({ 'tls-ciphers': 'ECDHE-ECDSA-AES256-GCM-SHA384', 'tls-ciphersuites': 'TLS_CHACHA20_POLY1305_SHA256' });
     expect(await cipherOf(port, 'TLSv1.2')).toBe('ECDHE-ECDSA-AES256-GCM-SHA384');
     expect(await cipherOf(port, 'TLSv1.3')).toBe('TLS_CHACHA20_POLY1305_SHA256');
+  });
+
+  test('tls-ciphers takes IANA names', async () => {
+    const { port } = await listening({ 'tls-ciphers': 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384' });
+    expect(await cipherOf(port, 'TLSv1.2')).toBe('ECDHE-ECDSA-AES256-GCM-SHA384');
   });
 
   test('a part of the ciphers that is not given keeps its default', async () => {
@@ -277,7 +282,8 @@ onBothPaths((wire) => {
 
   test.each([2048, 3072])('Diffie-Hellman parameters fit the key, or come from their file: %i bits', async (size) => {
     const file = join(makeTempDir('dh'), 'dh.pem');
-    execFileSync('openssl', ['genpkey', '-genparam', '-algorithm', 'DH', '-pkeyopt', 'group:ffdhe3072', '-out', file], { stdio: 'pipe' });
+    const args = ['genpkey', '-genparam', '-algorithm', 'DH', '-pkeyopt', 'group:ffdhe3072', '-out', file];
+    execFileSync('openssl', args, { stdio: 'pipe' });
     const server = selfSigned('rsa:2048');
     const files = {
       'tls-cert-file': server.certFile, 'tls-key-file': server.keyFile, 'tls-dh-params-file': size === 2048 ? '' : file,
@@ -362,7 +368,9 @@ interface TlsListening extends Listening {
   readonly set: (changes: Record<string, string>) => Promise<void>;
 }
 
-async function listening(changes: Partial<ConfigValues> = {}, hooks: Partial<ListenerHooks> = {}): Promise<TlsListening> {
+async function listening(
+  changes: Partial<ConfigValues> = {}, hooks: Partial<ListenerHooks> = {},
+): Promise<TlsListening> {
   const values = await tlsValues(changes);
   const opened = makeListening(hooks);
   const config = new Config(values);

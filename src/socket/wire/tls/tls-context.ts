@@ -13,6 +13,8 @@ const Control = {
 const versions = { 'TLSv1': 0x301n, 'TLSv1.1': 0x302n, 'TLSv1.2': 0x303n, 'TLSv1.3': 0x304n } as const;
 /** With this mode an idle connection holds no buffers for records. */
 const releaseBuffers = 0x10n;
+/** SSL_OP_NO_RX_CERTIFICATE_COMPRESSION. Without it, other nodes spend most of each handshake in Brotli. */
+const noCompressedCertificates = 1n << 33n;
 const [verifyPeer, failWithoutCertificate] = [1, 2];
 /** Without such a name OpenSSL resumes no session of a client that has a certificate. */
 const sessionContext = 'tessera';
@@ -37,6 +39,7 @@ function setProtocols(context: bigint, { options }: TlsSettings): void {
   checked(ssl.SSL_CTX_ctrl(context, Control.minVersion, versions[options.minVersion!], 0n));
   checked(ssl.SSL_CTX_ctrl(context, Control.maxVersion, versions[options.maxVersion!], 0n));
   ssl.SSL_CTX_set_options(context, BigInt(options.secureOptions! | (options.honorCipherOrder ? serverOrder : 0)));
+  ssl.SSL_CTX_set_options(context, noCompressedCertificates);
   ssl.SSL_CTX_ctrl(context, Control.mode, releaseBuffers, 0n);
 }
 

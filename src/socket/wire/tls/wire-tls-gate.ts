@@ -2,6 +2,7 @@
 import { crypto } from '../../../base/lazy-modules.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { namesIn, type UserField } from '../../certified-names.ts';
+import { logFailedHandshake } from '../../tls-gate.ts';
 import { handshakeMsMax, type TlsSettings } from '../../tls-settings.ts';
 import { Turnstile } from '../../turnstile.ts';
 import type { AcceptedSocket } from '../accepted-socket.ts';
@@ -92,7 +93,7 @@ export class WireTlsGate<Client> {
     handshake.stage = 'begun';
     connection.hold(false);
     const isComplete = connection.tls.shakeHands();
-    if (connection.tls.failure !== undefined) this.#logger.verbose(`Error accepting a client connection: ${connection.tls.failure}`);
+    if (connection.tls.failure !== undefined) logFailedHandshake(this.#logger, connection.tls.failure, connection);
     connection.followTls();
     if (!isComplete || connection.isClosed) return;
     const certificate = userField === 'off' ? undefined : connection.tls.peerCertificate();
