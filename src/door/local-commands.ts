@@ -81,9 +81,9 @@ export class LocalCommands {
     session.endCommand();
   }
 
-  /** Counts a call that another node executes. Its time is counted there. */
-  countForwarded(id: number): void {
-    this.#parts.stats.countCalls(id, 1, 0);
+  /** Counts a call that another node executes. Its time is counted there, and a replicated call when it comes back. */
+  countForwarded(id: number, isReplicated: boolean): void {
+    if (!isReplicated) this.#parts.stats.countCalls(id, 1, 0);
     this.#parts.stats.add(Counter.commandsProcessed, 1);
     this.#parts.stats.add(Counter.forwardedCommands, 1);
   }

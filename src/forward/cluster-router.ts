@@ -17,7 +17,8 @@ import { isForDoor } from '../door/transactions/transaction.ts';
 import { crossSlot, handingOver, tryAgain } from '../protocol/cluster-errors.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
 import type { Request } from '../protocol/request.ts';
-import type { ClusterRoutes } from './cluster-routes.ts';
+import type { ClusterRoutes, RouteNode } from './cluster-routes.ts';
+import { isWrite } from './command.ts';
 import type { Exchange } from './exchange.ts';
 import { fanOutOf, isForAllNodes } from './fan-out.ts';
 import { hearsCluster, type KeyEvents } from './key-events.ts';
@@ -58,7 +59,7 @@ export class ClusterRouter implements Router {
   self: Peer | undefined;
   readonly parts: ClusterParts;
   readonly #homes = new KeyHomes();
-  readonly #ownerOfSlot = Array.from<Peer | undefined>({ length: SLOT_COUNT });
+  readonly #ownerOfSlot = Array.from<RouteNode | undefined>({ length: SLOT_COUNT });
   /** The members by their endpoints; undefined for an endpoint that several have. */
   readonly #named = new Map<string, Peer | undefined>();
   #hasOtherPrimaries = false;
@@ -107,6 +108,10 @@ export class ClusterRouter implements Router {
 
   ownerOf(slot: number): Peer | undefined {
     return this.#ownerOfSlot[slot];
+  }
+
+  replicates(id: number, slot: number): boolean {
+    return isWrite(id) && this.#ownerOfSlot[slot]?.isOwnPrimary === true;
   }
 
   /** A redirect leads only to members, so the node's password is never sent to an address that a reply names. */

@@ -6,6 +6,8 @@ import type { Peer } from './router.ts';
 export interface RouteNode extends Peer {
   readonly id: string;
   readonly isSelf: boolean;
+  /** Whether this node is its replica. */
+  readonly isOwnPrimary?: boolean;
   /** Whether commands for the whole cluster go to the node. */
   readonly isPrimary: boolean;
   /** The endpoints by which MOVED and ASK may name the node. */
@@ -29,6 +31,7 @@ export function clusterRoutes(state: ClusterState, overTls: boolean, self: Pick<
     const ranges = state.owners.rangesOf(node.id).map(({ start, end }) => ({ start, end }));
     return {
       id: node.id, host, port, address: `${host}:${port}`, isUp, isSelf, ranges,
+      isOwnPrimary: node.id === state.nodes.get(state.myId)!.primaryId,
       isPrimary: isPrimary(node) && (isUp || ranges.length > 0), endpoints: endpointsOf(node, overTls),
     };
   });

@@ -45,6 +45,10 @@ export function wordsOf(request: Request): Uint8Array[] {
   return Array.from({ length: request.argc }, (_, i) => request.bytes.subarray(request.offset(i), request.offset(i) + request.length(i)));
 }
 
+export function isWrite(id: number): boolean {
+  return (flagsOf[id]! & CommandFlag.write) !== 0;
+}
+
 export function mayBlock(request: Request): boolean {
   return isBlocking[request.id] === 1 && ((rows[request.id] as ShardCommand).mayWait?.(request) ?? true);
 }

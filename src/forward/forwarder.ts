@@ -108,12 +108,15 @@ export class Forwarder implements Forwarding {
   }
 
   /** Keeps the scripts of a command and its transaction. With `isCounted`, INFO counts them and monitors see them. */
-  #note(session: Session, request: Request, isCounted: boolean): void {
+  #note(session: Session, request: Request, isCounted: boolean, slot: number = request.slot): void {
     const { local, monitors, scripts } = this.#parts.door;
-    if (request.id === execId) for (const command of session.transaction!.commands) this.#note(session, command, isCounted);
+    if (request.id === execId) {
+      for (const command of session.transaction!.commands) this.#note(session, command, isCounted, slot);
+    }
     noteScript(scripts, request);
     if (!isCounted) return;
-    local.countForwarded(request.id);
+    const path = (session.relay as Relay | undefined) ?? this.router;
+    local.countForwarded(request.id, this.#route === Route.owner && path.replicates?.(request.id, slot) === true);
     monitors.noteForwarded(session, request);
   }
 

@@ -51,6 +51,8 @@ export interface Router extends Routing {
   /** Returns the error for a command that is not for here, or what it has to wait for; `Wait.nothing` if it can be sent. */
   obstacleOf(session: Session, request: Request): Wait | string;
   ownerOf(slot: number): Peer | undefined;
+  /** Whether this node, as a replica of the slot's owner, gets the command back in the replication stream. */
+  replicates?(id: number, slot: number): boolean;
   /** Returns what an error reply to a command of `slot` asks for; undefined if it is for the client. */
   redirectOf?(error: string, slot: number): Redirect | undefined;
   /** Executes a command that concerns several nodes. */

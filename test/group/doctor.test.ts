@@ -76,6 +76,19 @@ test('traffic between members counts as no command', async () => {
   expect((await infoOf(replica)).get('total_forwarded_commands')).toBe('30');
 });
 
+test('a replica counts a command that it forwards once', async () => {
+  await resetStats();
+  const client = await connect(replica);
+  const append = ['APPEND', 'key', 'x'];
+  await client.pipeline([['PUBLISH', 'news', 'x'], append, ['MULTI'], append, ['EXEC'], ['STRLEN', 'key']]);
+  await client.call('READONLY');
+  await client.call('GET', 'key');
+  client.close();
+  const info = await infoOf(replica);
+  expect(['publish', 'append', 'strlen'].map((name) => info.get(`cmdstat_${name}`)?.split(',')[0]))
+    .toEqual(['calls=1', 'calls=2', 'calls=1']);
+});
+
 test('a wait for a replica shows in INFO, LATENCY, health and metrics, and leaves the probes green', async () => {
   await resetStats();
   await delay(300);

@@ -6,7 +6,7 @@
  * has kept something for it (client-table.ts). Otherwise its next command opens another link.
  */
 import { assert } from '../../base/assert.ts';
-import { execId } from '../../commands/table/table.ts';
+import { execId, fullNames } from '../../commands/table/table.ts';
 import type { RemoteWatch, SessionRelay } from '../../door/clients/forwarded.ts';
 import { noteConfirmed, type SubscriptionChange, subscriptionChangeOf } from './remote-subscriptions.ts';
 import type { Session } from '../../door/clients/session.ts';
@@ -17,7 +17,7 @@ import { encodeRequest, encodeWords } from '../../protocol/encode-request.ts';
 import { wrongPass } from '../../protocol/errors.ts';
 import { linkRefused, noSuchUser, notPrimary, primaryUnreachable } from '../../protocol/forward-errors.ts';
 import type { Request } from '../../protocol/request.ts';
-import { writeRequest } from '../command.ts';
+import { isWrite, writeRequest } from '../command.ts';
 import type { Link, LinkOwner } from '../link.ts';
 import type { Pipeline } from '../pipeline.ts';
 import { contentOf, elementsOf, errorOf, isError, valueOf } from '../replies.ts';
@@ -30,6 +30,8 @@ import type { Primary } from './primary.ts';
 const pendingBytesMax = 1024 * 1024;
 /** The links of clients that have gone are kept for the next ones, which saves short-lived clients a connection each. */
 const spareCountMax = 32;
+const publishId = fullNames.indexOf('publish');
+const shardPublishId = fullNames.indexOf('spublish');
 const ping = encodeRequest('PING');
 const subscribing = [['SUBSCRIBE', SubscriptionKind.channel], ['PSUBSCRIBE', SubscriptionKind.pattern], ['SSUBSCRIBE', SubscriptionKind.shardChannel]] as const;
 const confirmation = /^[*>]3\r\n\$\d+\r\n[ps]?(?:un)?subscribe\r\n/;
@@ -176,6 +178,11 @@ export class Relay implements SessionRelay, LinkOwner {
     if (this.link === undefined || !await greet(true)) return false;
     this.#isCachingSwitched = isCachingSwitched;
     return !isCachingSwitched || await call(['CLIENT', 'CACHING', tracking?.option === 'optin' ? 'yes' : 'no']);
+  }
+
+  /** Whether the member gets a command back in the replication stream. */
+  replicates(id: number): boolean {
+    return this.#primary.parts.hasData && (isWrite(id) || id === publishId || id === shardPublishId);
   }
 
   /** Sends what has to come before a command, and sees to it that the member learns what the command does to the connection. */
