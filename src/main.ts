@@ -3,7 +3,10 @@ import { parseCommandLine } from './config/command-line.ts';
 import { suggestion } from './config/nearest-name.ts';
 import { usageText, versionText } from './config/version.ts';
 
-const commands = ['status', 'cluster', 'group', 'backup', 'archive', 'restore', 'check', 'import', 'compare', 'doctor', 'memory', 'keys'];
+const commands = [
+  'status', 'cluster', 'group', 'backup', 'archive', 'restore', 'check', 'import', 'compare', 'doctor', 'memory',
+  'keys', 'rewind',
+];
 const words = process.argv.slice(2);
 if (words[0] === 'cluster') {
   const { runClusterCommand } = await import('./cli/cluster/cluster-command.ts');
@@ -17,6 +20,9 @@ if (words[0] === 'cluster') {
 } else if (words[0] === 'archive' || words[0] === 'restore') {
   const { runArchiveCommand } = await import('./cli/archive/archive-command.ts');
   await runArchiveCommand(words);
+} else if (words[0] === 'rewind') {
+  const { runRewindCommand } = await import('./cli/rewind-command.ts');
+  await runRewindCommand(words.slice(1));
 } else if (words[0] === 'check' || words[0] === 'import' || words[0] === 'compare') {
   const { runMoveCommand } = await import('./cli/move/move-command.ts');
   await runMoveCommand(words[0], words.slice(1));

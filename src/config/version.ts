@@ -30,6 +30,7 @@ export const usageText = `Usage: tessera [/path/to/cluster.conf] [options] [-]
        tessera check|import|compare --help (move data in from other servers, and verify the copy)
        tessera archive --help (list and verify a continuous backup)
        tessera restore --help (restore any moment of one)
+       tessera rewind --help (take the append-only files back in time)
 
 Examples:
        tessera (run the server with default conf)

@@ -67,6 +67,13 @@ export class EffectWriter implements Effects {
     return this.log.publish();
   }
 
+  /** Begins a new file with a timestamp, if those are on. It dates the base, also of a shard that gets no writes. */
+  publishTimestamp(): void {
+    if (!this.enabled || this.#control.second === 0) return;
+    this.#tellSecond();
+    this.publish();
+  }
+
   /** A file holds what makes changes again. */
   change(): void {}
 

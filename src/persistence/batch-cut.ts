@@ -137,19 +137,25 @@ function tailFrom(files: Files, plan: OwnPlan, { log, highestId, landmarks }: Ba
   }
 }
 
-/** Cuts a tail off its log, from the last file backwards, so that no crash leaves a gap. */
 function* drop(files: Files, plan: OwnPlan, tail: Tail): FileJob<DroppedTail> {
   const { offset, writeCount } = tail;
   const paths = plan.logs[tail.log]!.paths.slice(tail.fileIndex);
   const keptIn = writeCount === 0 ? undefined : yield* keepAside(files, plan.root, `shard-${tail.log}.aof`, piecesOf(files, paths, tail));
-  for (const [i, path] of [...paths.entries()].toReversed()) {
-    yield* withSyncedFile(files, path, 'write', (file) => files.truncate(file, i === 0 ? offset : 0));
-  }
+  yield* truncateLog(files, paths, offset);
   return { path: paths[0]!, offset, writeCount, keptIn };
 }
 
+/** Cuts the first file at `offset` and empties the others, from the last backwards, so that no crash leaves a gap. */
+export function* truncateLog(files: Files, paths: readonly string[], offset: number): FileJob {
+  for (const [i, path] of [...paths.entries()].toReversed()) {
+    yield* withSyncedFile(files, path, 'write', (file) => files.truncate(file, i === 0 ? offset : 0));
+  }
+}
+
 /** Returns a tail as an append-only file of its own. */
-function* piecesOf(files: Files, paths: readonly string[], { offset, db }: Tail): Iterable<{ bytes: Uint8Array }> {
+export function* piecesOf(
+  files: Files, paths: readonly string[], { offset, db }: LogPosition,
+): Iterable<{ bytes: Uint8Array }> {
   yield { bytes: selectCommand(db) };
   for (const [i, path] of paths.entries()) yield* chunksOf(files, path, i === 0 ? offset : 0);
 }

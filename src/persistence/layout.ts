@@ -6,6 +6,7 @@
  *   generation 3              directory gen-3 holds the data; 0: none does yet
  *   shards 2                  gen-3/shard-0 and gen-3/shard-1, each a multi-part append-only file
  *   preparing 4               gen-4 is being written and does not count: removed at the next start
+ *   rewinding 1767225600      the logs are being truncated to that second (rewind.ts), and cannot be loaded
  *   obsolete gen-2            superseded; a name here or `../name` beside us
  *   # checksum 5d0c21f7       of the lines above (checksums.ts)
  *
@@ -28,6 +29,7 @@ export interface Layout {
   readonly generation: number;
   readonly shardCount: number;
   readonly preparing: number;
+  readonly rewinding?: number;
   readonly obsolete: readonly string[];
 }
 
@@ -36,6 +38,9 @@ const currentFormat = 4;
 /** The first format with checksums. */
 export const checksumFormat = 3;
 export const emptyLayout: Layout = { format: currentFormat, generation: 0, shardCount: 0, preparing: 0, obsolete: [] };
+
+/** The file beside the layout in which a graceful shutdown keeps the replication id and offset. */
+export const historyName = 'replication.history';
 
 const layoutName = 'tessera.layout';
 const readableFormats = [1, 2, checksumFormat, currentFormat];
@@ -76,6 +81,7 @@ export function raiseFormat(files: Files, root: string): void {
 export function formatLayout(layout: Layout): string {
   const lines = [`format ${layout.format}`, `generation ${layout.generation}`, `shards ${layout.shardCount}`];
   if (layout.preparing > 0) lines.push(`preparing ${layout.preparing}`);
+  if (layout.rewinding !== undefined) lines.push(`rewinding ${layout.rewinding}`);
   for (const name of layout.obsolete) {
     assert(isNear(name), 'an obsolete name lies here or beside us');
     lines.push(`obsolete ${isPlain(name) ? name : quoteWord(name)}`);
@@ -86,7 +92,7 @@ export function formatLayout(layout: Layout): string {
 
 /** Parses the text of a layout file. `path` is only for messages. */
 export function parseLayout(text: string, path: string): Layout {
-  const numbers = { format: 0, generation: 0, shards: 0, preparing: 0 };
+  const numbers = { format: 0, generation: 0, shards: 0, preparing: 0, rewinding: 0 };
   const obsolete: string[] = [];
   const lines = editedLines(withoutChecksum(text) ?? refuseDamagedText(path)).map(([, line]) => line);
   if (lines.length === 0) throw new DamageError(`${path}, which says where the data is, is empty: take it from a backup`);
@@ -103,7 +109,8 @@ export function parseLayout(text: string, path: string): Layout {
     else throw new DamageError(`Bad layout file ${path}: "${line}"`);
   }
   if (!readableFormats.includes(numbers.format)) throw new DamageError(`Bad layout file ${path}: it does not begin with "format ${currentFormat}"`);
-  return { format: numbers.format, generation: numbers.generation, shardCount: numbers.shards, preparing: numbers.preparing, obsolete };
+  const { format, generation, shards: shardCount, preparing, rewinding } = numbers;
+  return { format, generation, shardCount, preparing, obsolete, ...(rewinding > 0 && { rewinding }) };
 }
 
 function splitOnce(line: string): [string, string] {

@@ -6,7 +6,9 @@ import { type EffectLog, LogWord } from '../effects/effect-log.ts';
 import type { Files } from './files.ts';
 import { searchLines } from './increment-check.ts';
 import type { OwnPlan } from './recovery-plan.ts';
-import { sizeOfFile } from './with-file.ts';
+import { chunksOf, sizeOfFile } from './with-file.ts';
+
+const timestampBytes = '#TS:1767225600\r\n'.length;
 
 export interface Extent {
   readonly generation: number;
@@ -25,17 +27,29 @@ export function measureLogs(files: Files, { generation, logs }: OwnPlan): Extent
   };
 }
 
-/** Returns the bytes of the checksum lines in that part of the logs which `to` has and `from` lacks. Throws what the file system throws. */
+/**
+ * Returns the bytes of the checksum lines, and of timestamps without a write, in that part of the logs which `to` has
+ * and `from` lacks. Throws what the file system throws.
+ */
 export function checksumBytesBetween(files: Files, { logs }: OwnPlan, from: Extent, to: Extent): number {
   let sum = 0;
   for (const [shard, { paths, firstIncrement, replacedBytes = 0 }] of logs.entries()) {
     let start = replacedBytes;
     for (const path of paths.slice(firstIncrement)) {
-      for (const { length } of searchLines(files, path, Math.max(0, from.lengths[shard]! - start), to.lengths[shard]! - start)) sum += length;
+      const first = Math.max(0, from.lengths[shard]! - start);
+      for (const { offset, length, sectionBytes } of searchLines(files, path, first, to.lengths[shard]! - start)) {
+        const at = offset - sectionBytes;
+        sum += length;
+        if (sectionBytes === timestampBytes && at >= first && isTimestamp(files, path, at)) sum += sectionBytes;
+      }
       start += sizeOfFile(files, path);
     }
   }
   return sum;
+}
+
+function isTimestamp(files: Files, path: string, offset: number): boolean {
+  return chunksOf(files, path, offset, offset + timestampBytes).some(({ bytes }) => bytes.indexOf('#TS:') === 0);
 }
 
 /** Follows the lengths of logs that are being written. The rings' positions wrap, so it has to be asked at least once for each GiB. */

@@ -3,6 +3,7 @@
  * (effects/effect-writer.ts), and transactions of several shards. Nothing is allocated for a batch.
  */
 import { hexValue } from '../effects/checksum-line.ts';
+import { latin1 } from '../protocol/ascii.ts';
 import { AofStream } from './aof-stream.ts';
 import type { SharedTransaction } from './aof-stream.ts';
 import type { Files } from './files.ts';
@@ -23,10 +24,13 @@ export interface LogPosition {
 const colon = 0x3a;
 const letterB = 0x42;
 const letterE = 0x45;
+const letterT = 0x54;
 
 export class MarkStream {
   /** The id of the batch or transaction that has begun last. */
   id = 0;
+  /** The Unix time of the last `#TS` line. */
+  second = 0;
   /** For each shard, the id of the last batch or transaction that was read and in which it takes part. */
   readonly named: Float64Array;
   readonly stream: AofStream;
@@ -51,6 +55,13 @@ export class MarkStream {
 
   /** Returns undefined at the end of the log. Throws PersistenceError where it is damaged. */
   next(): Mark | undefined {
+    let mark = this.nextOrTime();
+    while (mark === 'time') mark = this.nextOrTime();
+    return mark;
+  }
+
+  /** Like `next`, but also stops at timestamps. */
+  nextOrTime(): Mark | 'time' | undefined {
     const { stream } = this;
     while (stream.next()) {
       this.#transaction = stream.transaction;
@@ -66,6 +77,11 @@ export class MarkStream {
       if (length > 1 && bytes[start] === letterB && bytes[start + 1] === colon) {
         this.#begin(bytes, start + 2, start + length);
         return 'begin';
+      }
+      const time = bytes[start] === letterT ? /^TS:(\d+)$/.exec(latin1(bytes, start, length)) : null;
+      if (time !== null) {
+        this.second = Number(time[1]);
+        return 'time';
       }
     }
     return undefined;

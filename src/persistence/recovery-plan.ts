@@ -33,6 +33,8 @@ export interface RecoveryOptions {
   readonly loadTruncated: boolean;
   /** The directive aof-load-incomplete. */
   readonly loadIncomplete?: boolean;
+  /** The second of the rewind for which the plan is made. */
+  readonly rewinding?: number;
 }
 
 /** One shard's log as it lies on disk. */
@@ -86,6 +88,10 @@ function* plan(files: Files, options: RecoveryOptions): FileJob<RecoveryPlan> {
   const { root, appendFilename } = options;
   yield* removeLeftovers(files, root);
   const layout = yield* readingLayout(files, root);
+  if (layout?.rewinding !== undefined && layout.rewinding !== options.rewinding) {
+    const command = `tessera rewind ${root} --at ${new Date(layout.rewinding * 1000).toISOString()}`;
+    throw new PersistenceError(`An interrupted rewind has left the shards at different times. Finish it: ${command}`);
+  }
   const manifest = yield* readManifest(files, root, appendFilename);
   if (layout !== undefined && layout.generation > 0) {
     if (manifest !== undefined) refuseTwoLayouts(root, appendFilename);
@@ -130,8 +136,13 @@ function* ownLog(files: Files, options: RecoveryOptions, directory: string): Fil
   return { ...yield* logPlan(files, options, directory, manifest), checksums: checksumsOf(directory, appendFilename, manifest) };
 }
 
+/** Finds a shard's manifest, whatever appendfilename was. */
+export function findManifestName(files: Files, directory: string): string | undefined {
+  return files.list(directory)?.find((name) => name.endsWith('.manifest') && !name.startsWith('temp-'));
+}
+
 function refuseMissingManifest(files: Files, directory: string, appendFilename: string): never {
-  const other = files.list(directory)?.find((name) => name.endsWith('.manifest') && !name.startsWith('temp-'));
+  const other = findManifestName(files, directory);
   if (other === undefined) throw new DamageError(`${directory}/${manifestName(appendFilename)} is missing: bring it back from a copy of the directory`);
   throw new PersistenceError(
     `${directory} holds ${other}, and appendfilename is ${appendFilename}: set it to ${other.slice(0, -manifestName('').length)}`);

@@ -5,6 +5,7 @@
 import type { Clock } from '../base/clock.ts';
 import { keySlot } from '../base/crc16.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
+import { EffectWriter } from '../effects/effect-writer.ts';
 import type { HotKeyQuestion, HotKeyWish } from '../channel/hot-keys.ts';
 import type { KeyWindowWish } from '../channel/key-accesses.ts';
 import { noEffects } from '../effects/effects.ts';
@@ -156,10 +157,16 @@ export class ShardOrders {
         emitKeyspace(this.#keyspace, effects);
       });
       this.#log.switchFile(target.generation, target.sequence);
+      new EffectWriter(this.#log).publishTimestamp();
       return target;
     },
     /** Logs from here on; nowhere with generation 0. */
-    'log-to': ({ generation, sequence }: LogTarget) => this.#log.switchFile(generation, sequence),
+    'log-to': ({ generation, sequence }: LogTarget) => {
+      const writer = new EffectWriter(this.#log);
+      const isNextIncrement = writer.enabled;
+      this.#log.switchFile(generation, sequence);
+      if (isNextIncrement) writer.publishTimestamp();
+    },
     /** Adds up the memory of slots, for a bounded time. */
     'measure-slots': ({ measurement }: { measurement: SlotMeasurement }) => measureSlots(this.#keyspace, measurement, blocksPerMeasurement),
     /** Takes a step of the scan for large keys. */

@@ -57,6 +57,7 @@ const nodeCheckPart = 'src/node-check.js';
 const wordsByPart: Readonly<Record<string, readonly string[]>> = {
   'src/shared/backup-command.js': ['backup', '--help'],
   'src/shared/archive-command.js': ['archive', '--help'],
+  'src/shared/rewind-command.js': ['rewind', '--help'],
   'src/shared/doctor-command.js': ['doctor', '--help'],
   'src/shared/status-command.js': ['status', '--help'],
   'src/shared/move-command.js': ['import', '--help'],

@@ -50,7 +50,8 @@ async function runAction(argv: readonly string[], say: Say): Promise<void> {
     if (listing.lines.some(({ problems }) => problems.length > 0)) process.exitCode = 1;
   } else if (request.action === 'history') {
     const [question, history] = await findHistory(catalog, request);
-    const changes = history.changes.map((change) => ({ ...change, restore: restoreCommand(place, question.key, change) }));
+    const changes = history.changes
+      .map((change) => ({ ...change, restore: restoreCommand(place, question.key, change) }));
     say(asJson ? JSON.stringify({ ...history, changes }, undefined, 2)
       : historyLines(place, question, history).join('\n'));
   } else if (action === 'verify') {

@@ -29,6 +29,8 @@ export class Services extends DoorDuties implements DoorServices {
   constructor(node: ServicesNode, parts: DutyParts) {
     super(node, parts);
     this.wholeNode = node;
+    // A start may begin new append-only files before the door's first turn.
+    this.stampLogs();
     this.forgetters.unshift((session) => node.membership.migrations?.onDisconnect(session), (session) => node.replication.onDisconnect(session));
   }
 

@@ -15,10 +15,10 @@ import { join, resolve } from 'node:path';
 import type { ConfigValues } from '../../config/options.ts';
 import { withChecksum, withoutChecksum } from '../../persistence/checksums.ts';
 import { diskFiles } from '../../persistence/files.ts';
+import { historyName as fileName } from '../../persistence/layout.ts';
 import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
 import type { History } from '../../replication/history.ts';
 
-const fileName = 'replication.history';
 const head = 'tessera replication history 1';
 const pattern = /^id ([\da-f]{40}) (\d{1,15})\nformer ([\da-f]{40}) (-1|\d{1,15})\ndb (\d{1,9})\nlogs (\d{1,15})\n$/;
 

@@ -2,7 +2,26 @@ import { expect, test } from 'vitest';
 import { EffectLog, LogWord } from '../../../src/effects/effect-log.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
-import { LogLengths } from '../../../src/persistence/log-lengths.ts';
+import { checksumBytesBetween, LogLengths, measureLogs } from '../../../src/persistence/log-lengths.ts';
+import type { OwnPlan } from '../../../src/persistence/recovery-plan.ts';
+import { planRecovery } from './blocking-jobs.ts';
+import { FaultyFiles } from './faulty-files.ts';
+import { appendFilename, createGeneration, incrementPath, LogRig, root } from './log-rig.ts';
+
+test('the timestamp that begins a file does not count as a part of the replication stream', () => {
+  const files = new FaultyFiles(1);
+  createGeneration(files, 1);
+  const plan = planRecovery(files, { root, appendFilename, shardCount: 1, loadTruncated: true }) as OwnPlan;
+  const empty = measureLogs(files, plan);
+  const { control, logs, writers, logWriter } = new LogRig(files, 1, 'no', 256);
+  control.setSecond(1_767_225_600);
+  logs[0]!.withChecksums().switchFile(1, 1);
+  writers[0]!.publishTimestamp();
+  logWriter.round();
+  const text = files.content(incrementPath(0)).toString();
+  expect(text).toMatch(/^#TS:1767225600\r\n#CRC/);
+  expect(checksumBytesBetween(files, plan, empty, measureLogs(files, plan))).toBe(text.length);
+});
 
 test('an effect counts before it is published, since the replication stream may have it by then', () => {
   const log = EffectLog.create(1024, LogControl.create('everysec'), { published() {}, interrupt() {} }).withChecksums();
