@@ -139,7 +139,8 @@ export class DirectExecution {
     const shard = this.#shard.moveTo(this.#parts[shards[0]!]!);
     if (!this.#enterShards(isShared)) return Attempt.needsWorker;
     shard.pointAt(request, shards, command.context);
-    bound.cold.isPrefetched = (contextFlags(command.context) & RequestFlag.prefetched) !== 0;
+    // A shared read stops at a cold value, so it need not ask the disk.
+    bound.cold.isPrefetched = isShared || (contextFlags(command.context) & RequestFlag.prefetched) !== 0;
     if (!bound.admits(shard.call, isShared ? 0 : shard.saveWork.of(shard.call))) return Attempt.needsWorker;
     empty(command.awaited);
     if (mayWrite(request) && !this.#lockWaitersShards(request, shards)) return Attempt.contended;
