@@ -65,8 +65,9 @@ export class SaveWork {
   #bytesOfKey(call: Call, i: number, writes: boolean): number {
     const keyspace = call.keyspaceOf(i);
     const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
-    if (entry === 0 || !(writes || mayExpire(keyspace, entry, call.nowMs)) || !this.#taps.needsKey(call, i)) return 0;
-    return bytesToSave(keyspace, entry);
+    if (!writes && (entry === 0 || !mayExpire(keyspace, entry, call.nowMs))) return 0;
+    if (this.#taps.feeds(call.slotOf(i))) return Infinity;
+    return entry !== 0 && this.#taps.needsKey(call, i) ? bytesToSave(keyspace, entry) : 0;
   }
 }
 

@@ -90,7 +90,7 @@ export class ShardThread implements Loop {
     this.#isKept = new Uint8Array(task.shardCount);
     this.#mail = new WorkerMail(this.#owners, ports, (letter) => {
       if (letter.kind === 'stream') shards.prepareStream(letter.stream);
-      else if (letter.kind === 'snapshots') shards.taps.follow(letter.snapshots);
+      else if (letter.kind === 'taps') shards.taps.follow(letter.taps);
       else if (letter.kind === 'indexes') this.#questions.push(letter);
       else this.#isLeaving = true;
     });

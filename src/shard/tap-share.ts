@@ -38,6 +38,12 @@ export class TapShare implements EffectReader {
     return this.#walk.mayStep;
   }
 
+  /** Whether there is room for the keys that a door may evict. Serving blocked clients could add any amount. */
+  get hasRoom(): boolean {
+    const { log } = this.#writer;
+    return log.freeBytes >= log.capacityBytes >> 3 && this.#keyspace.waits.count === 0;
+  }
+
   /** Goes on; false if there is nothing to do, or no room for it. */
   step(): boolean {
     const tap = this.#writer.log;

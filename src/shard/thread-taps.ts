@@ -2,8 +2,8 @@
  * The change feeds and snapshots that one thread knows, and into which it writes what its commands change. Whether one is open on a shard stands in
  * shared memory and changes only under that shard's lock, so all threads agree on it.
  *
- * The main thread announces each snapshot to all doors and workers. A change feed is known only to the workers that have opened it: the main thread
- * reads it, and a door must not wait for that. A door leaves a shard to the worker while something is open there that it does not know.
+ * The main thread announces each one to all doors and workers. Until a door has heard of it, workers do the writes.
+ * They also do those to the slots of a change feed: the main thread reads that, and a door must not wait for it.
  */
 import { assert } from '../base/assert.ts';
 import { noteGarbage } from '../base/large-garbage.ts';
@@ -16,7 +16,7 @@ import { bytesOfLogs, EffectLog } from '../effects/effect-log.ts';
 import type { Effects } from '../effects/effects.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
 import type { EffectReader, SharedEffects } from '../effects/shared-effects.ts';
-import { type SnapshotHandle, SnapshotReader } from '../effects/snapshot-logs.ts';
+import { SnapshotReader } from '../effects/snapshot-logs.ts';
 import { doorAsReader, isTapOpen, setTapOpen, type TapHandle } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { keysOf } from './call-keys.ts';
@@ -44,9 +44,9 @@ export class ThreadTaps implements EffectReader {
     this.#logs = parts.effectLogs;
   }
 
-  /** Takes the list of all snapshots that are open or about to be. */
-  follow(snapshots: readonly SnapshotHandle[]): void {
-    this.#announced = snapshots.map((handle) => this.#learn(handle));
+  /** Takes the list of all that are open or about to be. */
+  follow(handles: readonly TapHandle[]): void {
+    this.#announced = handles.map((handle) => this.#learn(handle));
     this.#forgetUnused();
   }
 
@@ -66,10 +66,7 @@ export class ThreadTaps implements EffectReader {
   /** Whether a door may execute on a shard: it knows all that is open there, and that has room. */
   admitDoor(shard: number): boolean {
     let count = 0;
-    for (const tap of this.#known) {
-      const share = tap.shareOf(shard);
-      if (share instanceof SnapshotShare && share.hasRoom) count++;
-    }
+    for (const tap of this.#known) if (tap.shareOf(shard)?.hasRoom === true) count++;
     return count === this.#logs[shard]!.tapCount;
   }
 
@@ -96,6 +93,12 @@ export class ThreadTaps implements EffectReader {
 
   /** Snapshots read their own views of the databases, which flushes and swaps leave alone. */
   changeDatabases(): void {}
+
+  /** Whether a change feed takes the writes to a slot. */
+  feeds(slot: number): boolean {
+    for (const tap of this.#known) if (!tap.isSnapshot && tap.handle.slots[slot] === 1) return true;
+    return false;
+  }
 
   /** Whether some snapshot has yet to save key argument `i`. */
   needsKey(call: Call, i: number): boolean {

@@ -2,7 +2,7 @@
 import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { assert } from '../base/assert.ts';
 import type { ShardOwners } from '../channel/shard-owners.ts';
-import type { SnapshotHandle } from '../effects/snapshot-logs.ts';
+import type { TapHandle } from '../effects/tap.ts';
 import type { ShardMemory } from './shard-memory.ts';
 import type { StreamHandle } from './stream-output.ts';
 
@@ -19,7 +19,7 @@ export type ToWorker =
   | IndexQuestion
   | { readonly kind: 'mail'; readonly shard: number; readonly content: unknown }
   | { readonly kind: 'stream'; readonly stream: StreamHandle }
-  | { readonly kind: 'snapshots'; readonly snapshots: readonly SnapshotHandle[] }
+  | { readonly kind: 'taps'; readonly taps: readonly TapHandle[] }
   /** The worker ends once it owns no shard. */
   | { readonly kind: 'leave' };
 

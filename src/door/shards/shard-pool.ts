@@ -7,7 +7,7 @@ import { ringMemory } from '../../channel/ring.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
 import { Dictionaries } from '../../cold/dictionaries.ts';
 import { rows } from '../../commands/table/table.ts';
-import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
+import type { TapHandle } from '../../effects/tap.ts';
 import { Keyspace, slotsOfShard } from '../../keyspace/keyspace.ts';
 import { Arena } from '../../memory/arena.ts';
 import { attachShards, type ShardMemory } from '../../shard/shard-memory.ts';
@@ -88,8 +88,8 @@ export class ShardPool {
     this.#mainShards?.prepareStream(stream, makeRoom);
   }
 
-  announceSnapshots(snapshots: readonly SnapshotHandle[]): void {
-    this.#mainShards?.taps.follow(snapshots);
+  announceTaps(taps: readonly TapHandle[]): void {
+    this.#mainShards?.taps.follow(taps);
   }
 
   makeRoomInStream(): void {

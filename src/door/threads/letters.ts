@@ -4,7 +4,7 @@
  * Bytes from the main thread are for a client's socket. Bytes from a door come from another node, whose link the main thread has taken over.
  */
 import type { UserChanges } from '../../acl/access-control.ts';
-import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
+import type { TapHandle } from '../../effects/tap.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
 import type { Addresses, Connection } from '../../socket/connection.ts';
@@ -74,7 +74,7 @@ export type ToDoor =
   | { readonly kind: 'settled' }
   | { readonly kind: 'users'; readonly users: UserChanges }
   | { readonly kind: 'stream'; readonly stream: StreamHandle }
-  | { readonly kind: 'snapshots'; readonly snapshots: readonly SnapshotHandle[] }
+  | { readonly kind: 'taps'; readonly taps: readonly TapHandle[] }
   | { readonly kind: 'stop' };
 
 export type ToMain = FromClient | TaskLetter | { readonly kind: 'ready'; readonly bell: number | undefined } | { readonly kind: 'overdue' };

@@ -8,7 +8,7 @@ import type { ConfigValues } from '../../config/options.ts';
 import type { ClientLabel } from '../../door/clients/label.ts';
 import type { Door } from '../../door/door.ts';
 import type { LogControl } from '../../effects/log-control.ts';
-import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
+import type { TapHandle } from '../../effects/tap.ts';
 import type { ForwardingView, GroupRoute } from '../../forward/view.ts';
 import type { Party } from '../../door/throttle.ts';
 import type { Clients } from '../../health/activity.ts';
@@ -62,7 +62,7 @@ export interface ForwardingTasks {
 /** All front doors, as the main thread has them (door-threads.ts). */
 export interface AllDoors extends Doors<NodeTasks> {
   prepareStream(stream: StreamHandle): void;
-  announceSnapshots(snapshots: readonly SnapshotHandle[]): void;
+  announceTaps(taps: readonly TapHandle[]): void;
   /** Reads what other nodes have sent through the doors. */
   takeBytes(): void;
   /** Returns the label of another door's client at a position: now, or when it made the change with that number. */

@@ -198,8 +198,8 @@ export class DoorThread {
       case 'stream':
         orderBatches(door.links, letter.stream);
         return this.#shards.prepareStream(letter.stream);
-      case 'snapshots':
-        return this.#shards.taps.follow(letter.snapshots);
+      case 'taps':
+        return this.#shards.taps.follow(letter.taps);
       case 'message':
         this.#message.to(Buffer.from(letter.channel, 'latin1')).of(Buffer.from(letter.content, 'latin1')).isSharded = letter.isSharded;
         return services.news.broker.deliverInOrder(this.#message);

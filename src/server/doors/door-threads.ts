@@ -17,7 +17,7 @@ import type { ConfigValues, OptionName } from '../../config/options.ts';
 import type { ClientLabel } from '../../door/clients/label.ts';
 import type { ToDoor } from '../../door/threads/letters.ts';
 import type { SlotView } from '../../door/threads/node-view.ts';
-import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
+import type { TapHandle } from '../../effects/tap.ts';
 import { StartError } from '../../lifecycle/start-error.ts';
 import type { Message } from '../../messages/message.ts';
 import { latin1 } from '../../protocol/ascii.ts';
@@ -289,8 +289,8 @@ export class DoorThreads implements AllDoors, SocketTakers {
     this.#post({ kind: 'stream', stream });
   }
 
-  announceSnapshots(snapshots: readonly SnapshotHandle[]): void {
-    this.#post({ kind: 'snapshots', snapshots });
+  announceTaps(taps: readonly TapHandle[]): void {
+    this.#post({ kind: 'taps', taps });
   }
 
   get figures(): DoorFigures {
@@ -345,7 +345,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
   }
 
   #post(letter: ToDoor): void {
-    if (letter.kind === 'tls' || letter.kind === 'stream' || letter.kind === 'snapshots') this.#lasting.set(letter.kind, letter);
+    if (letter.kind === 'tls' || letter.kind === 'stream' || letter.kind === 'taps') this.#lasting.set(letter.kind, letter);
     for (const { mailbox } of this.#running) mailbox.post(letter);
   }
 

@@ -10,6 +10,7 @@ import { noteGarbage } from '../../base/large-garbage.ts';
 import { shrinkRing } from '../../base/system-memory.ts';
 import { bytesOfLogs, EffectLog } from '../../effects/effect-log.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader, type UseNotes } from '../../effects/snapshot-logs.ts';
+import type { TapHandle } from '../../effects/tap.ts';
 import { endWalk } from '../../effects/tap.ts';
 import type { FilePlace } from '../../persistence/snapshot/file-output.ts';
 import { LateFacts } from '../../persistence/snapshot/late-facts.ts';
@@ -71,7 +72,7 @@ export class Snapshots {
   #pool: SnapshotThreads | undefined;
   #begun = 0;
   readonly #open = new Set<RunningSnapshot>();
-  #announced: readonly SnapshotHandle[] = [];
+  #announced: readonly TapHandle[] = [];
   /** Resolves at the end of the load during which the databases hold only a part of the data. */
   #load: Promise<void> | undefined;
 
@@ -147,13 +148,13 @@ export class Snapshots {
       control: pool.control.buffer, logs: handle.logs, reader: reader.buffer, form: this.#form(options), lateFacts: memoryOf(options), to,
       spoolPath: join('path' in to ? dirname(to.path) : config.values.dir, `temp-${process.pid}.${handle.id}`),
     };
-    this.#announce([...this.#announced, handle]);
+    this.announce(handle);
     // Nothing may fail between this and `#run`, since shards would wait for somebody to read what they write from here on.
     const opened = this.#order(options, { order: 'open-tap', tap: handle });
     const close = async (): Promise<void> => {
       await opened;
       await this.#order(options, { order: 'close-tap', id: handle.id });
-      this.#announce(this.#announced.filter((other) => other !== handle));
+      this.withdraw(handle.id);
     };
     const done = this.#run(task, close, lose).finally(() => this.#open.delete(snapshot));
     const snapshot: RunningSnapshot = { done, cancel: () => lose(SnapshotLoss.cancelled) };
@@ -179,11 +180,20 @@ export class Snapshots {
     }
   }
 
-  /** Tells all threads that execute which snapshots there are (shard/thread-taps.ts). */
-  #announce(snapshots: readonly SnapshotHandle[]): void {
+  /** Tells all threads that execute of a snapshot or change feed, before shards open it (shard/thread-taps.ts). */
+  announce(tap: TapHandle): void {
+    this.#setAnnounced([...this.#announced, tap]);
+  }
+
+  /** Lets them forget one that shards have closed. */
+  withdraw(id: string): void {
+    this.#setAnnounced(this.#announced.filter((tap) => tap.id !== id));
+  }
+
+  #setAnnounced(taps: readonly TapHandle[]): void {
     const { pool, doors, workers } = this.#server;
-    this.#announced = snapshots;
-    for (const threads of [pool, doors, workers]) threads.announceSnapshots(snapshots);
+    this.#announced = taps;
+    for (const threads of [pool, doors, workers]) threads.announceTaps(taps);
   }
 
   #order({ shard }: SnapshotOptions, order: ShardOrder): Promise<unknown> {

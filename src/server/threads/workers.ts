@@ -13,7 +13,7 @@ import type { ShardOwners } from '../../channel/shard-owners.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { ShardLinks } from '../../door/shards/shard-links.ts';
 import type { ShardPool } from '../../door/shards/shard-pool.ts';
-import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
+import type { TapHandle } from '../../effects/tap.ts';
 import type { SlowCycle } from '../../shard/shard-duties.ts';
 import type { NumberedOrder, OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import type { ShardTask } from '../../shard/shard-thread.ts';
@@ -162,8 +162,8 @@ export class Workers {
     this.#tellAll({ kind: 'stream', stream });
   }
 
-  announceSnapshots(snapshots: readonly SnapshotHandle[]): void {
-    this.#tellAll({ kind: 'snapshots', snapshots });
+  announceTaps(taps: readonly TapHandle[]): void {
+    this.#tellAll({ kind: 'taps', taps });
   }
 
   /**
