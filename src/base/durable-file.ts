@@ -24,7 +24,7 @@ export function replaceFile(path: string, content: Uint8Array | string, options:
       await writeSynced(temporary, content, mode);
       await renameFile(temporary, path);
     } catch (error) {
-      await fileSystem().rm(temporary, { force: true }).catch(ignoreSystemError);
+      await fileSystem().rm(temporary, { recursive: true, force: true }).catch(ignoreSystemError);
       throw error;
     }
   });

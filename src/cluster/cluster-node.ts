@@ -143,6 +143,11 @@ export class ClusterNode {
     return this.#gate.passed();
   }
 
+  /** Lets nobody hear of the first state until the caller has written it. */
+  holdUntil(written: Promise<void>): void {
+    this.#gate.holdUntil(this.state, written);
+  }
+
   /** Calls `listener` with every new table. */
   onChange(listener: (table: SlotTable) => void): void {
     this.#listeners.push(listener);

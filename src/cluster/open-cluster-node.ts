@@ -17,6 +17,8 @@ export interface OpenedCluster {
   readonly wasKnown: boolean;
   /** Whether a power failure had damaged the file, so that its last synced version was taken. */
   readonly wasCut: boolean;
+  /** Settles when the file has been written for the first time. */
+  readonly written: Promise<void>;
 }
 
 /** Watches the disk of nodes.conf. */
@@ -27,17 +29,17 @@ export interface DiskWatcher {
 }
 
 /** Opens the node. `path` is that of nodes.conf, and `around` is the server. */
-export async function openClusterNode(
+export function openClusterNode(
   path: string,
   settings: ClusterSettings,
   around: Omit<ClusterHost, 'file' | 'newId'>,
   disk: DiskWatcher = { track: (work) => work, isStalled: () => false },
-): Promise<OpenedCluster> {
+): OpenedCluster {
   const file = new NodesFile(path);
   const loaded = loadNodesFile(path, around.now(), randomHexId());
   const state = loaded?.state ?? newClusterState(randomHexId(), randomHexId());
   const host: ClusterHost = {
-    file: watched(file, disk),
+    file: watched(file, disk, () => written),
     newId: randomHexId,
     keyCount: () => around.keyCount(),
     slotKeyCount: (slot) => around.slotKeyCount(slot),
@@ -51,14 +53,14 @@ export async function openClusterNode(
     },
   };
   const node = new ClusterNode(host, settings, state);
-  await file.write(printNodesConf(node.state));
-  await file.sync();
-  return { node, wasKnown: loaded !== undefined, wasCut: loaded?.wasCut === true };
+  const written: Promise<void> = file.write(printNodesConf(node.state)).then(() => file.sync());
+  node.holdUntil(written);
+  return { node, written, wasKnown: loaded !== undefined, wasCut: loaded?.wasCut === true };
 }
 
-function watched(file: NodesFile, disk: DiskWatcher): StateFile {
+function watched(file: NodesFile, disk: DiskWatcher, first: () => Promise<void>): StateFile {
   return {
-    write: (text, onEnd) => void disk.track(file.write(text)).then(onEnd, onEnd),
+    write: (text, onEnd) => void disk.track(first().then(() => file.write(text))).then(onEnd, onEnd),
     sync: (onEnd) => void disk.track(file.sync()).then(onEnd, onEnd),
     isStalled: () => disk.isStalled(),
   };

@@ -76,9 +76,7 @@ export class SaveGate {
   /** Takes the result of a step of the core. */
   admit(former: ClusterState, state: ClusterState, outputs: readonly Output[], cause: Cause): void {
     const mustSave = state !== former && (cause !== 'bus' || isUrgent(former, state));
-    if (mustSave) {
-      this.#changes.push({ serial: ++this.#serial, state, cause, waiters: [], slots: [], outputs: [], ageTicks: 0 });
-    }
+    if (mustSave) this.#hold(state, cause);
     const last = this.#changes.at(-1);
     for (const output of outputs) {
       if (last !== undefined && heldOutputs.has(output.do)) last.outputs.push(output);
@@ -89,6 +87,12 @@ export class SaveGate {
     this.#save(state);
     this.#isAdmitting = false;
     if (this.isHolding) last!.slots = changedSlots(former, state);
+  }
+
+  /** Holds the first state back. If it cannot be written, the start fails. */
+  holdUntil(state: ClusterState, written: Promise<void>): void {
+    const serial = this.#hold(state, 'bus');
+    void written.then(() => this.#finish(serial, undefined), () => undefined);
   }
 
   takeReleased(): Output[] {
@@ -108,6 +112,11 @@ export class SaveGate {
   flush(state: ClusterState, mode: SaveMode): Promise<string | undefined> {
     if (this.refusal === stalled) return Promise.resolve(stalled);
     return new Promise((resolve) => this.#keeper.save(state, mode, resolve));
+  }
+
+  #hold(state: ClusterState, cause: Cause): number {
+    this.#changes.push({ serial: ++this.#serial, state, cause, waiters: [], slots: [], outputs: [], ageTicks: 0 });
+    return this.#serial;
   }
 
   #save(state: ClusterState): void {

@@ -74,7 +74,7 @@ export class Membership {
     const path = resolve(config.values.dir, configured);
     this.#lock = lockNodesFile(path, configured);
     const sync = config.values['sync-replication'] === 'yes' && !config.values.witness ? new ClusterSync({ clock, config, replication }) : undefined;
-    const { node, wasKnown, wasCut } = await openClusterNode(path, settings(config.values), {
+    const { node, wasKnown, wasCut, written } = openClusterNode(path, settings(config.values), {
       keyCount: () => this.#host.pool.keyCount(0),
       slotKeyCount: (slot) => this.#host.pool.slotKeyCount(slot),
       dropKeys: async () => { await runInternally(this.#host.door, 'FLUSHALL'); },
@@ -100,6 +100,7 @@ export class Membership {
       const reason = node.configure(settings(values)) ?? await node.saved();
       if (reason !== undefined) throw new Error(reason);
     });
+    await written;
   }
 
   /**

@@ -12,11 +12,12 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { replaceFile } from '../../base/durable-file.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { withChecksum, withoutChecksum } from '../../persistence/checksums.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { historyName as fileName } from '../../persistence/layout.ts';
-import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
+import { readTextFile } from '../../persistence/text-file.ts';
 import type { History } from '../../replication/history.ts';
 
 const head = 'tessera replication history 1';
@@ -25,10 +26,10 @@ const pattern = /^id ([\da-f]{40}) (\d{1,15})\nformer ([\da-f]{40}) (-1|\d{1,15}
 type Kept = Pick<History, 'id' | 'offset' | 'formerId' | 'formerEnd' | 'db'>;
 
 /** Writes the record. `directory` holds the append-only files, which are closed. */
-export function keepHistory(directory: string, { id, offset, formerId, formerEnd, db }: Kept): void {
+export async function keepHistory(directory: string, { id, offset, formerId, formerEnd, db }: Kept): Promise<void> {
   const path = join(directory, fileName);
   const facts = [head, `id ${id} ${offset}`, `former ${formerId} ${formerEnd}`, `db ${db}`, `logs ${logBytes(directory)}`];
-  replaceTextFile(diskFiles, path, `${path}.new`, withChecksum(facts.map((fact) => `${fact}\n`).join('')));
+  await replaceFile(path, withChecksum(facts.map((fact) => `${fact}\n`).join('')));
 }
 
 /**

@@ -36,6 +36,12 @@ function traced(replaced: Partial<NodesFileCalls> = {}): { calls: NodesFileCalls
   return { calls, trace };
 }
 
+async function openNode(...args: Parameters<typeof openClusterNode>) {
+  const opened = openClusterNode(...args);
+  await opened.written;
+  return opened;
+}
+
 function noSpace(): never {
   throw Object.assign(new Error('ENOSPC'), { code: 'ENOSPC', errno: -28 });
 }
@@ -207,7 +213,7 @@ describe('loading', () => {
     const state = stateWith({ id: me, port: 7001, busPort: 17001 });
     writeFileSync(path, `\uFEFF${printNodesConf(state).replaceAll('\n', '\r\n')}`, encoding);
     expect(loadNodesFile(path, 0, idOf('f'))?.state).toEqual(state);
-    const { node } = await openClusterNode(path, settings, new TestHost());
+    const { node } = await openNode(path, settings, new TestHost());
     expect(readFileSync(path, 'utf8')).toBe(printNodesConf(node.state));
   });
 
@@ -228,7 +234,7 @@ describe('loading', () => {
 describe('opening a node', () => {
   test('makes a new one with ids of its own and writes the file at once', async () => {
     const { path } = tempFile();
-    const { node, wasKnown } = await openClusterNode(path, settings, new TestHost());
+    const { node, wasKnown } = await openNode(path, settings, new TestHost());
     expect(wasKnown).toBe(false);
     expect(node.myself.id).toMatch(/^[0-9a-f]{40}$/);
     expect(node.myself.shardId).not.toBe(node.myself.id);
@@ -237,10 +243,10 @@ describe('opening a node', () => {
 
   test('id, shard, epochs and slots survive a restart; the address is that of the configuration', async () => {
     const { path } = tempFile();
-    const { node: first } = await openClusterNode(path, settings, new TestHost());
+    const { node: first } = await openNode(path, settings, new TestHost());
     expect(first.changeSlotRanges('add', ['0', '99'])).toBeUndefined();
     expect(first.bumpEpoch() ?? await first.saved()).toBeUndefined();
-    const { node, wasKnown } = await openClusterNode(path, { ...settings, address: { ...address, port: 8001, busPort: 18001 } }, new TestHost());
+    const { node, wasKnown } = await openNode(path, { ...settings, address: { ...address, port: 8001, busPort: 18001 } }, new TestHost());
     expect(wasKnown).toBe(true);
     expect(node.state).toMatchObject({ myId: first.state.myId, currentEpoch: 1n, owners: first.state.owners });
     expect(node.myself).toEqual({ ...first.myself, port: 8001, busPort: 18001 });
@@ -249,7 +255,7 @@ describe('opening a node', () => {
 
   test('fails when the file cannot be written', async () => {
     const { dir } = tempFile();
-    await expect(openClusterNode(join(dir, 'absent', 'nodes.conf'), settings, new TestHost()))
+    await expect(openNode(join(dir, 'absent', 'nodes.conf'), settings, new TestHost()))
       .rejects.toThrow('ENOENT');
   });
 });

@@ -13,17 +13,17 @@ function directoryWithLog(): string {
 }
 
 describe('a kept history', () => {
-  it('does not count with a changed digit', () => {
+  it('does not count with a changed digit', async () => {
     const dir = directoryWithLog();
     const path = join(dir, 'replication.history');
-    keepHistory(dir, history);
+    await keepHistory(dir, history);
     writeFileSync(path, readFileSync(path, 'latin1').replace('12345', '12344'));
     expect(takeHistory(dir)).toBeUndefined();
   });
 
-  it('is good for one start', () => {
+  it('is good for one start', async () => {
     const dir = directoryWithLog();
-    keepHistory(dir, history);
+    await keepHistory(dir, history);
     expect(readFileSync(join(dir, 'replication.history'), 'latin1')).toBe(
       `tessera replication history 1\nid ${'a'.repeat(40)} 12345\nformer ${'b'.repeat(40)} 100\ndb 3\nlogs 77\n# checksum 62ef8dd8\n`);
     expect(takeHistory(dir)).toEqual(history);
@@ -31,9 +31,9 @@ describe('a kept history', () => {
     expect(takeHistory(dir)).toBe(undefined);
   });
 
-  it('is nothing beside other data', () => {
+  it('is nothing beside other data', async () => {
     const dir = directoryWithLog();
-    keepHistory(dir, history);
+    await keepHistory(dir, history);
     appendFileSync(join(dir, 'log.aof'), 'y');
     expect(takeHistory(dir)).toBe(undefined);
   });
