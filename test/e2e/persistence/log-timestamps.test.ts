@@ -4,10 +4,12 @@ import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { tessera } from '../../archive/support.ts';
 import { longOnly } from '../../support/long-run.ts';
 import { hasRedis } from '../../support/redis-binary.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
+import { until } from '../../support/until.ts';
 
 test.each([...longOnly('1'), '2'])('a write after a quiet time has the timestamp of its own second, with io-threads %s', async (doors) => {
   const dir = makeTempDir('timestamps');
@@ -47,4 +49,29 @@ test.runIf(hasRedis())('redis-check-aof takes the files back to a moment', async
   expect(await again.call('MGET', ...keys.map(([key]) => key!))).toEqual(keys.map(() => 'early'));
   again.close();
   await second.kill();
+});
+
+test('tessera rewind takes back shards that were idle since a rewrite, but not beyond that', async () => {
+  const config = { appendonly: 'yes', 'aof-timestamp-enabled': 'yes', 'aof-use-rdb-preamble': 'no' };
+  const options = { dir: makeTempDir('rewind'), shards: 4, config };
+  const rewind = (second: number) => tessera('rewind', options.dir, '--at', String(second));
+  const startSecond = Math.floor(Date.now() / 1000);
+  const first = await startTessera(options);
+  const increments = globSync(join(options.dir, '**/*.incr.aof'));
+  await until('all files are dated', () => increments.every((path) => readFileSync(path, 'latin1').startsWith('#TS:')));
+  const client = await connect(first);
+  await client.pipeline([...Array.from({ length: 20 }, (_, i) => ['SET', `key:${i}`, 'v']), ['BGREWRITEAOF']]);
+  await until('the rewrite is done', async () => String(await client.call('INFO')).includes('aof_rewrites:1'));
+  const moment = Math.floor(Date.now() / 1000) + 1;
+  await client.call('DEBUG', 'ADVANCE-TIME', 5000);
+  await client.call('FLUSHALL');
+  client.close();
+  expect(await rewind(startSecond)).toEqual({ code: 1, text: expect.stringContaining('stop its server') });
+  await first.stop();
+  expect(await rewind(startSecond)).toEqual({ code: 1, text: expect.stringContaining('go back only to') });
+  await until('the moment is in the past', () => Date.now() > moment * 1000 + 10);
+  expect(await rewind(moment)).toMatchObject({ code: 0 });
+  const again = await connect(await startTessera(options));
+  expect(await again.call('DBSIZE')).toBe(20);
+  again.close();
 });
