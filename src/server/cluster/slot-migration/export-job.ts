@@ -28,6 +28,8 @@ const pieceBytes = 128 * 1024;
 /** When more bytes than this are sent and not applied yet, the walk through the keys waits. */
 const windowBytes = 128 * 1024;
 
+let jobCount = 0;
+
 export class ExportJob {
   readonly task: ExportTask;
   readonly slots: readonly number[];
@@ -46,6 +48,8 @@ export class ExportJob {
   #keyBytes = 0;
   /** The tap's log of each shard; empty while there is no tap. */
   #taps: readonly EffectLog[] = [];
+  /** Unlike the task's id, it differs from that of an earlier attempt, which a thread may still know. */
+  readonly #tapId = `export-${++jobCount}`;
   #stream: 'none' | 'open' | 'closing' = 'none';
   /** Whether the shards have executed everything that came before the pause. */
   #isBarrierPassed = false;
@@ -311,16 +315,18 @@ export class ExportJob {
     const { control, effectLogs, keyspaces } = server.pool;
     const slots = new Uint8Array(SLOT_COUNT);
     for (const slot of this.slots) slots[slot] = 1;
-    const options = { id: this.task.id, slots, databases: new Uint8Array(keyspaces[0]!.databaseCount).fill(1), mayFallBehind: false };
+    const options = { id: this.#tapId, slots, databases: new Uint8Array(keyspaces[0]!.databaseCount).fill(1), mayFallBehind: false };
     this.#taps = createTapLogs(effectLogs.length, tapBytes, effectLogs[0]!.control, doorAsReader(control, false));
-    const logs = this.#taps.map(({ handle }) => handle);
-    await server.order(() => ({ order: 'open-tap', tap: { ...options, logs } }));
+    const tap = { ...options, logs: this.#taps.map(({ handle }) => handle) };
+    server.persistence.snapshots.announce(tap);
+    await server.order(() => ({ order: 'open-tap', tap }));
     this.pump();
   }
 
   async #closeStream(): Promise<void> {
     this.#stream = 'closing';
-    if (await this.#host.insist(() => this.#host.server.order(() => ({ order: 'close-tap', id: this.task.id }))) === undefined) return;
+    if (await this.#host.insist(() => this.#host.server.order(() => ({ order: 'close-tap', id: this.#tapId }))) === undefined) return;
+    this.#host.server.persistence.snapshots.withdraw(this.#tapId);
     noteGarbage(this.#taps.length * tapBytes);
     this.#taps = [];
     this.#stream = 'none';
