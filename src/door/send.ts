@@ -130,13 +130,13 @@ export class Send {
   /** Sends a command to a shard. Returns what its client has to wait for instead, or `Wait.nothing`. */
   toShard(request: Request, shard: number): Wait {
     const traits = this.#traitsOf(request);
-    if (isLarge(request)) return this.#large(request, [shard], this.#context);
+    if (isLarge(request)) return this.#counted(this.#large(request, [shard], this.#context));
     const isTaken = shard === this.#shard && this.#part!.continues(request) && ((traits & Trait.slow) === 0 || this.#batch!.isPrivate);
     const wait = isTaken ? Wait.nothing : this.#openRun(request, shard, undefined, traits, this.#context);
     if (wait !== Wait.nothing) return wait;
     this.#part!.add(request);
     this.#traits |= traits;
-    return Wait.nothing;
+    return this.#counted(wait);
   }
 
   /**
@@ -146,7 +146,7 @@ export class Send {
   apart(request: Request, shards: readonly number[], flags: number): Wait {
     let traits = request.id === execId ? traitsOfExec(request) : this.#traitsOf(request);
     if ((flags & RequestFlag.long) !== 0 && shards.length === 1) traits |= Trait.long | Trait.slow;
-    return this.#alone(request, shards, traits, this.#context | (flags << 20));
+    return this.#counted(this.#alone(request, shards, traits, this.#context | (flags << 20)));
   }
 
   /** Sends a command of the door's own among those of the client, who gets no reply to it. */
@@ -216,7 +216,6 @@ export class Send {
     this.#closeIn(this.#batch!, shard, this.#traits);
     session.replies.commands += commands;
     session.commandCount += commands;
-    if (!session.who.isInternal) this.links.noteQueued(commands);
   }
 
   /** Forgets the open run, since its client ends. */
@@ -231,6 +230,12 @@ export class Send {
     const isWeighed = extent < Extent.script ? sharesBatchOf[id] === 1 && request.argc <= sharedArgcMax
       : (traitsOfScript(this.#scripts, extent, request.bytes, request.offset(1), request.length(1)) & ScriptTrait.isQuick) !== 0;
     return writesOf[id]! | (isWeighed ? Trait.weighed : Trait.slow);
+  }
+
+  /** Counts a client's command as queued, unless it has to wait. */
+  #counted(wait: Wait): Wait {
+    if (wait === Wait.nothing && !this.#session!.who.isInternal) this.links.noteQueued();
+    return wait;
   }
 
   /** Has a run that was just sent not count as a command of the client. */

@@ -205,8 +205,8 @@ export class ShardLinks {
     if (isMarked) this.gate.openPlace = Math.min(this.gate.openPlace, place);
   }
 
-  noteQueued(commands: number): void {
-    this.#stats?.add(Counter.queuedCommands, commands);
+  noteQueued(): void {
+    this.#stats?.add(Counter.queuedCommands, 1);
   }
 
   /** Gives the open batches their places, so that whatever is sent next comes behind them. */
