@@ -14,7 +14,6 @@ import { Denial, Judge, keyPatternsOf } from './judge.ts';
 import { refusalText } from './refusal-text.ts';
 import { Role, roleNameError } from './role.ts';
 import type { Roles } from './role.ts';
-import { type SecondPasswordChange, withSecondPassword } from './second-password.ts';
 import { blanks } from './selector.ts';
 import { joinSelectors } from './selector-list.ts';
 import { ordinaryUser, User } from './user.ts';
@@ -22,7 +21,7 @@ import { readRole, readUser, readUsers } from './user-lines.ts';
 
 export interface AccessParts {
   /** Called after each attempt to log in with a password. */
-  readonly onLogin?: (client: Client, user: User | undefined, isProved: boolean) => void;
+  readonly onLogin?: (client: Client, user: User | undefined, isProved: boolean, password: Uint8Array) => void;
   /** The absolute path of the ACL file; '' if there is none. */
   readonly filePath: string;
   /** Whether new users may use every channel (acl-pubsub-default). */
@@ -57,6 +56,10 @@ export class AccessControl implements Access {
   readonly judge = new Judge();
   /** Grows with every change of users or roles. */
   changeCount = 0;
+  /** The number of sources of passwords in the files that have no effect. */
+  overriddenCount = 0;
+  /** Combines the content of the ACL file with the other sources of passwords. */
+  resolveFile = (content: Uint8Array): Uint8Array => content;
   #users: ReadonlyMap<string, User> = new Map([[defaultName, this.defaultUser]]);
   #roles: Roles = new Map();
   readonly #parts: AccessParts;
@@ -123,29 +126,13 @@ export class AccessControl implements Access {
     const isProved = user !== undefined && user.accepts(password);
     if (isProved) client.authenticate(user);
     else this.#parts.onRefusal(client, Denial.none, 'AUTH', name);
-    this.#parts.onLogin?.(client, user, isProved);
+    this.#parts.onLogin?.(client, user, isProved, password);
     return isProved;
   }
 
   /** Whether clients have to log in before anything else. */
   get needsPassword(): boolean {
     return !this.defaultUser.isOn || !this.defaultUser.needsNoPassword;
-  }
-
-  /** Gives the default user the password of requirepass, and a second one beside it; '' as the first means that none is needed. */
-  setDefaultPassword(password: string, second = ''): void {
-    const changed = new User(defaultName, true);
-    changed.become(this.defaultUser);
-    changed.apply(password === '' ? 'nopass' : 'resetpass', true);
-    if (password !== '') changed.apply(`>${password}`, true);
-    if (password !== '' && second !== '') changed.apply(`>${second}`, true);
-    this.#exchange([changed], []);
-  }
-
-  setSecondPassword(change: SecondPasswordChange): void {
-    const { needsNoPassword, passwords } = this.defaultUser;
-    const rules = needsNoPassword ? ['nopass'] : passwords.map((digest) => `#${digest}`);
-    this.setUser(defaultName, ['resetpass', ...withSecondPassword(rules, change)]);
   }
 
   /** Takes over the changes of the main thread's users, in another door. */

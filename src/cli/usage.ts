@@ -73,7 +73,7 @@ export const groupUsage = `Usage: tessera group create --dir DIR [--members 3] [
        tessera group add | remove SERVER MEMBER:PORT
        tessera group failover SERVER [MEMBER:PORT]
        tessera group diff SERVER [--json]
-       tessera group apply SERVER [--prune] [--json]
+       tessera group apply SERVER [--prune] [--yes] [--json]
        tessera group backup | restore SERVER FILE
        tessera group restart SERVER
 
@@ -92,6 +92,7 @@ failover  has the primary hand its role to the member, or to any that is in sync
 diff      compares each member's configuration files with what runs. Exit code 0: all that they name is in force.
 apply     puts the users and the group's directives in that member's files in force now, also over CONFIG SET.
           --prune removes the users and resets the directives that the files do not name.
+          It warns before it lets everybody or nobody in, and at a terminal asks first, unless --yes is given.
 backup    saves all keys, functions, indexes, users and settings into an RDB file. - is standard output.
 restore   loads an RDB file, or the directory of a cluster's backup, while the group serves clients.
           Files may be gzipped, and - is standard input.

@@ -63,6 +63,7 @@ interface Origin {
   readonly commandNames?: ReadonlyMap<string, string>;
   readonly userLines?: readonly UserLine[];
   readonly included?: Included;
+  readonly secrets?: Secrets;
   readonly givenNames?: ReadonlySet<string>;
   readonly readAgain?: () => Config;
 }
@@ -71,6 +72,14 @@ interface Origin {
 interface Included {
   readonly secrets: readonly (readonly [OptionName, unknown])[];
   readonly users: readonly string[];
+}
+
+/** The results of reading the files with secrets. */
+interface Secrets {
+  /** The directives that have their values from such files, each with the value that the configuration gave it. */
+  readonly replaced: ReadonlyMap<string, string>;
+  /** The passwords of user-password-file, by their users. */
+  readonly userPasswords: ReadonlyMap<string, readonly string[]>;
 }
 
 export class Config {
@@ -90,6 +99,7 @@ export class Config {
   readonly commandNames: ReadonlyMap<string, string>;
   /** The users and roles that the configuration describes. */
   readonly userLines: readonly UserLine[];
+  readonly secrets: Secrets;
   /** Returns the current roles and users for CONFIG REWRITE. */
   users: () => readonly WrittenUser[] = () => [];
   /** Called with what the log should say about a CONFIG SET. */
@@ -106,7 +116,7 @@ export class Config {
     values: ConfigValues = defaultValues(),
     {
       filePath, startDirectory = process.cwd(), commandNames = new Map(), userLines = [], included = { secrets: [], users: [] },
-      givenNames = new Set(), readAgain,
+      givenNames = new Set(), readAgain, secrets = { replaced: new Map(), userPasswords: new Map() },
     }: Origin = {},
   ) {
     this.values = values;
@@ -116,6 +126,7 @@ export class Config {
     this.filePath = filePath;
     this.commandNames = commandNames;
     this.userLines = userLines;
+    this.secrets = secrets;
     this.#startDirectory = startDirectory;
     this.#included = included;
   }
@@ -135,11 +146,12 @@ export class Config {
     if (filePath !== undefined) readConfigFile(filePath, state);
     if (commandLine.readsStandardInput) readConfigText('standard input', readStandardInput(), state);
     readConfigText('command line', commandLine.lines.join('\n'), state);
+    const secrets = readSecrets(state);
     const values = completeValues(state);
     const config = new Config(values, {
       filePath, startDirectory, commandNames: state.renames.changed, userLines: state.userLines, included: includedIn(state),
       givenNames: new Set([...state.places.keys(), ...secretPaths(values).keys(), ...values.requirepass === '' ? [] : ['requirepass']]),
-      readAgain: () => Config.#load(input, startDirectory).config,
+      readAgain: () => Config.#load(input, startDirectory).config, secrets,
     });
     return { config, warnings: ignoredTexts(state) };
   }
@@ -344,14 +356,9 @@ function includedIn({ values, places, userLines, included }: ReadState): Include
 function completeValues({ values: read, userLines, places }: ReadState): ConfigValues {
   const defaultUser = userLines.find(({ kind, name }) => kind === 'user' && name === 'default');
   const password = defaultUser === undefined ? undefined : plainPassword(defaultUser);
-  if (password !== undefined && !places.has('requirepass')) read['requirepass'] = password;
+  const isPasswordGiven = places.has('requirepass') || read['requirepass-file'] !== '';
+  if (password !== undefined && !isPasswordGiven) read['requirepass'] = password;
   const values = read as unknown as ConfigValues;
-  try {
-    for (const [name, path] of secretPaths(values)) read[name] = readSecret(name, path);
-    addFilePasswords(values, userLines);
-  } catch (error) {
-    throw error instanceof SecretFileError ? fatal(error.message) : error;
-  }
   if (places.has('cores')) for (const [name, count] of Object.entries(usualCounts(values.cores))) if (!places.has(name)) read[name] = count;
   if (!places.has('shards')) read['shards'] = Math.max(values.shards, shardsToHold(values.maxmemory));
   if (defaultUser !== undefined && opensWhatIsClosed(defaultUser, values.requirepass)) {
@@ -365,14 +372,22 @@ function completeValues({ values: read, userLines, places }: ReadState): ConfigV
   return values;
 }
 
-/** The passwords of user-password-file replace those in the users' lines. */
-function addFilePasswords(values: ConfigValues, lines: UserLine[]): void {
-  for (const [user, ...paths] of values['user-password-file']) {
-    const at = lines.findIndex(({ kind, name }) => kind === 'user' && name === user);
-    if (at < 0) throw fatal(`user-password-file names '${user}', who has no user line in the configuration`);
-    const rules = readUserPasswords(values.dir, paths).filter((password) => password !== '').map((password) => `>${password}`);
-    lines[at] = { ...lines[at]!, rules: [...lines[at]!.rules, 'resetpass', ...rules] };
+/** Also gives directives the values of their files. Throws ConfigFileError. */
+function readSecrets({ values: read, userLines }: ReadState): Secrets {
+  const values = read as unknown as ConfigValues;
+  const replaced = new Map(Array.from(secretPaths(values).keys(), (name) => [name, values[name]]));
+  const userPasswords = new Map<string, string[]>();
+  try {
+    for (const [name, path] of secretPaths(values)) read[name] = readSecret(name, path);
+    for (const [user, ...paths] of values['user-password-file']) {
+      const hasLine = userLines.some(({ kind, name }) => kind === 'user' && name === user);
+      if (!hasLine) throw fatal(`user-password-file names '${user}', who has no user line in the configuration`);
+      userPasswords.set(user, readUserPasswords(values.dir, paths));
+    }
+  } catch (error) {
+    throw error instanceof SecretFileError ? fatal(error.message) : error;
   }
+  return { replaced, userPasswords };
 }
 
 function checkLogFile({ dir, logfile }: ConfigValues): void {

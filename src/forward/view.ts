@@ -14,6 +14,8 @@ export interface GroupRoute {
   readonly standing: Standing;
   /** Whether the member is the primary, which it is also while it still loads scripts. */
   readonly isPrimary: boolean;
+  /** Whether the member's users are the primary's, were so when it last had a primary, or are those of its start. */
+  readonly users: 'confirmed' | 'unconfirmed' | 'recalled';
   /** The addresses of the members that answer. */
   readonly reachable: ReadonlySet<string>;
   /** What tells this member's clients from those of others. */

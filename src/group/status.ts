@@ -40,6 +40,8 @@ export interface Settings {
   /** The digests of the items that were last taken from files, and the number of changes so far. Earlier releases only pass these on. */
   readonly declared?: Readonly<Record<string, string>> | undefined;
   readonly revision?: number;
+  /** The fingerprints of passwords that have stopped working (server/settings/logins.ts). */
+  readonly retired?: readonly string[] | undefined;
 }
 
 /** What a member has on disk before it tells anybody of it. */
@@ -164,6 +166,7 @@ const isSettings = shaped<Settings>({
   stamp: (value) => isText(value) && value !== '', key: isText, nextKey: isTextOrAbsent, formerKey: isTextOrAbsent,
   users: (value) => Array.isArray(value) && value.every(isLine), directives: (value) => isObject(value) && Object.values(value).every(isLine),
   declared: (value) => value === undefined || (isObject(value) && Object.entries(value).flat().every(isLine)), revision: isNumberOrAbsent,
+  retired: (value) => value === undefined || (Array.isArray(value) && value.every(isLine)),
 });
 
 const isKept = shaped<Kept>({

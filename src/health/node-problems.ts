@@ -83,6 +83,8 @@ function ofClients(info: Fields, rejections: readonly string[]): Finding[] {
   return [
     info.get('requirepass_ignored') === '1' && problem('password-ignored', 'warning', 'anybody can connect without the password of requirepass',
       'The aclfile replaces the user default. Give that user a password in the file, or turn it off there.'),
+    info.has('passwords_overridden') && !info.has('requirepass_ignored') && problem('password-overridden', 'advice',
+      'a password in the configuration has no effect', 'The log or "tessera group diff" says which source wins.'),
     rejections.includes('BUSY') && problem('busy-script', 'error', 'a script has been running for too long', 'Clients get BUSY. SCRIPT KILL or FUNCTION KILL ends it.'),
     info.get('paused_reason') === 'client_pause' && problem('paused', 'error', `${paused} paused`, 'They wait until the CLIENT PAUSE is over, or for CLIENT UNPAUSE.'),
     count >= countMax ? problem('clients-full', 'error', 'there is no room for more clients', 'New connections are rejected. Raise maxclients.')

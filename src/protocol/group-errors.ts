@@ -9,6 +9,7 @@ export const unreadableFiles = (reason: string): string => `ERR The files cannot
 export const malformedStatus = 'ERR Malformed status of a group member';
 export const primaryChanged = 'ERR This member has stopped being the primary. GROUP STATUS tells whether the change was made';
 export const notLeading = 'ERR This member is not the primary';
+export const usersChanged = "TRYAGAIN The group's users have changed while the command waited, so it was not executed";
 export const changeInDoubt = 'TRYAGAIN The primary has changed, and the change may or may not have been made';
 export const removingPrimary = 'ERR The primary cannot be removed. Use GROUP FAILOVER first';
 export const noSuccessor = 'ERR No replica is in sync';

@@ -1,7 +1,6 @@
 /** Runs a node from its first log line to its ordered stop: the log, the supervisor, signals and the pid file. */
 import { resolve } from 'node:path';
 import type { Piscina } from 'piscina';
-import { ignoredPasswordLine, isPasswordIgnored } from '../base/ignored-password.ts';
 import { trimAllocator } from '../base/large-garbage.ts';
 import { ServerLogger } from '../base/server-logger.ts';
 import { NodesConfError } from '../cluster/nodes-conf.ts';
@@ -66,7 +65,6 @@ class NodeProcess {
     } catch (error) {
       this.#refuse(error);
     }
-    if (isPasswordIgnored(values, this.#opened.server.node.access)) this.#logger.warning(ignoredPasswordLine);
     if (values['set-proc-title']) process.title = processTitle(values, filePath ?? '');
     this.#logger.notice(initializedLine);
     this.#logger.notice(process.env['TESSERA_CONTAINER'] === 'yes' ? containerReadyLine(values.port) : readyLine);

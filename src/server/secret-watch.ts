@@ -1,15 +1,17 @@
 /**
  * Looks at the files with secrets every second, and sets what has changed in them as CONFIG SET or ACL SETUSER would. The passwords of a group
- * go its way instead (group/member-files.ts). A group without any password gets the one that a member was started with.
+ * go its way instead (group/member-files.ts).
+ * It also logs when any change has let everybody in, or nobody.
  */
 import { byteText } from '../base/text-file.ts';
 import { readSecret, readUserPasswords, secretFiles, secretPaths, secretWarning } from '../config/secret-files.ts';
 import type { GroupMembership } from './group/group-membership.ts';
 import type { SettingsHost } from './group/group-settings.ts';
-import { hashesOf, isDirective, namesText, passwordDirectives } from './settings/items.ts';
-import { changeItems, setDirectives } from './settings/running-items.ts';
+import { hashesOf, isDirective, type Items, namesText, passwordDirectives } from './settings/items.ts';
+import { exposureOf, exposureTexts } from './settings/logins.ts';
+import { runningState, setDirectives } from './settings/running-items.ts';
 
-type Membership = Pick<GroupMembership, 'files' | 'node' | 'settings'>;
+type Membership = Pick<GroupMembership, 'backup' | 'files'>;
 
 /** The value of a directive, or the hashes of a user's passwords. */
 interface Secret {
@@ -26,11 +28,14 @@ export class SecretWatch {
   readonly #seen = new Map<string, string>();
   #warnings = new Set<string>();
   #isLooking = false;
+  /** The users at the last look. */
+  #users: { readonly changeCount: number; readonly items: Items };
 
   constructor(host: SettingsHost, group: Membership) {
     const { readValues } = host.config;
     this.#host = host;
     this.#group = group;
+    this.#users = { changeCount: host.access.changeCount, items: runningState(host).items };
     const paths = [...secretPaths(readValues)];
     for (const [name] of paths) this.#taken.set(name, readValues[name]);
     this.#warn(paths.flatMap(([name, path]) => secretWarning(secretFiles[name], path, readValues[name]) ?? []));
@@ -50,8 +55,9 @@ export class SecretWatch {
       }
     }
     this.#warn(warnings);
-    await this.#giveGroupPassword();
     await this.#group.files.everySecond();
+    this.#group.backup.everySecond();
+    this.#warnOfExposure();
     this.#isLooking = false;
   }
 
@@ -70,27 +76,27 @@ export class SecretWatch {
   }
 
   async #take(secrets: readonly Secret[]): Promise<void> {
-    const { files, settings } = this.#group;
+    const { files } = this.#group;
     // Files that are being written, or exchanged one after the other, count once they have been the same twice.
     const isSteady = secrets.every(({ name, value }) => this.#seen.get(name) === value);
     for (const { name, value } of secrets) this.#seen.set(name, value);
     const changed = secrets.filter(({ name, value }) => (isDirective(name) ? this.#taken : files.items).get(name) !== value);
     if (!isSteady || changed.length === 0) return;
     const shared = changed.filter(({ name }) => !isDirective(name) || passwordDirectives.includes(name));
-    const own = changed.filter((secret) => settings.applied === '' || !shared.includes(secret)).map(({ name, value }) => [name, value] as const);
-    if (own.every(([name]) => isDirective(name))) await setDirectives(this.#host.config, own);
-    else await changeItems(this.#host, new Map(own));
-    files.noteSecrets(new Map(shared.map(({ name, value }) => [name, byteText(value)])));
+    const own = changed.filter((secret) => !shared.includes(secret)).map(({ name, value }) => [name, value] as const);
+    await setDirectives(this.#host.config, own);
+    if (shared.length > 0) await files.takeSecrets(new Map(shared.map(({ name, value }) => [name, byteText(value)])));
     for (const { name, value } of changed) this.#taken.set(name, value);
     this.#host.logger.notice(`Read anew from its file: ${namesText(changed.map(({ name }) => name))}`);
   }
 
-  async #giveGroupPassword(): Promise<void> {
-    const { config, logger } = this.#host;
-    const { files, node, settings } = this.#group;
-    if (!settings.lacksPassword || node?.view().primary === undefined) return;
-    const refusal = await files.setPasswords(config.configGet(passwordDirectives));
-    if (refusal === undefined) logger.warning("The group had no password, and now has that of this member's configuration");
+  #warnOfExposure(): void {
+    const { access: { changeCount }, logger } = this.#host;
+    if (changeCount === this.#users.changeCount) return;
+    const { items, hasCertificateLogins } = runningState(this.#host);
+    const exposure = exposureOf(this.#users.items, items, hasCertificateLogins);
+    this.#users = { changeCount, items };
+    if (exposure !== undefined) logger.warning(`The users in force now ${exposureTexts[exposure]}`);
   }
 
   /** Logs the warnings that the last look did not have. */

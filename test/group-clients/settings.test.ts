@@ -51,7 +51,8 @@ test('a change through any member holds on all, also on one that was down while 
   const { key } = settingsOf(witness)!;
   expect(await sayAt(replica, 'CONFIG SET requirepass new', 'SET a 1')).toEqual(['+OK', '+OK']);
   const back = await restart(witness);
-  await until('the witness has the password', async () => (await sayAt(back, 'AUTH new', 'GET a'))[1] === '$1 1' && (await sayAt(back, 'GET a'))[0]!.startsWith('-NOAUTH'));
+  await until('the witness has the password', async () => (await sayAt(back, 'AUTH new').catch(() => []))[0] === '+OK');
+  expect(await sayAt(back, 'GET a', 'AUTH new', 'GET a')).toEqual([expect.stringMatching(/^-NOAUTH/), '+OK', '$1 1']);
   await until('the key is replaced', () => [primary, replica, back].every((server) => !Object.values(settingsOf(server)!).includes(key)));
   // A member stores settings before it puts them in force.
   await until('the former key is refused', async () => (await sayAt(primary, `AUTH (member) ${String(key)}`))[0]!.startsWith('-WRONGPASS'));

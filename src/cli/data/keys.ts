@@ -1,5 +1,4 @@
 /** `tessera keys`: lists, counts, deletes or expires the keys of a pattern. It holds one page of names at a time. */
-import { createInterface } from 'node:readline';
 import { nameText } from '../../base/name-text.ts';
 import { plural } from '../amounts.ts';
 import { interruption } from '../interrupt.ts';
@@ -7,6 +6,7 @@ import { Pace } from '../move/pace.ts';
 import { ErrorReply } from '../move/resp-reader.ts';
 import type { Side } from '../move/side.ts';
 import type { Terminal } from '../terminal.ts';
+import { askForYes } from '../ask-for-yes.ts';
 import { CommandError } from '../usage.ts';
 import type { KeysRequest } from './data-arguments.ts';
 import { matchingKeys, scanCount, visibleKeys } from './matching-keys.ts';
@@ -65,11 +65,7 @@ async function confirm(side: Side, request: KeysRequest, { question }: Action, {
   complain(`${plural(count, 'key matches', 'keys match')} in database ${request.db} of ${side.name}${count === 0 ? '.' : ', such as:'}`);
   if (count === 0) return false;
   for (const key of examples) complain(`  ${nameText(key)}`);
-  complain(`${question} Type yes to go on.`);
-  const lines = createInterface({ input: process.stdin });
-  const { value: answer = '' } = await lines[Symbol.asyncIterator]().next() as { value?: string };
-  lines.close();
-  if (!/^y(?:es)?$/i.test(answer.trim())) throw new CommandError('nothing was changed: answer yes, or add --yes');
+  await askForYes(question, { complain });
   return true;
 }
 

@@ -26,6 +26,8 @@ export interface ChangeRequest extends Source {
 export interface FilesRequest extends Source {
   readonly action: 'diff' | 'apply';
   readonly prunes: boolean;
+  /** Whether `apply` goes on without asking, even if it lets everybody or nobody in. */
+  readonly isConfirmed: boolean;
   readonly asJson: boolean;
 }
 
@@ -69,10 +71,12 @@ function parseStatus(words: readonly string[], environment: Environment): GroupR
 
 function parseFiles(action: FilesRequest['action'], words: readonly string[], environment: Environment): FilesRequest {
   const flag = { type: 'boolean', default: false } as const;
-  const options = { ...sourceOptions, json: flag, prune: flag };
+  const options = { ...sourceOptions, json: flag, prune: flag, yes: { ...flag, short: 'y' } };
   const { values, positionals } = inWords(() => parseArgs({ args: [...words], allowPositionals: true, options }));
   if (action === 'diff' && values.prune) throw new UsageError('diff has no option --prune');
-  return { action, ...sourceOf(action, values, positionals, environment), prunes: values.prune, asJson: values.json };
+  if (action === 'diff' && values.yes) throw new UsageError('diff has no option --yes');
+  const source = sourceOf(action, values, positionals, environment);
+  return { action, ...source, prunes: values.prune, isConfirmed: values.yes, asJson: values.json };
 }
 
 function parseChange(action: ChangeRequest['action'], words: readonly string[], environment: Environment): ChangeRequest {

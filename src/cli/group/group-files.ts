@@ -1,5 +1,6 @@
 /** `tessera group diff` and `apply`. Each member reads its own files, so these work from any machine. */
 import type { Difference, FilesReport } from '../../commands/call/group.ts';
+import { askForYes } from '../ask-for-yes.ts';
 import { Client } from '../connect.ts';
 import { reasonOf } from '../reason.ts';
 import type { Terminal } from '../terminal.ts';
@@ -27,23 +28,29 @@ export async function compareFiles(request: FilesRequest, terminal: Terminal): P
   const names = [myself, ...members.map(({ address }) => address).filter((name) => name !== myself)];
   // All connections log in first, since the files may bring another password.
   const { applied, reports } = await withMembers(first, names, async (clients) => ({
-    applied: request.action === 'apply' ? await apply(myself, clients[0]!, request.prunes) : undefined,
+    applied: request.action === 'apply' ? await apply(myself, clients[0]!, request, terminal) : undefined,
     reports: await Promise.all(clients.map((client, i) => askReport(names[i]!, client))),
   }));
   const isInForce = areInForce(reports);
   const shown = applied === undefined ? reports : afterApply(reports);
+  const overrides = overrideLines(reports);
   const lines = [
     ...applied === undefined ? [] : [`Applied the files of ${myself}${applied.length === 0 ? ', which changed nothing.' : ':'}`],
     ...applied?.map(({ name, running, files }) => `  ${name}: ${valueText(running)} → ${valueText(files)}`) ?? [],
     ...reportLines(shown, applied === undefined ? headings : headingsAfterApply),
-    ...areInForce(shown) ? ["All that the members' files name is in force."] : [],
+    ...overrides,
+    ...applied === undefined ? reports.flatMap(warningLines) : [],
+    ...areInForce(shown) ? [`All ${overrides.length > 0 ? 'else ' : ''}that the members' files name is in force.`] : [],
   ];
   for (const line of request.asJson ? [JSON.stringify({ isInForce, applied, members: reports }, undefined, 2)] : lines) terminal.say(line);
   return applied !== undefined || isInForce;
 }
 
+/** A line's password that a password file overrides is no difference: CONFIG REWRITE and ACL SAVE write such lines. */
 function areInForce(reports: readonly MemberReport[]): boolean {
-  return reports.every(({ error, differences }) => error === '' && differences.every(({ remedy }) => remedy === 'prune'));
+  return reports.every(({ error, differences, overridden = [] }) => error === '' &&
+    differences.every(({ remedy }) => remedy === 'prune') &&
+    overridden.every(({ name }) => name.startsWith('passwords ')));
 }
 
 /** Calls `use` with a connection to each member, or the reason why there is none. */
@@ -60,9 +67,15 @@ async function withMembers<T>(first: Contact, names: readonly string[], use: (cl
 }
 
 /** Resolves with the differences that are gone. */
-async function apply(member: string, client: Client | string, prunes: boolean): Promise<Difference[]> {
+async function apply(
+  member: string, client: Client | string, { prunes, isConfirmed }: FilesRequest, terminal: Terminal,
+): Promise<Difference[]> {
   if (typeof client === 'string') throw new CommandError(`${member}: ${client}`);
-  const { differences } = await askReport(member, client);
+  const { error: readError, differences, ifApplied, ifPruned } = await askReport(member, client);
+  const { exposure, warnings = [] } = (readError === '' ? prunes ? ifPruned : ifApplied : undefined) ?? {};
+  for (const warning of warnings) terminal.complain(`Warning: the files of ${member} ${warning}.`);
+  const isAtTerminal = process.stdin.isTTY && process.stderr.isTTY;
+  if (exposure !== undefined && isAtTerminal && !isConfirmed) await askForYes(`Let ${exposure} in?`, terminal);
   await client.call('GROUP', 'APPLY', ...prunes ? ['PRUNE'] : []).catch((error: unknown) => {
     throw new CommandError(`${member}: ${reasonOf(error)}`, { cause: error });
   });
@@ -94,6 +107,20 @@ function reportLines(reports: readonly MemberReport[], titles: typeof headings):
     })];
   });
   return [...sections, ...reports.filter(({ error }) => error !== '').map(({ member, error }) => `The files of ${member} cannot be compared: ${error}`)];
+}
+
+function overrideLines(reports: readonly MemberReport[]): string[] {
+  const all = reports.flatMap(({ member, overridden = [] }) => overridden.map((each) => ({ member, ...each })));
+  const alike = Map.groupBy(all, ({ source, winner }) => `  ${source}, by ${winner}`);
+  const lines = Array.from(alike, ([line, same]) =>
+    (same.length === reports.length ? line : `${line} (${same.map(({ member }) => member).join(', ')})`));
+  return lines.length === 0 ? [] : ['Overridden, and so without effect:', ...lines];
+}
+
+function warningLines({ member, ifApplied, ifPruned }: MemberReport): string[] {
+  const plain = ifApplied?.warnings ?? [];
+  return [...new Set([...plain, ...ifPruned?.warnings ?? []])].map((warning) =>
+    `Warning: "apply${plain.includes(warning) ? '' : ' --prune'}" with the files of ${member} would ${warning}.`);
 }
 
 function valueText(value: string | null): string {

@@ -82,6 +82,8 @@ export interface Access {
   readonly hasFile: boolean;
   /** Returns the content of the file, or why it cannot be read. */
   readFile(): Uint8Array | string;
+  /** Combines the content of the file with the other sources of passwords. */
+  resolveFile(content: Uint8Array): Uint8Array;
   /** Takes the users and roles from the file, or from `content` in its place; returns what is wrong with it. */
   load(by?: Client, content?: Uint8Array): string | undefined;
   /** Writes the users and roles into the file. Returns false if that fails, and the log says why. */

@@ -1,5 +1,4 @@
 /** ACL: users, roles, and what they may do. The rules themselves are in src/acl. */
-import { ignoredPasswordLine, isPasswordIgnored } from '../../base/ignored-password.ts';
 import { crypto } from '../../base/lazy-modules.ts';
 import { systemRandom } from '../../base/system-random.ts';
 import * as errors from '../../protocol/acl-errors.ts';
@@ -304,15 +303,14 @@ function load(call: DoorCall): Promise<void> | void {
   const { access } = call.server;
   const content = access.hasFile ? access.readFile() : undefined;
   if (content === undefined || typeof content === 'string') return call.fail(content === undefined ? errors.noFile : `ERR ${content}`);
-  return loadUsers(call, content).then(() => call.server.group?.files.refresh());
+  return loadUsers(call, access.resolveFile(content)).then(() => call.server.group?.files.refresh());
 }
 
 /** Replaces all users and roles by those of an ACL file's content. */
 export function loadUsers(call: DoorCall, content: Uint8Array): Promise<void> {
-  const { access, config, logger } = call.server;
+  const { access } = call.server;
   return changing(() => {
     const refusal = access.load(call.session, content);
-    if (refusal === undefined && isPasswordIgnored(config.values, access)) logger.warning(ignoredPasswordLine);
     replyOutcome(call, refusal === undefined ? undefined : `ERR ${refusal}`);
   }, ['GROUP', 'USERS', content])(call);
 }

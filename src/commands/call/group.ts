@@ -34,6 +34,27 @@ export interface FilesReport {
   /** Why the files cannot be read; else ''. */
   readonly error: string;
   readonly differences: readonly Difference[];
+  /** Earlier releases report none of the following. */
+  readonly overridden?: readonly Override[];
+  /** The consequences of GROUP APPLY, without and with PRUNE. */
+  readonly ifApplied?: Consequences;
+  readonly ifPruned?: Consequences;
+}
+
+/** A source of passwords that has no effect, and the source that wins, both in words. `name` is as in Difference. */
+export interface Override {
+  readonly name: string;
+  readonly source: string;
+  readonly winner: string;
+}
+
+/** Who is let in after a dangerous change. */
+export type Exposure = 'everybody' | 'nobody';
+
+export interface Consequences {
+  readonly exposure: Exposure | undefined;
+  /** Each continues the sentence "The files ...". */
+  readonly warnings: readonly string[];
 }
 
 export interface Difference {

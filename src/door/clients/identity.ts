@@ -25,6 +25,8 @@ export class Identity {
   relayed: { readonly member: string; readonly id: number; readonly address: string } | undefined;
   /** Defined while the connection may be a member's link: the error for it if it is not, or '' if there is room for it (socket/admission.ts). */
   probation: string | undefined;
+  /** A login that the group has yet to confirm. `proof` is the password's SHA-256, `certificate` or `none`. */
+  provisional: { readonly user: string; readonly proof: string } | undefined;
 
   constructor(account: User, authenticated: boolean, createdMs: number) {
     this.account = account;

@@ -122,6 +122,7 @@ export class GroupRouter implements Router {
     if (change !== undefined) return relay?.isSubscribed === true || (change.isEnd ? session.subscriptions === undefined : !namesSentinelChannels(request));
     // The primary has to see the reads of a client that watches or tracks keys.
     if (!session.modes.readonlyMode || isReplicaRead[id] === 0 || session.remoteWatch !== undefined || relay?.isBound === true) return true;
+    if (this.#primary.route.users === 'recalled') return true;
     return !this.#parts.hasData || this.#parts.door.refusals.now(session.who, CommandFlag.readonly) !== '';
   }
 

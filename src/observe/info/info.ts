@@ -3,7 +3,6 @@
  * truthfully is left out.
  */
 import type { Clock } from '../../base/clock.ts';
-import { isPasswordIgnored } from '../../base/ignored-password.ts';
 import { timeSlices } from '../../base/time-slices.ts';
 import { moduleVersions } from '../../families/list.ts';
 import { archiveFields } from './archive-section.ts';
@@ -93,7 +92,10 @@ function chosenSections(wanted: readonly string[], context: InfoContext): Sectio
 }
 
 function passwordFields({ source: { config, access } }: InfoContext): readonly Field[] {
-  return access !== undefined && isPasswordIgnored(config.values, access) ? [['requirepass_ignored', 1]] : [];
+  const fields: Field[] = access?.overriddenCount ? [['passwords_overridden', access.overriddenCount]] : [];
+  const { requirepass, aclfile } = config.values;
+  if (access?.needsPassword === false && requirepass !== '' && aclfile !== '') fields.push(['requirepass_ignored', 1]);
+  return fields;
 }
 
 function certificateFields({ source, nowMs }: InfoContext): readonly Field[] {

@@ -10,7 +10,8 @@ import type { InfoSource } from './info-source.ts';
 export type Field = readonly [name: string, value: string | number];
 
 export interface InfoContext {
-  readonly source: InfoSource & { readonly access?: { readonly needsPassword: boolean } };
+  readonly source: InfoSource &
+    { readonly access?: { readonly needsPassword: boolean; readonly overriddenCount?: number } };
   readonly sampler: Sampler;
   readonly traffic: Traffic;
   readonly commands: CommandStatistics;

@@ -15,6 +15,8 @@ export interface SavedSettings {
   readonly declared: Readonly<Record<string, string>>;
   /** The number of changes that the group's settings have had. */
   readonly revision: number;
+  /** The fingerprints of a group's retired passwords (server/settings/logins.ts). Earlier releases save none. */
+  readonly retired?: readonly string[];
 }
 
 /** Returns JSON in ASCII, which reads the same in any encoding. */
@@ -27,6 +29,7 @@ export function parseSavedSettings(text = ''): SavedSettings | undefined {
   try {
     const settings = JSON.parse(text) as SavedSettings;
     const texts = [...settings.users.values(), ...Object.values(settings.directives), ...Object.values(settings.declared)];
+    texts.push(...settings.retired?.values() ?? []);
     return texts.every((each) => typeof each === 'string') && Number.isSafeInteger(settings.revision) ? settings : undefined;
   } catch {
     return undefined;

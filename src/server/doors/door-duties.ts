@@ -82,7 +82,7 @@ export abstract class DoorDuties {
     this.#memory = new ClientMemory(node);
     this.guard = new Guard(node, { ...guard, audit: () => this.audit, onDenial: (denial) => report({ kind: 'denial', denial }) });
     this.node = new DoorView(node, news, this.guard.access);
-    this.forwarding = new DoorForwarding(node, soon);
+    this.forwarding = new DoorForwarding(node, soon, this.guard.logins);
     this.figures = new ClientFigures(node, news);
     this.tasks = makeTasks(node, { news, forwarding: this.forwarding, ...(disconnectPrimary && { disconnectPrimary }) });
     this.forgetters = [

@@ -19,6 +19,7 @@ import type { ForwarderParts } from '../../forward/parts.ts';
 import { parseBindAddress } from '../../socket/bind-address.ts';
 import { connectToNode, loginWords } from '../../socket/node-connection.ts';
 import type { DoorNode, ForwardingTasks } from './door-node.ts';
+import type { ProvisionalLogins } from './provisional-logins.ts';
 
 const otherOptions = ['masterauth', 'masteruser', 'requirepass', 'timeout', 'cluster-node-timeout', 'bind', 'port', 'tls-port'] as const;
 const idleSecondsMax = 30;
@@ -54,12 +55,14 @@ export class DoorForwarding {
   /** Only the main thread has the group. */
   readonly #node: DoorNode & { readonly group?: Group | undefined };
   readonly #soon: (callback: () => void) => void;
+  readonly #logins: ProvisionalLogins;
   #links: Links | undefined;
   #cluster: ClusterParts | undefined;
   #view: ForwardingView | undefined;
 
-  constructor(node: DoorNode, soon: (callback: () => void) => void) {
+  constructor(node: DoorNode, soon: (callback: () => void) => void, logins: ProvisionalLogins) {
     this.#node = node;
+    this.#logins = logins;
     this.#soon = soon;
   }
 
@@ -73,6 +76,7 @@ export class DoorForwarding {
 
   #followGroup(route: GroupRoute): void {
     const { door } = this.#node;
+    this.#logins.check(route.users === 'confirmed');
     this.#route = route;
     door.leadsGroup = route.isPrimary;
     // A primary that hands its role over still has all listeners. Its successor holds while it loads scripts.

@@ -6,20 +6,16 @@ import { resolve } from 'node:path';
 import { AccessControl, type AccessParts } from '../../acl/access-control.ts';
 import type { NewDenial } from '../../acl/denials.ts';
 import { Denial } from '../../acl/judge.ts';
-import type { Role } from '../../acl/role.ts';
-import { ordinaryUser, type User } from '../../acl/user.ts';
-import { byteText, fromBytes } from '../../base/text-file.ts';
+import type { User } from '../../acl/user.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Client } from '../../commands/call/client.ts';
 import { clientLine } from '../../commands/connection/client-line.ts';
 import type { Config } from '../../config/config.ts';
-import type { UserLine, WrittenUser } from '../../config/user-lines.ts';
-import { quoteReadably } from '../../base/words.ts';
-import { StartError } from '../../lifecycle/start-error.ts';
-import { readUserLine } from '../settings/declared-items.ts';
+import { openUsers } from '../settings/configured-users.ts';
 import type { Session } from '../../door/clients/session.ts';
 import type { DoorAudit } from '../../door/door-audit.ts';
 import type { DoorNode } from './door-node.ts';
+import { ProvisionalLogins } from './provisional-logins.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<DoorNode, 'config' | 'clock' | 'door' | 'logger' | 'stats'>;
@@ -54,6 +50,7 @@ const wrongCertificate: Reason = ['tls-cert', Counter.refusedCertificates];
 
 export class Guard {
   readonly access: AccessControl;
+  readonly logins: ProvisionalLogins;
   readonly #host: Surroundings;
   readonly #parts: GuardParts;
 
@@ -69,43 +66,20 @@ export class Guard {
         this.#note(client, reasons[denial]!, object, user);
         if (denial !== Denial.none) parts.audit()?.refusal(client as Session, reasons[denial]![0], object);
       },
-      // A name that is no user's may be a password.
-      onLogin: (client, user, isProved) => parts.audit()?.login(client as Session, isProved ? 'login' : 'login-failed', 'password', user?.name ?? ''),
+      onLogin: (client, user, isProved, password) => {
+        if (isProved) this.logins.note((client as Session).who, password);
+        // A name that is no user's may be a password.
+        parts.audit()?.login(client as Session, isProved ? 'login' : 'login-failed', 'password', user?.name ?? '');
+      },
       log: (text) => host.logger.warning(text),
       shared: parts.shared,
     });
+    this.logins = new ProvisionalLogins(host, this.access);
   }
 
   /** Reads the users and roles from the configuration or the ACL file. Throws StartError. */
   open(config: Config): void {
-    const { access } = this;
-    const setPasswords = (): void => access.setDefaultPassword(byteText(config.values.requirepass), byteText(config.values['requirepass-second']));
-    setPasswords();
-    config.onAccepted = (before, { setsUsers }) => {
-      if (setsUsers === true) return;
-      const { requirepass, 'requirepass-second': next } = config.values;
-      const former = before['requirepass-second'] ?? next;
-      if ((before.requirepass ?? requirepass) !== requirepass) setPasswords();
-      else if (former !== next) access.setSecondPassword({ requirepass: byteText(requirepass), former: byteText(former), next: byteText(next) });
-      else return;
-      this.#warnOfLoneSecond(next);
-    };
-    config.users = () => (access.hasFile ? [] : [...access.roles().map(writtenRole), ...access.listedUsers().map((user) => this.#written(user))]);
-    const refusal = access.hasFile ? access.load() : undefined;
-    if (refusal !== undefined) throw new StartError(`Aborting the start because of ACL errors: ${refusal}`);
-    // Roles come first: a user's line may stand before those of the user's roles.
-    for (const kind of ['role', 'user']) for (const line of config.userLines) if (line.kind === kind) this.#add(line);
-    // A line for the default user may have the password of an earlier day.
-    if (config.values['requirepass-file'] !== '' && !access.hasFile) setPasswords();
-    const second = config.values['requirepass-second'];
-    if (second !== '' && !access.defaultUser.accepts(Buffer.from(byteText(second), 'latin1'))) {
-      this.#host.logger.warning('requirepass-second has no effect, since a line describes the user default: add the password to that line');
-    }
-    this.#warnOfLoneSecond(second);
-  }
-
-  #warnOfLoneSecond(second: string): void {
-    if (second !== '' && !this.access.needsPassword) this.#host.logger.warning('Clients need no password: requirepass-second counts only beside requirepass');
+    openUsers({ config, access: this.access, logger: this.#host.logger });
   }
 
   /** Whether only clients on this host are served. */
@@ -115,27 +89,15 @@ export class Guard {
 
   /** Makes a new client the first user that its certificate names and that is on. If there is none, the client stays who it is. */
   recognise(client: Client): void {
+    const { who } = client as Session;
+    this.logins.note(who, 'none');
     const names = client.connection.certifiedNames;
     if (names.length === 0) return;
     const user = names.map((name) => this.access.find(name)).find((known) => known?.isOn === true);
     if (user === undefined) this.#note(client, wrongCertificate, '', names.at(-1)!);
     else client.authenticate(user);
+    if (user !== undefined) this.logins.note(who, 'certificate');
     this.#parts.audit()?.login(client as Session, user === undefined ? 'login-failed' : 'login', 'certificate', user?.name ?? names.at(-1)!);
-  }
-
-  #add(line: UserLine): void {
-    readUserLine(line, (words) => this.access.addLine(line.kind, words));
-  }
-
-  /**
-   * Returns how CONFIG REWRITE writes the user. The default user needs no line if it may do everything with the password of
-   * requirepass.
-   */
-  #written({ name, line }: User): WrittenUser {
-    const usual = ordinaryUser('default');
-    const { requirepass, 'requirepass-second': second } = this.#host.config.values;
-    if (requirepass !== '') for (const password of [requirepass, second || requirepass]) usual.apply(`>${byteText(password)}`, true);
-    return { kind: 'user', name: fromBytes(name), line: quoted(line), isNeeded: line !== usual.line };
   }
 
   /** Ends the wait of a client whose blocking command is no longer allowed. */
@@ -182,16 +144,6 @@ export class Guard {
     const context = client.transaction === undefined ? 'toplevel' : 'multi';
     this.#parts.onDenial({ reason, context, object, user, updatedMs, client: clientLine(client, updatedMs) });
   }
-}
-
-/** Returns how CONFIG REWRITE writes the role. */
-function writtenRole({ name, line }: Role): WrittenUser {
-  return { kind: 'role', name, line: quoted(line), isNeeded: true };
-}
-
-/** Returns a line of an ACL file as one of a configuration file. */
-function quoted(line: string): string {
-  return fromBytes(line).split(' ').map(quoteReadably).join(' ');
 }
 
 /** Whether a client's user may still listen to all that the client has subscribed to. */

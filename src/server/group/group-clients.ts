@@ -18,7 +18,7 @@ import type { Host } from '../host.ts';
 import { InternalClient, runInternally } from '../doors/internal-client.ts';
 
 type Surroundings = Pick<Host, 'door' | 'doors' | 'clock' | 'config' | 'messages' | 'onFault' | 'runId'>;
-type Members = Pick<GroupNode, 'view' | 'onChange' | 'calls' | 'isRecent'>;
+type Members = Pick<GroupNode, 'view' | 'onChange' | 'calls' | 'isRecent' | 'users'>;
 
 /** The longest time for which a member that stops goes on passing commands to the new primary. */
 const drainMsMax = 500;
@@ -157,7 +157,7 @@ export class GroupClients implements Handover {
       login: this.#group.calls.keyLoginAt(primary), isPrimaryRecent: this.#group.isRecent(primary),
       standing, isPrimary: view.state === 'leading' && standing.kind !== 'failing', handover: this.#stepOf(view, standing), memberId: this.#host.runId,
       reachable: new Set(standing.kind === 'failing' ? [] : view.members.filter(({ isReachable }) => isReachable).map(addressOf)),
-      announcements: this.#announcements, streamEnds: this.#streamEnds,
+      announcements: this.#announcements, streamEnds: this.#streamEnds, users: this.#group.users,
     };
     this.#host.doors.each('followGroup', this.#route);
   }

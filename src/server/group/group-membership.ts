@@ -1,4 +1,5 @@
 /** Makes the node a member of a group, at its start or by CONFIG SET, after checking that the directives and the other members agree. */
+import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { systemRandom } from '../../base/system-random.ts';
 import { memberUser } from '../../commands/acl/access.ts';
@@ -45,6 +46,7 @@ export class GroupMembership {
     this.settings = new GroupSettings(host, () => this.files.digests);
     this.files = new MemberFiles(host, this);
     this.backup = new SettingsBackup(host, this);
+    this.settings.onApplied = () => this.backup.keepCopy();
     this.#configuredLogin = loginWords(host.config.values);
     this.#host = host;
     this.#replication = replication;
@@ -65,15 +67,15 @@ export class GroupMembership {
   async recall(): Promise<void> {
     const { values } = this.#host.config;
     await attempt('read the users of the configuration', () => this.files.open());
-    if (values.group.length === 0) return;
-    this.settings.insistOnPassword();
     const path = stateFilePath(values);
+    if (values.group.length === 0) return existsSync(path) ? undefined : await this.backup.inherit();
+    this.settings.insistOnPassword();
     await attempt(`read ${path}`, () => moveAsideIfDamaged(values, this.#host.logger, this.#host.clock.now()));
     const { settings } = (await attempt(`read ${path}`, () => readStateFile(path)))?.roster ?? {};
     this.#numberClients();
     this.#recalledKey = settings?.key;
-    await this.settings.apply(settings);
-    awaitScout(this.#host);
+    await (settings === undefined ? this.backup.inherit() : this.settings.apply(settings));
+    return awaitScout(this.#host);
   }
 
   /** Reads the member's file, or finds it in its list. Called before the data is loaded. Throws StartError. */
@@ -93,7 +95,9 @@ export class GroupMembership {
     if (members !== list.join(' ')) this.#host.logger.warning(`The members are ${members}, as ${path} says, and not those of the group directive`);
     this.#seat = { name, list, kept: state && { epoch: state.epoch, votedFor: state.votedFor, roster: state.roster }, path, hasServed: false };
     for (const member of members.split(' ')) this.hosts.add(addressOf(member).host);
-    this.#endScouting = scout(this.#host, { me: name, members: members.split(' '), key: this.#recalledKey, logins: this.#logins });
+    this.#endScouting = scout(this.#host, {
+      me: name, members: members.split(' '), key: this.#recalledKey, logins: this.#logins, stamp: this.settings.applied,
+    });
   }
 
   /** Called once the data is loaded. `onJoin` is called when the node becomes a member, now or later, before it takes a role. Throws StartError. */
@@ -114,7 +118,8 @@ export class GroupMembership {
   readonly #logins = (): (readonly string[])[] => {
     const key = this.node === undefined ? this.#recalledKey : this.node.key;
     const login = loginWords(this.#host.config.values);
-    return key === undefined ? [login] : [['AUTH', memberUser, key], login, this.#configuredLogin];
+    const logins = login.join(' ') === this.#configuredLogin.join(' ') ? [login] : [login, this.#configuredLogin];
+    return key === undefined ? logins : [['AUTH', memberUser, key], ...logins];
   };
 
   /** Each member counts from a random number below 2^52, so that an id names one client in the whole group. */

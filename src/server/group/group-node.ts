@@ -5,6 +5,7 @@ import type { Client } from '../../commands/call/client.ts';
 import type { Group, GroupView, Handover, LastHeard, Words } from '../../commands/call/group.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Member } from '../../group/member.ts';
+import type { GroupRoute } from '../../forward/view.ts';
 import { addressOf, type Holdings, type Kept, omitSettings, parseStatus, restoreSettings, type Status } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
@@ -83,6 +84,9 @@ export class GroupNode implements Group {
   #told = '';
   /** How this member logs in at the primary. */
   #login = '';
+  /** The stamp of the settings at the last step. */
+  #stamp = '';
+  #hasHadPrimary = false;
   /** On a witness, the floor that a primary has last told. */
   #floor: Reach | undefined;
   /** Whether its data is a snapshot that somebody may have put there to restore it. */
@@ -127,6 +131,12 @@ export class GroupNode implements Group {
   /** The secret with which members log in at each other; undefined while each has its own settings. */
   get key(): string | undefined {
     return this.#member.kept?.roster.settings?.key;
+  }
+
+  get users(): GroupRoute['users'] {
+    const hasOwnUsers = this.key === undefined && this.#host.config.values['group-settings'] === 'no';
+    if (hasOwnUsers || this.#situation.primary !== undefined) return 'confirmed';
+    return this.#hasHadPrimary ? 'unconfirmed' : 'recalled';
   }
 
   /** Whether another member is of a release that takes part in handovers. */
@@ -285,14 +295,20 @@ export class GroupNode implements Group {
 
   #followSituation(): void {
     const before = this.#situation;
-    const now = this.#situation = situationOf(this.#viewed);
+    const found = situationOf(this.#viewed);
+    // No client reaches a primary before its users are in force here.
+    const isEarly = found.state === 'following' && before.primary === undefined && !this.#keeper.isApplied();
+    const now = this.#situation = isEarly ? before : found;
+    const hasNewUsers = now.primary === undefined && this.#stamp !== this.#parts.settings.applied;
+    this.#stamp = this.#parts.settings.applied;
+    this.#hasHadPrimary ||= now.primary !== undefined;
     const login = now.primary === undefined ? '' : this.loginAt(now.primary).join(' ');
     const isNew = now.state !== before.state || now.primary !== before.primary || login !== this.#login;
     this.#login = login;
     if (now.primary !== before.primary) {
       for (const name of [before.primary, now.primary]) if (name !== undefined) this.#roleChangesMs.set(name, this.#host.clock.uptimeMs());
     }
-    if (isNew) for (const callback of this.#callbacks) callback();
+    if (isNew || hasNewUsers) for (const callback of this.#callbacks) callback();
     if (now.trouble === before.trouble && now.primary === before.primary) return;
     this.#replication.sync.trouble = now.trouble || (this.#host.config.values.witness ? errors.witnessWithoutData : errors.notLinked(now.primary!));
     if (now.primary !== undefined) this.#host.logger.notice(`The primary of the group is ${now.state === 'leading' ? 'this member' : now.primary}`);

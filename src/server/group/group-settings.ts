@@ -14,7 +14,8 @@ import { ConfigError } from '../../config/config-error.ts';
 import type { Config } from '../../config/config.ts';
 import { groupWideNames } from '../../config/options.ts';
 import { escaped, type Settings, unescaped } from '../../group/status.ts';
-import { type Digests, isPasswordRule, namesText } from '../settings/items.ts';
+import { type Digests, isPasswordRule, itemsOfUsers, namesText } from '../settings/items.ts';
+import { retiredAfter } from '../settings/logins.ts';
 import { setDirectives } from '../settings/running-items.ts';
 
 export interface SettingsHost {
@@ -31,6 +32,11 @@ export class GroupSettings {
   /** These parts of the settings in force are changed here, as users and directives are in the server. */
   declared: Digests | undefined;
   revision: number | undefined;
+  retired: readonly string[] = [];
+  /** Grows whenever the group's settings bring other users than this member had. */
+  userChangeCount = 0;
+  /** Called when other settings are in force. */
+  onApplied: () => void = () => {};
   /** The clients that wait for their changes. If one is closed by its own change, it gets the reply first. */
   readonly callers = new Set<Client>();
   /** Whether the group lets anybody in, so that this member keeps the password of its configuration in force until the group has it. */
@@ -63,13 +69,16 @@ export class GroupSettings {
     const directives = { ...former?.directives, ...Object.fromEntries(config.configGet(groupWideNames).map(([name, text]) => [name, escaped(byteText(text))])) };
     const digests = former === undefined ? this.#ownFiles() : this.declared;
     const declared = digests && Object.fromEntries([...digests.keys()].toSorted().map((name) => [escaped(name), digests.get(name)!]));
-    if (former === undefined) return { stamp: newStamp(), key: randomHexId(), users, directives, declared, revision: 0 };
+    const formerUsers = itemsOfUsers(former?.users.map(unescaped) ?? []);
+    const retired = retiredAfter(this.retired, formerUsers, itemsOfUsers(access.lines()));
+    const content = { users, directives, declared, retired, revision: this.revision ?? 0 };
+    if (former === undefined) return { stamp: newStamp(), key: randomHexId(), ...content };
     const before = JSON.stringify([former.users, former.directives, former.declared, former.revision]);
     if (JSON.stringify([users, directives, declared, this.revision]) === before) return former;
     const revision = (this.revision ?? 0) + 1;
     const kept = new Set(users.flatMap(passwordsOf));
     const hasLostPassword = former.users.flatMap(passwordsOf).some((password) => !kept.has(password));
-    return { ...former, stamp: newStamp(), users, directives, declared, revision, ...(hasLostPassword && { nextKey: randomHexId() }) };
+    return { ...former, stamp: newStamp(), ...content, revision, ...(hasLostPassword && { nextKey: randomHexId() }) };
   }
 
   /** Puts the group's settings in force. What this release does not know is left out with a warning. */
@@ -85,6 +94,7 @@ export class GroupSettings {
     } else {
       const directives = await this.#setDirectives(settings.directives);
       const { changed, errors } = access.become(settings.users.map(unescaped));
+      if (changed.length > 0) this.userChangeCount++;
       for (const error of errors) logger.warning(`One of the group's users cannot be made here: ${error}`);
       // The default user takes the group's passwords even if its line has a rule that this release does not know.
       if (errors.length > 0) access.setUser('default', ['resetpass', ...settings.users.find(isDefault)!.split(' ').filter(isPasswordRule)]);
@@ -95,7 +105,9 @@ export class GroupSettings {
     }
     this.declared = settings?.declared && new Map(Object.entries(settings.declared).map(([name, digest]) => [unescaped(name), digest]));
     this.revision = settings?.revision;
+    this.retired = settings?.retired ?? [];
     this.applied = settings?.stamp ?? '';
+    this.onApplied();
   }
 
   /** Resolves with the names of the directives that had other values. */

@@ -9,7 +9,9 @@
  *
  * The configuration counts as it was at the start or the last GROUP APPLY, since an edit may be unfinished, or be meant for the next process.
  * Files with passwords count as they change (secret-watch.ts).
+ * settings/resolve-settings.ts decides what a change does.
  */
+import { existsSync } from 'node:fs';
 import { isDefect } from '../../base/assert.ts';
 import { crypto } from '../../base/lazy-modules.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
@@ -22,14 +24,22 @@ import { secretPaths } from '../../config/secret-files.ts';
 import { errorOf } from '../../forward/replies.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import type { Host } from '../host.ts';
+import { reportOverrides } from '../settings/configured-users.ts';
 import { type Declaration, outcomeOf, parseDeclaration } from '../settings/declaration.ts';
-import { declaredItems } from '../settings/declared-items.ts';
-import { decidedNames, groupDifferences, ownDifferences, passwordFileDirectives, runsAsDeclared } from '../settings/differences.ts';
+import { readFiles } from '../settings/declared-items.ts';
 import {
-  changesTo, differingNames, type Digests, digestsOf, isOpen, isSecret, type Items, loginItems, namesText, passwordDirectives, updated, withChanges,
+  consequencesOf, decidedNames, groupDifferences, heldText, ownDifferences, passwordFileDirectives, runsAsDeclared,
+} from '../settings/differences.ts';
+import {
+  defaultPasswords, differingNames, type Digests, digestsOf, isOpen, isSecret, type Items, namesText,
+  passwordDirectives, updated,
 } from '../settings/items.ts';
-import { changeItems, runningItems, setDirectives } from '../settings/running-items.ts';
-import { AppliedFiles } from './applied-files.ts';
+import { isAboutAccess } from '../settings/logins.ts';
+import {
+  changedSince, type Files, type Resolution, resolveSettings, type State,
+} from '../settings/resolve-settings.ts';
+import { runningItems, runningState, setDirectives, setItems } from '../settings/running-items.ts';
+import { appliedFilePath, AppliedFiles } from './applied-files.ts';
 import { ChartRecord } from './chart-record.ts';
 import type { GroupMembership } from './group-membership.ts';
 import type { SettingsHost } from './group-settings.ts';
@@ -38,6 +48,7 @@ type Surroundings = SettingsHost & Pick<Host, 'disk'>;
 type Membership = Pick<GroupMembership, 'node' | 'settings'>;
 
 interface Reading {
+  readonly files: Files;
   readonly items: Items;
   readonly values: ConfigValues;
 }
@@ -56,6 +67,7 @@ export class MemberFiles implements GroupFiles {
   #reading!: Reading;
   #readError = '';
   #refusal = '';
+  #heldText: string | undefined;
   #report: { readonly stamp: string; readonly report: FilesReport } | undefined;
   #seconds = 0;
   #isLookPlanned = false;
@@ -70,6 +82,12 @@ export class MemberFiles implements GroupFiles {
     return this.#items;
   }
 
+  /** The same items by their sources. */
+  get counted(): Files {
+    const { secrets, hasAclFile } = this.#reading.files;
+    return { written: this.#items, secrets: updated(new Map(), this.#items, [...secrets.keys()]), hasAclFile };
+  }
+
   get digests(): Digests {
     return this.#hash().digests;
   }
@@ -82,21 +100,43 @@ export class MemberFiles implements GroupFiles {
   /** Called on any server, before anything has changed the values of its configuration. */
   open(): void {
     const { config } = this.#host;
-    this.#reading = { items: declaredItems(config), values: config.readValues };
+    this.#noteReading(readFiles(config), config.readValues);
     this.#count(this.#reading.items);
     if (config.values.group.length === 0) return;
     this.#noteApplied([]);
     this.#chartRecord = new ChartRecord(config.values.dir);
   }
 
-  /** Takes passwords that have changed in their files. */
-  noteSecrets(secrets: Items): void {
-    this.#count(new Map([...this.#items, ...secrets]));
-    this.#reading = { ...this.#reading, items: new Map([...this.#reading.items, ...secrets]) };
+  /** Returns the record of a server that is or was a member. */
+  formerRecord(): Pick<AppliedFiles, 'digests' | 'settings'> | undefined {
+    return existsSync(appliedFilePath(this.#host.config.values)) ? this.#applied : undefined;
+  }
+
+  /** Saves a copy of the settings in force in the record. With `areFilesApplied` all present files count as applied. */
+  keepSettings(text: string, areFilesApplied: boolean): void {
+    this.#applied.settings = text;
+    this.#noteApplied(areFilesApplied ? differingNames(this.digests, this.#applied.digests) : []);
+  }
+
+  /** Takes passwords that have changed in their files. A group gets them at the next look. */
+  async takeSecrets(changed: Items): Promise<void> {
+    const isAlone = this.#group.settings.applied === '';
+    // CONFIG REWRITE or ACL SAVE may have written a line that overrides a password.
+    if (isAlone) this.#read();
+    const files = { ...this.#reading.files, secrets: new Map([...this.#reading.files.secrets, ...changed]) };
+    const resolution = resolveSettings({ files, current: this.#state(), due: [...changed.keys()], isRequested: true });
+    if (isAlone) await setItems(this.#host, resolution.items);
+    this.#count(new Map([...this.#items, ...changed]));
+    this.#noteReading(files, this.#reading.values);
+    reportOverrides(this.#host, resolution);
   }
 
   async everySecond(): Promise<void> {
-    if (++this.#seconds % secondsPerReading === 0 && !this.#isLookPlanned) await this.refresh();
+    const { access, disk } = this.#host;
+    if (++this.#seconds % secondsPerReading === 0 && !this.#isLookPlanned) {
+      if (this.#group.node?.key !== undefined) await this.refresh();
+      else if (access.overriddenCount > 0 && !disk.isStalled) this.#read();
+    }
     await this.look();
   }
 
@@ -106,7 +146,8 @@ export class MemberFiles implements GroupFiles {
     this.#isLookPlanned = true;
     await this.#turns.use(async () => {
       this.#isLookPlanned = false;
-      const refusal = await this.#declareChanges() ?? await this.#declareChartChanges() ?? '';
+      const refusal = await this.#closeOpenGroup() ?? await this.#declareChanges() ??
+        await this.#declareChartChanges() ?? '';
       if (refusal !== '' && refusal !== this.#refusal) this.#host.logger.warning(`The group has not taken what has changed in this member's files: ${refusal}`);
       this.#refusal = refusal;
     });
@@ -133,7 +174,10 @@ export class MemberFiles implements GroupFiles {
         ...groupDifferences(this.#reading.items, this.#applied.digests, runningItems(this.#host)),
         ...ownDifferences(this.#reading.values, config.readValues, config.values),
       ];
-      this.#report = { stamp, report: { error: this.#readError, differences } };
+      const [applied, pruned] = [this.#preview(false), this.#preview(true)];
+      const consequences = { ifApplied: consequencesOf(applied), ifPruned: consequencesOf(pruned) };
+      const report = { error: this.#readError, differences, overridden: applied.overridden, ...consequences };
+      this.#report = { stamp, report };
     }
     return this.#report.report;
   }
@@ -142,9 +186,8 @@ export class MemberFiles implements GroupFiles {
     return this.#turns.use(async () => {
       if (!this.#read()) return errors.unreadableFiles(this.#readError);
       const [before, { items }] = [this.#items, this.#reading];
-      const names = [...decidedNames(items, this.#applied.digests), ...prunes ? runningItems(this.#host).keys() : []];
       this.#count(items);
-      const refusal = await this.#declare('apply', names, by);
+      const refusal = await this.#declare('apply', this.#namesToApply(prunes), { by });
       if (refusal === undefined) this.#followPasswordFiles();
       else this.#count(before);
       return refusal;
@@ -158,8 +201,10 @@ export class MemberFiles implements GroupFiles {
     if (declaration === undefined) return errors.malformedDeclaration;
     try {
       const reply = await node!.changeSettings(by, ['GROUP', 'DECLARE', Buffer.from(text, 'latin1')], async () => {
-        const { changes, declared } = outcomeOf(declaration, runningItems(this.#host), settings.declared);
-        const names = await changeItems(this.#host, changes);
+        const { items, held, declared } = outcomeOf(declaration, this.#state(), settings.declared);
+        // The member is of an earlier release, or had older settings when it looked.
+        if (held.size > 0) throw new ConfigError(`ERR ${heldText(held)}`);
+        const names = await setItems(this.#host, items);
         settings.declared = declared;
         if (names.length > 0) this.#host.logger.notice(`The group takes from a member's files: ${namesText(names)}`);
       });
@@ -171,17 +216,52 @@ export class MemberFiles implements GroupFiles {
   }
 
   /** Sets requirepass and its second in a way that a primary of any release knows. Resolves with the error, if there is one. */
-  async setPasswords(pairs: readonly (readonly [name: string, value: string])[]): Promise<string | undefined> {
+  async #setPasswords(pairs: readonly (readonly [name: string, value: string])[]): Promise<string | undefined> {
     const reply = await this.#group.node!.changeSettings(undefined, ['CONFIG', 'SET', ...pairs.flat()], () => setDirectives(this.#host.config, pairs));
     return reply && errorOf(reply);
+  }
+
+  #namesToApply(prunes: boolean): string[] {
+    const decided = decidedNames(this.#reading.items, this.#applied.digests);
+    return [...decided, ...prunes ? runningItems(this.#host).keys() : []];
+  }
+
+  #preview(prunes: boolean): Resolution {
+    const due = this.#namesToApply(prunes);
+    return resolveSettings({ files: this.#reading.files, current: this.#state(), due, isRequested: true });
+  }
+
+  #state(): State {
+    return runningState(this.#host, this.#group.settings.retired);
+  }
+
+  /** Gives an open group this member's password. A group that has only just begun also gets this member's users. */
+  async #closeOpenGroup(): Promise<string | undefined> {
+    const [{ access, config, logger }, { node, settings }] = [this.#host, this.#group];
+    if (!this.#hasPrimary()) return undefined;
+    const beginsOpen = settings.revision === 0 && this.#applied.isNew && !access.needsPassword &&
+      !isOpen(resolveSettings({ files: this.counted }).items);
+    if (!beginsOpen && !settings.lacksPassword) return undefined;
+    const hasLine = node!.peers.primaryTakesFiles && this.#items.get(defaultPasswords)?.startsWith('#') === true;
+    const due = beginsOpen ? [...this.#items.keys()].filter(isAboutAccess) : [...passwordDirectives, defaultPasswords];
+    const { exposure } = resolveSettings({ files: this.counted, current: this.#state(), due, isRequested: true });
+    if (exposure === 'nobody' && beginsOpen) return undefined;
+    const refusal = beginsOpen || hasLine ? await this.#declare('apply', due)
+      : await this.#setPasswords(config.configGet(passwordDirectives));
+    if (refusal !== undefined) return refusal;
+    logger.warning("The group had no password, and now has that of this member's configuration");
+    return undefined;
   }
 
   async #declareChanges(): Promise<string | undefined> {
     const { node, settings: { declared } } = this.#group;
     if (!this.#hasPrimary()) return undefined;
     if (this.#record === undefined) this.#noteApplied([]);
-    const agreed = declared !== undefined && node!.peers.allHaveFiles(this.digest) ? differingNames(this.digests, declared) : [];
-    const names = this.#safeAmong([...new Set([...differingNames(this.digests, this.#applied.digests), ...agreed])], agreed);
+    const own = changedSince(this.#applied.digests, this.digests, this.#reading.files);
+    const allAgree = (own.length > 0 || node!.peers.isLeading) && node!.peers.allHaveFiles(this.digest);
+    const agreed = declared !== undefined && allAgree ? changedSince(declared, this.digests, this.#reading.files) : [];
+    const unanimous = allAgree ? own : [];
+    const names = this.#fittingAmong(this.#safeAmong([...new Set([...own, ...agreed])], unanimous), agreed);
     if (!node!.peers.primaryTakesFiles) return await this.#declarePasswords(names);
     if (declared === undefined) {
       // Earlier releases had no such users, so these are new.
@@ -190,9 +270,11 @@ export class MemberFiles implements GroupFiles {
     } else if (names.length === 0) {
       return undefined;
     }
-    const refusal = await this.#declare('changed', names);
+    const refusal = await this.#declare('changed', names, { unanimous });
     // A change that is refused must not hold up a new password.
-    if (refusal?.startsWith('ERR') === true && names.some(isSecret)) await this.#declare('changed', this.#safeAmong(names.filter(isSecret), agreed));
+    if (refusal?.startsWith('ERR') === true && names.some(isSecret)) {
+      await this.#declare('changed', names.filter(isSecret), { unanimous });
+    }
     return refusal;
   }
 
@@ -205,33 +287,49 @@ export class MemberFiles implements GroupFiles {
     return refusal;
   }
 
-  /** Leaves out what would let everybody in, and a maxmemory for which other members may have no room yet. */
-  #safeAmong(names: string[], agreed: readonly string[]): string[] {
-    if (names.length === 0) return names;
-    const before = runningItems(this.#host);
-    const after = withChanges(before, changesTo(this.#items, names));
-    const held = isOpen(after) && !isOpen(before) ? [...loginItems] : [];
-    if (limitOf(after) > limitOf(before) && !agreed.includes('maxmemory') && this.#group.node!.peers.hasSmallerMember) {
-      this.#host.logger.notice('The higher maxmemory of these files takes effect when the member with the least memory has it too');
-      this.#noteApplied(['maxmemory']);
-      held.push('maxmemory');
+  /** Leaves out the changes that are held back, and logs them once. */
+  #safeAmong(names: string[], unanimous: readonly string[]): string[] {
+    const held = names.length === 0 ? new Map<string, string>()
+      : outcomeOf(this.#declaration('changed', names, unanimous), this.#state(), this.#group.settings.declared).held;
+    const text = heldText(held);
+    if (text !== undefined && text !== this.#heldText) {
+      this.#host.logger.warning(`${text}. Correct this member's files, or run "tessera group apply" if they are right`);
     }
-    return names.filter((name) => !held.includes(name));
+    this.#heldText = text;
+    return names.filter((name) => !held.has(name));
+  }
+
+  /** Leaves out a maxmemory for which other members may have no room yet. */
+  #fittingAmong(names: string[], agreed: readonly string[]): string[] {
+    const isRaised = names.includes('maxmemory') && limitOf(this.#items) > limitOf(runningItems(this.#host));
+    if (!isRaised || agreed.includes('maxmemory') || !this.#group.node!.peers.hasSmallerMember) return names;
+    this.#host.logger.notice('The higher maxmemory of these files takes effect when the member with the least memory ' +
+      'has it too');
+    this.#noteApplied(['maxmemory']);
+    return names.filter((name) => name !== 'maxmemory');
   }
 
   async #declarePasswords(changed: readonly string[]): Promise<string | undefined> {
     const names = changed.filter((name) => passwordDirectives.includes(name) && this.#items.get('requirepass'));
     if (names.length === 0) return undefined;
     const { digests } = this;
-    const refusal = await this.setPasswords(names.map((name) => [name, fromBytes(this.#items.get(name) ?? '')]));
+    const refusal = await this.#setPasswords(names.map((name) => [name, fromBytes(this.#items.get(name) ?? '')]));
     if (refusal === undefined) this.#noteApplied(names, digests);
     return refusal;
   }
 
-  async #declare(mode: Declaration['mode'], names: readonly string[], by?: Client): Promise<string | undefined> {
+  #declaration(mode: Declaration['mode'], names: readonly string[], unanimous: readonly string[]): Declaration {
+    const { hasAclFile } = this.#reading.files;
+    return { mode, names, files: Object.fromEntries(this.#items), hasAclFile, unanimous };
+  }
+
+  async #declare(
+    mode: Declaration['mode'], names: readonly string[],
+    { by, unanimous = [] }: { readonly by?: Client; readonly unanimous?: readonly string[] } = {},
+  ): Promise<string | undefined> {
     if (!this.#group.node!.peers.primaryTakesFiles) return errors.earlierPrimary;
     const { digests } = this;
-    const refusal = await this.take(by, JSON.stringify({ mode, names, files: Object.fromEntries(this.#items) } satisfies Declaration));
+    const refusal = await this.take(by, JSON.stringify(this.#declaration(mode, names, unanimous)));
     if (refusal === undefined) this.#noteApplied(names, digests);
     return refusal;
   }
@@ -241,7 +339,7 @@ export class MemberFiles implements GroupFiles {
     this.#report = undefined;
     try {
       const config = this.#host.config.readAgain();
-      this.#reading = { items: declaredItems(config), values: config.values };
+      this.#noteReading(readFiles(config), config.values);
       this.#readError = '';
     } catch (error) {
       if (isDefect(error)) throw error;
@@ -249,6 +347,12 @@ export class MemberFiles implements GroupFiles {
       this.#readError = (error as Error).message.split('\n').filter((line) => !/^(\*\*\*|>>>|$)/.test(line)).join(': ');
     }
     return this.#readError === '';
+  }
+
+  #noteReading(files: Files, values: ConfigValues): void {
+    const { declared, overridden } = resolveSettings({ files, current: this.#state() });
+    this.#reading = { files, items: declared, values };
+    this.#host.access.overriddenCount = overridden.length;
   }
 
   #followPasswordFiles(): void {

@@ -25,10 +25,15 @@ export class PeerFiles {
     return own.copyId === '' || holders.some((status) => (status!.memoryBytes ?? 0) < sameMemoryShare * own.memoryBytes!);
   }
 
-  /** Whether this member leads, and all others have these files. A status from before the present settings may be from before a change of files. */
+  get isLeading(): boolean {
+    return this.#member.status().role === 'leading';
+  }
+
+  /** Whether all others have these files. A status from before the present settings may have outdated files. */
   allHaveFiles(digest: string): boolean {
     const own = this.#member.status();
-    return own.role === 'leading' && this.#others(own).every((status) => status?.filesDigest === digest && status.appliedSettings === own.appliedSettings);
+    return this.#others(own)
+      .every((other) => other?.filesDigest === digest && other.appliedSettings === own.appliedSettings);
   }
 
   #others(own: Status): (Status | undefined)[] {

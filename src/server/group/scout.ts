@@ -14,6 +14,8 @@ export interface Scouted {
   readonly members: readonly string[];
   readonly key: string | undefined;
   readonly logins: Logins;
+  /** The stamp of the settings in force here. */
+  readonly stamp: string;
 }
 
 /** A load that is over sooner is not worth it. */
@@ -25,7 +27,7 @@ export function awaitScout(host: Surroundings): void {
 }
 
 /** Returns a function that ends the search, and returns the doors' route if that leads to a primary. */
-export function scout(host: Surroundings, { me, members, key, logins }: Scouted): () => GroupRoute | undefined {
+export function scout(host: Surroundings, { me, members, key, logins, stamp }: Scouted): () => GroupRoute | undefined {
   const search: { isOver: boolean; hasFound: boolean; route?: GroupRoute } = { isOver: false, hasFound: false };
   const run = async (): Promise<void> => {
     while (!search.isOver) {
@@ -35,7 +37,8 @@ export function scout(host: Surroundings, { me, members, key, logins }: Scouted)
       const primary = statuses.filter(({ role, list }) => role === 'leading' && list.includes(me)).toSorted((a, b) => b.kept!.epoch - a.kept!.epoch)[0];
       search.hasFound ||= primary !== undefined;
       if (search.isOver) return;
-      const standing: Standing = primary === undefined
+      // A member that has missed a change of the settings may have let the wrong clients in.
+      const standing: Standing = primary === undefined || (primary.omittedSettings ?? '') !== stamp
         ? { kind: search.hasFound ? 'waiting' : 'failing', error: loading }
         : { kind: 'following', primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true } };
       search.route = tell(host, standing, { login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined, reachable: new Set(statuses.map(({ name }) => addressText(name))) });
@@ -49,7 +52,10 @@ export function scout(host: Surroundings, { me, members, key, logins }: Scouted)
 }
 
 function tell({ doors, runId }: Surroundings, standing: Standing, found: Pick<GroupRoute, 'login' | 'isPrimaryRecent' | 'reachable'>): GroupRoute {
-  const route: GroupRoute = { ...found, standing, isPrimary: false, memberId: runId, handover: 'none', announcements: [], streamEnds: new Map() };
+  const route: GroupRoute = {
+    ...found, standing, isPrimary: false, memberId: runId, handover: 'none', announcements: [], streamEnds: new Map(),
+    users: standing.kind === 'following' ? 'confirmed' : 'recalled',
+  };
   doors.each('followGroup', route);
   return route;
 }

@@ -52,8 +52,8 @@ export class SettingsKeeper {
   /** Called after each step of the member. */
   look(): void {
     const { member, settings } = this.#parts;
-    if (this.#isApplied() && (member.role === 'leading' || member.primary !== undefined)) settings.confirm();
-    if (this.#isLookPlanned || (this.#isApplied() && this.#dueChange() === undefined)) return;
+    if (this.isApplied() && (member.role === 'leading' || member.primary !== undefined)) settings.confirm();
+    if (this.#isLookPlanned || (this.isApplied() && this.#dueChange() === undefined)) return;
     this.#isLookPlanned = true;
     this.#changes.use(async () => {
       this.#isLookPlanned = false;
@@ -73,6 +73,9 @@ export class SettingsKeeper {
     const { clock, config: { values } } = this.#host;
     const { settings, group, calls } = this.#parts;
     const endMs = clock.uptimeMs() + waitMsMaxOf(values);
+    // Without a primary, the caller may have logged in with outdated users (doors/provisional-logins.ts).
+    const { userChangeCount } = settings;
+    const isProvisional = by !== undefined && group.view().primary === undefined;
     if (by !== undefined) settings.callers.add(by);
     try {
       for (; ; await delay(retryMs)) {
@@ -80,6 +83,7 @@ export class SettingsKeeper {
         if (state === 'no-majority' || clock.uptimeMs() > endMs) return errorReply(trouble || errors.notLinked(primary!.name));
         if (state !== 'leading' && by?.who.isMember === true) return errorReply(errors.notLeading);
         if (primary === undefined) continue;
+        if (isProvisional && settings.userChangeCount !== userChangeCount) return errorReply(errors.usersChanged);
         const reply = state === 'leading' ? await this.#changes.use(() => this.#changeHere(execute)) : await calls.call(primary.name, words, waitMsMaxOf(values));
         if (reply === undefined || reply instanceof Uint8Array) {
           if (reply === undefined || errorOf(reply) !== errors.notLeading) return reply;
@@ -119,7 +123,7 @@ export class SettingsKeeper {
   }
 
   async #apply(): Promise<void> {
-    while (!this.#isApplied()) {
+    while (!this.isApplied()) {
       await this.#parts.settings.apply(this.#stored());
       this.#parts.onApplied();
     }
@@ -158,7 +162,7 @@ export class SettingsKeeper {
     return kept?.roster.settings && (unsavedRoster?.settings ?? kept.roster.settings);
   }
 
-  #isApplied(): boolean {
+  isApplied(): boolean {
     return this.#parts.settings.applied === (this.#stored()?.stamp ?? '');
   }
 }

@@ -1,9 +1,11 @@
 /** Compares a member's files with what runs. */
 import { fromBytes } from '../../base/text-file.ts';
-import type { Difference } from '../../commands/call/group.ts';
+import type { Consequences, Difference } from '../../commands/call/group.ts';
 import { type ConfigValues, optionsByName } from '../../config/options.ts';
 import { secretPaths } from '../../config/secret-files.ts';
-import { defaultOf, defaultPasswords, isDirective, isSecret, type Items, namesIn } from './items.ts';
+import { defaultOf, defaultPasswords, isDirective, isSecret, type Items, namesIn, namesText } from './items.ts';
+import { exposureTexts } from './logins.ts';
+import type { Resolution } from './resolve-settings.ts';
 
 /** The directives that name files with a group's passwords. They take effect together with those. */
 export const passwordFileDirectives = ['requirepass-file', 'requirepass-second-file', 'user-password-file'] as const;
@@ -35,6 +37,21 @@ export function ownDifferences(files: ConfigValues, atStart: ConfigValues, runni
     const [text, before, now] = [files, atStart, running].map((values) => option.format(values[name]));
     return text === before || text === now ? [] : [{ name, remedy: 'restart', files: shown(name, text!), running: shown(name, now!) }];
   });
+}
+
+export function consequencesOf({ exposure, revived }: Resolution): Consequences {
+  const warnings = [
+    ...exposure === undefined ? [] : [exposureTexts[exposure]],
+    ...revived.length === 0 ? [] : [`bring back a retired password of ${namesText(revived)}`],
+  ];
+  return { exposure, warnings };
+}
+
+/** Returns which changes are held back and why, for the log; undefined if none is. */
+export function heldText(held: Resolution['held']): string | undefined {
+  const byReason = Map.groupBy(held.keys(), (name) => held.get(name)!);
+  const parts = Array.from(byReason, ([reason, names]) => `${namesText(names)} is held back, since ${reason}`);
+  return held.size === 0 ? undefined : `The change of ${parts.join('; that of ')}`;
 }
 
 function shown(name: string, value: string): string {

@@ -5,7 +5,10 @@ import { byteText, fromBytes } from '../../base/text-file.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { Config } from '../../config/config.ts';
 import { findOption, groupWideNames } from '../../config/options.ts';
-import { type Changes, differingNames, isDirective, type Items, itemsOfUsers, userLinesOf, withChanges } from './items.ts';
+import {
+  type Changes, changesTo, differingNames, isDirective, type Items, itemsOfUsers, namesIn, userLinesOf, withChanges,
+} from './items.ts';
+import type { State } from './resolve-settings.ts';
 
 export interface ItemsHost {
   readonly config: Config;
@@ -19,6 +22,16 @@ export function runningItems({ config, access }: ItemsHost): Items {
     items.set(name, byteText(found.option.format(config.values[found.name])));
   }
   return items;
+}
+
+export function runningState(host: ItemsHost, retired: readonly string[] = []): State {
+  const hasCertificateLogins = host.config.values['tls-auth-clients-user'] !== 'off';
+  return { items: runningItems(host), retired, hasCertificateLogins };
+}
+
+/** Puts exactly these items in force. Settles as `changeItems` does. */
+export function setItems(host: ItemsHost, items: Items): Promise<string[]> {
+  return changeItems(host, changesTo(items, namesIn(items, runningItems(host))));
 }
 
 /** Makes all changes, or rejects with ConfigError and makes none. Resolves with the names of the items that had other values. */

@@ -1,11 +1,17 @@
 /** Gives snapshots and the archive this server's users and its group's settings, and brings them back. */
 import { ConfigError } from '../../config/config-error.ts';
 import { parseSavedSettings, type SavedSettings, savedSettingsText } from '../../persistence/rdb/saved-settings.ts';
+import { appliedFilePath } from '../group/applied-files.ts';
 import type { GroupMembership } from '../group/group-membership.ts';
 import type { SettingsHost } from '../group/group-settings.ts';
-import { type Changes, changesTo, defaultOf, defaultRules, digestsOf, isDirective, isSecret, type Items, namesIn, namesText } from './items.ts';
+import { heldText } from './differences.ts';
+import {
+  type Changes, changesTo, defaultOf, defaultRules, differingNames, digestsOf, isDirective, isSecret, type Items,
+  itemsOfUsers, namesIn, namesText,
+} from './items.ts';
+import { retiredAfter } from './logins.ts';
 import { restoredInGroup, restoredOnServer } from './restored-items.ts';
-import { changeItems, runningItems } from './running-items.ts';
+import { changeItems, runningItems, runningState } from './running-items.ts';
 
 type Membership = Pick<GroupMembership, 'files' | 'node' | 'settings'>;
 
@@ -15,6 +21,8 @@ export class SettingsBackup {
   #saved = { version: '', text: '' };
   /** What a server outside a group has last restored. A standby does so again and again. */
   #restored: { readonly text: string; readonly items: Items } = { text: '', items: new Map() };
+  /** Whether this server runs alone with settings of its former group that its files lack. */
+  #isHeir = false;
 
   constructor(host: SettingsHost, group: Membership) {
     this.#host = host;
@@ -33,7 +41,7 @@ export class SettingsBackup {
 
   /** In a group this is for the elected member, before it serves. Resolves with false if it has lost that role. `Restore` explains `isOwn`. */
   async restore(text: string, isOwn: boolean): Promise<boolean> {
-    const { files: { items: files }, node, settings } = this.#group;
+    const { files: { counted: files, digests }, node, settings } = this.#group;
     const saved = parseSavedSettings(text);
     if (node?.key === undefined) {
       if (text === this.#restored.text) return true;
@@ -46,10 +54,52 @@ export class SettingsBackup {
       // A group that has lost only its data has newer settings than its archive.
       const { revision = Infinity } = settings;
       if (revision > 0 && !(isOwn && saved.revision > revision)) return;
-      await this.#change(restoredInGroup({ saved, files, running: runningItems(this.#host), isOwn }));
-      settings.declared = digestsOf(files);
-      settings.revision = saved.revision;
+      await this.#restoreWhole(saved, isOwn);
+      settings.declared = digests;
     });
+  }
+
+  /**
+   * Called at a start without a roster. A former member goes on with the settings that it last had from its group, so
+   * that the recovery from a lost majority neither opens it nor brings old passwords back.
+   */
+  async inherit(): Promise<void> {
+    const { config: { values }, logger } = this.#host;
+    const record = this.#group.files.formerRecord();
+    const saved = parseSavedSettings(record?.settings);
+    if (record === undefined || saved === undefined) return;
+    const configured = runningItems(this.#host);
+    await this.#restoreWhole({ ...saved, declared: Object.fromEntries(record.digests) }, true);
+    const names = differingNames(configured, runningItems(this.#host));
+    const isAlone = values.group.length === 0 || values['group-settings'] === 'no';
+    this.#isHeir = names.length > 0 && isAlone;
+    if (isAlone) this.keepCopy();
+    if (names.length === 0) return;
+    logger.warning(`The settings of this server's former group override its files: ${namesText(names)}. ` +
+      `They are kept in ${appliedFilePath(values)}`);
+  }
+
+  /** Keeps the settings in force for `inherit`, or drops the copy if this server goes by its own files. */
+  keepCopy(): void {
+    const { files, settings } = this.#group;
+    const isShared = settings.applied !== '';
+    this.#isHeir &&= !isShared;
+    const text = isShared || this.#isHeir ? savedSettingsText({ ...this.#whole(), declared: {} }) : '';
+    files.keepSettings(text, this.#isHeir);
+  }
+
+  everySecond(): void {
+    if (this.#isHeir) this.keepCopy();
+  }
+
+  async #restoreWhole(saved: SavedSettings, isOwn: boolean): Promise<void> {
+    const { files, settings } = this.#group;
+    const running = runningState(this.#host);
+    const { items, held } = restoredInGroup({ saved, files: files.counted, running, isOwn });
+    if (held.size > 0) this.#host.logger.warning(`The files differ from the saved settings. ${heldText(held)}`);
+    await this.#change(changesTo(items, namesIn(items, running.items)));
+    settings.revision = saved.revision;
+    if (isOwn) settings.retired = retiredAfter(saved.retired ?? [], itemsOfUsers(saved.users), items);
   }
 
   #current(): SavedSettings {
@@ -59,10 +109,17 @@ export class SettingsBackup {
       const declared = digestsOf(new Map([...files.items].filter(([name]) => !isDirective(name) && !name.endsWith(' default'))));
       return { users: users.filter((line) => !line.startsWith(`${defaultRules} `)), directives: {}, declared: Object.fromEntries(declared), revision: 0 };
     }
+    return this.#whole();
+  }
+
+  #whole(): SavedSettings {
+    const { files, settings } = this.#group;
     const running = runningItems(this.#host);
     const directives = [...running].filter(([name, value]) => isDirective(name) && !isSecret(name) && value !== defaultOf(name, running));
     const declared = Object.fromEntries(settings.declared ?? files.digests);
-    return { users, directives: Object.fromEntries(directives), declared, revision: settings.revision ?? 0 };
+    const { revision = 0, retired } = settings;
+    const users = this.#host.access.lines();
+    return { users, directives: Object.fromEntries(directives), declared, revision, retired };
   }
 
   /** What does not fit this server, such as a limit for a database that it lacks, must not keep the rest or the data away. */

@@ -212,7 +212,8 @@ test('an ACL file that takes the password of requirepass away is warned of, unti
   writeFileSync(path, '');
   const server = await startTessera({ shards: 1, config: { aclfile: path, requirepass: 'secret' } });
   const client = await connect(server);
-  const warnings = (count: number) => until(`the log has ${count} warnings`, () => server.log.split('requirepass has no effect').length === count + 1);
+  const warnings = (count: number) => until(`the log has ${count} warnings`,
+    () => server.log.split('anybody can connect').length === count + 1);
   const problemsAfter = async (text: string): Promise<string[]> => {
     writeFileSync(path, text);
     await client.call('ACL', 'LOAD');

@@ -16,7 +16,7 @@ export class DoorAccess extends AccessControl {
   override get needsPassword(): boolean {
     if (this.#password !== this.#values.requirepass) {
       this.#password = this.#values.requirepass;
-      this.setDefaultPassword(byteText(this.#password));
+      this.setUser('default', this.#password === '' ? ['nopass'] : ['resetpass', `>${byteText(this.#password)}`]);
     }
     return super.needsPassword;
   }

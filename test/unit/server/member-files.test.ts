@@ -3,6 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { digestsOf, hashesOf } from '../../../src/server/settings/items.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { PlayedSettings, serverWith } from './played-settings.ts';
 
@@ -123,7 +124,10 @@ test("a user's password follows its files, in a group and outside, also while an
   const [group, single] = [await PlayedSettings.with(`${text}\nrole r +get`), serverWith(text)];
   await group.set({ 'user app': 'on role=r' });
   await group.roll(text);
-  expect(group.members[0]!.warnings).toEqual([expect.stringMatching(/has not taken .* user app: Error in the rule 'role=r'/)]);
+  expect(group.members[0]!.warnings).toEqual([
+    'The password in the line of user app has no effect, since user-password-file overrides it',
+    expect.stringMatching(/has not taken .* user app: Error in the rule 'role=r'/),
+  ]);
   expect(group.accepts('app', 'old', 'unused')).toEqual(['old']);
   writeFileSync(first, 'néw');
   writeFileSync(second, 'next');
@@ -147,4 +151,49 @@ test('an upgrade keeps what runs, and under an earlier primary only the password
   group.hasEarlierPrimary = false;
   await group.passSeconds(2);
   expect([await group.diff(), group.accepts('app', 'pw')]).toEqual([['apply timeout'], ['pw']]);
+});
+
+test('a file that is two changes behind brings no password back, and a rollback of all files does', async () => {
+  const group = await PlayedSettings.with('requirepass one');
+  for (const word of ['two', 'three']) await group.start(0, `requirepass ${word}`);
+  const { warnings, files } = await group.start(1, 'requirepass two');
+  expect(group.accepts('default', 'one', 'two', 'three')).toEqual(['three']);
+  expect(warnings).toEqual([expect.stringContaining('requirepass is held back, since it would bring a retired')]);
+  expect(files.report()!.ifApplied!.warnings).toEqual(['bring back a retired password of user default']);
+  await group.roll('requirepass two');
+  expect(group.accepts('default', 'one', 'two', 'three')).toEqual(['two']);
+});
+
+test('an empty aclfile deletes no user, and holds up no rotation', async () => {
+  const password = fileWith('old');
+  const text = (users: string) => `requirepass-file ${password}\naclfile ${fileWith(users)}`;
+  const group = await PlayedSettings.with(text('user app on >pw'));
+  await group.roll(text(''));
+  writeFileSync(password, 'new');
+  await group.passSeconds(2);
+  expect([group.accepts('app', 'pw'), group.accepts('default', 'old', 'new')]).toEqual([['pw'], ['new']]);
+});
+
+test('a new group whose first primary has an empty aclfile gets the users of another member', async () => {
+  const group = new PlayedSettings();
+  for (const i of [0, 1, 2]) await group.start(i, `aclfile ${fileWith(i === 0 ? '' : 'user default on >pw')}`);
+  expect(group.accepts('default', 'pw', 'any')).toEqual(['pw']);
+});
+
+test('the primary refuses a lockout that a member of an earlier release sends', async () => {
+  const group = await PlayedSettings.with('user default off\nuser admin on >pw');
+  const declaration = JSON.stringify({ mode: 'changed', names: ['user admin', 'passwords admin'], files: {} });
+  expect(await group.members[0]!.files.take(undefined, declaration)).toContain('it would let nobody in');
+  expect(group.accepts('admin', 'pw')).toEqual(['pw']);
+});
+
+test("an upgrade keeps the password of an aclfile's line that a password file now overrides", async () => {
+  const text = `requirepass-file ${fileWith('filed')}\naclfile ${fileWith('user default on >lined')}`;
+  const [group, line] = [await PlayedSettings.with(text), { 'passwords default': hashesOf(['lined']) }];
+  await group.set(line);
+  const declared = { ...group.stored!.declared, ...Object.fromEntries(digestsOf(new Map(Object.entries(line)))) };
+  group.stored = { ...group.stored!, declared, retired: undefined };
+  await group.roll(text);
+  expect([group.accepts('default', 'filed', 'lined'), await group.diff()])
+    .toEqual([['lined'], ['apply passwords default']]);
 });

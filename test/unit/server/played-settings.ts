@@ -2,39 +2,47 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Config } from '../../../src/config/config.ts';
+import type { Session } from '../../../src/door/clients/session.ts';
 import type { Settings, Status } from '../../../src/group/status.ts';
 import { Guard } from '../../../src/server/doors/guard.ts';
 import type { GroupNode } from '../../../src/server/group/group-node.ts';
-import { GroupSettings } from '../../../src/server/group/group-settings.ts';
-import { MemberFiles } from '../../../src/server/group/member-files.ts';
+import { GroupMembership } from '../../../src/server/group/group-membership.ts';
 import { PeerFiles } from '../../../src/server/group/peer-files.ts';
 import { SecretWatch } from '../../../src/server/secret-watch.ts';
 import { changeItems, runningItems } from '../../../src/server/settings/running-items.ts';
-import { SettingsBackup } from '../../../src/server/settings/settings-backup.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
 /** A server with this configuration, outside any group. */
 export function serverWith(text: string, dir = makeTempDir()) {
   const configFile = join(dir, 'tessera.conf');
   writeFileSync(configFile, text);
-  const commandLine = { action: 'run', configFile, readsStandardInput: false, lines: [`dir ${dir}`, 'group a:1 b:1 c:1'] } as const;
+  return serverFrom(configFile, dir, 'a:1 b:1 c:1');
+}
+
+export type PlayedServer = ReturnType<typeof serverFrom>;
+
+export function serverFrom(configFile: string, dir: string, list: string) {
+  const lines = [`dir ${dir}`, 'group ""', `group "${list}"`];
+  const commandLine = { action: 'run', configFile, readsStandardInput: false, lines } as const;
   const { config } = Config.load({ commandLine, readStandardInput: () => '' });
   const warnings: string[] = [];
   const logger = { warning: (line: string) => warnings.push(line), notice: () => undefined };
-  const guard = new Guard({ config, logger, door: { sessions: [] } } as never, {} as never);
+  const sessions = Object.assign(new Set<Session>(), { numberFrom: () => undefined });
+  const door = { sessions, closeNow: (session: Session) => sessions.delete(session) };
+  const [clock, doors] = [{ now: () => 0 }, { each: () => [] }];
+  const guard = new Guard({ config, logger, door } as never, { audit: () => undefined } as never);
   guard.open(config);
-  const host = { config, logger, access: guard.access, disk: { isStalled: false } as never };
-  const group = { node: undefined as GroupNode | undefined, settings: new GroupSettings(host, () => files.digests) };
-  const files: MemberFiles = new MemberFiles(host, group);
-  const membership = Object.assign(group, { files });
-  files.open();
+  const host = { config, logger, door, clock, doors, access: guard.access, disk: { isStalled: false } };
+  const membership = new GroupMembership(host as never, {} as never);
+  membership.files.open();
   return Object.assign(membership, host, {
-    dir, configFile, warnings, watch: new SecretWatch(host, membership), backup: new SettingsBackup(host, membership), told: {} as Partial<Status>,
+    dir, configFile, warnings, guard, watch: new SecretWatch(host, membership), told: {} as Partial<Status>,
   });
 }
 
 export class PlayedSettings {
-  readonly members: ReturnType<typeof serverWith>[] = [];
+  readonly members: PlayedServer[] = [];
+  readonly stopped = new Set<PlayedServer>();
   stored: Settings | undefined;
   hasEarlierPrimary = false;
 
@@ -49,8 +57,20 @@ export class PlayedSettings {
   }
 
   async start(i: number, text: string, dir = this.members[i]?.dir, told: Partial<Status> = {}) {
-    const member = this.members[i] = Object.assign(serverWith(text, dir), { told });
+    const member = Object.assign(serverWith(text, dir), { told });
+    await this.join(i, member);
+    await this.passSeconds(1);
+    return member;
+  }
+
+  get running() {
+    return this.members.filter((member) => !this.stopped.has(member));
+  }
+
+  async join(i: number, member: PlayedServer) {
+    this.members[i] = member;
     await member.settings.apply(this.stored ??= member.settings.current());
+    member.settings.confirm();
     const primary = () => (this.hasEarlierPrimary ? {} as Status : undefined);
     member.node = {
       key: 'key', view: () => ({ primary: {} }),
@@ -60,12 +80,10 @@ export class PlayedSettings {
         members: ['0', '1', '2'], get primary() { return primary(); }, status: () => this.#statusOf(i)!, statusOf: (name) => this.#statusOf(Number(name)),
       }),
     } as unknown as GroupNode;
-    await this.passSeconds(1);
-    return member;
   }
 
   async passSeconds(count: number) {
-    for (let second = 0; second < count; second++) for (const { watch } of this.members) await watch.everySecond();
+    for (let second = 0; second < count; second++) for (const { watch } of this.running) await watch.everySecond();
   }
 
   /** Does what CONFIG SET and ACL commands do. */
@@ -90,12 +108,15 @@ export class PlayedSettings {
   async #change(i: number, execute: () => Promise<unknown>) {
     await execute();
     this.stored = this.members[i]!.settings.current(this.stored);
-    for (const { settings } of this.members) await settings.apply(this.stored);
+    for (const { settings } of this.running) {
+      await settings.apply(this.stored);
+      settings.confirm();
+    }
   }
 
   #statusOf(i: number) {
     const member = this.members[i];
-    return member && {
+    return member === undefined || this.stopped.has(member) ? undefined : {
       name: String(i), role: i === 0 ? 'leading' : 'follower', copyId: 'copy', memoryBytes: 100, filesDigest: member.files.digest,
       appliedSettings: member.settings.applied, ...member.told,
     } as Status;

@@ -13,7 +13,7 @@ async function savedAfter(items: Record<string, string | undefined>) {
 test.each([
   ['the same files', files, true, ['2', 'shop', true, ['second-word']]],
   ['changed files', 'requirepass third-word\ntimeout 3', true, ['3', 'mymaster', false, ['third-word']]],
-  ['files without the password', '', true, ['0', 'mymaster', false, ['second-word']]],
+  ['files without the password', '', true, ['0', 'mymaster', true, ['second-word']]],
   ['the files of another deployment', 'requirepass first-word\ngroup-name test', false, ['2', 'test', true, ['first-word']]],
 ])('a new group with %s', async (_, own, isOwn, expected) => {
   const { text } = await savedAfter({ requirepass: 'second-word' });
