@@ -248,9 +248,10 @@ export class AccessControl implements Access {
     return undefined;
   }
 
-  save(): boolean {
+  async save(): Promise<boolean> {
     try {
-      replaceFile(this.#parts.filePath, Buffer.from(this.lines().map((line) => `${line}\n`).join(''), 'latin1'));
+      const contentOf = (): Buffer => Buffer.from(this.lines().map((line) => `${line}\n`).join(''), 'latin1');
+      await replaceFile(this.#parts.filePath, contentOf);
       return true;
     } catch (error) {
       this.#parts.log(`The ACL file ${this.#parts.filePath} cannot be written: ${systemReason(error)}`);

@@ -196,11 +196,11 @@ export class Config {
   }
 
   /** Brings the configuration file up to date, atomically. Throws ConfigError. */
-  rewrite(): void {
+  async rewrite(): Promise<void> {
     if (this.filePath === undefined) throw new ConfigError('ERR The server is running without a config file');
     try {
       const { text, form } = decodeText(readIfThere(this.filePath));
-      replaceFile(this.filePath, encodeText(this.#rewritten(text), form));
+      await replaceFile(this.filePath, () => encodeText(this.#rewritten(text), form));
     } catch (error) {
       throw new ConfigError(`ERR Rewriting config file: ${systemReason(error)}`, { cause: error });
     }

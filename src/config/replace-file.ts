@@ -2,28 +2,21 @@
  * Replaces a file. After a crash it has either the old or the new content, complete. Its mode stays, and so does a symbolic link
  * to it.
  */
-import { closeSync, fchmodSync, fsyncSync, openSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { syncDirectory } from '../base/sync-directory.ts';
+import { replaceFile as replaceDurably } from '../base/durable-file.ts';
+import { fileSystem } from '../base/lazy-modules.ts';
 
-export function replaceFile(linkOrPath: string, content: Uint8Array): void {
-  const present = statSync(linkOrPath, { throwIfNoEntry: false });
-  const path = present === undefined ? linkOrPath : realpathSync(linkOrPath);
-  const mode = present?.mode ?? 0o644;
-  const temporaryPath = `${path}.${process.pid}.tmp`;
-  const file = openSync(temporaryPath, 'w', 0o600);
-  try {
-    try {
-      writeFileSync(file, content);
-      fchmodSync(file, mode & 0o777);
-      fsyncSync(file);
-    } finally {
-      closeSync(file);
-    }
-    renameSync(temporaryPath, path);
-  } catch (error) {
-    rmSync(temporaryPath, { force: true });
-    throw error;
+const writesMax = 3;
+
+/** Commands go on meanwhile. If they change the content, the file is written again, so that it is current. */
+export async function replaceFile(linkOrPath: string, contentOf: () => Uint8Array): Promise<void> {
+  const present = await fileSystem().stat(linkOrPath).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+  });
+  const path = present === undefined ? linkOrPath : await fileSystem().realpath(linkOrPath);
+  const options = { temporary: `${path}.${process.pid}.tmp`, mode: (present?.mode ?? 0o644) & 0o777 };
+  for (let writes = 0; writes < writesMax; writes++) {
+    const content = contentOf();
+    await replaceDurably(path, content, options);
+    if (Buffer.compare(content, contentOf()) === 0) return;
   }
-  syncDirectory(dirname(path));
 }

@@ -33,8 +33,8 @@ export interface MemberParts {
   newId(): string;
   /** Returns the settings with which a new group begins, if it is to have some. */
   firstSettings?(): Roster['settings'];
-  /** Puts the state on disk. Returns false if that has failed. */
-  save(kept: Kept): boolean;
+  /** Puts the state on disk, and tells whether that has succeeded. Until then the member tells its former state. */
+  save(kept: Kept): boolean | Promise<boolean>;
   /** Called after each step, before anybody can be told of it. */
   onStep(): void;
 }
@@ -59,6 +59,12 @@ export class Member {
   /** Changes of the roster. The first has been written if `#isWriting`. */
   readonly #writes: { readonly change: Change; readonly settle: (isStored: boolean) => void }[] = [];
   #isWriting = false;
+  /** Whether a save is under way. The member makes no other change of its state meanwhile. */
+  #isSaving = false;
+  /** The statuses that have come during a save, to be learned after it. */
+  readonly #deferred = new Map<string, Status>();
+  #stepDownCount = 0;
+  #isForced = false;
   #newestHeard: Roster | undefined;
   #serial = 0;
   #successor = '';
@@ -173,8 +179,13 @@ export class Member {
   /** Stands for election, whatever data it has. */
   force(): void {
     this.#parts.logger.warning('This member stands for election by force. Writes that it lacks are lost');
-    this.#stand();
+    this.#isForced = true;
     this.#step();
+  }
+
+  /** Saves the state as it is, to find out whether the disk works again. */
+  saveAgain(): void {
+    if (this.kept !== undefined && !this.#isSaving) this.#keep(this.kept);
   }
 
   #belongs(status: Status): boolean {
@@ -185,7 +196,8 @@ export class Member {
   }
 
   /** Takes over a newer epoch and roster, and votes if it is asked to and may. */
-  #learn(own: Kept, { name, role }: Status, theirs: Kept): void {
+  #learn(own: Kept, status: Status, theirs: Kept): void {
+    const { name, role } = status;
     const order = compareRosters(theirs.roster, own.roster);
     const epoch = Math.max(own.epoch, theirs.epoch);
     const former = epoch > own.epoch ? '' : own.votedFor;
@@ -197,17 +209,22 @@ export class Member {
     this.#stepDown();
     this.#successor = '';
     this.#waitedTicks = waitedTicks;
-    const isSaved = this.#keep({ epoch, votedFor: votes ? name : former, roster: order > 0 ? theirs.roster : own.roster });
-    if (compareRosters(theirs.roster, this.unsavedRoster ?? own.roster) > 0) this.#newestHeard = theirs.roster;
-    if (isSaved && votes) this.#parts.logger.notice(`Voted for ${name} in epoch ${epoch}`);
+    if (this.#isSaving) return void this.#deferred.set(name, status);
+    const roster = order > 0 ? theirs.roster : own.roster;
+    this.#keep({ epoch, votedFor: votes ? name : former, roster }, (isSaved) => {
+      if (compareRosters(theirs.roster, this.unsavedRoster ?? own.roster) > 0) this.#newestHeard = theirs.roster;
+      if (isSaved && votes) this.#parts.logger.notice(`Voted for ${name} in epoch ${epoch}`);
+    });
   }
 
   #step(): void {
-    if (this.kept === undefined) this.#recover();
+    if (this.kept === undefined && !this.#isSaving) this.#recover();
+    if (this.#isForced && !this.#isSaving) this.#stand();
     const isStopping = this.#parts.isStopping();
     if (isStopping && this.role !== 'leading') this.#stepDown();
-    if (this.kept !== undefined && this.role === 'follower' && !isStopping) this.#standIfDue(this.kept.roster);
-    if (this.role === 'candidate') this.#countVotes(this.kept!);
+    const mayStand = this.role === 'follower' && !isStopping && !this.#isSaving;
+    if (this.kept !== undefined && mayStand) this.#standIfDue(this.kept.roster);
+    if (this.role === 'candidate' && !this.#isSaving) this.#countVotes(this.kept!);
     if (isPrimary(this.role)) this.#govern();
     assert(this.role !== 'follower' || this.#writes.length === 0, 'a follower has no changes of the roster to write');
     this.#parts.onStep();
@@ -240,8 +257,7 @@ export class Member {
   /** Stands only if a majority has no primary either, so that a member that is cut off does not depose one. */
   #standIfDue(roster: Roster): void {
     const { name, logger } = this.#parts;
-    const hasResigned = roster.primary === '' || roster.primary === name || this.#formerPrimary() !== undefined;
-    const isFree = this.primary === undefined && (hasResigned || !this.#parts.isPromised()) &&
+    const isFree = this.#isUnbound(roster) &&
       this.voters().filter(({ hearsPrimary }) => !hearsPrimary).length >= majorityOf(roster.members);
     const candidates = isFree ? this.candidates() : undefined;
     const rank = candidates?.names.indexOf(name) ?? -1;
@@ -255,13 +271,25 @@ export class Member {
     this.#stand();
   }
 
+  /** Whether this member has no primary, and no promise to a former one holds. */
+  #isUnbound({ primary }: Roster): boolean {
+    const hasResigned = primary === '' || primary === this.#parts.name || this.#formerPrimary() !== undefined;
+    return this.primary === undefined && (hasResigned || !this.#parts.isPromised());
+  }
+
   #stand(): void {
     const { epoch, roster } = this.kept!;
-    this.#waitedTicks = 0;
+    const isForced = this.#isForced;
+    this.#isForced = false;
+    this.#stepDown();
     this.#successor = '';
-    if (!this.#keep({ epoch: epoch + 1, votedFor: this.#parts.name, roster })) return;
-    this.role = 'candidate';
-    this.#parts.logger.notice(`Standing for election in epoch ${epoch + 1}`);
+    this.#keep({ epoch: epoch + 1, votedFor: this.#parts.name, roster }, (isSaved, hasYielded) => {
+      // The primary may have come back during the save, and got a new promise.
+      if (!isSaved || hasYielded || !(isForced || this.#isUnbound(roster))) return;
+      this.role = 'candidate';
+      this.#waitedTicks = 0;
+      this.#parts.logger.notice(`Standing for election in epoch ${epoch + 1}`);
+    });
   }
 
   #countVotes({ epoch, votedFor, roster }: Kept): void {
@@ -277,36 +305,46 @@ export class Member {
     // A member that was not in sync has other data than those that were.
     const others = this.mayLackWrites ? [] : voters.filter((voter) => voter.name !== name && voter.isEligible && roster.inSync.includes(voter.copyId));
     const inSync = [copyId, ...others.map((other) => other.copyId)];
-    this.#stepDown();
     const { id = this.#parts.newId() } = roster;
     const settings = roster.epoch === 0 ? this.#parts.firstSettings?.() : undefined;
-    if (!this.#keep({ epoch, votedFor, roster: { ...roster, ...(settings && { settings }), id, epoch, version: 1, primary: name, witnesses: this.#witnesses(roster), inSync } })) return;
-    if (roster.idEpoch === undefined) this.#writes.push({ change: () => ({ idEpoch: epoch }), settle: () => {} });
-    this.role = 'elected';
-    logger.notice(`Elected as the primary in epoch ${epoch}`);
+    const witnesses = this.#witnesses(roster);
+    const own = { ...roster, ...(settings && { settings }), id, epoch, version: 1, primary: name, witnesses, inSync };
+    this.#keep({ epoch, votedFor, roster: own }, (isSaved, hasYielded) => {
+      if (hasYielded) return;
+      this.#stepDown();
+      if (!isSaved) return;
+      if (roster.idEpoch === undefined) this.#writes.push({ change: () => ({ idEpoch: epoch }), settle: () => {} });
+      this.role = 'elected';
+      logger.notice(`Elected as the primary in epoch ${epoch}`);
+    });
   }
 
   /** Writes the changes of the roster, each once the one before is stored. */
   #govern(): void {
-    while (this.isRosterStored) {
+    while (!this.#isSaving && this.isRosterStored) {
       this.#waitedTicks = 0;
       if (this.#isWriting) this.#writes.shift()!.settle(true);
       this.#isWriting = this.#writes.length > 0;
       if (!this.#isWriting) break;
-      if (!this.#writeNext(this.kept!, this.#writes[0]!.change)) return this.#stepDown();
+      this.#writeNext(this.kept!, this.#writes[0]!.change);
+      if (!isPrimary(this.role)) return undefined;
     }
     if (this.hasMajority && this.#waitedTicks < storingTicksMax) return undefined;
-    this.#parts.logger.warning('This member is no longer the primary: no majority answers');
+    const reason = this.#isSaving && this.hasMajority ? 'its disk does not answer' : 'no majority answers';
+    this.#parts.logger.warning(`This member is no longer the primary: ${reason}`);
     return this.#stepDown();
   }
 
-  #writeNext(kept: Kept, change: Change): boolean {
+  #writeNext(kept: Kept, change: Change): void {
     assert(kept.roster.primary === this.#parts.name && kept.roster.epoch === kept.epoch, 'only the primary of an epoch writes its rosters');
     const changed = { ...kept.roster, ...change(kept.roster), version: kept.roster.version + 1 };
     const difference = new Set(changed.members).symmetricDifference(new Set(kept.roster.members));
     assert(difference.size <= 1, 'a roster has one member more or less than the last at most');
     const inSync = changed.inSync.filter((copyId) => changed.members.includes(nameInCopyId(copyId)));
-    return this.#keep({ ...kept, roster: { ...changed, inSync, witnesses: this.#witnesses(changed) } });
+    this.#keep({ ...kept, roster: { ...changed, inSync, witnesses: this.#witnesses(changed) } }, (isSaved) => {
+      if (isSaved) this.#waitedTicks = Math.min(0, this.#waitedTicks);
+      else this.#stepDown();
+    });
   }
 
   #witnesses({ members, witnesses }: Roster): string[] {
@@ -338,19 +376,40 @@ export class Member {
   }
 
   #stepDown(): void {
+    this.#stepDownCount++;
     this.role = 'follower';
     this.#waitedTicks = 0;
     this.#isWriting = false;
     for (const { settle } of this.#writes.splice(0)) settle(false);
   }
 
-  #keep(kept: Kept): boolean {
+  /** Saves a state, and then makes it this member's. `hasYielded` says that the member has stepped down meanwhile. */
+  #keep(kept: Kept, done?: (isSaved: boolean, hasYielded: boolean) => void): void {
+    assert(!this.#isSaving, 'a member saves one state at a time');
     const { epoch, votedFor } = this.kept ?? kept;
     assert(kept.epoch >= epoch, "a member's epoch never falls");
     assert(kept.epoch > epoch || votedFor === '' || kept.votedFor === votedFor, 'a member votes once in an epoch');
-    const isSaved = this.#parts.save(kept);
-    if (isSaved) this.kept = kept;
-    return isSaved;
+    const stepDownCount = this.#stepDownCount;
+    const finish = (isSaved: boolean): void => {
+      if (isSaved) this.kept = kept;
+      done?.(isSaved, stepDownCount !== this.#stepDownCount);
+    };
+    const outcome = this.#parts.save(kept);
+    if (typeof outcome === 'boolean') return finish(outcome);
+    this.#isSaving = true;
+    void outcome.then((isSaved) => {
+      this.#isSaving = false;
+      finish(isSaved);
+      this.#learnDeferred();
+      // After a failure the next attempt waits for a tick.
+      return isSaved ? this.#step() : this.#parts.onStep();
+    });
+  }
+
+  #learnDeferred(): void {
+    const statuses = [...this.#deferred.values()];
+    this.#deferred.clear();
+    for (const status of statuses) if (this.#belongs(status)) this.#learn(this.kept!, status, status.kept!);
   }
 }
 

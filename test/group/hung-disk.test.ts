@@ -17,6 +17,7 @@ async function startGroup(config: Record<string, string>) {
   const [ports, environment] = [await claimPorts(3), faultEnvironment()];
   const all = { appendonly: 'yes', 'disk-timeout': '2000', 'group-timeout': '2000', ...config };
   const servers = await settled(await Promise.all(ports.map((port) => startMember(port, ports, all, { environment })))) as [Server, Server, Server];
+  for (const server of servers) inject(server, 'main-thread-aborts');
   expect(await ask(servers[0], 'SET', 'kept', 1)).toBe('OK');
   return servers;
 }

@@ -175,6 +175,32 @@ describe('clocks, timers and dice', () => {
   });
 });
 
+describe('calls that wait for a disk', () => {
+  const blocking = new RegExp([
+    /\b(f(data)?sync|rename|writev?|writeFile|appendFile|(un|sym)?link|rm(dir)?|mkdir|copyFile|f?truncate)Sync\b/,
+    /\b(disk)?[fF]iles\.(write|sync|truncate|rename|remove)\([^)]/,
+    /\b(runBlocking|syncDirectory|makeDirectory|writeFully|(read|replace)TextFile|(read|write)Layout|writeManifest)\(/,
+  ].map(({ source }) => source).join('|'), 'g');
+  /** These run outside a node, in other threads, at the start or the exit, under a shard's lock, or on sockets. */
+  const elsewhere = [
+    'cli/', 'testing/', 'boot/', 'lifecycle/', 'persistence/', 'cold/', 'effects/', 'families/search/shard/',
+    'archive/file-store.ts', 'base/log-appender.ts', 'base/make-directory.ts', 'base/sync-directory.ts',
+    'base/thread-name.ts', 'socket/unix-socket.ts', 'socket/wire/',
+  ];
+  /** The number of calls that a file makes before the node serves. `readTextFile` syncs the directory. */
+  const atStart = {
+    'archive/owner-file': 1, 'group/applied-files': 1, 'group/chart-record': 1, 'group/founding-settings': 1,
+    'group/state-file': 3, 'persistence/damaged-files': 6, 'persistence/ignored-dump': 1, 'replication/copy': 1,
+    'replication/kept-history': 3, 'replication/reach-file': 1,
+  };
+
+  it('are not made by the main thread of a node that serves: it uses base/durable-file.ts, or runJob', () => {
+    const counts = sources.filter(({ path }) => !elsewhere.some((start) => path.startsWith(`src/${start}`)))
+      .map(({ path, code }) => [path.replaceAll(/^src\/server\/|\.ts$/g, ''), code.match(blocking)?.length]);
+    expect(Object.fromEntries(counts.filter(([, count]) => count !== undefined))).toEqual(atStart);
+  });
+});
+
 describe('the platform', () => {
   /** What runs outside a node, or is left out of the simulator. */
   const outside = /^src\/(boot|cli|testing|http|socket\/wire)\/|^src\/[\w-]+\.ts$/;

@@ -87,7 +87,7 @@ export interface Access {
   /** Takes the users and roles from the file, or from `content` in its place; returns what is wrong with it. */
   load(by?: Client, content?: Uint8Array): string | undefined;
   /** Writes the users and roles into the file. Returns false if that fails, and the log says why. */
-  save(): boolean;
+  save(): Promise<boolean>;
 
   readonly denials: { newest(count: number): readonly KnownDenial[]; reset(): void };
   /** Returns why the client's user may not execute the command; '' if they may. What is refused is noted. */

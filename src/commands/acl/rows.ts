@@ -315,12 +315,12 @@ export function loadUsers(call: DoorCall, content: Uint8Array): Promise<void> {
   }, ['GROUP', 'USERS', content])(call);
 }
 
-function save(call: DoorCall): Promise<void> | void {
+async function save(call: DoorCall): Promise<void> {
   const { access } = call.server;
   if (!access.hasFile) return call.fail(errors.noFile);
-  if (access.save()) call.reply.ok();
+  if (await access.save()) call.reply.ok();
   else call.fail(errors.notSaved);
-  return call.server.group?.files.refresh();
+  return await call.server.group?.files.refresh();
 }
 
 function replyOutcome(call: DoorCall, refusal: string | undefined): void {

@@ -90,7 +90,7 @@ function wordOf(call: DoorCall, i: number): string {
 
 function rewrite(call: DoorCall): Promise<void> {
   return answer(call, async () => {
-    call.server.config.rewrite();
+    await call.server.config.rewrite();
     await call.server.group?.files.refresh();
   });
 }

@@ -7,14 +7,15 @@
  *   settings JSON           the group's settings as backups have them, for a start without a roster. Optional
  *   checksum CRC-32         of all lines before
  */
+import { ignoreSystemError, replaceFile } from '../../base/durable-file.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { escaped, unescaped } from '../../group/status.ts';
 import { checksumOfText } from '../../persistence/checksums.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
 import { diskFiles } from '../../persistence/files.ts';
-import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
+import { readTextFile } from '../../persistence/text-file.ts';
 import { type Digests, updated } from '../settings/items.ts';
-import { privateFiles, stateFilePath } from './state-file.ts';
+import { privateFile, stateFilePath } from './state-file.ts';
 
 export class AppliedFiles {
   digests: Digests;
@@ -22,6 +23,8 @@ export class AppliedFiles {
   settings: string;
   /** Whether there was no intact file. */
   readonly isNew: boolean;
+  /** Resolves when the last `save` has ended. */
+  saved: Promise<void> = Promise.resolve();
   readonly #path: string;
   #savedText: string | undefined;
 
@@ -42,7 +45,12 @@ export class AppliedFiles {
     const lines = Array.from(this.digests, ([name, digest]) => `${escaped(name)} ${digest}\n`);
     const settings = this.settings && `settings ${this.settings}\n`;
     const text = withChecksum(`tessera applied 2\n${lines.toSorted().join('')}${settings}`);
-    if (text !== this.#savedText && errnoOf(() => replaceTextFile(privateFiles, this.#path, `${this.#path}.new`, text)) === 0) this.#savedText = text;
+    if (text === this.#savedText) return;
+    this.#savedText = text;
+    this.saved = replaceFile(this.#path, text, privateFile).catch((error: unknown) => {
+      ignoreSystemError(error);
+      this.#savedText = undefined;
+    });
   }
 }
 

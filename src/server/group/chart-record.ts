@@ -3,6 +3,7 @@
  * tells what the upgrade from that chart has changed. The present chart hands it over by renaming it, since the earlier one may still use it.
  */
 import { resolve } from 'node:path';
+import { ignoreSystemError, removeFile } from '../../base/durable-file.ts';
 import { byteText } from '../../base/text-file.ts';
 import { parseDuration } from '../../config/archive-url.ts';
 import { Config } from '../../config/config.ts';
@@ -40,7 +41,7 @@ export class ChartRecord {
 
   remove(): void {
     this.#text = undefined;
-    errnoOf(() => diskFiles.remove(this.#path));
+    void removeFile(this.#path).catch(ignoreSystemError);
   }
 }
 

@@ -21,6 +21,7 @@ export class DiskWatch {
   /** The tick at which the last probe has begun. */
   #probedAtTick = 0;
   #probing: Promise<void> | undefined;
+  #writing: { readonly atTick: number; readonly resolve: (isSaved: boolean) => void } | undefined;
 
   constructor(path: string, host: Surroundings) {
     this.#path = path;
@@ -31,17 +32,17 @@ export class DiskWatch {
     return this.#failure !== '' || this.#hangs();
   }
 
-  /** Calls a function that writes the file. Returns false if that throws, or would block the main thread. */
-  attempt(write: () => void): boolean {
+  /** Calls a function that writes the file. Gives false if that fails, or as soon as the disk is known to hang. */
+  attempt(write: () => Promise<void>): false | Promise<boolean> {
     if (this.#hangs()) return false;
-    try {
-      write();
-    } catch (error) {
-      this.#note(systemReason(error));
-      return false;
-    }
-    this.#note('');
-    return true;
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const writing = this.#writing = { atTick: this.#ticks, resolve };
+    void this.#host.disk.track(write()).then(() => '', systemReason).then((failure) => {
+      if (this.#writing === writing) this.#writing = undefined;
+      this.#note(failure);
+      return resolve(failure === '');
+    });
+    return promise;
   }
 
   /** After a failure `save` is called at each timeout, until the file itself has been written. */
@@ -50,6 +51,7 @@ export class DiskWatch {
     // When all disks hang, each replica has to know of its own before the primary's timeout is over.
     const probeTicks = Math.min(probeTicksMax, ((values['disk-timeout'] || Infinity) / 2 / values['group-timeout']) * timeoutTicks);
     this.#ticks++;
+    if (this.#hangs()) this.#writing?.resolve(false);
     if (this.#failure !== '' && this.#ticks % timeoutTicks === 0) save();
     else if (this.#failure === '' && this.#ticks - this.#probedAtTick >= probeTicks) void this.probe();
   }
@@ -64,7 +66,8 @@ export class DiskWatch {
 
   /** A long sync of the append-only files alone says nothing about a small file. */
   #hangs(): boolean {
-    return this.#host.disk.isStalled && this.#probing !== undefined && this.#ticks > this.#probedAtTick + 1;
+    const probeTick = this.#probing === undefined ? Infinity : this.#probedAtTick;
+    return this.#host.disk.isStalled && this.#ticks > Math.min(probeTick, this.#writing?.atTick ?? Infinity) + 1;
   }
 
   #note(failure: string): void {

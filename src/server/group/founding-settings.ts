@@ -3,12 +3,13 @@
  * there are append-only files, so the text is kept beside those, in `tessera.settings`.
  */
 import { resolve } from 'node:path';
-import { errnoOf } from '../../persistence/errno-of.ts';
+import { ignoreSystemError, removeFile, replaceFile } from '../../base/durable-file.ts';
+import { systemReason } from '../../config/system-reason.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { settingsFact } from '../../persistence/rdb/saved-settings.ts';
-import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
+import { readTextFile } from '../../persistence/text-file.ts';
 import type { Host } from '../host.ts';
-import { privateFiles } from './state-file.ts';
+import { privateFile } from './state-file.ts';
 
 export class FoundingSettings {
   text: string | undefined;
@@ -17,20 +18,23 @@ export class FoundingSettings {
   /** Called once the data is loaded. `isNew` says that it has not been that of a server or a group that served. */
   constructor({ persistence: { dump }, config: { values }, logger }: Pick<Host, 'config' | 'persistence' | 'logger'>, isNew: boolean) {
     const path = this.#path = resolve(values.dir, values.appenddirname, 'tessera.settings');
-    this.text = dump?.facts[settingsFact];
-    const errno = errnoOf(() => {
-      if (!values.appendonly) return;
-      if (dump === undefined) this.text = readTextFile(diskFiles, path);
-      else if (isNew && this.text !== undefined) replaceTextFile(privateFiles, path, `${path}.new`, this.text);
-      else diskFiles.remove(path);
+    this.text = isNew ? dump?.facts[settingsFact] : undefined;
+    if (!values.appendonly) return;
+    this.#open(isNew && dump === undefined).catch((error: unknown) => {
+      const consequence = 'the new group may lack the users and settings of its snapshot';
+      if (isNew) logger.warning(`Can't use ${path} (${systemReason(error)}), so ${consequence}`);
     });
-    if (!isNew) this.forget();
-    else if (errno !== 0) logger.warning(`Can't use ${path} (errno ${errno}), so the new group may lack the users and settings of its snapshot`);
+  }
+
+  async #open(isRecalled: boolean): Promise<void> {
+    if (isRecalled) this.text = readTextFile(diskFiles, this.#path);
+    else if (this.text === undefined) await removeFile(this.#path);
+    else await replaceFile(this.#path, this.text, privateFile);
   }
 
   forget(): void {
     if (this.text === undefined) return;
     this.text = undefined;
-    errnoOf(() => diskFiles.remove(this.#path));
+    void removeFile(this.#path).catch(ignoreSystemError);
   }
 }

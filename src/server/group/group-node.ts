@@ -237,7 +237,7 @@ export class GroupNode implements Group {
     this.#member.tick();
     for (const link of this.#links.values()) link.tick(this.#situation.primary !== undefined);
     const { kept, role } = this.#member;
-    if (kept !== undefined) this.#disk.tick(() => this.#save(kept));
+    if (kept !== undefined) this.#disk.tick(() => this.#member.saveAgain());
     this.#failingDisk.look(role === 'leading' && this.#hasFailingDisk(), async () => {
       if (!this.#host.disk.isStalled) await this.#disk.probe();
       return await this.changes.giveWay();
@@ -269,7 +269,7 @@ export class GroupNode implements Group {
     };
   }
 
-  #save(kept: Kept): boolean {
+  #save(kept: Kept): boolean | Promise<boolean> {
     const { path, name } = this.#seat;
     return this.#disk.attempt(() => writeStateFile(path, name, kept));
   }

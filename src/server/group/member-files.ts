@@ -134,7 +134,7 @@ export class MemberFiles implements GroupFiles {
   async everySecond(): Promise<void> {
     const { access, disk } = this.#host;
     if (++this.#seconds % secondsPerReading === 0 && !this.#isLookPlanned) {
-      if (this.#group.node?.key !== undefined) await this.refresh();
+      if (this.#group.node?.key !== undefined) await this.#refresh();
       else if (access.overriddenCount > 0 && !disk.isStalled) this.#read();
     }
     await this.look();
@@ -154,6 +154,15 @@ export class MemberFiles implements GroupFiles {
   }
 
   async refresh(): Promise<void> {
+    await this.#refresh();
+    await this.#recorded();
+  }
+
+  async #recorded(): Promise<void> {
+    if (!this.#host.disk.isStalled) await this.#record?.saved;
+  }
+
+  async #refresh(): Promise<void> {
     if (this.#group.node?.key === undefined || this.#host.disk.isStalled) return;
     await this.#turns.use(async () => {
       if (!this.#read()) return;
@@ -191,7 +200,7 @@ export class MemberFiles implements GroupFiles {
       if (refusal === undefined) this.#followPasswordFiles();
       else this.#count(before);
       return refusal;
-    });
+    }).finally(() => this.#recorded());
   }
 
   async take(by: Client | undefined, text: string): Promise<string | undefined> {

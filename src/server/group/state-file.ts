@@ -1,17 +1,17 @@
 /** The file in which a member keeps its votes and the roster. Its name has the port, so that members on one machine never share it. */
-import { openSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { replaceFile } from '../../base/durable-file.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { type Kept, parseStateFile, type StateFile } from '../../group/status.ts';
 import { StartError } from '../../lifecycle/start-error.ts';
 import { checksumOfText } from '../../persistence/checksums.ts';
-import { diskFiles, type Files } from '../../persistence/files.ts';
-import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
+import { diskFiles } from '../../persistence/files.ts';
+import { readTextFile } from '../../persistence/text-file.ts';
 import { damagedName } from '../persistence/damaged-files.ts';
 
 /** The roster may have passwords, so only the server's own user can read the file. */
-export const privateFiles: Files = { ...diskFiles, open: (path) => openSync(path, 'w', 0o600) };
+export const privateFile = { mode: 0o600 };
 
 export function stateFilePath(values: ConfigValues): string {
   return resolve(values.dir, `group-${values.port || values['tls-port']}.json`);
@@ -40,10 +40,10 @@ export function moveAsideIfDamaged(values: ConfigValues, logger: Logger, nowMs: 
   logger.warning(`${path} is damaged, so this member learns its content from the others. It is kept as ${keptIn}`);
 }
 
-export function writeStateFile(path: string, name: string, kept: Kept): void {
+export async function writeStateFile(path: string, name: string, kept: Kept): Promise<void> {
   const state: StateFile = { format: 1, name, ...kept };
   const checksum = checksumOfText(JSON.stringify(state));
-  replaceTextFile(privateFiles, path, `${path}.new`, `${JSON.stringify({ checksum, ...state }, undefined, 2)}\n`);
+  await replaceFile(path, `${JSON.stringify({ checksum, ...state }, undefined, 2)}\n`, privateFile);
 }
 
 /** A file without a checksum was edited, or is of an earlier release. */

@@ -27,15 +27,15 @@ test.each([['empty', 'it is empty'], ['two', 'it has more than one line'], ['abs
 test('CONFIG REWRITE copies no secret and no user out of other files, also after those have changed', async () => {
   const dir = directoryWith({ password: 'secret-1', 'more.conf': 'masterauth secret-2\nuser app on >secret-3' });
   const { config, path } = loadText(`requirepass-file ${dir}/password\ninclude ${dir}/more.conf\n`);
-  const rewritten = (): string => {
-    config.rewrite();
+  const rewritten = async (): Promise<string> => {
+    await config.rewrite();
     return readFileSync(path, 'utf8');
   };
   config.users = () => [{ kind: 'user', name: 'app', line: 'user app on #secret-3', isNeeded: true }];
   writeFileSync(`${dir}/more.conf`, 'masterauth secret-4');
-  expect(rewritten()).not.toContain('secret-');
+  expect(await rewritten()).not.toContain('secret-');
   await config.configSet([['masterauth', 'secret-4'], ['requirepass', 'secret-5']], local);
-  expect(rewritten()).not.toContain('secret-');
+  expect(await rewritten()).not.toContain('secret-');
   await config.configSet([['masterauth', 'given']], local);
-  expect(rewritten()).toContain('masterauth "given"');
+  expect(await rewritten()).toContain('masterauth "given"');
 });

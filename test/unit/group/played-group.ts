@@ -19,6 +19,8 @@ interface Node {
   data: number[];
   term: { readonly epoch: number; readonly inSync: InSync; isStoring: boolean } | undefined;
   isCut: boolean;
+  /** Completes a slow save. A restart loses it. */
+  endSave: (() => void) | undefined;
 }
 
 const names = ['a:1', 'b:1', 'c:1', 'd:1', 'e:1', 'f:1'];
@@ -64,6 +66,10 @@ export class PlayedGroup {
         if (hasFaults && this.#chance(0.4)) this.#flights.push(flight!);
         else if (flight!.to.member === flight!.process && !flight!.to.isCut) flight!.process.hear(flight!.status);
       }
+      for (const node of this.nodes.filter(({ endSave }) => endSave !== undefined && this.#chance(0.7))) {
+        node.endSave!();
+        node.endSave = undefined;
+      }
       await Promise.resolve();
     }
   }
@@ -85,7 +91,7 @@ export class PlayedGroup {
   }
 
   #start(node: Node, list: readonly string[]) {
-    node.term = undefined;
+    node.term = node.endSave = undefined;
     node.member = new Member({
       name: node.name, run: String(++this.#count), list, kept: node.disk,
       logger: { notice: () => {}, warning: (text) => { this.hasLostAll ||= text.includes('have restarted'); } },
@@ -95,8 +101,12 @@ export class PlayedGroup {
       isLoading: () => false,
       newId: () => String(++this.#count),
       save: (kept) => {
-        if (this.#flaw !== 'does not save its state' || node.disk === undefined) node.disk = kept;
-        return true;
+        const write = () => {
+          if (this.#flaw !== 'does not save its state' || node.disk === undefined) node.disk = kept;
+          return true;
+        };
+        if (!this.#chance(0.3)) return write();
+        return new Promise((resolve) => { node.endSave = () => resolve(write()); });
       },
       onStep: () => { if (node.member?.role === 'follower') node.term = undefined; },
     });

@@ -9,6 +9,7 @@
  */
 import { rmSync } from 'node:fs';
 import { assert, expect, test } from 'vitest';
+import { fileChangesEnded } from '../../../src/base/durable-file.ts';
 import { hashRuleOf } from '../../../src/acl/second-password.ts';
 import { Random } from '../../../src/base/random.ts';
 import { stateFilePath, writeStateFile } from '../../../src/server/group/state-file.ts';
@@ -66,17 +67,19 @@ class World {
     host.write(this.layout(this.versions[versionIndex]!));
   }
 
-  stop(host: PlayedHost): void {
+  async stop(host: PlayedHost): Promise<void> {
     if (this.group === undefined || !this.running.includes(host)) return;
     const { stored: settings, stopped } = this.group;
     const roster = { origin: '', epoch: 1, version: 1, primary: '', members, witnesses: [], inSync: [], settings };
-    writeStateFile(stateFilePath(host.server.config.values), 'a:1', { epoch: 1, votedFor: '', roster });
+    await writeStateFile(stateFilePath(host.server.config.values), 'a:1', { epoch: 1, votedFor: '', roster });
     stopped.add(host.server);
+    await fileChangesEnded();
     host.oldVolumes.push(host.newVolume(host.volume));
   }
 
   /** Clients log in with all that the member accepts before it hears the primary. */
   async start(host: PlayedHost, volume = host.volume): Promise<void> {
+    await fileChangesEnded();
     const server = serverFrom(host.configFile, volume, this.group === undefined ? '' : members.join(' '));
     Object.assign(host, { server, volume, isDirty: false, countedText: host.text });
     await server.recall();
@@ -92,7 +95,7 @@ class World {
 
   async restart(host: PlayedHost, volume = host.volume): Promise<'requested' | void> {
     const [before, isUnchanged] = [this.accepted, !host.isDirty && this.running.includes(host)];
-    this.stop(host);
+    await this.stop(host);
     await this.start(host, volume);
     await this.settle();
     // A member gives its password to an open group.
@@ -145,11 +148,11 @@ const commonSteps: Record<string, Step> = {
   'CONFIG REWRITE': async (_, host) => {
     // A start refuses user-password-file without its user, and `nopass` beside a password file.
     if (host.isDirty || host.server.access.find('app') === undefined || !host.server.access.needsPassword) return;
-    host.server.config.rewrite();
+    await host.server.config.rewrite();
     await host.server.files.refresh();
   },
   'ACL SAVE': async (_, { server }) => {
-    if (server.access.hasFile && server.access.save()) await server.files.refresh();
+    if (server.access.hasFile && await server.access.save()) await server.files.refresh();
   },
   'ACL LOAD': async (world, host) => {
     const { access, files } = host.server;
@@ -175,10 +178,10 @@ const serverSteps: Record<string, Step> = {
 
 const groupSteps: Record<string, Step> = {
   ...commonSteps,
-  'stop': (world, host) => { if (world.running.length === 3) world.stop(host); },
+  'stop': async (world, host) => { if (world.running.length === 3) await world.stop(host); },
   'start with the next version': async (world, host) => {
     const late = world.hosts.find((each) => !world.running.includes(each)) ?? host;
-    world.stop(late);
+    await world.stop(late);
     world.deliver(late, Math.min(late.versionIndex + 1, world.versions.length - 1));
     await world.start(late);
   },
@@ -204,7 +207,7 @@ const groupSteps: Record<string, Step> = {
     await host.server.backup.restore(text, true);
   },
   'lose the majority': async (world, host) => {
-    world.stop(host);
+    await world.stop(host);
     rmSync(stateFilePath(host.server.config.values));
     world.group = new PlayedSettings();
     await world.start(host);
@@ -218,6 +221,7 @@ function exposureBetween(before: readonly string[], after: readonly string[]): s
 }
 
 async function playStep(world: World, step: Step, host: PlayedHost): Promise<void> {
+  await fileChangesEnded();
   const [before, { server }] = [world.accepted, host];
   server.warnings.length = 0;
   const isRequested = await step(world, host) === 'requested';

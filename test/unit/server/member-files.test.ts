@@ -56,7 +56,7 @@ test('a rewritten file is no change, and to undo the rewrite is one', async () =
   const group = await PlayedSettings.with('timeout 1');
   const { config, configFile } = group.members[1]!;
   await group.set({ timeout: '2' });
-  config.rewrite();
+  await config.rewrite();
   expect(await group.diff(1)).toEqual([]);
   await group.set({ timeout: '3' });
   await group.start(1, readFileSync(configFile, 'utf8'));

@@ -1,6 +1,7 @@
 /** Members with real configurations, users and records, whose roster is a variable. Whoever makes a change acts as the primary. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileChangesEnded } from '../../../src/base/durable-file.ts';
 import { Config } from '../../../src/config/config.ts';
 import type { Session } from '../../../src/door/clients/session.ts';
 import type { Settings, Status } from '../../../src/group/status.ts';
@@ -57,6 +58,7 @@ export class PlayedSettings {
   }
 
   async start(i: number, text: string, dir = this.members[i]?.dir, told: Partial<Status> = {}) {
+    await fileChangesEnded();
     const member = Object.assign(serverWith(text, dir), { told });
     await this.join(i, member);
     await this.passSeconds(1);
@@ -84,6 +86,7 @@ export class PlayedSettings {
 
   async passSeconds(count: number) {
     for (let second = 0; second < count; second++) for (const { watch } of this.running) await watch.everySecond();
+    await fileChangesEnded();
   }
 
   /** Does what CONFIG SET and ACL commands do. */
