@@ -177,11 +177,12 @@ export class Sequence {
   sharePlaceIfIdle(shards: readonly number[], command: Placed, isExclusive: boolean): boolean {
     if (!this.#areIdle(shards)) return false;
     const last = this.#counter.seenPlace;
-    for (let i = 0; isExclusive && i < shards.length; i++) {
+    command.place = placeBehind(last);
+    if (!isExclusive) return true;
+    for (let i = 0; i < shards.length; i++) {
       // A store of the same value would take the cache line from other cores.
       if (this.placeOf(shards[i]!) !== last) this.notePlace(shards[i]!, last);
     }
-    command.place = placeBehind(last);
     return true;
   }
 

@@ -18,6 +18,7 @@ const server = {
   pool: { control: { slotMarks: new Uint8Array(16384) } },
   clock: { now: () => Date.now() },
   config: { values: { ...defaultValues(), 'cluster-slot-migration-log-max-len': 0 } },
+  persistence: { snapshots: { withdraw: () => undefined } },
 } as unknown as Host;
 
 function openMigrations(port = 0, owner = other, host = server): SlotMigrations {
