@@ -5,10 +5,13 @@
  *     npm run bench -- [--parts applications,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
  *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N]
  *                      [--warm SECONDS] [--kills N] [--quiet-minutes N] [--node-timeout MS] [--by-cores]
+ *                      [--recordings DIR] [--checkout DIR [--give-up-us N]]
  *
  * --queues-from names another folder with the packages bullmq and ioredis. --only runs the workloads whose names contain a text.
  * --quick does a fifth of the work, and --smoke only shows that the parts run. These three save nothing unless --out names a directory.
  * For `applications`, --only takes several names, such as cache,jobs, and --warm is each Tessera's warm-up for each load.
+ * So it is for `second-core`. There --recordings keeps each load's measurement, and replays those that it already has.
+ * --checkout measures another built checkout and saves nothing; --give-up-us is how long its doors wait for a lock.
  * --by-cores compares each part with one shard and with the defaults of 16 and 64 cores, in bench/results/by-cores.md.
  */
 import { spawnSync } from 'node:child_process';
@@ -54,7 +57,7 @@ async function runHere(name: string): Promise<void> {
   if (!values['by-cores']) await parts[name]!(report);
   if (values.out !== undefined) {
     saveResult(values.out, report, facts);
-  } else if (!values['no-save'] && !values.quick && !values.smoke && values.only === undefined) {
+  } else if (!values['no-save'] && !values.quick && !values.smoke && (values.only ?? values.checkout) === undefined) {
     saveResult(resultsDir, report, facts);
     refreshDocs();
   }
@@ -62,6 +65,7 @@ async function runHere(name: string): Promise<void> {
 
 /** Returns the command that repeats a part, without the paths of this machine. */
 function commandOf(name: string): string {
-  const options = ` ${process.argv.slice(2).join(' ')}`.replaceAll(/ --(parts|out|queues-from)[ =]\S+/g, '').trimEnd();
+  const omitted = / --(parts|out|queues-from|recordings)[ =]\S+/g;
+  const options = ` ${process.argv.slice(2).join(' ')}`.replaceAll(omitted, '').trimEnd();
   return `npm run bench --${values['by-cores'] ? '' : ` --parts ${name}`}${options}`;
 }

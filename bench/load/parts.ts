@@ -30,6 +30,7 @@ export const optionTable = {
   parts: text, cores: text, 'queues-from': text, 'no-save': flag, out: text, quick: flag, smoke: flag,
   only: text, rounds: text, warm: text, shards: text, keys: text, requests: text, vectors: text,
   kills: text, 'quiet-minutes': text, 'node-timeout': text, 'by-cores': flag, 'on-cores': text,
+  recordings: text, checkout: text, 'give-up-us': text,
 };
 
 type Values = ReturnType<typeof parseArgs<{ options: typeof optionTable }>>['values'];
@@ -55,6 +56,20 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
       const warmUpSeconds = Number(values.warm ?? 7 / hurry);
       await measureApplications(contestants, { ...effort(3), ...(isAlone && { rounds: 6 }), warmUpSeconds, queuesFrom: values['queues-from'] ?? '.' }, report);
     },
+    ...(!values['by-cores'] && {
+      'second-core': async (report: Report) => {
+        const { measureSecondCore } = await import('./second-core/measure.ts');
+        await measureSecondCore({
+          ...effort(3),
+          warmUpSeconds: Number(values.warm ?? 8 / hurry),
+          queuesFrom: values['queues-from'] ?? '.',
+          shards: Number(values.shards ?? 16),
+          checkout: values.checkout,
+          giveUpUs: values['give-up-us'] === undefined ? undefined : Number(values['give-up-us']),
+          recordingsDir: values.recordings,
+        }, report);
+      },
+    }),
     throughput: (report) => measureThroughput(withPeers(tessera(1), subject(16)), effort(5), report),
     memory: (report) => measureMemory(withPeers(subject(1)), size(1_000_000, values.keys), effort(3), report),
     snapshots: (report) => measureSnapshots(withPeers(subject(2)), size(3_000_000, values.keys), effort(3), report),

@@ -40,6 +40,28 @@ export async function openQueue(folder: string, port: number): Promise<WorkedQue
   };
 }
 
+/** Returns the arguments of the EVALs with which BullMQ adds, takes and completes one job. */
+export async function callsOfOneJob(folder: string, port: number, prefix: string): Promise<Buffer[][]> {
+  const { Queue, Worker } = load(folder, 'bullmq') as typeof import('bullmq');
+  const { Redis } = load(folder, 'ioredis') as typeof import('ioredis');
+  const connection = new Redis({ host: '127.0.0.1', port, maxRetriesPerRequest: null });
+  const sendCommand = connection.sendCommand.bind(connection);
+  const sent = new Set<Parameters<typeof sendCommand>[0]>();
+  connection.sendCommand = (command, stream) => {
+    sent.add(command);
+    return sendCommand(command, stream);
+  };
+  const [queue, worker] = [new Queue('q', { connection, prefix }), new Worker('q', null, { connection, prefix })];
+  const mail = { to: 'user@example.org', body: 'v'.repeat(200) };
+  await queue.add('mail', mail, { jobId: 'the-job', removeOnComplete: true });
+  const job = await worker.getNextJob('token', { block: false });
+  await job.moveToCompleted('sent', 'token', false);
+  const calls = [...sent].filter(({ name }) => name === 'eval');
+  for (const client of [worker, queue]) await client.close();
+  connection.disconnect();
+  return calls.map(({ args }) => args.map((word) => (Buffer.isBuffer(word) ? word : Buffer.from(String(word)))));
+}
+
 function load(folder: string, name: string): unknown {
   return createRequire(join(resolve(folder), 'package.json'))(name);
 }

@@ -26,7 +26,7 @@ interface Client {
   beganMs: number;
 }
 
-const usualClientCount = 50;
+export const usualClientCount = 50;
 const preparedBytesMax = 64e6;
 const patienceSeconds = 30;
 const waitMsMax = 100;

@@ -136,6 +136,28 @@ export const furtherLoads: readonly Load[] = [
   },
 ];
 
+/** Only the part `second-core` has these. */
+export const contendedLoads: readonly Load[] = [
+  {
+    name: 'hot-key', summary: '`cache`, but half of all requests read one hash of feature flags',
+    fill: () => [...cache.fill(), ['HSET', 'flags', ...some(40, (i) => [`flag${i}`, text(10)]).flat()]],
+    exchange: (index) => (random.below(2) === 0 ? cache.exchange(index) : [['HGETALL', 'flags']]),
+  },
+  {
+    name: 'counters', summary: 'HINCRBY of unrelated keys, with an AOF',
+    fill: () => [['CONFIG', 'SET', 'appendonly', 'yes']],
+    exchange: () => [['HINCRBY', `visits:${random.below(20_000)}`, `day${random.below(7)}`, 1]],
+  },
+  {
+    name: 'pipelines', summary: 'pipelines of 32 GETs and SETs of 64 bytes',
+    fill: () => some(100_000, (i) => ['SET', `key:${i}`, text(64)]),
+    exchange: () => some(32, () => {
+      const key = `key:${random.below(100_000)}`;
+      return random.below(2) === 0 ? ['GET', key] : ['SET', key, text(64)];
+    }),
+  },
+];
+
 function readThrough(keyCount: number, valueBytes: () => number): Pick<Load, 'fill' | 'exchange'> {
   const set = (index: number): Command => ['SET', product(index), text(valueBytes()), 'EX', daySeconds];
   return { fill: () => some(keyCount, set), exchange: mix([9, () => [['GET', product(popular(keyCount))]]], [1, () => [set(popular(keyCount))]]) };

@@ -4,7 +4,6 @@ import { claimPort } from '../../../test/support/free-port.ts';
 import type { Server } from '../../../test/support/server.ts';
 import { openQueue } from '../../support/bullmq.ts';
 import { type Contestant, withClient, withServers } from '../../support/contestants.ts';
-import { info } from '../../support/info.ts';
 import { beginStep, countRequests, otherWork } from '../../support/meter.ts';
 import { mainThreadSeconds, wholeProcessSeconds } from '../../support/processor-time.ts';
 import type { Report } from '../../support/report.ts';
@@ -40,7 +39,7 @@ const jobsPerSecond = 3000;
 const reset: readonly Command[] = [['CONFIG', 'SET', 'appendonly', 'no', 'maxmemory', 0, 'maxmemory-policy', 'noeviction'], ['FLUSHALL']];
 
 export async function measureApplications(contestants: readonly Contestant[], effort: ApplicationsEffort, report: Report): Promise<void> {
-  const loads = chosenLoads(effort.only);
+  const loads = chosenLoads<Load | typeof bullMq>([...usualLoads, ...furtherLoads, bullMq], effort.only);
   const results: LoadResult[] = [];
   await withServers(contestants, {}, async (servers) => {
     for (const load of loads) {
@@ -62,8 +61,7 @@ export async function measureApplications(contestants: readonly Contestant[], ef
 }
 
 /** `only` has names between commas. One that no load has stands for all that contain it. */
-function chosenLoads(only: string): (Load | typeof bullMq)[] {
-  const all = [...usualLoads, ...furtherLoads, bullMq];
+export function chosenLoads<T extends Pick<Load, 'name'>>(all: readonly T[], only: string): T[] {
   return only.split(',').flatMap((text) => {
     const loads = all.some(({ name }) => name === text) ? all.filter(({ name }) => name === text) : all.filter(({ name }) => name.includes(text));
     if (loads.length === 0) throw new Error(`There is no load '${text}'. The loads are ${all.map(({ name }) => name).join(', ')}.`);
@@ -104,7 +102,7 @@ async function prepareQueues(servers: readonly Server[], { queuesFrom }: Applica
   }));
 }
 
-async function send(server: Server, commands: readonly Command[]): Promise<void> {
+export async function send(server: Server, commands: readonly Command[]): Promise<void> {
   await withClient(server, async (client) => {
     for (let at = 0; at < commands.length; at += fillDepth) {
       const error = (await client.pipelineRaw(commands.slice(at, at + fillDepth))).map(String).find((reply) => reply.startsWith('-'));
@@ -121,19 +119,13 @@ async function runFully(
   for (const [i, { clients }] of subjects.entries()) {
     await clients.run(contestants[i]!.kind === 'tessera' ? warmUpSeconds : peerWarmUpSeconds / hurry);
   }
-  // Asking for INFO between the rounds would disturb them.
-  const heldBefore = await Promise.all(subjects.map(heldTimesUs));
   beginStep(name);
   const runs = await byTurns(subjects, rounds, (subject) => runOnce(subject, fullSeconds / hurry));
   beginStep(otherWork);
-  const heldAfter = await Promise.all(subjects.map(heldTimesUs));
-  return runs.map((own, i) => {
-    const heldUs = Math.max(...heldAfter[i]!.map((us, shard) => us - heldBefore[i]![shard]!)) / own.reduce((sum, { count }) => sum + count, 0);
-    return own.map((run) => Object.assign(run, { heldUs }));
-  });
+  return runs;
 }
 
-async function runOnce({ server: { pid }, clients }: Subject, seconds: number): Promise<Omit<FullRun, 'heldUs'>> {
+async function runOnce({ server: { pid }, clients }: Subject, seconds: number): Promise<FullRun> {
   const times = (): number[] => [performance.now() / 1000, wholeProcessSeconds(pid), mainThreadSeconds(pid), mainThreadSeconds(process.pid)];
   const before = times();
   const { count } = await clients.run(seconds);
@@ -148,10 +140,4 @@ async function runPaced(contestants: readonly Contestant[], subjects: readonly S
   if (reference < 0) return [];
   const third = median(runs[reference]!.map(({ perSecond }) => perSecond)) / 3;
   return await byTurns(subjects.slice(0, reference + 1), effort.rounds, async ({ clients }) => await clients.run(pacedSeconds / effort.hurry, third));
-}
-
-/** Returns for how long each shard's lock has been held. A peer has none. */
-async function heldTimesUs({ server }: Subject): Promise<number[]> {
-  const rows = await withClient(server, (client) => info(client, 'shards'));
-  return [...rows].filter(([name]) => /^shard\d+$/.test(name)).map(([, text]) => Number(/\bheld_usec=(\d+)/.exec(text)?.[1]));
 }

@@ -10,8 +10,6 @@ import { usualLoads } from './loads.ts';
 export interface FullRun extends Run {
   /** The CPU time of the main thread. */
   readonly mainUs: number;
-  /** The time for which the busiest shard's lock was held, over all rounds. */
-  readonly heldUs: number;
 }
 
 /** The runs of a load, by contestant and round. */
@@ -55,7 +53,7 @@ function reportRatios(contestants: readonly Contestant[], results: readonly Load
   const usual = results.filter((result) => usualLoads.some(({ name }) => name === result.name));
   report.remark(
     `CPU time and rate are multiples of the better peer's. p50 and p99 are multiples of ${contestants[reference]!.name}'s, at a third of its ` +
-    'rate. A bound is that peer\'s CPU time divided by the time for which the busiest shard is locked, or by the CPU time of the main thread: ' +
+    'rate. The bound is that peer\'s CPU time divided by the CPU time of the main thread: ' +
     'the work of so many such servers could be done on any number of cores. The mean is geometric, over the rows above it.',
   );
   for (const [i, contestant] of ours.entries()) {
@@ -78,15 +76,14 @@ function reportRatios(contestants: readonly Contestant[], results: readonly Load
 function ratiosOf(contestants: readonly Contestant[]): Record<string, Ratio> {
   const reference = referenceOf(contestants);
   const latency = (field: keyof Answered): Ratio => ({ paced }, i) => medianRatio(valuesOf(paced[i], field), valuesOf(paced[reference], field));
-  const bound = (field: keyof FullRun): Ratio => ({ runs }, i) => medianRatio(valuesOf(runs[reference], 'cpuUs'), valuesOf(runs[i], field));
   return {
     'CPU time': (result, i) => cpuRatio(contestants, result, i),
     'rate': ({ runs }, i) =>
       Math.min(...runs.slice(reference).map((peer) => medianRatio(valuesOf(runs[i], 'perSecond'), valuesOf(peer, 'perSecond')))),
     'p50': latency('p50Ms'),
     'p99': latency('p99Ms'),
-    'bound by locks': bound('heldUs'),
-    'bound by the main thread': bound('mainUs'),
+    'bound by the main thread': ({ runs }, i) =>
+      medianRatio(valuesOf(runs[reference], 'cpuUs'), valuesOf(runs[i], 'mainUs')),
   };
 }
 

@@ -1,0 +1,67 @@
+/** Wraps the server's locks so that they record events. Only the build of `buildWithProbes` has this module. */
+import type { Sequence } from '../../../src/channel/sequence.ts';
+import type { ShardLocks } from '../../../src/channel/shard-locks.ts';
+import type { DirectExecution } from '../../../src/shard/direct-execution.ts';
+import { EventKind } from './events.ts';
+
+const exclusiveMode = 1;
+const unlocksPerCalibration = 64;
+const { record_event: record } = process.getBuiltinModule('node:ffi').dlopen(null, {
+  record_event: { arguments: ['int32', 'int32'], return: 'int32' },
+}).functions;
+
+let unlockCount = 0;
+let refusesDirect = false;
+
+export function probeShardLocks(locks: ShardLocks): void {
+  const { tryLock, lock, tryLockOwn, unlock } = locks;
+  locks.tryLock = function (shard, mode) {
+    return tryLock.call(this, shard, mode) && recordLock(shard, mode);
+  };
+  locks.lock = function (shard, mode) {
+    return lock.call(this, shard, mode) && recordLock(shard, mode);
+  };
+  locks.tryLockOwn = function (shard) {
+    return tryLockOwn.call(this, shard) && recordLock(shard);
+  };
+  locks.unlock = function (shard, mode) {
+    refusesDirect = record(EventKind.unlock, shard) === 1;
+    if (++unlockCount % unlocksPerCalibration === 0) record(EventKind.calibration, 0);
+    unlock.call(this, shard, mode);
+  };
+}
+
+export function probeSequence(sequence: Sequence): void {
+  const { begin, end, takePlaceIfIdle, sharePlaceIfIdle } = sequence;
+  sequence.begin = function (...args) {
+    record(EventKind.placeBegin, 0);
+    return begin.apply(this, args);
+  };
+  sequence.end = function () {
+    end.call(this);
+    record(EventKind.placeEnd, 0);
+  };
+  sequence.takePlaceIfIdle = function (...args) {
+    record(EventKind.placeBegin, 0);
+    const hasPlace = takePlaceIfIdle.apply(this, args);
+    record(EventKind.placeEnd, 0);
+    return hasPlace;
+  };
+  sequence.sharePlaceIfIdle = function (...args) {
+    record(EventKind.placeRead, 0);
+    return sharePlaceIfIdle.apply(this, args);
+  };
+}
+
+/** Lets the bench record the queued path, which a single door seldom takes by itself. */
+export function probeDirectExecution(execution: DirectExecution): void {
+  const { tryExecute } = execution;
+  execution.tryExecute = function (...args) {
+    return !refusesDirect && tryExecute.apply(this, args);
+  };
+}
+
+function recordLock(shard: number, mode: number = exclusiveMode): true {
+  record(mode === exclusiveMode ? EventKind.lockExclusive : EventKind.lockShared, shard);
+  return true;
+}
