@@ -71,17 +71,25 @@ async function measureLoad(load: InsideLoad, programs: Programs, options: Second
     ...[newestOf('redis'), newestOf('valkey')].flatMap((peer) => (peer === undefined ? [] : start(peer.command, {}))),
   ]);
   await Promise.all(peers.map((peer) => peer.run(peerSeconds / hurry)));
+  // This warm-up is recorded, so that later events cause no page faults.
+  await probed.record(warmUpSeconds, prepared.clientCount);
   for (const server of [one, two]) await server.run(warmUpSeconds);
 
   const [before, countBefore] = [await two.info('shards'), two.exchangeCount];
-  const [oneDoor, twoDoors, ...peerRuns] = await byTurns([one, two, ...peers], rounds, (server) =>
-    server.run((peers.includes(server) ? peerSeconds : runSeconds) / hurry),
-  );
+  const seconds = runSeconds / hurry;
+  const runs = [
+    () => one.run(seconds),
+    () => two.run(seconds),
+    async () => (await Promise.all([one.run(seconds), probed.run(seconds)]))[0],
+    ...peers.map((peer) => () => peer.run(peerSeconds / hurry)),
+  ];
+  const [oneDoor, twoDoors, besideAnother, ...peerRuns] = await byTurns(runs, rounds, (run) => run());
   const after = await two.info('shards');
   const growth = (field: string): number => Number(after.get(field)) - Number(before.get(field));
   return {
     oneDoor: oneDoor!,
     twoDoors: twoDoors!,
+    besideAnother: besideAnother!,
     peers: peerRuns,
     runningDoors: Number(after.get('running_doors')),
     directShare: growth('direct_commands') / (growth('direct_commands') + growth('queued_commands')),
@@ -93,8 +101,6 @@ async function measureLoad(load: InsideLoad, programs: Programs, options: Second
 async function record(server: InsideServer, clientCount: number, options: SecondCoreOptions): Promise<Recordings> {
   const { rounds, hurry, warmUpSeconds, giveUpUs } = options;
   const recordWith = (clients: number): Promise<Uint32Array> => server.record(recordSeconds / hurry, clients);
-  // The warm-up is recorded too, so that the later events cause no page faults.
-  await server.record(warmUpSeconds, clientCount);
   const [allClients, halfOfClients] = await byTurns([clientCount, clientCount / 2], rounds, recordWith);
   const recordings = { allClients: allClients!, halfOfClients: halfOfClients! };
   if (giveUpUs === undefined) return recordings;

@@ -9,6 +9,8 @@ import { assumed, modelOf, type Recordings } from './model.ts';
 export interface Measurement {
   readonly oneDoor: readonly Run[];
   readonly twoDoors: readonly Run[];
+  /** The server with one door, while an unrelated server uses another core. */
+  readonly besideAnother: readonly Run[];
   readonly peers: readonly (readonly Run[])[];
   /** These three are of the server with two doors. The time is for one exchange. */
   readonly runningDoors: number;
@@ -29,12 +31,14 @@ const coreCounts = [4, 8, 16, 32, 64];
 const tolerance = 0.2;
 
 export function rowOf(load: InsideLoad, measurement: Measurement): Row {
-  const { oneDoor, twoDoors, peers, runningDoors, directShare, lockWaitUs, recordings } = measurement;
+  const { oneDoor, twoDoors, besideAnother, peers, runningDoors, directShare, lockWaitUs, recordings } = measurement;
   const [one, two] = [medianRun(oneDoor), medianRun(twoDoors)];
   const peerUs = Math.min(...peers.map((runs) => medianRun(runs).cpuUs));
   const gain = medianRatio(rates(twoDoors), rates(oneDoor));
   const model = modelOf(recordings, one, two.mainUs);
-  const predictedGain = one.elapsedUs / model(2, 0);
+  const coreSpeed = medianRatio(mainTimes(oneDoor), mainTimes(besideAnother));
+  const idealGain = one.elapsedUs / model(2, 0);
+  const predictedGain = idealGain * coreSpeed;
   const error = predictedGain / gain - 1;
   const servers = (cores: number): number => (peerUs + assumed.kernelUs) / model(cores, assumed.kernelUs);
   const measured = {
@@ -51,6 +55,8 @@ export function rowOf(load: InsideLoad, measurement: Measurement): Row {
     gain: round(gain),
     'predicted gain': round(predictedGain),
     error: percent(error),
+    'on full cores': round(idealGain),
+    'core speed': percent(coreSpeed),
     ...Object.fromEntries(coreCounts.map((cores) => [`${cores} cores`, round(servers(cores))])),
   };
   return { load, measured, modelled, isPredicted: Math.abs(error) <= tolerance };
@@ -67,7 +73,8 @@ export function reportSecondCore(rows: readonly Row[], report: Report): void {
   addTable(rows, 'measured', report);
   report.section('The model');
   report.remark(
-    'The columns of cores are computed, not measured: they tell how many such peers one node could replace. Both ' +
+    'The predicted gain is that on two full cores, times the speed that a core keeps here while another is busy. ' +
+      'The columns of cores are computed, not measured: they tell how many such peers one node could replace. Both ' +
       `sides get ${assumed.kernelUs} µs an exchange for sockets, and a contended cache line takes ` +
       `${assumed.lineUs * 1000} ns ([method](../../docs/performance.md#the-model)).`,
   );
@@ -90,6 +97,10 @@ function addTable(rows: readonly Row[], table: 'measured' | 'modelled', report: 
 function medianRun(runs: readonly Run[]): Run {
   const middle = (field: keyof Run): number => median(runs.map((run) => run[field]));
   return { elapsedUs: middle('elapsedUs'), cpuUs: middle('cpuUs'), mainUs: middle('mainUs') };
+}
+
+function mainTimes(runs: readonly Run[]): number[] {
+  return runs.map(({ mainUs }) => mainUs);
 }
 
 function rates(runs: readonly Run[]): number[] {
