@@ -5,12 +5,12 @@ import type { DirectExecution } from '../../../src/shard/direct-execution.ts';
 import { EventKind } from './events.ts';
 
 const exclusiveMode = 1;
-const unlocksPerCalibration = 64;
+const callsPerCalibration = 64;
 const { record_event: record } = process.getBuiltinModule('node:ffi').dlopen(null, {
   record_event: { arguments: ['int32', 'int32'], return: 'int32' },
 }).functions;
 
-let unlockCount = 0;
+let callCount = 0;
 let refusesDirect = false;
 
 export function probeShardLocks(locks: ShardLocks): void {
@@ -26,7 +26,7 @@ export function probeShardLocks(locks: ShardLocks): void {
   };
   locks.unlock = function (shard, mode) {
     refusesDirect = record(EventKind.unlock, shard) === 1;
-    if (++unlockCount % unlocksPerCalibration === 0) record(EventKind.calibration, 0);
+    calibrateSometimes();
     unlock.call(this, shard, mode);
   };
 }
@@ -40,6 +40,7 @@ export function probeSequence(sequence: Sequence): void {
   sequence.end = function () {
     end.call(this);
     record(EventKind.placeEnd, 0);
+    calibrateSometimes();
   };
   sequence.takePlaceIfIdle = function (...args) {
     record(EventKind.placeBegin, 0);
@@ -59,6 +60,10 @@ export function probeDirectExecution(execution: DirectExecution): void {
   execution.tryExecute = function (...args) {
     return !refusesDirect && tryExecute.apply(this, args);
   };
+}
+
+function calibrateSometimes(): void {
+  if (++callCount % callsPerCalibration === 0) record(EventKind.calibration, 0);
 }
 
 function recordLock(shard: number, mode: number = exclusiveMode): true {
