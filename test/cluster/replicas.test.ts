@@ -57,6 +57,19 @@ describe.runIf(hasRedis())('in a cluster of redis-server and Tessera', () => {
     }
   });
 
+  test.each([['Tessera', 3], ['redis-server', 4]])('a %s replica refuses writes without keys', async (kind, index) => {
+    const client = await connect(members[index]!.server);
+    const ask = async (...words: string[]): Promise<string> => (await client.callRaw(...words)).toString();
+    const refusal = "-READONLY You can't write against a read only replica.\r\n";
+    const library = "#!lua name=lib\nredis.register_function('f', function() return 1 end)";
+    const notInRedis = kind === 'Tessera' ? [['CLUSTER', 'FLUSHSLOT', '0']] : [];
+    for (const words of [['FLUSHALL'], ['FLUSHDB'], ['FUNCTION', 'LOAD', library], ...notInRedis]) {
+      expect([await ask(...words), await ask('MULTI'), await ask(...words)]).toEqual([refusal, '+OK\r\n', refusal]);
+      expect(await ask('EXEC')).toMatch(/^-EXECABORT /);
+    }
+    client.close();
+  });
+
   test.each([['a Tessera', 0, 3], ['a redis-server', 1, 4]])('%s takes over with all data', async (_, former, next) => {
     const [lost, heir] = [members[former]!, members[next]!];
     const tag = tags[former]!;

@@ -8,8 +8,10 @@ import type { ScriptStore } from '../../channel/script-store.ts';
 import { CLUSTER_DOWN, HOLDS, SlotHold, SlotOwner } from '../../cluster/slot-table.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
 import { CommandFlag, followsLinks, mayWrite, type ShardCommand } from '../../commands/table/command.ts';
-import { extentOf, flagsOf, rows, singleKeyOf } from '../../commands/table/table.ts';
+import { execId, extentOf, flagsOf, Place, placeOf, rows, singleKeyOf } from '../../commands/table/table.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
+import { execRejected } from '../../protocol/errors.ts';
+import { readOnlyReplica, writeRefusals } from '../../protocol/replication-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import { busyWith } from '../../protocol/script-errors.ts';
 import type { ClientPause } from '../client-pause.ts';
@@ -104,6 +106,9 @@ export class KeyJudge {
   /** Judges the EXEC of a whole transaction. Mostly all is known that matters since its commands were queued. */
   ofTransaction(session: Session, { home, slot, isCrossed }: Transaction, exec: ExecRequest): Outcome {
     const { situations } = this;
+    if (home === Home.any && this.#refusesAsReplica(session, exec.flags)) {
+      return this.#verdict.refuseForNow(execId, execRejected(readOnlyReplica));
+    }
     const isKnown = home !== Home.severalOrUnknown && exec.shards.length === 0 && session.watchedShards.size === 0 && this.#locks.held === 0 &&
       !this.followsLinks(exec.flags) && (situations === undefined || home === Home.any || (!isCrossed && situations[slot] === 0));
     if (!isKnown) return this.ofKeys(session, exec.request, exec);
@@ -124,7 +129,7 @@ export class KeyJudge {
     const outcome = this.locate(session, request);
     const { keys, shards } = verdict.homes;
     verdict.home = keys.length === 0 ? Home.any : shards.length === 1 ? shards[0]! : Home.severalOrUnknown;
-    return outcome;
+    return keys.length === 0 ? this.#ofWriteWithoutKeys(session, request) : outcome;
   }
 
   /** Finds the slot of the first key, and the shards of all. */
@@ -174,11 +179,22 @@ export class KeyJudge {
     if (route !== undefined) request.slot = slot;
     if (slot >= 0) {
       this.#verdict.homes.takeOne(slot % this.#shardCount);
-      return Outcome.shards;
+      return this.#ofWriteWithoutKeys(session, request) || Outcome.shards;
     }
     if (route === undefined && place !== 'every-shard') return Outcome.none;
     request.slot = 0;
-    return this.#ofAllShards(session, request);
+    return this.#ofWriteWithoutKeys(session, request) || this.#ofAllShards(session, request);
+  }
+
+  /** A cluster's replica redirects writes by their keys. It refuses writes without keys, such as FLUSHALL. */
+  #ofWriteWithoutKeys(session: Session, { id }: Request): Outcome {
+    const isRefused = placeOf[id] !== Place.door && this.#refusesAsReplica(session, flagsOf[id]!);
+    return isRefused ? this.#verdict.refuseForNow(id, readOnlyReplica) : Outcome.none;
+  }
+
+  #refusesAsReplica({ who }: Session, flags: number): boolean {
+    return this.situations !== undefined && (flags & CommandFlag.write) !== 0 && !who.isInternal &&
+      writeRefusals[this.#settings[Setting.clientWriteRefusal]!] === readOnlyReplica;
   }
 
   #ofNamedKeys(session: Session, request: Request, exec: ExecRequest | undefined): Outcome {

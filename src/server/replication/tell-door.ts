@@ -30,8 +30,7 @@ export function tellDoor({ config: { values }, door, setting }: Told, place: Rep
   door.pause.isFollowing = isFollowing;
   setting(Setting.isReplica, Number(place.isReplica));
   setting(Setting.followsPrimary, Number(isFollowing));
-  // In a cluster the door redirects clients to the primary, so only scripts can get as far as a write. The setting below is for
-  // them.
+  // In a cluster the door redirects writes by their keys. The setting below refuses those of scripts and without keys.
   door.refusals.set({ unwanted: refusal === errors.readOnlyReplica && values['cluster-enabled'] ? '' : sync.refusal || refusal });
   setting(Setting.clientWriteRefusal, errors.writeRefusals.indexOf(refusal));
   const stale = sync.refusal || (place.isCutOff && !values['replica-serve-stale-data'] ? errors.primaryDown : '');
