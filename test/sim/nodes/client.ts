@@ -1,16 +1,13 @@
 /** A client that sends pipelines, follows redirections, connects anew after an error, and sometimes goes away at any byte. */
 import { type Reply, ReplyError } from '../../support/resp-reply.ts';
-import { fail } from '../violation.ts';
 import { Cache } from './cache.ts';
-import { Connection, encodeAll, noForwarding, type Words } from './connection.ts';
-import { describe, hasOnlyMessages, onlyReads, type Operation } from './history.ts';
+import { Connection, encodeAll, logins, noForwarding, type Words } from './connection.ts';
+import { hasOnlyMessages, onlyReads, type Operation } from './history.ts';
 import type { Node } from './node.ts';
 import type { Observations } from './observations.ts';
 import type { Request, Requests } from './requests.ts';
 import type { Task, World } from './world.ts';
 
-/** Errors that say that a request has had no effect. */
-const refusal = /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN|READONLY|LOADING|MISCONF|MASTERDOWN|NOREPLICAS|NOSYNCREPLICAS|UNBLOCKED|EXECABORT) /;
 const redirection = /^(MOVED|ASK) \d+ ([\d.]+):/;
 const confirmMs = 100;
 
@@ -126,7 +123,7 @@ export class Client {
     for (const [i, request] of requests.entries()) {
       const own = yield* isStepwise ? oneByOne(connection, request.commands) : replies(connection, request.commands.length);
       if (own === undefined) break;
-      errors.push(this.#finish(operations[i]!, request, own));
+      errors.push(this.#finish(node, operations[i]!, request, own));
       link.cache?.note(operations[i]!);
     }
     const last = yield* replies(connection, role.length + confirmation.length);
@@ -141,6 +138,8 @@ export class Client {
       operation.mayOvertake = link.isForwarded && (wasInEpisode || world.isInEpisode || last === undefined);
       if (isConfirmed && steps.every(({ kind }) => ['append', 'add', 'swap', 'set', 'push'].includes(kind))) operation.survives = topology === 'single' ? 'power' : 'failover';
       operation.mustPrecede = topology === 'single' && link.isServed && node.isSimple && requests[i]!.watched === undefined;
+      // The library may have been lost.
+      operation.mustPrecede &&= requests[i]!.commands[0]![0] !== 'FCALL' || world.losses.length === 0;
       if (steps.length > 0) world.note(this.name, operation);
     }
     const isWhole = errors.length === requests.length && last !== undefined;
@@ -149,7 +148,7 @@ export class Client {
   }
 
   /** Notes the outcome of a request. Returns its error, which is empty for none. */
-  #finish(operation: Operation, request: Request, own: readonly Reply[]): string {
+  #finish(node: Node, operation: Operation, request: Request, own: readonly Reply[]): string {
     const last = own.at(-1)!;
     const error = last instanceof ReplyError ? own.find((reply) => reply instanceof ReplyError)!.text : '';
     operation.answeredMs = this.#world.nowMs;
@@ -157,14 +156,22 @@ export class Client {
     if (request.watched !== undefined && last === null) Object.assign(operation, { outcome: 'refused', abortedBy: request.watched });
     else if (error === '') request.read(last, own);
     else if (error.startsWith('OOM ') && this.#world.plan.evictionPolicy !== undefined) this.#world.reach('a write is refused at maxmemory');
-    else if (!refusal.test(error)) fail('replies', `${request.commands.at(-1)![0]} is answered with ${error}: ${describe(operation)}`);
+    else this.#checkRefusal(node, `${request.commands.at(-1)![0]} ${operation.name}`, error, operation.sentMs);
+    if (error === '' && request.commands[0]![0] === 'FCALL') this.#world.used.add('functions');
     return error;
+  }
+
+  #checkRefusal(node: Node, request: string, error: string, sentMs: number): void {
+    const world = this.#world;
+    const mayBeReplica = world.plan.topology === 'pair' && (world.isInEpisode || !world.primaries.includes(node));
+    const mayLackLibrary = mayBeReplica || world.losses.length > 0;
+    if (error !== 'ERR Function not found' || !mayLackLibrary) world.checkRefusal(node, request, error, sentMs);
   }
 
   *#linkTo(node: Node): Task<Link | undefined> {
     if (this.#links.has(node)) return this.#links.get(node);
     const world = this.#world;
-    const connection = yield* Connection.open(world, node.machine.ip);
+    const connection = yield* Connection.open(world, node.machine.ip, logins.application);
     if (connection === undefined) return undefined;
     const name = `${this.name}.${this.#linkCount++} to ${node.name}`;
     const cache = this.#observations && new Cache(world, this.#observations, name);

@@ -10,6 +10,8 @@ export const port = 6379;
 export const clientIp = '127.0.0.2';
 /** Has a node with `cluster-forward` answer for itself alone. */
 export const noForwarding: Words = ['CLIENT', 'CAPA', 'redirect'];
+/** The names and passwords of users, in seeds that have users (passwords.ts). */
+export const logins = { operator: ['operator', 'to-operate'], application: ['application', 'to-apply'] } as const;
 const pushMark = '>'.charCodeAt(0);
 
 export function encodeAll(commands: readonly Words[]): Buffer {
@@ -26,25 +28,29 @@ export class Connection {
   onPush: ((message: readonly Reply[]) => void) | undefined;
   readonly #endpoint: Endpoint;
   #isReading = true;
+  /** Whether the next reply is that to AUTH. */
+  #isLoggingIn = false;
   #unsent: Buffer = Buffer.alloc(0);
   #received: Buffer[] = [];
   #receivedBytes = 0;
   #onChange = (): void => undefined;
 
-  private constructor(endpoint: Endpoint) {
+  private constructor(endpoint: Endpoint, login: Words) {
     this.#endpoint = endpoint;
     endpoint.onChange = () => {
       this.#flush();
       if (endpoint.hasBytes && this.#isReading) this.#keep(endpoint.read(Infinity));
       this.#onChange();
     };
+    this.#isLoggingIn = login.length > 0;
+    if (this.#isLoggingIn) this.send(encodeAll([['AUTH', ...login]]));
   }
 
-  /** Returns undefined if nobody listens. */
-  static *open(world: World, ip: string): Task<Connection | undefined> {
+  /** Returns undefined if nobody listens. In a seed with users it logs in, and ends if that is refused. */
+  static *open(world: World, ip: string, login: Words = logins.operator): Task<Connection | undefined> {
     let endpoint!: Endpoint;
     yield (resume) => { endpoint = world.network.connect(clientIp, { ip, port }, resume); };
-    if (endpoint.peer !== undefined) return new Connection(endpoint);
+    if (endpoint.peer !== undefined) return new Connection(endpoint, world.has('users') ? login : []);
     endpoint.close();
     return undefined;
   }
@@ -101,6 +107,13 @@ export class Connection {
 
   /** Returns the next bytes. `lengthOf` tells how many, or how many it needs to see first. */
   *#take(lengthOf: (received: Buffer) => number): Task<Buffer | undefined> {
+    if (this.#isLoggingIn) {
+      this.#isLoggingIn = false;
+      if ((yield* this.reply()) !== 'OK') {
+        this.close();
+        [this.#received, this.#receivedBytes] = [[], 0];
+      }
+    }
     for (let length = 1; ;) {
       if (this.#receivedBytes >= length) {
         const bytes = this.#received.length === 1 ? this.#received[0]! : Buffer.concat(this.#received);

@@ -59,8 +59,8 @@ export function* checkCopies(world: World, pairs: readonly Pair[]): Task {
 
 /** No snapshot, and no crash, has left a key in both the databases between which it was moved. */
 export function* checkMoves(node: Node): Task {
-  const moved = new Set((yield* node.insist(['SELECT', 1], ['KEYS', 'once-*'])) as string[]);
-  const twice = ((yield* node.insist(['KEYS', 'once-*'])) as string[]).find((key) => moved.has(key));
+  const moved = new Set((yield* node.insist(['SELECT', 1], ['KEYS', '*once-*'])) as string[]);
+  const twice = ((yield* node.insist(['KEYS', '*once-*'])) as string[]).find((key) => moved.has(key));
   if (twice !== undefined) fail('atomic', `${twice} is in both databases`);
 }
 

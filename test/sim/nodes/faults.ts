@@ -3,7 +3,10 @@ import { ReplyError } from '../../support/resp-reply.ts';
 import type { Disk } from '../platform/disk.ts';
 import { fail } from '../violation.ts';
 import { outageName } from './archive.ts';
+import { clockOffsetMsMax } from './clock-steps.ts';
+import type { Feature } from './configuration.ts';
 import { clientIp, Connection, type Words } from './connection.ts';
+import { deploy } from './definitions.ts';
 import { hangDisks } from './hung-disks.ts';
 import { handOver, replaceMember } from './group.ts';
 import type { Node } from './node.ts';
@@ -29,6 +32,8 @@ export interface Fault {
   /** How often it is drawn. */
   readonly weight: number;
   readonly topologies?: readonly Topology[];
+  /** All seeds with this feature have it among their faults. */
+  readonly feature?: Feature;
   /** Whether it loses writes by design if a node fails meanwhile, as it does with Redis. */
   readonly needsQuiet?: boolean;
   readonly play: (scene: Scene) => Task<unknown>;
@@ -61,7 +66,7 @@ export const faults: readonly Fault[] = [
   { name: 'hung disk', weight: 2, play: ({ world, node }) => hangDisks(world, [node]) },
   { name: 'all disks hung', weight: 1, topologies: synchronous, play: ({ world }) => hangDisks(world, world.nodes) },
   { name: 'slow disk', weight: 1, play: ({ world, node }) => change(world, node.machine.disk, { syncMsMax: 300 }) },
-  { name: 'clock that jumps', weight: 1, play: jumpClock },
+  { name: 'clock that jumps', weight: 1, feature: 'clock-steps', play: jumpClock },
   { name: 'slow and lossy network', weight: 2, play: ({ world }) => change(world, world.network, { delayMsMax: 50, lossChance: 0.05 }) },
   { name: 'broken connections', weight: 3, play: breakConnections },
   { name: 'partition', weight: 4, topologies: replicated, play: (scene) => partition(scene, false) },
@@ -73,9 +78,11 @@ export const faults: readonly Fault[] = [
   { name: 'primary and one replica cut off', weight: 3, topologies: ['group'], play: splitOff },
   { name: 'replicas cut off under a quiet cache', weight: 1, topologies: ['group'], play: cutReplicas },
   { name: outageName, weight: 0, play: ({ world }) => world.archive!.outage(world.scheduler.spread(100, 8000)) },
-  { name: 'BGSAVE', weight: 3, play: (scene) => inBackground(scene, 'BGSAVE') },
+  { name: 'BGSAVE', weight: 3, feature: 'snapshots', play: (scene) => inBackground(scene, 'BGSAVE') },
   { name: 'SAVE', weight: 1, play: save },
   { name: 'BGREWRITEAOF', weight: 5, play: (scene) => inBackground(scene, 'BGREWRITEAOF') },
+  { name: 'rolling deploy', weight: 1, feature: 'functions', play: ({ world, node }) => deploy(world, node, 10) },
+  { name: 'password rotated', weight: 0, feature: 'users', play: ({ world, node }) => world.passwords.rotate(node) },
   { name: 'DEBUG RELOAD', weight: 1, topologies: ['single'], play: reload },
   { name: 'CONFIG SET appendfsync', weight: 2, play: changePolicy },
   { name: 'power loss after appendfsync always is set', weight: 2, topologies: ['single'], needsQuiet: true, play: tightenPolicy },
@@ -88,7 +95,7 @@ export const faults: readonly Fault[] = [
   { name: 'member replaced', weight: 5, topologies: ['group'], play: replaceMember },
   { name: 'CLUSTER FAILOVER', weight: 8, topologies: clusters, play: failOver },
   { name: 'SHUTDOWN FAILOVER', weight: 2, topologies: clusters, play: ({ node }) => node.ask(['SHUTDOWN', 'FAILOVER']) },
-  { name: 'slot moved whole', weight: 14, topologies: clusters, play: moveWhole },
+  { name: 'slot moved whole', weight: 14, topologies: clusters, feature: 'migration', play: moveWhole },
   { name: 'slot moved key by key', weight: 3, topologies: clusters, needsQuiet: true, play: moveKeys },
 ];
 
@@ -209,7 +216,7 @@ function hangPrimary({ world, pairs }: Scene): Task {
 }
 
 function* jumpClock({ world, node }: Scene): Task {
-  node.machine.clockOffsetMs = world.scheduler.random.below(800) - 400;
+  node.machine.clockOffsetMs = world.scheduler.random.below(2 * clockOffsetMsMax) - clockOffsetMsMax;
   yield* world.sleep(0);
 }
 

@@ -68,7 +68,7 @@ function* remove(world: World, node: Node): Task {
 }
 
 /** Asks whoever leads until the last command succeeds, or fails with `done`, which says that an earlier try has. */
-function* askPrimary(world: World, commandsFor: (primary: Node) => Words[], done?: RegExp): Task {
+export function* askPrimary(world: World, commandsFor: (primary: Node) => Words[], done?: RegExp): Task {
   yield* world.until('convergence', function* () {
     const host = (yield* viewOf(world, world.scheduler.pick(membersOf(world))))?.primary?.host;
     if (host === undefined) return 'the group has no primary';

@@ -6,8 +6,11 @@
  *   --topology NAME                           single, pair, cluster, sync-cluster or group, instead of the one that each seed draws
  *   --topology steady                         one node with 4 doors and 16 shards that stays up, under the commands of applications
  *   --rounds 30                               the length of a steady seed; a round has up to 4,000 operations
- *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
- *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors, forwarding
+ *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts), without the routine phase
+ *   --faults none                             the routine phase alone (routine.ts)
+ *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors,
+ *                                             forwarding, or a feature, uneven data or a policy (configuration.ts)
+ *   --strict-memory                           also checks what the server does not keep yet (memory-limit.ts)
  *   --jobs 2                                  plays in so many processes at a time
  *   --memory 3000                             replaces a process that has more MB after a seed; not with --bug or --coverage
  *   --minutes 30                              stops after that time
@@ -31,7 +34,7 @@ import { Scheduler } from '../platform/scheduler.ts';
 import { Violation } from '../violation.ts';
 import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
-import { isPart, leaveSeeds, playInParts, Totals } from './parts.ts';
+import { isPart, leaveSeeds, pairPrefix, playInParts, Totals } from './parts.ts';
 import { drawPlan, features, topologies, type Topology } from './plan.ts';
 import { type PlantedBug, plantedBugs } from './planted-bugs.ts';
 import type { Outcome } from './play.ts';
@@ -40,6 +43,7 @@ import { steadyFaults } from './steady.ts';
 
 const traceLinesMax = 40;
 const progressSeeds = 50;
+const searchedSeedsMax = 100_000;
 const [collectionSeeds, steadyCollectionSeeds] = [10, 5];
 
 // `npm run sim` sets MALLOC_MMAP_THRESHOLD_. Otherwise glibc soon takes the nodes' rings from used memory and clears them, so that they are
@@ -74,6 +78,7 @@ const { values } = toolOptions(import.meta.filename, {
     traces: { type: 'string' },
     twice: { type: 'boolean', default: false },
     coverage: { type: 'boolean', default: false },
+    'strict-memory': { type: 'boolean', default: false },
     bug: { type: 'string' },
     rounds: { type: 'string', default: '30' },
     rest: { type: 'string', default: '0' },
@@ -85,7 +90,8 @@ const megabytesMax = values.memory === undefined ? 3000 : wholeNumber('memory', 
 const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.minutes);
 if (!(endMs > 0)) refuse(`--minutes ${values.minutes} is not a number above 0`);
 const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, [...topologies, 'steady'] as const);
-const wantedFaults = values.faults?.split(',').map((fault) => oneOf('faults', fault, faults.map(({ name }) => name)));
+const faultNames = values.faults === 'none' ? [] : values.faults?.split(',');
+const wantedFaults = faultNames?.map((fault) => oneOf('faults', fault, faults.map(({ name }) => name)));
 const wantedFeatures = values.with?.split(',').map((name) => features[oneOf('with', name, Object.keys(features) as (keyof typeof features)[])]) ?? [];
 const possible = topologies.filter((each) => faults.every((fault) => wantedFaults?.includes(fault.name) !== true || (fault.topologies?.includes(each) ?? true)));
 if (possible.length === 0) refuse('no topology has all these faults');
@@ -109,12 +115,16 @@ async function run(): Promise<void> {
       break;
     }
     playedCount++;
-    const options = { topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults, restMs, roundCount };
+    const options = {
+      topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults,
+      restMs, roundCount, isMemoryStrict: values['strict-memory'],
+    };
     const outcome = await simulator.play(seed, options);
     const differs = values.twice && (await simulator.play(seed, options)).digest !== outcome.digest;
     const failure = differs ? new Error('the same seed gives another trace') : outcome.failure;
     if (values.trace) console.log(`${outcome.trace.join('\n')}\ndigest ${outcome.digest}`);
     for (const [fault, count] of outcome.faults) totals.add(fault, count);
+    for (const pair of outcome.featurePairs) totals.add(pairPrefix + pair, 1);
     totals.add(`seeds: ${outcome.topology}`, 1);
     totals.add('seeds that failed', failure === undefined ? 0 : 1);
     totals.add('simulated seconds', outcome.simulatedMs / 1000);
@@ -162,10 +172,13 @@ function topologyForFaults(seed: number): Topology | undefined {
 
 /** Returns the seeds to play: all from the first on, or those that have the wanted features and in which the bug can happen. */
 function* seedsFor(bug: PlantedBug | undefined): Generator<number> {
-  for (let seed = firstSeed; ; seed++) {
-    const plan = drawPlan(new Scheduler(new Random(seed)), topology ?? bug?.topology ?? topologyForFaults(seed));
-    if ((bug?.needs?.(plan) ?? true) && wantedFeatures.every((has) => has(plan))) yield seed;
+  for (let seed = firstSeed, lastFound = seed; seed < lastFound + searchedSeedsMax; seed++) {
+    const plan = drawPlan(new Scheduler(new Random(seed)), seed, topology ?? bug?.topology ?? topologyForFaults(seed));
+    if (bug?.needs?.(plan) === false || !wantedFeatures.every((has) => has(plan))) continue;
+    lastFound = seed;
+    yield seed;
   }
+  refuse(`none of ${searchedSeedsMax} seeds in a row has all that these options ask for`);
 }
 
 function explain(seed: number, outcome: Outcome): void {
@@ -178,7 +191,9 @@ function explain(seed: number, outcome: Outcome): void {
   console.log(`seed ${seed} (${outcome.topology}): ${textOf(outcome.failure)}`);
   const options = (['topology', 'faults', 'bug'] as const).map((name) => (values[name] === undefined ? '' : ` --${name} '${values[name]}'`)).join('');
   const length = outcome.topology === 'steady' ? ` --rounds ${roundCount}` : restMs > 0 ? ` --rest ${values.rest}` : '';
-  if (!values['keep-going']) console.log(`the whole trace: npm run sim -- --seed ${seed} --runs 1 --trace${options}${length}`);
+  const strictness = values['strict-memory'] ? ' --strict-memory' : '';
+  const words = `--seed ${seed} --runs 1 --trace${options}${length}${strictness}`;
+  if (!values['keep-going']) console.log(`the whole trace: npm run sim -- ${words}`);
 }
 
 function residentMegabytes(): number {

@@ -9,6 +9,7 @@ import { patienceMs, type Task, type World } from './world.ts';
 
 /** What the log says when the node has noticed a bug of its own. */
 const bugLine = /internal error|has failed|data may differ|Bad packet/i;
+const lostSnapshotLine = /snapshot was given up: (?!it was cancelled)/;
 const routineLine = /ulimit -v|^Running mode|^Server initialized|^IP address| reported node /;
 const lastCopyLine = /that (were|was) in sync ha(ve|s) restarted/;
 const changeLine = /sync|failover|elect|primary|rewrit|shut|migrat|import|ready/i;
@@ -80,7 +81,9 @@ export class Node {
     const { shards, 'io-threads': doors } = this.directives;
     this.shardCount = Number(shards);
     this.#world.note(this.name, `starts with ${shards} shards and ${doors} doors`);
-    const words = Object.entries(this.directives).flatMap(([name, value]) => [`--${name}`, ...String(value).split(' ')]);
+    const words = Object.entries(this.directives).flatMap(([name, value]) => `--${name} ${value}`.split(' '));
+    this.#world.causes.plant('start');
+    this.#world.passwords.intrude(this);
     const main = new Thread(process, 'main');
     const { realm } = main;
     const serve = (): unknown => realm.import('src/server/serve')['serve']!(realm.import('src/config/command-line')['parseCommandLine']!(words));
@@ -132,6 +135,9 @@ export class Node {
     // A node that cannot save nodes.conf ends, with the line of a bug.
     if (this.hasBadDisk && message.startsWith("Fatal: can't update cluster config")) this.process!.end('nodes.conf cannot be saved');
     if (bugLine.test(message)) this.#fail('no bugs', `${this.name} logs: ${message}\n${(error as Error | undefined)?.stack ?? ''}`);
+    if (lostSnapshotLine.test(message) && !world.causes.explain('MISCONF', world.nowMs)) {
+      this.#fail('progress', `${this.name} has a sound disk, and logs: ${message}`);
+    }
     // As in Redis, a primary that misses its replica's answer goes on, although that one may lead by now.
     if (message.startsWith('FAILOVER given up')) world.risk('crash', world.settledMs);
     // A new member is refused if one that it asks has not heard of the last change of members.
@@ -173,6 +179,7 @@ export class Node {
     if (this.unloggedSinceMs < Infinity && (reason !== 'exit code 0' || this.directives['appendonly'] === 'yes')) world.risk('crash', this.unloggedSinceMs);
     [this.process, this.isReady, this.#isFailingOverByHand, this.stuckSinceMs] = [undefined, false, false, Infinity];
     this.endCount++;
+    world.causes.plant('end of a node');
     world.scheduler.after(this.downMs, () => this.start());
     this.downMs = this.hasBadDisk ? 300 : 10;
   }

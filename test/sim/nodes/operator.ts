@@ -24,6 +24,10 @@ export function ownerOf(pairs: readonly Pair[], group: string): Pair {
   return pairs.find(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last)) ?? pairs[0]!;
 }
 
+export function primariesOf(pairs: readonly Pair[]): Node[] {
+  return [...new Set(pairs.map(({ primary }) => primary))];
+}
+
 export function* form(world: World): Task {
   const { nodes, plan: { topology } } = world;
   if (topology === 'group') return yield* formGroup(world);
@@ -58,6 +62,8 @@ export function* settle(world: World): Task<Pair[]> {
   for (const node of world.nodes) [node.hasBadDisk, node.hasHungDisk, node.stuckSinceMs] = [false, false, Infinity];
   world.areRolesUnsaved = false;
   world.risks.length = 0;
+  world.primaries = primariesOf(pairs);
+  world.causes.settle(world.nowMs);
   world.note('--', `settled: ${pairs.map(({ primary, replica }) => `${primary.name}${replica === undefined ? '' : ` leads ${replica.name}`}`).join(', ')}`);
   return pairs;
 }

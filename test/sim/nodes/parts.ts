@@ -3,8 +3,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { markedStates, statePrefix } from '../platform/rare-states.ts';
+import { reportPairs } from './configuration.ts';
 import { seenStates } from './seen-states.ts';
 
+/** Tells the counts of pairs of features, which only a part prints, from the others. */
+export const pairPrefix = 'pair: ';
 const partSeeds = 100;
 const leftPrefix = 'memory limit passed, seeds left to a new process: ';
 
@@ -29,12 +32,16 @@ export class Totals {
   read(line: string): boolean {
     const [, count, name] = /^ *(\d+) {2}(\S.*)/.exec(line) ?? [];
     if (name !== undefined) this.add(name, Number(count));
-    return name !== undefined || /^(never reached|speed): /.test(line);
+    return name !== undefined || /^(never reached|pairs of features|speed): /.test(line);
   }
 
   print(): void {
-    for (const name of [...this.#counts.keys()].toSorted()) console.log(`${Math.round(this.#counts.get(name)!).toString().padStart(9)}  ${name}`);
+    for (const name of [...this.#counts.keys()].filter((each) => isPart || !each.startsWith(pairPrefix)).toSorted()) {
+      console.log(`${Math.round(this.#counts.get(name)!).toString().padStart(9)}  ${name}`);
+    }
     for (const state of [...seenStates, ...markedStates()]) if (!this.#counts.has(statePrefix + state)) console.log(`never reached: ${state}`);
+    const pairLines = reportPairs((pair) => this.#counts.has(pairPrefix + pair));
+    if (!this.#counts.has('seeds: steady')) console.log(pairLines.join('\n'));
     const speed = this.#counts.get('operations whose replies were checked')! / this.#counts.get('seconds of CPU time')!;
     if (speed > 0) console.log(`speed: ${speed.toFixed(0)} checked operations a CPU second`);
   }

@@ -1,6 +1,8 @@
 /** What a seed draws before anything runs: the nodes, their directives and buffer sizes, and how hard the load and the timing are. */
 import type { Sizes } from '../platform/program.ts';
 import type { Scheduler } from '../platform/scheduler.ts';
+import { type Configuration, drawConfiguration, featureNames, policyNames, unevenData } from './configuration.ts';
+import { userDirectives } from './passwords.ts';
 
 /** One node; a primary with a replica; a cluster of three primaries, each with a replica; a synchronous one, which may have witnesses; or a group. */
 export const topologies = ['single', 'pair', 'cluster', 'sync-cluster', 'group'] as const;
@@ -11,8 +13,7 @@ export type Mode = Topology | 'steady';
 
 export type Directives = Record<string, string | number>;
 
-export interface Plan {
-  readonly topology: Topology;
+export interface Plan extends Configuration {
   readonly isSteady: boolean;
   readonly isCluster: boolean;
   /** Whether replication is synchronous, so that no failover may lose an answered write. */
@@ -76,23 +77,28 @@ export const features = {
   subscribers: (plan) => plan.subscriberCount > 0,
   caches: (plan) => plan.cachingCount > 0,
   monitors: (plan) => plan.isMonitored,
-  compression: (plan) => 'value-compression' in plan.directives,
   forwarding: (plan) => plan.forwards || plan.topology === 'group',
+  ...Object.fromEntries([...featureNames, ...unevenData, ...policyNames].map((name) =>
+    [name, (plan: Plan) => [...plan.features, plan.limitPolicy].includes(name)])),
 } satisfies Record<string, (plan: Plan) => boolean>;
 
 const [kilobyte, megabyte] = [2 ** 10, 2 ** 20];
 const onDisk = { 'cold-directory': 'cold' };
 const compressed = { 'value-compression': 'yes', 'value-compression-idle': 0, 'list-compress-depth': 1 };
 
-export function drawPlan(scheduler: Scheduler, wanted: Mode | undefined): Plan {
+export function drawPlan(scheduler: Scheduler, seed: number, wanted: Mode | undefined): Plan {
   if (wanted === 'steady') return drawSteadyPlan(scheduler);
+  return drawDetails(scheduler, drawConfiguration(scheduler, seed, wanted));
+}
+
+function drawDetails(scheduler: Scheduler, configuration: Configuration): Plan {
   const pick = <Item>(...items: Item[]): Item => scheduler.pick(items);
-  const drawn = pick<Topology>('single', 'single', 'single', 'single', 'pair', 'pair', 'cluster', 'sync-cluster', 'group', 'group');
-  const topology = wanted ?? drawn;
+  const has = (name: Plan['features'][number]): boolean => configuration.features.includes(name);
+  const { topology } = configuration;
   const [isCluster, isSynchronous] = [topology.endsWith('cluster'), topology === 'group' || topology === 'sync-cluster'];
-  const [nodeCount, witnessCount] = pick(...sizesOf[topology]);
+  const [nodeCount, witnessCount] = pick(...sizesOf[topology].filter(([count]) => count > 3 || !has('migration')));
   const timeoutMs = isCluster ? pick(1000, 2000) : pick(300, 1000);
-  const isCold = scheduler.chance(0.2);
+  const isCold = has('cold-values') || has('compression');
   const subscriberCount = pick(0, 0, 0, 1, 2, 3);
   const hasKeyEvents = scheduler.chance(subscriberCount > 0 ? 0.6 : 0.15);
   const forwards = isCluster && scheduler.chance(0.4);
@@ -101,14 +107,15 @@ export function drawPlan(scheduler: Scheduler, wanted: Mode | undefined): Plan {
   const replyRingBytes = pick(128 * kilobyte, 512 * kilobyte);
   const directives: Directives = {
     'socket-driver': 'node',
-    databases: 2,
+    databases: 4,
     'protected-mode': 'no',
     'enable-debug-command': 'yes',
-    appendonly: (topology === 'single' || topology === 'group') && scheduler.chance(0.2) ? 'no' : 'yes',
+    appendonly: has('aof') ? 'yes' : 'no',
     appendfsync: pick('always', 'always', 'always', 'everysec', 'everysec', 'no'),
     'auto-aof-rewrite-min-size': pick('16kb', '64mb'),
     'aof-use-rdb-preamble': pick('yes', 'no'),
     'aof-timestamp-enabled': pick('yes', 'no', 'no'),
+    'rdbcompression': pick('yes', 'no', 'no'),
     'list-max-listpack-size': pick(-2, 4),
     'repl-backlog-size': pick('16kb', '10mb'),
     'repl-diskless-sync': pick('yes', 'yes', 'no'),
@@ -119,13 +126,19 @@ export function drawPlan(scheduler: Scheduler, wanted: Mode | undefined): Plan {
     'disk-timeout': 1500,
     ...(hasKeyEvents ? { 'notify-keyspace-events': 'KEA' } : {}),
     ...(forwards ? { 'cluster-forward': 'yes' } : {}),
-    ...(isCold ? { maxmemory: '1gb', ...pick<Directives>(onDisk, compressed, { ...onDisk, ...compressed }) } : {}),
+    ...(isCold ? { maxmemory: '1gb' } : {}),
+    ...(has('cold-values') ? onDisk : {}),
+    ...(has('compression') ? compressed : {}),
+    ...(has('users') ? userDirectives : {}),
+    // Otherwise the first password comes by CONFIG SET.
+    ...(has('users') && scheduler.chance(0.7) ? { requirepass: 'password-1' } : {}),
+    'maxmemory-eviction-tenacity': pick(0, 10, 10),
     ...(isCluster ? { 'cluster-enabled': 'yes', 'cluster-node-timeout': timeoutMs, 'cluster-allow-replica-migration': 'no' } : {}),
     ...(topology === 'sync-cluster' ? { 'sync-replication': 'yes', 'group-timeout': pick(500, 1000) } : {}),
     ...(topology === 'group' ? { 'group-timeout': timeoutMs, 'min-sync-replicas': pick(0, 0, 1) } : {}),
   };
   return {
-    topology,
+    ...configuration,
     isSteady: false,
     isCluster,
     isSynchronous,
@@ -148,7 +161,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Mode | undefined): Plan {
       calmSamples: 150,
       migrationWindowBytes: pick(4, 128) * kilobyte,
     },
-    groups: isCluster ? ['{a}', '{b}', '{c}', '{d}', '{f}'] : [''],
+    groups: has('one-hash-tag') ? ['{a}'] : isCluster ? ['{a}', '{b}', '{c}', '{d}', '{f}'] : [''],
     clientCount: 2 + scheduler.random.below(5),
     keysOfKind: 2,
     pipelineMax: pick(3, 8, 16),
@@ -172,15 +185,16 @@ export function drawPlan(scheduler: Scheduler, wanted: Mode | undefined): Plan {
 
 /** The listeners of this plan are the most that a round has. */
 function drawSteadyPlan(scheduler: Scheduler): Plan {
-  const plan = drawPlan(scheduler, 'single');
+  const drawn = (['aof', 'compression', 'field-expiry'] as const)
+    .filter((name) => scheduler.chance(name === 'aof' ? 1 / 3 : 0.15));
+  const plan = drawDetails(scheduler, { topology: 'single', features: drawn, limitPolicy: undefined });
   const hasListeners = scheduler.chance(0.65);
-  const { 'cold-directory': _, ...directives } = plan.directives;
   // A thread that waits for room in a small buffer causes inversions (platform/scheduler.ts).
   const logBytes = 2 * megabyte;
   return {
     ...plan,
     isSteady: true,
-    directives: { ...directives, appendonly: scheduler.pick(['yes', 'no', 'no']), 'auto-aof-rewrite-min-size': '64mb', maxmemory: 0, databases: 3 },
+    directives: { ...plan.directives, 'auto-aof-rewrite-min-size': '64mb', maxmemory: 0, databases: 3 },
     sizes: {
       ...plan.sizes,
       effectLogBytes: logBytes,

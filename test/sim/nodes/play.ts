@@ -6,13 +6,17 @@ import { fail } from '../violation.ts';
 import { Archive, outageName } from './archive.ts';
 import { checkBallast, loadBallast } from './ballast.ts';
 import { Client } from './client.ts';
+import { pairsAmong } from './configuration.ts';
+import { checkDefinitions, define } from './definitions.ts';
 import { checkCopies, checkLeftovers, checkMoves, checkOperations, checkRestart, readEnds, usedBytesOf } from './end-checks.ts';
 import { type Fault, faults } from './faults.ts';
 import { Monitor } from './monitor.ts';
 import { Observations } from './observations.ts';
 import { form, type Pair, settle } from './operator.ts';
 import type { Mode } from './plan.ts';
+import { checkSavesEnd } from './progress.ts';
 import { Requests } from './requests.ts';
+import { Routine } from './routine.ts';
 import { steadyStory } from './steady.ts';
 import { StreamWatcher } from './stream-watcher.ts';
 import { Subscriber } from './subscriber.ts';
@@ -28,6 +32,8 @@ export interface Outcome {
   readonly digest: string;
   readonly simulatedMs: number;
   readonly faults: ReadonlyMap<string, number>;
+  /** The pairs of features that have both had an effect. */
+  readonly featurePairs: readonly string[];
   readonly operationCount: number;
   /** The number of operations whose replies were checked. The others were refused or not answered, or a loss was allowed. */
   readonly checkedCount: number;
@@ -35,20 +41,23 @@ export interface Outcome {
 
 export interface PlayOptions {
   readonly topology?: Mode | undefined;
-  /** The names of the faults that happen, instead of those that the seed draws. */
+  /** The names of the faults that happen, instead of those that the seed draws and of the routine phase. */
   readonly faults?: readonly string[] | undefined;
   /** How long the clients go on at their ease in the end. */
   readonly restMs?: number;
   /** The number of rounds of a steady seed. */
   readonly roundCount?: number;
+  readonly isMemoryStrict?: boolean;
 }
 
 const seedMsMax = 20 * patienceMs;
 /** One in so many seeds has an archive. */
 const archivedEvery = 10;
 
-export function play(seed: number, realms: Realms, { topology, faults: wanted, restMs = 0, roundCount = 1 }: PlayOptions = {}): Outcome {
+export function play(seed: number, realms: Realms, options: PlayOptions = {}): Outcome {
+  const { topology, faults: wanted, restMs = 0, roundCount = 1, isMemoryStrict = false } = options;
   const world = new World(seed, realms, topology);
+  world.isMemoryStrict = isMemoryStrict;
   const { scheduler, plan } = world;
   const lots = drawLots(world, wanted);
   if (wanted?.includes(outageName) ?? (!plan.isSteady && seed % archivedEvery === archivedEvery - 1)) world.archive = new Archive(world);
@@ -56,7 +65,8 @@ export function play(seed: number, realms: Realms, { topology, faults: wanted, r
   delete environment['TESSERA_ARCHIVE_MOMENT'];
   world.note('--', JSON.stringify(plan));
   world.spawn((function* () {
-    yield* plan.isSteady ? steadyStory(world, roundCount, wanted) : story(world, lots, restMs, new Observations());
+    const hasRoutine = wanted === undefined || wanted.length === 0;
+    yield* plan.isSteady ? steadyStory(world, roundCount, wanted) : story(world, lots, restMs, hasRoutine);
     scheduler.end();
   })());
   scheduler.after(seedMsMax + (plan.isSteady ? roundCount * patienceMs : restMs), () => fail('answered', 'the seed does not come to its end'));
@@ -67,12 +77,14 @@ export function play(seed: number, realms: Realms, { topology, faults: wanted, r
   const outcome = {
     topology: topology ?? plan.topology, failure: scheduler.failure, trace, digest, simulatedMs: world.nowMs,
     faults: scheduler.faults, operationCount: world.counts.operations, checkedCount: world.counts.checked,
+    featurePairs: pairsAmong(world.used),
   };
   world.forget();
   return outcome;
 }
 
-function* story(world: World, lots: readonly Fault[], restMs: number, observations: Observations): Task {
+function* story(world: World, lots: readonly Fault[], restMs: number, hasRoutine: boolean): Task {
+  const observations = new Observations();
   const { scheduler, plan, network } = world;
   Object.assign(network, { windowBytes: scheduler.pick([16_384, 262_144]), splitChance: scheduler.pick([0, 0.2]) });
   scheduler.timing.readingMs = scheduler.pick([0.0005, 0.002, 0.02]);
@@ -80,6 +92,8 @@ function* story(world: World, lots: readonly Fault[], restMs: number, observatio
   let pairs = yield* settle(world);
   const emptyBytes = yield* usedBytesOf(pairs[0]!.primary);
   const ballast = yield* loadBallast(world, pairs);
+  pairs = yield* settleAndDefine(world, pairs, true);
+  if (!('requirepass' in plan.directives)) yield* world.passwords.rotate(pairs[0]!.primary);
   const requests = new Requests(world);
   const clients = Array.from({ length: plan.clientCount }, (_, i) => new Client(world, requests, `c${i + 1}`));
   if (plan.readsReplicas) clients.push(new Client(world, requests, 'c0', { readsReplicas: true }));
@@ -89,7 +103,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number, observatio
   const ends = [...clients, ...listeners].map((client) => world.spawn(client.run()));
   const watcher = new StreamWatcher();
   if (plan.isWatched) ends.push(world.spawn(watcher.run(world, world.nodes[0]!)));
-  for (let count = 0; count < plan.episodeCount; count++) {
+  for (let count = 0; count < plan.episodeCount && lots.length > 0; count++) {
     world.isInEpisode = true;
     yield* episode(world, pairs, lots);
     world.endRepair();
@@ -97,9 +111,10 @@ function* story(world: World, lots: readonly Fault[], restMs: number, observatio
     world.isInEpisode = false;
     // The full sync of a later episode would hide a difference.
     world.isHalted = true;
+    yield* checkSavesEnd(world);
     if (count < plan.episodeCount - 1) yield* checkCopies(world, pairs);
     if (world.archive !== undefined) yield* world.all(pairs.map(({ primary }) => world.archive!.noteMoment(primary)));
-    if (world.endCount !== world.settledEndCount) pairs = yield* settle(world);
+    pairs = yield* settleAndDefine(world, pairs, false);
     world.isHalted = false;
   }
   world.isCalm = true;
@@ -113,21 +128,32 @@ function* story(world: World, lots: readonly Fault[], restMs: number, observatio
   watcher.stop();
   for (const listener of listeners) listener.isStopping = true;
   for (const end of ends) yield* end;
-  pairs = yield* settle(world);
+  pairs = yield* settleAndDefine(world, yield* settle(world), false);
   checkOperations(world, yield* readEnds(world, requests), observations, { streams: watcher.orders });
   yield* checkBallast(world, pairs, ballast);
   yield* checkCopies(world, pairs);
   if (!plan.isCluster) yield* checkMoves(pairs[0]!.primary);
   if (plan.topology === 'single') yield* checkRestart(world, pairs[0]!.primary);
+  yield* checkDefinitions(world, pairs);
+  if (hasRoutine) pairs = yield* new Routine(world, requests, pairs).play();
+  yield* world.passwords.finish(pairs);
   yield* checkLeftovers(world, pairs, emptyBytes);
   if (world.archive !== undefined) yield* world.archive.checkMoments();
+}
+
+/** Returns the roles once all nodes are well, and the primaries have the seed's library and index. */
+function* settleAndDefine(world: World, former: Pair[], isFirst: boolean): Task<Pair[]> {
+  const pairs = world.isDisturbed ? yield* settle(world) : former;
+  yield* define(world, pairs, isFirst || world.losses.length > 0);
+  return world.isDisturbed ? yield* settleAndDefine(world, pairs, isFirst) : pairs;
 }
 
 /** Draws the few kinds of faults that a seed has. These then meet each other far more often than if each seed had all (swarm testing). */
 function drawLots({ scheduler, plan }: World, wanted: readonly string[] | undefined): Fault[] {
   if (wanted !== undefined) return faults.filter(({ name }) => wanted.includes(name));
   const all = faults.filter(({ topologies }) => topologies?.includes(plan.topology) ?? true).flatMap((fault) => Array<Fault>(fault.weight).fill(fault));
-  return Array.from({ length: 3 + scheduler.random.below(6) }, () => scheduler.pick(all));
+  const ofFeatures = faults.filter(({ feature }) => feature !== undefined && plan.features.includes(feature));
+  return [...Array.from({ length: 3 + scheduler.random.below(6) }, () => scheduler.pick(all)), ...ofFeatures];
 }
 
 /** Lets one to four faults happen at about the same time, mostly to the same node, while clients are busy. */
@@ -136,6 +162,8 @@ function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]):
   const drawn = Array.from({ length: 1 + scheduler.random.below(4) }, () => scheduler.pick(lots));
   const chosen = drawn[0]!.needsQuiet === true ? drawn.slice(0, 1) : drawn.filter(({ needsQuiet }) => needsQuiet !== true);
   Object.assign(scheduler.timing, { preemptEvery: chosen[0]!.needsQuiet === true ? Infinity : plan.preemptEvery, lateChance: scheduler.pick([0, 0.05, 0.3]) });
+  // Either can keep a node from answering the others in time.
+  if (plan.nodeCount > 1 && (plan.preemptEvery < Infinity || plan.valueBytesMax > 1e6)) world.causes.plant('overload');
   if (plan.isCold) for (const node of nodes) yield* node.ask(['DEBUG', 'SET-ALL-COLD', 1]);
   const [usual, spreadMs] = [scheduler.chance(0.3) ? scheduler.pick(pairs).primary : scheduler.pick(nodes), scheduler.pick([20, 100, 100, 1500])];
   // The scheduler may kill a node before a fault begins.

@@ -52,6 +52,10 @@ export class Requests {
     this.#forms = [plain, plain, plain, plain, ...others.filter(() => scheduler.chance(0.45))];
     if (this.#hasMessages) this.#forms.push((group) => this.#message(group), (group) => this.#message(group));
     if (world.plan.hasLastingNoise) this.#forms.push(lasting, lasting);
+    // With a key, the call goes to a node that has the library.
+    const called = (group: string): Request => commonScript([this.command(group), ...some(group)], asFunction);
+    if (world.has('functions')) this.#forms.push(called);
+    if (world.has('indexes') || world.has('field-expiry')) this.#forms.push((group) => this.#document(group));
     this.#kinds = [scheduler.pick(['text', 'list'] as const), ...kinds.filter(() => scheduler.chance(0.5))];
   }
 
@@ -67,6 +71,15 @@ export class Requests {
     };
     if (plan.isChained && !onlyReads) return [drawRead(), this.#hasMessages && scheduler.chance(0.4) ? this.#message(group) : this.command(group, 0)];
     return Array.from({ length: Math.floor(scheduler.spread(1, plan.pipelineMax)) }, () => (onlyReads ? drawRead() : scheduler.pick(this.#forms)(group)));
+  }
+
+  /** Returns small writes outside the history that use the seed's functions, index and field expiry. */
+  drawFeatureWrites(group: string): Request[] {
+    const world = this.#world;
+    return [
+      ...(world.has('functions') ? [unchecked([[...asFunction, 1, `${group}calls`, 1, 0, 'INCR']])] : []),
+      ...(world.has('indexes') || world.has('field-expiry') ? [this.#document(group)] : []),
+    ];
   }
 
   /** Returns reads of all keys that the history is about. */
@@ -150,6 +163,24 @@ export class Requests {
     ])();
   }
 
+  /** Returns a write to a hash that the index covers, and whose fields may expire. */
+  #document(group: string): Request {
+    const { scheduler } = this.#world;
+    const key = `${group}document${scheduler.random.below(8)}`;
+    const color = ['color', scheduler.pick(['red', 'blue'])];
+    const expiring: Words[] = [
+      ['HSETEX', key, 'PX', scheduler.pick([1, 30, 300, 1e9]), 'FIELDS', 1, ...color],
+      ['HPEXPIRE', key, scheduler.pick([1, 30, 300, 1e9]), 'FIELDS', 2, 'color', 'title'],
+      ['HPERSIST', key, 'FIELDS', 1, 'color'],
+    ];
+    return unchecked([scheduler.pick<Words>([
+      ['HSET', key, ...color, 'title', padded('title', 60), 'text', padded('text', 60)],
+      ['HSET', key, ...color],
+      scheduler.pick([['DEL', key], ['HDEL', key, 'color']]),
+      ...(this.#world.has('field-expiry') ? expiring : []),
+    ])]);
+  }
+
   /** Returns commands whose effects nothing overwrites, so that a difference between two copies lasts until they are compared. */
   #lastingNoise(group: string): Words[] {
     const { scheduler, plan } = this.#world;
@@ -195,7 +226,7 @@ function script(parts: readonly Command[]): Request {
 }
 
 /** Has the same text each time, so that it need not be compiled. Each command is the number of its keys and of its other arguments, its name, and those. */
-const commonText = `local replies, key, at = {}, 0, 1
+export const commonText = `local replies, key, at = {}, 0, 1
 while at <= #ARGV do
   local words, keyCount, count = {ARGV[at + 2]}, tonumber(ARGV[at]), tonumber(ARGV[at + 1])
   for i = 1, keyCount do words[#words + 1] = KEYS[key + i] end
@@ -204,10 +235,13 @@ while at <= #ARGV do
 end
 return replies`;
 
-function commonScript(parts: readonly Command[]): Request {
+/** Calls that text as a function (definitions.ts). */
+const asFunction: Words = ['FCALL', 'run'];
+
+function commonScript(parts: readonly Command[], call: Words = ['EVAL', commonText]): Request {
   const keys = parts.flatMap(({ commands: [words], keyCount }) => words.slice(1, 1 + keyCount));
   const args = parts.flatMap(({ commands: [[name, ...rest]], keyCount }) => [keyCount, rest.length - keyCount, name!, ...rest.slice(keyCount)]);
-  return together([['EVAL', commonText, keys.length, ...keys, ...args]], parts);
+  return together([[...call, keys.length, ...keys, ...args]], parts);
 }
 
 /** Returns a request whose reply is the list of the replies of `parts`. */

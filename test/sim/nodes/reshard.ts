@@ -1,7 +1,7 @@
 /** Moves a slot key by key, as `redis-cli --cluster reshard` does. The scheduler may kill either end, so each try asks anew who leads. */
 import { ReplyError } from '../../support/resp-reply.ts';
 import { fail } from '../violation.ts';
-import { port, type Words } from './connection.ts';
+import { logins, port, type Words } from './connection.ts';
 import type { Node } from './node.ts';
 import type { Pair } from './operator.ts';
 import type { Task, World } from './world.ts';
@@ -40,10 +40,11 @@ function* setSlot({ primary }: Leader, words: Words): Attempt {
 
 function* migrate(world: World, slot: number, from: Node, to: Node): Attempt {
   const batchSize = world.scheduler.pick([3, 100]);
+  const options = world.has('users') ? ['REPLACE', 'AUTH2', ...logins.operator] : ['REPLACE'];
   for (;;) {
     const keys = (yield* from.insist(['CLUSTER', 'GETKEYSINSLOT', slot, batchSize])) as string[];
     if (keys.length === 0) return undefined;
-    const reply = yield* from.ask(['MIGRATE', to.machine.ip, port, '', 0, 60_000, 'REPLACE', 'KEYS', ...keys]);
+    const reply = yield* from.ask(['MIGRATE', to.machine.ip, port, '', 0, 60_000, ...options, 'KEYS', ...keys]);
     if (!(reply instanceof ReplyError) || /IOERR|TRYAGAIN|CLUSTERDOWN|LOADING/.test(reply.text)) continue;
     const text = `MIGRATE is answered with ${reply.text}`;
     return world.endCount === world.settledEndCount ? fail('replies', text) : text;

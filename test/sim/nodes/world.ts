@@ -8,8 +8,10 @@ import { Scheduler } from '../platform/scheduler.ts';
 import { releaseSharedMemory } from '../platform/shared-memory.ts';
 import { fail, type Invariant } from '../violation.ts';
 import type { Archive } from './archive.ts';
+import { Causes, codeOf } from './causes.ts';
 import { describe, type Loss, type Operation } from './history.ts';
 import { Node } from './node.ts';
+import { Passwords } from './passwords.ts';
 import { drawPlan, type Mode, type Plan } from './plan.ts';
 import type { SeenState } from './seen-states.ts';
 
@@ -51,9 +53,18 @@ export class World implements Site {
   isHalted = false;
   /** Undefined if the nodes upload nothing. */
   archive: Archive | undefined;
+  readonly causes = new Causes();
+  readonly passwords: Passwords;
+  /** The features and policies that have had an effect. */
+  readonly used = new Set<string>();
+  /** The primaries when the nodes were last found well. */
+  primaries: readonly Node[] = [];
+  /** Whether to check the promises about memory that the server does not keep yet (memory-limit.ts). */
+  isMemoryStrict = false;
   readonly #allNodes: Node[] = [];
   #isRepairing = false;
   #rushUntilMs = 0;
+  #invertedMs = -1;
   /** The tasks that wait for the next rush, and for the next change of a node's state. */
   readonly #onRush = new Set<(signal: void) => void>();
   readonly #onChange = new Set<(node: Node) => void>();
@@ -62,7 +73,12 @@ export class World implements Site {
     this.scheduler = new Scheduler(new Random(seed));
     this.network = new Network(this.scheduler);
     this.realms = realms;
-    this.plan = drawPlan(this.scheduler, mode);
+    this.plan = drawPlan(this.scheduler, seed, mode);
+    this.passwords = new Passwords(this);
+    this.scheduler.onLongInversion = () => {
+      this.#invertedMs = this.nowMs;
+      this.causes.plant('stalled thread');
+    };
     realms.sizes = this.plan.sizes;
     for (let left = this.plan.nodeCount; left > 0; left--) this.addNode(left <= this.plan.witnessCount);
   }
@@ -72,8 +88,28 @@ export class World implements Site {
     return this.#allNodes.reduce((sum, { endCount }) => sum + endCount, 0);
   }
 
+  /** Whether a node has ended or stalled since all were found well. The scheduler may cause that at any time. */
+  get isDisturbed(): boolean {
+    return this.endCount !== this.settledEndCount || this.#invertedMs >= this.settledMs;
+  }
+
   get nowMs(): number {
     return this.scheduler.nowMs;
+  }
+
+  has(feature: Plan['features'][number]): boolean {
+    return this.plan.features.includes(feature);
+  }
+
+  /** Fails unless the error sends the client to another node, or the seed has planted a cause for it. */
+  checkRefusal(node: Node, request: string, error: string, sentMs: number): void {
+    const code = codeOf(error);
+    const isReplica = this.plan.topology !== 'group' && !this.primaries.includes(node);
+    const isMisdirected = code === 'MOVED' ? this.plan.isCluster : isReplica && /^(READONLY|MASTERDOWN)$/.test(code);
+    if (isMisdirected || this.causes.explain(code, sentMs)) return;
+    // The limit of a group may be too low for another primary, which has more shards.
+    if (code === 'OOM' && this.plan.topology === 'group' && this.isCalm && this.isDisturbed) return;
+    fail('refusals', `${node.name} refuses ${request} without a cause: ${error}`);
   }
 
   note(who: string, what: string | Operation): void {
@@ -87,6 +123,7 @@ export class World implements Site {
   /** Notes and counts a fault, or an operation of the operator. */
   record(kind: string, target = ''): void {
     this.scheduler.count(kind);
+    this.causes.plant(kind);
     this.note('!!', `${kind} ${target}`);
   }
 

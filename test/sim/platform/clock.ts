@@ -1,5 +1,5 @@
 /** The platform's clocks and timers, in virtual time. */
-import type { Thread } from './process.ts';
+import type { Machine, Thread } from './process.ts';
 import { running } from './scheduler.ts';
 
 /** The time of day at which each simulation begins. */
@@ -12,8 +12,11 @@ export function uptimeMs(): number {
 }
 
 export function dateNow(): number {
-  const { scheduler, process: { machine } } = running();
-  return Math.floor(epochMs + machine.clockOffsetMs + scheduler.nowMs * machine.clockRate);
+  return timeOfDayMs(running().process.machine);
+}
+
+export function timeOfDayMs({ clockOffsetMs, clockRate, site }: Machine): number {
+  return Math.floor(epochMs + clockOffsetMs + site.scheduler.nowMs * clockRate);
 }
 
 class Timer {

@@ -5,6 +5,7 @@
 import { EventEmitter } from 'node:events';
 import { constants } from 'node:os';
 import * as path from 'node:path';
+import { deserialize, serialize } from 'node:v8';
 import { dateNow, promise, timerPromises, timers, uptimeMs } from './clock.ts';
 import { workingDirectory } from './disk.ts';
 import { filePromises, files, fillRandom, LockedFile } from './files.ts';
@@ -91,7 +92,11 @@ const modules: Record<string, unknown> = {
     constants, availableParallelism: () => 4, totalmem: () => memoryBytes, machine: () => 'x86_64', platform: () => 'simulated', release: () => '1', type: () => 'Simulated',
     hostname: () => running().process.machine.ip,
   },
-  v8: { setFlagsFromString: ignore, getHeapStatistics: () => ({ used_heap_size: usedBytes, total_physical_size: usedBytes, external_memory: 0, heap_size_limit: memoryBytes }) },
+  v8: {
+    serialize, deserialize, setFlagsFromString: ignore,
+    getHeapStatistics: () =>
+      ({ used_heap_size: usedBytes, total_physical_size: usedBytes, external_memory: 0, heap_size_limit: memoryBytes }),
+  },
 
   'timers/promises': timerPromises,
   perf_hooks: { performance, PerformanceObserver: class { observe() {} } },

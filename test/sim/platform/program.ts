@@ -60,6 +60,7 @@ export const globalNames = [
 const root = new URL('../../../', import.meta.url).pathname;
 const entries = [
   'src/server/serve', 'src/config/command-line', 'src/scripting/scripts', 'workers/shard', 'workers/log', 'workers/snapshot', 'workers/archive', 'workers/door',
+  'workers/search',
   ...globSync('src/families/*/code.ts', { cwd: root }).toSorted().map((path) => path.slice(0, -'.ts'.length)),
 ];
 

@@ -47,6 +47,8 @@ const taskMsMax = 1;
 const pollersMax = 4;
 const preemptedPatienceMs = 20;
 const blockedPatienceMs = 2000;
+/** Other nodes may notice an inversion that lasts so long. */
+const longInversionMs = 100;
 
 let current: Thread | undefined;
 
@@ -78,6 +80,8 @@ export class Scheduler {
   failure: unknown;
   /** The calls of the program that were on the stack at the failure, the innermost first. */
   blockedCalls: readonly string[] = [];
+  /** Called while a thread that could go on has been kept waiting for long by the threads above it. */
+  onLongInversion = (): void => undefined;
   /** The threads that have tasks and may run. */
   readonly #ready: Thread[] = [];
   readonly #heldBack: Thread[] = [];
@@ -172,6 +176,7 @@ export class Scheduler {
     return this.#frames.some((frame) => {
       if (frame.thread === top || !frame.thread.isAlive || !frame.isOver()) return false;
       frame.overSinceMs = Math.min(frame.overSinceMs, this.nowMs);
+      if (this.nowMs - frame.overSinceMs > longInversionMs) this.onLongInversion();
       return this.nowMs - Math.max(frame.overSinceMs, top.blockedSinceMs) > frame.patienceMs;
     });
   }

@@ -1,0 +1,101 @@
+/** The memory limit of the routine phase, `maxmemory` or that of database 0, and what docs/operations.md says of it. */
+import { fail } from '../violation.ts';
+import type { Node } from './node.ts';
+import type { Task, World } from './world.ts';
+
+/** How far the limit is above the memory in use when it is set. */
+export const roomBytes = 300_000;
+/** A write takes more than its values: for its keys, for rounding, and for a hash table that grows. */
+const withOverhead = (valueBytes: number): number => 1.25 * valueBytes + 40_000;
+
+interface Usage {
+  readonly usedBytes: number;
+  readonly evictedCount: number;
+  readonly refusedCount: number;
+}
+
+export class MemoryLimit {
+  readonly #world: World;
+  readonly #node: Node;
+  readonly #policy: string;
+  /** Whether memory can be freed without giving up keys. */
+  readonly #movesValues: boolean;
+  #limitBytes = 0;
+
+  constructor(world: World, node: Node, policy: string) {
+    this.#world = world;
+    this.#node = node;
+    this.#policy = policy;
+    this.#movesValues = world.has('compression') || (world.has('cold-values') && !world.has('database-limits'));
+  }
+
+  *set(): Task {
+    yield* this.#node.insist(['CONFIG', 'RESETSTAT']);
+    this.#limitBytes = (yield* this.#usage()).usedBytes + roomBytes;
+    // All that clients write from now on may be evicted, so no other policy has a reason to refuse a write.
+    if (this.#policy === 'noeviction') this.#world.causes.plant('memory limit');
+    this.#world.note('--', `${this.#node.name} is limited to ${this.#limitBytes} bytes with ${this.#policy}`);
+    yield* this.#configure(this.#limitBytes);
+  }
+
+  lift(): Task {
+    return this.#configure(0);
+  }
+
+  /** Whether keys have been evicted or writes refused. */
+  *hasPolicyApplied(): Task<boolean> {
+    const { evictedCount, refusedCount } = yield* this.#usage();
+    if (evictedCount + refusedCount === 0) return false;
+    this.#world.used.add(this.#policy);
+    if (this.#world.has('database-limits')) this.#world.used.add('database-limits');
+    return true;
+  }
+
+  /** For the time in which all values that clients write can be compressed or go to disk, and their keys fit. */
+  *checkOtherWays(): Task {
+    if (!this.#movesValues || !this.#world.isMemoryStrict) return;
+    const { evictedCount, refusedCount } = yield* this.#usage();
+    if (evictedCount + refusedCount === 0 || this.#world.isDisturbed) return;
+    const harm = `evicted ${evictedCount} keys and refused ${refusedCount} writes`;
+    fail('memory', `${this.#node.name} has ${harm}, although values could be compressed or go to disk`);
+  }
+
+  /** `writeBytes` is the most that all clients write at one time. Writes may outrun plain eviction, as in Redis. */
+  *checkUnderLoad(writeBytes: number): Task {
+    if (!this.#movesValues && this.#policy !== 'noeviction') return;
+    const excess = yield* this.#excessOver(this.#marginBytes(writeBytes));
+    if (excess !== undefined) fail('memory', excess);
+  }
+
+  /** Once clients rest, a policy that evicts brings memory below the limit. */
+  checkAtRest(writeBytes: number): Task {
+    const marginBytes = this.#policy === 'noeviction' ? this.#marginBytes(writeBytes) : 0;
+    return this.#world.until('memory', () => this.#excessOver(marginBytes));
+  }
+
+  #marginBytes(writeBytes: number): number {
+    return Math.round(withOverhead(writeBytes) + (this.#movesValues ? this.#limitBytes / 8 : 0));
+  }
+
+  *#excessOver(marginBytes: number): Task<string | undefined> {
+    const { usedBytes } = yield* this.#usage();
+    if (usedBytes <= this.#limitBytes + marginBytes || this.#world.isDisturbed) return undefined;
+    return `${this.#node.name} uses ${usedBytes} bytes, with a limit of ${this.#limitBytes} + ${marginBytes}`;
+  }
+
+  *#usage(): Task<Usage> {
+    const info = String(yield* this.#node.insist(['INFO', 'memory', 'stats', 'errorstats', 'databases']));
+    const numberAfter = (text: string): number => Number.parseInt(info.split(`\n${text}`)[1] ?? '0');
+    return {
+      usedBytes: numberAfter(this.#world.has('database-limits') ? 'database_0:used_bytes=' : 'used_memory:'),
+      evictedCount: numberAfter('evicted_keys:'),
+      refusedCount: numberAfter('errorstat_OOM:count='),
+    };
+  }
+
+  *#configure(limitBytes: number): Task {
+    yield* this.#node.insist(this.#world.has('database-limits')
+      ? ['CONFIG', 'SET', 'database-maxmemory', `0 ${limitBytes} ${this.#policy}`]
+      : ['CONFIG', 'SET', 'maxmemory', limitBytes, 'maxmemory-policy', this.#policy]);
+  }
+}
