@@ -16,7 +16,7 @@ import { form, type Pair, settle } from './operator.ts';
 import type { Mode } from './plan.ts';
 import { checkSavesEnd } from './progress.ts';
 import { Requests } from './requests.ts';
-import { Routine } from './routine.ts';
+import { noteEffects, Routine } from './routine.ts';
 import { steadyStory } from './steady.ts';
 import { StreamWatcher } from './stream-watcher.ts';
 import { Subscriber } from './subscriber.ts';
@@ -132,6 +132,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number, hasRoutine
   checkOperations(world, yield* readEnds(world, requests), observations, { streams: watcher.orders });
   yield* checkBallast(world, pairs, ballast);
   yield* checkCopies(world, pairs);
+  yield* noteEffects(world, pairs[0]!.primary);
   if (!plan.isCluster) yield* checkMoves(pairs[0]!.primary);
   if (plan.topology === 'single') yield* checkRestart(world, pairs[0]!.primary);
   yield* checkDefinitions(world, pairs);

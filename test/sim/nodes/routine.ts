@@ -76,6 +76,8 @@ export class Routine {
 
   *#load(): Task {
     const [world, node] = [this.#world, this.#node];
+    // In that mode each command walks through all keys.
+    if (world.plan.isCold) for (const each of world.nodes) yield* each.insist(['DEBUG', 'SET-ALL-COLD', 0]);
     if (world.has('indexes')) yield* node.ask(['FT.DROPINDEX', 'colors']);
     yield* world.all(primariesOf(this.#pairs).map((primary) => primary.ask(['FLUSHALL', 'SYNC'])));
     yield* define(world, this.#pairs, true);
@@ -89,9 +91,9 @@ export class Routine {
     // A search waits for the index, whose memory the limit has to include.
     if (world.has('indexes')) yield* node.ask(['FT.SEARCH', 'colors', '*', 'LIMIT', 0, 0]);
     yield* noteEffects(world, node);
-    if (!world.plan.isCold || this.#limit === undefined) return;
-    // Only the limit is to move values.
-    yield* node.insist(['DEBUG', 'SET-ALL-COLD', 0], ['CONFIG', 'SET', 'value-compression-idle', 300]);
+    if (!world.has('compression') || this.#limit === undefined) return;
+    // Only the limit is to compress values.
+    yield* node.insist(['CONFIG', 'SET', 'value-compression-idle', 300]);
   }
 
   /** Writes values that can be compressed or go to disk, and then small ones until the policy applies. */
@@ -148,7 +150,8 @@ export class Routine {
   }
 }
 
-function* noteEffects(world: World, node: Node): Task {
+/** Notes the features that have had an effect at the node since its start. */
+export function* noteEffects(world: World, node: Node): Task {
   const info = yield* node.info('everything');
   for (const [feature, field] of Object.entries(evidence)) if (Number(info[field]) > 0) world.used.add(feature);
 }
