@@ -66,6 +66,8 @@ interface Origin {
   readonly secrets?: Secrets;
   readonly givenNames?: ReadonlySet<string>;
   readonly readAgain?: () => Config;
+  /** Reads what follows the file at a start: standard input and the command line. */
+  readonly readOverrides?: (state: ReadState) => void;
 }
 
 /** What included files have that CONFIG REWRITE must not copy: secrets with their values, and users and roles as `KIND NAME`. */
@@ -108,6 +110,7 @@ export class Config {
   onAccepted: (before: Partial<ConfigValues>, setter: Setter) => void = () => {};
   readonly #startDirectory: string;
   readonly #included: Included;
+  readonly #readOverrides: (state: ReadState) => void;
   readonly #hooks: { readonly names: readonly OptionName[]; readonly hook: ChangeHook }[] = [];
   readonly #prepareHooks: { readonly names: readonly OptionName[]; readonly hook: PrepareHook }[] = [];
   readonly #changes = new OneAtATime();
@@ -117,6 +120,7 @@ export class Config {
     {
       filePath, startDirectory = process.cwd(), commandNames = new Map(), userLines = [], included = { secrets: [], users: [] },
       givenNames = new Set(), readAgain, secrets = { replaced: new Map(), userPasswords: new Map() },
+      readOverrides = () => {},
     }: Origin = {},
   ) {
     this.values = values;
@@ -129,6 +133,7 @@ export class Config {
     this.secrets = secrets;
     this.#startDirectory = startDirectory;
     this.#included = included;
+    this.#readOverrides = readOverrides;
   }
 
   /** Reads the file, then standard input, then the options of the command line. Throws ConfigFileError. */
@@ -144,14 +149,17 @@ export class Config {
     const state = new ReadState(defaultValues(), startDirectory);
     const filePath = commandLine.configFile === undefined ? undefined : resolve(startDirectory, commandLine.configFile);
     if (filePath !== undefined) readConfigFile(filePath, state);
-    if (commandLine.readsStandardInput) readConfigText('standard input', readStandardInput(), state);
-    readConfigText('command line', commandLine.lines.join('\n'), state);
+    const readOverrides = (into: ReadState): void => {
+      if (commandLine.readsStandardInput) readConfigText('standard input', readStandardInput(), into);
+      readConfigText('command line', commandLine.lines.join('\n'), into);
+    };
+    readOverrides(state);
     const secrets = readSecrets(state);
     const values = completeValues(state);
     const config = new Config(values, {
       filePath, startDirectory, commandNames: state.renames.changed, userLines: state.userLines, included: includedIn(state),
       givenNames: new Set([...state.places.keys(), ...secretPaths(values).keys(), ...values.requirepass === '' ? [] : ['requirepass']]),
-      readAgain: () => Config.#load(input, startDirectory).config, secrets,
+      readAgain: () => Config.#load(input, startDirectory).config, secrets, readOverrides,
     });
     return { config, warnings: ignoredTexts(state) };
   }
@@ -216,18 +224,50 @@ export class Config {
     const secrets = included.flatMap((some) => some.secrets).filter(([name, value]) => isSame(name, value, this.values[name])).map(([name]) => name);
     const unwritten = new Set<OptionName>([...secrets, ...secretPaths(this.values).keys()]);
     const values = { ...this.values, ...Object.fromEntries([...unwritten].map((name) => [name, options[name].fallback])) };
-    const users = this.users().filter(({ kind, name }) => !included.some((some) => some.users.includes(`${kind} ${name}`)));
+    const allUsers = this.users();
+    const lineOf = (user: string): string | undefined =>
+      allUsers.find(({ kind, name }) => kind === 'user' && name === user)?.line;
+    // ACL commands may have left these directives without effect, and a start refuses them then.
+    if (/^user default (\S+ )*?nopass( |$)/.test(lineOf('default') ?? '')) values.requirepass = '';
+    values['user-password-file'] = values['user-password-file'].filter(([user]) => lineOf(user) !== undefined);
+    // A start also refuses a second line for a user of the command line.
+    const given = this.userLines.filter(({ place }) => ['command line', 'standard input'].includes(place.source))
+      .map(({ kind, name }) => `${kind} ${name}`);
+    const elsewhere = new Set([...included.flatMap((some) => some.users), ...given]);
+    const users = allUsers.filter(({ kind, name }) => !elsewhere.has(`${kind} ${name}`));
     const text = rewriteConfigText(content, values, users);
     const { state, isWhole } = this.#read(text);
     const names = (Object.keys(options) as OptionName[]).filter((name) => !unwritten.has(name) && !isSame(name, state.values[name], values[name]));
-    return isWhole ? appendOptions(text, names, values) : text;
+    if (!isWhole) return text;
+    const completed = appendOptions(text, names, values);
+    this.#checkUsers(completed);
+    return completed;
+  }
+
+  /** Throws ConfigError if the users of a text conflict with sources that CONFIG REWRITE cannot change. */
+  #checkUsers(text: string): void {
+    const { state, isWhole } = this.#read(text, this.#readOverrides);
+    if (!isWhole) return;
+    const values = state.values as unknown as ConfigValues;
+    const lineOf = (user: string): UserLine | undefined =>
+      state.userLines.find(({ kind, name }) => kind === 'user' && name === user);
+    const defaultUser = lineOf('default');
+    const source = values['requirepass-file'] === '' ? 'requirepass' : 'requirepass-file';
+    if (defaultUser !== undefined && opensWhatIsClosed(defaultUser, values[source])) {
+      throw new ConfigError(`the server would not start, since the user 'default' has nopass and ${source} is set`);
+    }
+    for (const [user] of values['user-password-file']) {
+      if (lineOf(user) !== undefined) continue;
+      throw new ConfigError(`the server would not start, since user-password-file names the deleted user '${user}'`);
+    }
   }
 
   /** Reads a text of the configuration file as far as it can be read. */
-  #read(text: string): { readonly state: ReadState; readonly isWhole: boolean } {
+  #read(text: string, readMore?: Origin['readOverrides']): { readonly state: ReadState; readonly isWhole: boolean } {
     const state = new ReadState(defaultValues(), this.#startDirectory);
     try {
       readConfigText(this.filePath!, text, state);
+      readMore?.(state);
       return { state, isWhole: true };
     } catch (error) {
       if (error instanceof ConfigFileError) return { state, isWhole: false };

@@ -146,9 +146,12 @@ const commonSteps: Record<string, Step> = {
   'ACL SETUSER': (world, host) =>
     world.command(host, ({ access }) => access.setUser('app', ['on', 'resetpass', `>${world.newPassword('app')}`])),
   'CONFIG REWRITE': async (_, host) => {
-    // A start refuses user-password-file without its user, and `nopass` beside a password file.
-    if (host.isDirty || host.server.access.find('app') === undefined || !host.server.access.needsPassword) return;
-    await host.server.config.rewrite();
+    const { text, server: { config, access } } = host;
+    await config.rewrite().catch((error: Error) => {
+      expect(error.message).toContain('has nopass and requirepass-file is set');
+      expect([host.text, access.defaultUser.needsNoPassword]).toEqual([text, true]);
+    });
+    expect(() => serverFrom(host.configFile, host.newVolume(), '')).not.toThrow();
     await host.server.files.refresh();
   },
   'ACL SAVE': async (_, { server }) => {

@@ -22,16 +22,16 @@ export function serverWith(text: string, dir = makeTempDir()) {
 
 export type PlayedServer = ReturnType<typeof serverFrom>;
 
-export function serverFrom(configFile: string, dir: string, list: string) {
-  const lines = [`dir ${dir}`, 'group ""', `group "${list}"`];
+export function serverFrom(configFile: string, dir: string, list: string, moreLines: readonly string[] = []) {
+  const lines = [`dir ${dir}`, 'group ""', `group "${list}"`, ...moreLines];
   const commandLine = { action: 'run', configFile, readsStandardInput: false, lines } as const;
   const { config } = Config.load({ commandLine, readStandardInput: () => '' });
   const warnings: string[] = [];
   const logger = { warning: (line: string) => warnings.push(line), notice: () => undefined };
   const sessions = Object.assign(new Set<Session>(), { numberFrom: () => undefined });
   const door = { sessions, closeNow: (session: Session) => sessions.delete(session) };
-  const [clock, doors] = [{ now: () => 0 }, { each: () => [] }];
-  const guard = new Guard({ config, logger, door } as never, { audit: () => undefined } as never);
+  const [clock, doors] = [{ now: () => 0, uptimeMs: () => 0 }, { each: () => [] }];
+  const guard = new Guard({ config, logger, door, clock } as never, { audit: () => undefined } as never);
   guard.open(config);
   const host = { config, logger, door, clock, doors, access: guard.access, disk: { isStalled: false } };
   const membership = new GroupMembership(host as never, {} as never);
