@@ -407,3 +407,8 @@ export const releasedClaim = 2;
 export function claimOf(run: number): number {
   return (run << 1) | 1;
 }
+
+/** Outside a cluster, only a group replicates synchronously. */
+export function isGroupMember({ rounds, settings }: Control): boolean {
+  return rounds.isOn && settings[Setting.clusterEnabled] !== 1;
+}

@@ -3,10 +3,10 @@
  * stretch of one quick command's executions, and after each slower command. Quick commands that a script or EXEC carries share the time
  * between two readings.
  */
-import { Setting } from '../channel/control.ts';
+import { isGroupMember, Setting } from '../channel/control.ts';
 import { bucketOf, Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
-import { quickArgcOf } from '../commands/table/table.ts';
+import { execId, quickArgcOf } from '../commands/table/table.ts';
 import { type CommandUse, countsKeys, countsTime } from './command-use.ts';
 import type { ShardParts } from './shard-parts.ts';
 
@@ -120,7 +120,9 @@ export class Accounting {
     if (calls === 0 || this.isInternal) return;
     const us = passedUs / calls;
     stats.f64[this.counter]! += calls;
-    callStats.countCalls(id, calls, Math.round(passedUs * 1000));
+    // A member of a group counts EXEC when its client sends it.
+    const isStreamExec = id === execId && this.counter === Counter.replicatedCommands && isGroupMember(control);
+    if (!isStreamExec) callStats.countCalls(id, calls, Math.round(passedUs * 1000));
     if (control.settings[Setting.latencyTracking] === 1) callStats.countLatency(id, Math.round(us * 1000), calls);
     const slowerThanUs = control.settings[Setting.slowerThanUs]!;
     const latencyUs = control.settings[Setting.latencyThresholdMs]! * 1000;

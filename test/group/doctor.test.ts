@@ -89,6 +89,19 @@ test('a replica counts a command that it forwards once', async () => {
     .toEqual(['calls=1', 'calls=2', 'calls=1']);
 });
 
+test.each([
+  [[['GET', 'key']]], [[['SET', 'key', 'x'], ['APPEND', 'key', 'x']]], [[['MSET', ...'a1b2c3d4'], ['DEL', ...'abcd']]],
+])('a replica counts MULTI and EXEC once around %j', async (commands) => {
+  await resetStats();
+  const client = await connect(replica);
+  const mark = JSON.stringify(commands);
+  await client.pipeline([['MULTI'], ...commands, ['EXEC'], ['SET', 'key', mark], ['READONLY']]);
+  await until('the replica has applied it', async () => await client.call('GET', 'key') === mark);
+  client.close();
+  const info = await infoOf(replica);
+  expect(['multi', 'exec'].map((name) => info.get(`cmdstat_${name}`)?.split(',')[0])).toEqual(['calls=1', 'calls=1']);
+});
+
 test('a wait for a replica shows in INFO, LATENCY, health and metrics, and leaves the probes green', async () => {
   await resetStats();
   await delay(300);

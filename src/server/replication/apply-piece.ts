@@ -1,5 +1,5 @@
 /** Executes a piece of a primary's stream. However large it is, this thread goes on with its other work in between. */
-import { Setting } from '../../channel/control.ts';
+import { isGroupMember, Setting } from '../../channel/control.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { followsLinks } from '../../commands/table/command.ts';
 import { execId } from '../../commands/table/table.ts';
@@ -22,8 +22,10 @@ export async function applyPiece({ pool, stats }: Pick<Host, 'pool' | 'stats'>, 
   } else {
     await client.feedRouted(routing, bytes);
     stats.countCalls(selectId, routing.selects, 0);
-    stats.countCalls(multiId, routing.transactions, 0);
-    stats.countCalls(execId, routing.transactions, 0);
+    // A member of a group counts MULTI and EXEC when its clients send them.
+    const transactionCount = isGroupMember(pool.control) ? 0 : routing.transactions;
+    stats.countCalls(multiId, transactionCount, 0);
+    stats.countCalls(execId, transactionCount, 0);
     stats.add(Counter.replicatedCommands, routing.selects + routing.transactions * 2);
   }
   routing?.clear();
