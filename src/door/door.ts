@@ -74,6 +74,7 @@ export class Door {
   readonly judge: Judge;
   /** Whether the node is the primary of a group. */
   leadsGroup = false;
+  outdatedMembers: readonly string[] = [];
   awaitsListeners = false;
   /** Called when `view` or the slots have changed. `isStricter`: some command may have to wait or be refused that need not before. */
   onChange: (isStricter: boolean) => void = () => {};

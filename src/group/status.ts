@@ -42,6 +42,17 @@ export interface Settings {
   readonly revision?: number;
   /** The fingerprints of passwords that have stopped working (server/settings/logins.ts). */
   readonly retired?: readonly string[] | undefined;
+  /** Earlier releases pass this on unchanged, so it counts only with its own revision (`cutoffsOf`). */
+  readonly cutoffs?: Cutoffs | undefined;
+}
+
+/**
+ * For each member's process, by its run id, an uptime that it had reached before the first change that it lacked was
+ * answered. Its logins up to then precede that change, and it checks the later ones again.
+ */
+export interface Cutoffs {
+  readonly revision: number;
+  readonly uptimesMs: Readonly<Record<string, number>>;
 }
 
 /** What a member has on disk before it tells anybody of it. */
@@ -74,6 +85,11 @@ export interface Holdings {
   /** The digest of the users and directives in its files, and the memory of its host or container. Earlier releases tell neither. */
   readonly filesDigest?: string;
   readonly memoryBytes?: number;
+  /** The age of its process, and the revision of the settings in force there. Earlier releases tell neither. */
+  readonly uptimeMs?: number;
+  readonly appliedRevision?: number | undefined;
+  /** Before a new group's first election, the settings that a survivor has from its former group. */
+  readonly inherited?: Settings | undefined;
   /** On the primary, the bytes that each replica has not acknowledged. */
   readonly lags: Readonly<Record<string, number>>;
 }
@@ -97,6 +113,10 @@ export interface Status extends Holdings {
   readonly successor: string;
   /** The stamp of its roster's settings, if they are left out because the other member has them. */
   readonly omittedSettings?: string;
+}
+
+export function cutoffsOf(settings: Settings | undefined): Cutoffs | undefined {
+  return settings?.cutoffs?.revision === settings?.revision ? settings?.cutoffs : undefined;
 }
 
 /** Returns a status without its settings, which may be large. */
@@ -162,10 +182,15 @@ const isTextOrAbsent: Check = (value) => value === undefined || isText(value);
 const isNumberOrAbsent: Check = (value) => value === undefined || isNumber(value);
 const isLine: Check = (value) => typeof value === 'string' && !/[^ -~]/.test(value);
 
+const isCutoffs = shaped<Cutoffs>({
+  revision: isNumber, uptimesMs: (value) => isObject(value) && Object.values(value).every(isNumber),
+});
+
 const isSettings = shaped<Settings>({
   stamp: (value) => isText(value) && value !== '', key: isText, nextKey: isTextOrAbsent, formerKey: isTextOrAbsent,
   users: (value) => Array.isArray(value) && value.every(isLine), directives: (value) => isObject(value) && Object.values(value).every(isLine),
   declared: (value) => value === undefined || (isObject(value) && Object.entries(value).flat().every(isLine)), revision: isNumberOrAbsent,
+  cutoffs: (value) => value === undefined || isCutoffs(value),
   retired: (value) => value === undefined || (Array.isArray(value) && value.every(isLine)),
 });
 
@@ -185,6 +210,8 @@ const isStatus = shaped<Status>({
   copyId: isText, isEligible: isFlag, offset: isNumber, hasKeys: isFlag, isFromLog: isFlag, lags: (value) => isObject(value) && Object.values(value).every(isNumber),
   evidence: (value) => value === undefined || isEvidence(value), wantsSettings: isTextOrAbsent, appliedSettings: isTextOrAbsent, omittedSettings: isTextOrAbsent,
   filesDigest: isTextOrAbsent, memoryBytes: isNumberOrAbsent,
+  uptimeMs: isNumberOrAbsent, appliedRevision: isNumberOrAbsent,
+  inherited: (value) => value === undefined || isSettings(value),
 });
 
 /** Returns undefined if the text is no status. Fields that a later release may add are passed over. */

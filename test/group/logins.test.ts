@@ -3,7 +3,9 @@ import { execFile } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { GroupView } from '../../src/commands/call/group.ts';
 import { healthOf } from '../../src/health/health.ts';
+import { notPrimary } from '../../src/protocol/forward-errors.ts';
 import { tessera } from '../archive/support.ts';
 import { say } from '../forward/support.ts';
 import { open } from '../group-clients/support.ts';
@@ -51,6 +53,49 @@ test('a member that has missed a rotation closes the clients that came with the 
   expect(await sayAt(replica, 'AUTH new', 'CONFIG SET timeout 900', 'ACL GETUSER late')).toEqual(['+OK', '+OK', '$-1']);
 });
 
+test('logins at a suspended member last only if they precede the rotation, or have a valid password', async () => {
+  await sayAt(primary, 'AUTH new', 'ACL SETUSER job on >first >second >third ~* +@all');
+  const [healthy, early] = [await open(replica), await open(replica)];
+  await say(healthy, 'AUTH job first');
+  await say(early, 'AUTH job second');
+  await sayAt(primary, 'AUTH new', 'ACL SETUSER job <first');
+  const late = await Promise.all([0, 1, 2].map(() => open(replica)));
+  const runId = /run_id:(\w+)/.exec(String(await early.call('INFO', 'server')))![1];
+  let replies: Promise<string>[];
+  process.kill(replica.pid, 'SIGSTOP');
+  try {
+    expect(await sayAt(primary, 'AUTH new', 'ACL SETUSER job <second', `CLIENT RELAY ${runId} 1 job name 0 2 0 0`))
+      .toEqual(['+OK', '+OK', `-${notPrimary}`]);
+    replies = [['second', 'SET k stolen'], ['second', 'ACL SETUSER late'], ['third', 'GET k']]
+      .map(([password, command], i) => say(late[i]!, `AUTH job ${password}`, command!).then(String, () => 'closed'));
+  } finally {
+    process.kill(replica.pid, 'SIGCONT');
+  }
+  // The member may also hear of the change before it reads the login.
+  const refused = expect.stringMatching(/^closed|^-WRONGPASS/);
+  expect(await Promise.all(replies)).toEqual([refused, refused, '+OK,$4 data']);
+  for (const client of [healthy, early]) {
+    expect(await say(client, 'CONFIG SET timeout 800', 'GET k', 'ACL GETUSER late')).toEqual(['+OK', '$4 data', '$-1']);
+  }
+});
+
+test('a member that knows it is cut off accepts logins, and serves no READONLY reads', async () => {
+  const early = await open(replica);
+  await say(early, 'AUTH new', 'READONLY');
+  const status = async (): Promise<GroupView> => JSON.parse(String(await early.call('GROUP', 'STATUS'))) as GroupView;
+  await until('the replica is in sync', async () => (await status()).members.filter((m) => m.isInSync).length === 2);
+  for (const { pid } of [primary, witness]) process.kill(pid, 'SIGSTOP');
+  try {
+    await until('the member is cut off', async () => (await status()).state === 'no-majority');
+    expect(await say(early, 'GET k')).toEqual([expect.stringMatching(/^-MASTERDOWN/)]);
+    expect(await sayAt(replica, 'AUTH new', 'READONLY', 'GET k'))
+      .toEqual(['+OK', '+OK', expect.stringMatching(/^-MASTERDOWN/)]);
+  } finally {
+    for (const { pid } of [primary, witness]) process.kill(pid, 'SIGCONT');
+  }
+  await until('the group serves', async () => (await sayAt(replica, 'AUTH new', 'GET k'))[1] === '$4 data');
+});
+
 test('a forgotten password is replaced by the restart of one member with a new one', async () => {
   writeFileSync(include, 'requirepass fresh');
   await witness.kill();
@@ -89,5 +134,16 @@ test("a survivor without its roster keeps the group's users, also over further r
     expect(await sayAt(alone, 'GET k', 'AUTH app kept', 'AUTH last', 'GET k'))
       .toEqual([expect.stringMatching(/^-NOAUTH/), '+OK', '+OK', '$4 data']);
     await alone.kill();
+  }
+});
+
+test('a new group gets the users of a survivor that does not lead it', async () => {
+  rmSync(join(witness.dir, `group-${witness.address.port}.json`));
+  const members = await Promise.all([
+    restart(witness), ...[primary, replica].map((lost) => restart(lost, { dir: makeTempDir() })),
+  ]);
+  for (const member of members) {
+    await until('the member serves', async () => String(await sayAt(member, 'AUTH app kept', 'GET k')) === '+OK,$-1');
+    expect(await sayAt(member, 'GET k', 'AUTH last')).toEqual([expect.stringMatching(/^-NOAUTH/), '+OK']);
   }
 });

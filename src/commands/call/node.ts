@@ -108,6 +108,8 @@ export interface Clients {
   readonly monitors: { add(client: Client): void; remove(client: Client): void };
   /** Whether the node is the primary of a group. */
   readonly leadsGroup: boolean;
+  /** The ids of the group's members that have missed a change of the settings. */
+  readonly outdatedMembers: readonly string[];
   /** Whether it has just been handed that role, and holds writes back until the members' subscribers listen here. */
   readonly awaitsListeners: boolean;
   /** Returns why the sharded channels of a slot, or of several of which that is the first, are not served here; undefined if they are. */

@@ -21,6 +21,9 @@ export function relay(call: AnyDoorCall): void {
   if (call.argc !== at.address && call.argc !== at.resumes + 1) return call.fail(errors.syntax);
   // A client that was taken along from the former primary has missed nothing only if writes still wait for it.
   if (call.argc > at.resumes && call.int(at.resumes) === 1 && !door.awaitsListeners) return call.fail(forwardErrors.notPrimary);
+  // The client may have come with a retired password. Its member tries again, or closes it once it has caught up.
+  const isNewLogin = who.relayed?.id !== call.int(at.id) || who.user !== call.latin1(at.user);
+  if (isNewLogin && door.outdatedMembers.includes(call.latin1(at.member))) return call.fail(forwardErrors.notPrimary);
   const user = access.find(call.latin1(at.user));
   const db = call.int(at.db);
   const resp = call.int(at.resp);

@@ -1,6 +1,15 @@
 /** Who a client is: its user, what it says of itself, and what it is to this node. */
 import type { User } from '../../acl/user.ts';
 
+export interface Login {
+  readonly user: string;
+  /** The password's SHA-256, `certificate` or `none`. */
+  readonly proof: string;
+  readonly uptimeMs: number;
+  /** Whether the member has had no primary since. */
+  isProvisional: boolean;
+}
+
 export class Identity {
   readonly createdMs: number = 0;
   name = '';
@@ -25,8 +34,8 @@ export class Identity {
   relayed: { readonly member: string; readonly id: number; readonly address: string } | undefined;
   /** Defined while the connection may be a member's link: the error for it if it is not, or '' if there is room for it (socket/admission.ts). */
   probation: string | undefined;
-  /** A login that the group has yet to confirm. `proof` is the password's SHA-256, `certificate` or `none`. */
-  provisional: { readonly user: string; readonly proof: string } | undefined;
+  /** The client's last login, if the node is a member of a group. */
+  login: Login | undefined;
 
   constructor(account: User, authenticated: boolean, createdMs: number) {
     this.account = account;

@@ -10,6 +10,7 @@ import type { StreamHandle } from '../../shard/stream-output.ts';
 import type { Addresses, Connection } from '../../socket/connection.ts';
 import type { NewSocket } from '../../socket/new-sockets.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
+import type { Login } from '../clients/identity.ts';
 import type { Modes } from '../clients/modes.ts';
 import type { NodeView } from './node-view.ts';
 
@@ -24,6 +25,7 @@ export interface MainCall {
   readonly request: Pick<Request, 'argc' | 'args' | 'bytes' | 'next'>;
   readonly user: string;
   readonly name: string;
+  readonly login: Login | undefined;
   readonly relayedAddress: string | undefined;
   readonly isSilent: boolean;
   readonly modes: Pick<Modes, 'db' | 'resp' | 'noTouch' | 'readonlyMode' | 'redirects' | 'asking' | 'isShown'>;

@@ -76,9 +76,10 @@ export class DoorForwarding {
 
   #followGroup(route: GroupRoute): void {
     const { door } = this.#node;
-    this.#logins.check(route.users === 'confirmed');
+    this.#logins.check(route.users === 'confirmed', route.cutoff);
     this.#route = route;
     door.leadsGroup = route.isPrimary;
+    door.outdatedMembers = route.outdatedMembers ?? [];
     // A primary that hands its role over still has all listeners. Its successor holds while it loads scripts.
     door.awaitsListeners = route.isPrimary && (route.handover === 'moving' || (route.handover === 'holding' && route.standing.kind !== 'leading'));
     (this.#group ??= this.#openGroup()).follow(route);

@@ -43,7 +43,10 @@ export class MainCalls implements MainThread {
     const { who: { user, name, relayed }, modes } = session;
     const { db, resp, noTouch, readonlyMode, redirects, asking, isShown, isSilent } = modes;
     const relayedAddress = relayed?.address;
-    const call = { request: request.copy(), user, name, relayedAddress, isSilent, modes: { db, resp, noTouch, readonlyMode, redirects, asking, isShown } };
+    const call = {
+      request: request.copy(), user, login: session.who.login, name, relayedAddress, isSilent,
+      modes: { db, resp, noTouch, readonlyMode, redirects, asking, isShown },
+    };
     this.#mailbox.post({ kind: 'call', client: session.index, call, socket: factsOf(session) });
     this.#inLetters.add(session.index);
     this.#calling.add(session);

@@ -1,44 +1,64 @@
 /**
- * A member without a primary may have outdated users, so the logins that it accepts are provisional. A door checks them
- * again before it takes a new route, and closes the clients that the group's users do not accept.
+ * A member may have outdated users. Before a door takes a new route, it checks the logins again that it accepted
+ * without a primary or after a cutoff (group/login-cutoffs.ts), and closes the clients that the group's users refuse.
  */
 import type { AccessControl } from '../../acl/access-control.ts';
+import type { Clock } from '../../base/clock.ts';
 import { crypto } from '../../base/lazy-modules.ts';
-import type { Identity } from '../../door/clients/identity.ts';
+import type { Identity, Login } from '../../door/clients/identity.ts';
 import type { Door } from '../../door/door.ts';
+import type { GroupRoute } from '../../forward/view.ts';
+
+interface Surroundings {
+  readonly door: Pick<Door, 'sessions' | 'closeNow'>;
+  readonly clock: Pick<Clock, 'uptimeMs'>;
+}
 
 export class ProvisionalLogins {
-  readonly #host: { readonly door: Pick<Door, 'sessions' | 'closeNow'> };
+  readonly #host: Surroundings;
   readonly #access: AccessControl;
-  #areUsersConfirmed = true;
+  /** Undefined outside a group. */
+  #areUsersConfirmed: boolean | undefined;
+  #cutoff: GroupRoute['cutoff'];
 
-  constructor(host: { readonly door: Pick<Door, 'sessions' | 'closeNow'> }, access: AccessControl) {
+  constructor(host: Surroundings, access: AccessControl) {
     this.#host = host;
     this.#access = access;
   }
 
   /** Called when a client has become a user. */
   note(who: Identity, proof: Uint8Array | 'certificate' | 'none'): void {
-    if (this.#areUsersConfirmed) return;
-    who.provisional = { user: who.user, proof: typeof proof === 'string' ? proof : crypto().hash('sha256', proof) };
+    if (this.#areUsersConfirmed === undefined) return;
+    who.login = {
+      user: who.user, proof: typeof proof === 'string' ? proof : crypto().hash('sha256', proof),
+      uptimeMs: this.#host.clock.uptimeMs(), isProvisional: !this.#areUsersConfirmed,
+    };
   }
 
   /** `areUsersConfirmed` says that the users in force here are those of the primary. */
-  check(areUsersConfirmed: boolean): void {
+  check(areUsersConfirmed: boolean, cutoff?: GroupRoute['cutoff']): void {
     const { door } = this.#host;
-    for (const session of this.#areUsersConfirmed ? [] : door.sessions) {
-      if (!this.#isAccepted(session.who)) door.closeNow(session);
-      if (areUsersConfirmed) session.who.provisional = undefined;
+    const isNew = cutoff?.revision !== this.#cutoff?.revision || cutoff?.uptimeMs !== this.#cutoff?.uptimeMs;
+    for (const session of isNew || this.#areUsersConfirmed === false ? door.sessions : []) {
+      const { who } = session;
+      if (isOutdated(this.#loginOf(who), this.#access, isNew ? cutoff?.uptimeMs : undefined)) door.closeNow(session);
+      else if (areUsersConfirmed && who.login !== undefined) who.login.isProvisional = false;
     }
     this.#areUsersConfirmed = areUsersConfirmed;
+    this.#cutoff = cutoff;
   }
 
-  #isAccepted({ provisional, authenticated, relayed, account }: Identity): boolean {
-    if (provisional === undefined || !authenticated) return true;
+  #loginOf({ login, authenticated, relayed, account }: Identity): Login | undefined {
+    if (login === undefined || !authenticated) return undefined;
     // RESET makes a client the default user without a login.
-    const wasReset = account === this.#access.defaultUser && account.name !== provisional.user && relayed === undefined;
-    if (wasReset) return !this.#access.needsPassword;
-    const [user, { proof }] = [this.#access.find(provisional.user), provisional];
-    return user?.isOn === true && (user.needsNoPassword || proof === 'certificate' || user.passwords.includes(proof));
+    const wasReset = account === this.#access.defaultUser && account.name !== login.user && relayed === undefined;
+    return wasReset ? { ...login, user: account.name, proof: 'none' } : login;
   }
+}
+
+/** Whether a login is provisional or later than the cutoff, and the users in force refuse it. */
+export function isOutdated(login: Login | undefined, access: AccessControl, cutoffMs: number = Infinity): boolean {
+  if (login === undefined || (!login.isProvisional && login.uptimeMs <= cutoffMs)) return false;
+  const [user, { proof }] = [access.find(login.user), login];
+  return !(user?.isOn === true && (user.needsNoPassword || proof === 'certificate' || user.passwords.includes(proof)));
 }

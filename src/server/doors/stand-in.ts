@@ -44,12 +44,13 @@ export class StandIn extends Connection implements StandInLink {
 
   // What the client's door has sent.
 
-  execute({ request, user, name, relayedAddress, isSilent, modes }: MainCall): void {
+  execute({ request, user, login, name, relayedAddress, isSilent, modes }: MainCall): void {
     const { door, userNamed } = this.#parts;
     const session = this.#session;
     // A user who has been deleted meanwhile may do nothing.
     session.authenticate(userNamed(user) ?? new User(user, false));
     session.who.name = name;
+    session.who.login = login;
     this.relayedAddress = relayedAddress;
     session.modes.setReplies(isSilent ? 'off' : 'on');
     Object.assign(session.modes, modes);
@@ -98,6 +99,7 @@ export class StandIn extends Connection implements StandInLink {
     session.isListed = !wait.isAlone && (who.isReplica || who.isMember || session.reader !== undefined);
     if (session.isListed) return this.#post({ kind: 'done', client: this.#client, progress: this.output.follow() });
     this.#parts.door.sessions.beforeForgetting();
+    session.who.login = undefined;
     // The client may become another user, and then changes of this one do not concern it.
     session.authenticate(nodeItself);
     return this.#post({ kind: 'done', client: this.#client });

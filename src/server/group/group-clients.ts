@@ -18,7 +18,7 @@ import type { Host } from '../host.ts';
 import { InternalClient, runInternally } from '../doors/internal-client.ts';
 
 type Surroundings = Pick<Host, 'door' | 'doors' | 'clock' | 'config' | 'messages' | 'onFault' | 'runId'>;
-type Members = Pick<GroupNode, 'view' | 'onChange' | 'calls' | 'isRecent' | 'users'>;
+type Members = Pick<GroupNode, 'view' | 'onChange' | 'calls' | 'isRecent' | 'users' | 'cutoffs'>;
 
 /** The longest time for which a member that stops goes on passing commands to the new primary. */
 const drainMsMax = 500;
@@ -158,6 +158,7 @@ export class GroupClients implements Handover {
       standing, isPrimary: view.state === 'leading' && standing.kind !== 'failing', handover: this.#stepOf(view, standing), memberId: this.#host.runId,
       reachable: new Set(standing.kind === 'failing' ? [] : view.members.filter(({ isReachable }) => isReachable).map(addressOf)),
       announcements: this.#announcements, streamEnds: this.#streamEnds, users: this.#group.users,
+      cutoff: this.#group.cutoffs.own(), outdatedMembers: this.#group.cutoffs.outdatedRuns(),
     };
     this.#host.doors.each('followGroup', this.#route);
   }

@@ -119,6 +119,9 @@ export class GroupMembership {
     const key = this.node === undefined ? this.#recalledKey : this.node.key;
     const login = loginWords(this.#host.config.values);
     const logins = login.join(' ') === this.#configuredLogin.join(' ') ? [login] : [login, this.#configuredLogin];
+    // The others may begin with a survivor's settings before it has heard of that.
+    const offeredKey = this.node?.inheritedKey;
+    if (offeredKey !== undefined) logins.push(['AUTH', memberUser, offeredKey]);
     return key === undefined ? logins : [['AUTH', memberUser, key], ...logins];
   };
 

@@ -18,6 +18,7 @@ import { FoundingSettings } from './founding-settings.ts';
 import { GroupChanges, type ChangesHost } from './group-changes.ts';
 import { type Situation, situationOf, type Viewed, viewOf } from './group-view.ts';
 import type { GroupSettings } from './group-settings.ts';
+import { LoginCutoffs } from './login-cutoffs.ts';
 import { MemberCalls } from './member-calls.ts';
 import type { MemberFiles } from './member-files.ts';
 import { type Logins, MemberLink } from './member-link.ts';
@@ -58,6 +59,7 @@ const askedMsMax = 5000;
 export class GroupNode implements Group {
   readonly changes: GroupChanges;
   readonly calls: MemberCalls;
+  readonly cutoffs: LoginCutoffs;
   readonly transient: TransientMember;
   readonly files: MemberFiles;
   readonly peers: PeerFiles;
@@ -86,6 +88,8 @@ export class GroupNode implements Group {
   #login = '';
   /** The stamp of the settings at the last step. */
   #stamp = '';
+  /** The cutoff and the outdated members at the last step, as JSON. */
+  #cutoffNews = '';
   #hasHadPrimary = false;
   /** On a witness, the floor that a primary has last told. */
   #floor: Reach | undefined;
@@ -120,8 +124,9 @@ export class GroupNode implements Group {
     this.calls = new MemberCalls(host, seat.name, member);
     this.transient = new TransientMember(host, member, this.calls);
     this.peers = new PeerFiles(member);
+    this.cutoffs = new LoginCutoffs(host, { member, settings, calls: this.calls });
     this.#keeper = new SettingsKeeper(host, {
-      member, settings, calls: this.calls, group: this,
+      member, settings, calls: this.calls, cutoffs: this.cutoffs, group: this,
       isLinked: (name) => this.#links.get(name)?.failure === '',
       onApplied: () => this.#onStep(),
     });
@@ -131,6 +136,11 @@ export class GroupNode implements Group {
   /** The secret with which members log in at each other; undefined while each has its own settings. */
   get key(): string | undefined {
     return this.#member.kept?.roster.settings?.key;
+  }
+
+  /** The key of the settings that this member offers its new group as a survivor. */
+  get inheritedKey(): string | undefined {
+    return this.#keeper.inherited?.key;
   }
 
   get users(): GroupRoute['users'] {
@@ -199,7 +209,7 @@ export class GroupNode implements Group {
 
   tell(client: Client, text: string | undefined): string | undefined {
     (client as Session).who.isMember = true;
-    if (text === undefined) return JSON.stringify(omitSettings(this.#member.status()));
+    if (text === undefined) return JSON.stringify(omitSettings({ ...this.#member.status(), inherited: undefined }));
     const status = parseStatus(text);
     if (status === undefined) return undefined;
     if (this.#timer !== undefined && this.#hear(status) === '' && this.#links.has(status.name)) {
@@ -263,6 +273,9 @@ export class GroupNode implements Group {
       evidence: values.witness ? { ...sync.evidence, floor: this.#floor } : sync.evidence,
       wantsSettings: values['group-settings'],
       appliedSettings: this.#keeper.confirmedStamp,
+      appliedRevision: this.#parts.settings.revision,
+      inherited: this.#keeper.inherited,
+      uptimeMs: Math.ceil(this.#host.clock.uptimeMs()),
       filesDigest: this.files.digest,
       memoryBytes: hostLimits().memoryBytes,
       lags: sync.primary?.lags() ?? {},
@@ -296,8 +309,10 @@ export class GroupNode implements Group {
   #followSituation(): void {
     const before = this.#situation;
     const found = situationOf(this.#viewed);
-    // No client reaches a primary before its users are in force here.
-    const isEarly = found.state === 'following' && before.primary === undefined && !this.#keeper.isApplied();
+    // No client reaches a primary before its users are in force here. Its roster may still be on its way to the disk.
+    const revision = this.#member.primary?.kept?.roster.settings?.revision ?? -1;
+    const isBehind = !this.#keeper.isApplied() || revision > (this.#parts.settings.revision ?? -1);
+    const isEarly = found.state === 'following' && before.primary === undefined && isBehind;
     const now = this.#situation = isEarly ? before : found;
     const hasNewUsers = now.primary === undefined && this.#stamp !== this.#parts.settings.applied;
     this.#stamp = this.#parts.settings.applied;
@@ -308,7 +323,10 @@ export class GroupNode implements Group {
     if (now.primary !== before.primary) {
       for (const name of [before.primary, now.primary]) if (name !== undefined) this.#roleChangesMs.set(name, this.#host.clock.uptimeMs());
     }
-    if (isNew || hasNewUsers) for (const callback of this.#callbacks) callback();
+    const cutoffNews = JSON.stringify([this.cutoffs.own(), this.cutoffs.outdatedRuns()]);
+    const hasNewCutoffs = cutoffNews !== this.#cutoffNews;
+    this.#cutoffNews = cutoffNews;
+    if (isNew || hasNewUsers || hasNewCutoffs) for (const callback of this.#callbacks) callback();
     if (now.trouble === before.trouble && now.primary === before.primary) return;
     this.#replication.sync.trouble = now.trouble || (this.#host.config.values.witness ? errors.witnessWithoutData : errors.notLinked(now.primary!));
     if (now.primary !== undefined) this.#host.logger.notice(`The primary of the group is ${now.state === 'leading' ? 'this member' : now.primary}`);

@@ -13,7 +13,9 @@ import type { Client } from '../../commands/call/client.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { Config } from '../../config/config.ts';
 import { groupWideNames } from '../../config/options.ts';
-import { escaped, type Settings, unescaped } from '../../group/status.ts';
+import type { Login } from '../../door/clients/identity.ts';
+import { type Cutoffs, cutoffsOf, escaped, type Settings, unescaped } from '../../group/status.ts';
+import { isOutdated } from '../doors/provisional-logins.ts';
 import { type Digests, isPasswordRule, itemsOfUsers, namesText } from '../settings/items.ts';
 import { retiredAfter } from '../settings/logins.ts';
 import { setDirectives } from '../settings/running-items.ts';
@@ -33,8 +35,8 @@ export class GroupSettings {
   declared: Digests | undefined;
   revision: number | undefined;
   retired: readonly string[] = [];
-  /** Grows whenever the group's settings bring other users than this member had. */
-  userChangeCount = 0;
+  /** Those of the settings in force. */
+  cutoffs: Cutoffs | undefined;
   /** Called when other settings are in force. */
   onApplied: () => void = () => {};
   /** The clients that wait for their changes. If one is closed by its own change, it gets the reply first. */
@@ -60,6 +62,11 @@ export class GroupSettings {
   /** Called while the settings in force are those of a primary. Once they have a password, commands may take it away again. */
   confirm(): void {
     if (!this.lacksPassword) this.#configured = undefined;
+  }
+
+  /** Whether a login has to be checked again, and fails with the users in force. */
+  refuses(login: Login | undefined, cutoffMs: number | undefined): boolean {
+    return isOutdated(login, this.#host.access, cutoffMs);
   }
 
   /** Returns what is in force here as the settings after `former`, or `former` itself if nothing has changed. */
@@ -94,7 +101,6 @@ export class GroupSettings {
     } else {
       const directives = await this.#setDirectives(settings.directives);
       const { changed, errors } = access.become(settings.users.map(unescaped));
-      if (changed.length > 0) this.userChangeCount++;
       for (const error of errors) logger.warning(`One of the group's users cannot be made here: ${error}`);
       // The default user takes the group's passwords even if its line has a rule that this release does not know.
       if (errors.length > 0) access.setUser('default', ['resetpass', ...settings.users.find(isDefault)!.split(' ').filter(isPasswordRule)]);
@@ -106,6 +112,7 @@ export class GroupSettings {
     this.declared = settings?.declared && new Map(Object.entries(settings.declared).map(([name, digest]) => [unescaped(name), digest]));
     this.revision = settings?.revision;
     this.retired = settings?.retired ?? [];
+    this.cutoffs = cutoffsOf(settings);
     this.applied = settings?.stamp ?? '';
     this.onApplied();
   }

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { Group, Words } from '../../commands/call/group.ts';
+import type { Session } from '../../door/clients/session.ts';
 import { errorOf, errorReply } from '../../forward/replies.ts';
 import type { Member } from '../../group/member.ts';
 import type { Role, Settings, Status } from '../../group/status.ts';
@@ -10,6 +11,7 @@ import * as errors from '../../protocol/group-errors.ts';
 import { waitMsMaxOf } from '../doors/forwarding.ts';
 import type { Host } from '../host.ts';
 import { type GroupSettings, withNextKey } from './group-settings.ts';
+import type { LoginCutoffs } from './login-cutoffs.ts';
 import type { MemberCalls } from './member-calls.ts';
 
 type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'onFault'>;
@@ -18,6 +20,7 @@ export interface KeeperParts {
   readonly member: Member;
   readonly settings: GroupSettings;
   readonly calls: MemberCalls;
+  readonly cutoffs: LoginCutoffs;
   readonly group: Pick<Group, 'view'>;
   /** Whether the link to another member works, as far as is known. */
   readonly isLinked: (name: string) => boolean;
@@ -32,6 +35,7 @@ export class SettingsKeeper {
   readonly #parts: KeeperParts;
   readonly #changes = new OneAtATime();
   #isLookPlanned = false;
+  #inherited: Settings | undefined;
 
   constructor(host: Surroundings, parts: KeeperParts) {
     this.#host = host;
@@ -44,9 +48,24 @@ export class SettingsKeeper {
     return applied === unsavedRoster?.settings?.stamp ? kept?.roster.settings?.stamp ?? '' : applied;
   }
 
-  /** Returns the settings with which a new group begins, if all its members want some. */
+  /** The settings that this member has from a former group, while its new one has had no primary. */
+  get inherited(): Settings | undefined {
+    const { member, settings } = this.#parts;
+    const isSurvivor = (member.kept?.roster.epoch ?? 0) === 0 && settings.revision !== undefined;
+    return isSurvivor ? (this.#inherited ??= settings.current()) : undefined;
+  }
+
+  /**
+   * Returns the settings with which a new group begins, if all its members want some. They are the newest that a
+   * survivor has, unless this member brings the keys and is no survivor.
+   */
   first(): Settings | undefined {
-    return this.#wishes().every((wish) => wish === 'auto' || wish === 'yes') ? this.#parts.settings.current() : undefined;
+    const { member, settings } = this.#parts;
+    if (!this.#wishes().every((wish) => wish === 'auto' || wish === 'yes')) return undefined;
+    const ownRevision = settings.revision ?? (member.status().hasKeys ? Infinity : -1);
+    const newer = this.#others().flatMap((status) => status?.inherited ?? [])
+      .filter(({ revision = 0 }) => revision > ownRevision);
+    return newer.toSorted((one, other) => other.revision! - one.revision!)[0] ?? settings.current();
   }
 
   /** Called after each step of the member. */
@@ -71,19 +90,27 @@ export class SettingsKeeper {
   /** `by` is undefined for a change that this member makes by itself. */
   async change(by: Client | undefined, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined> {
     const { clock, config: { values } } = this.#host;
-    const { settings, group, calls } = this.#parts;
+    const { settings, group, calls, cutoffs } = this.#parts;
     const endMs = clock.uptimeMs() + waitMsMaxOf(values);
-    // Without a primary, the caller may have logged in with outdated users (doors/provisional-logins.ts).
-    const { userChangeCount } = settings;
-    const isProvisional = by !== undefined && group.view().primary === undefined;
+    const login = (by as Session | undefined)?.who.login;
+    let primaryRevision: number | undefined;
+    let hasFollowed = false;
     if (by !== undefined) settings.callers.add(by);
     try {
       for (; ; await delay(retryMs)) {
         const { state, primary, trouble } = group.view();
         if (state === 'no-majority' || clock.uptimeMs() > endMs) return errorReply(trouble || errors.notLinked(primary!.name));
         if (state !== 'leading' && by?.who.isMember === true) return errorReply(errors.notLeading);
+        hasFollowed ||= state !== 'leading';
         if (primary === undefined) continue;
-        if (isProvisional && settings.userChangeCount !== userChangeCount) return errorReply(errors.usersChanged);
+        // The caller may have logged in with outdated users, so this member catches up first.
+        if (login !== undefined && state !== 'leading') {
+          primaryRevision ??= await cutoffs.revisionAt(primary.name, waitMsMaxOf(values));
+          if (primaryRevision === undefined || primaryRevision > (settings.revision ?? 0)) continue;
+        }
+        if (hasFollowed && settings.refuses(login, cutoffs.own()?.uptimeMs)) {
+          return errorReply(errors.usersChanged);
+        }
         const reply = state === 'leading' ? await this.#changes.use(() => this.#changeHere(execute)) : await calls.call(primary.name, words, waitMsMaxOf(values));
         if (reply === undefined || reply instanceof Uint8Array) {
           if (reply === undefined || errorOf(reply) !== errors.notLeading) return reply;
@@ -104,27 +131,33 @@ export class SettingsKeeper {
   /** Resolves once the change is stored, and in force on the members that answer. */
   async #changeHere(execute: () => Promise<void>, role: Role = 'leading'): Promise<Buffer | undefined> {
     const { clock, config: { values } } = this.#host;
-    const { member, settings, isLinked, onApplied } = this.#parts;
+    const { member, settings, cutoffs, isLinked, onApplied } = this.#parts;
     if (member.role !== role) return errorReply(errors.notLeading);
     await this.#apply();
     const former = this.#stored();
     await execute();
-    const next = former && settings.current(former);
-    if (next === former) return undefined;
+    const changed = former && settings.current(former);
+    if (changed === former) return undefined;
+    const { epoch } = member.kept!;
+    const next = await cutoffs.addTo(changed!, former!);
     await settings.apply(next);
     // If this fails, the next look puts those of the roster in force again.
-    const isStored = await member.write(() => ({ settings: next }));
+    const isStored = member.kept!.epoch === epoch && await member.write(() => ({ settings: next }));
     onApplied();
     if (!isStored) return errorReply(errors.changeInDoubt);
-    const lags = (name: string): boolean => isLinked(name) && (member.statusOf(name)?.appliedSettings ?? next!.stamp) !== next!.stamp;
+    const lags = (name: string): boolean =>
+      isLinked(name) && (member.statusOf(name)?.appliedSettings ?? next.stamp) !== next.stamp;
     const endMs = clock.uptimeMs() + values['group-timeout'];
     while (member.members.some(lags) && clock.uptimeMs() < endMs) await delay(1);
+    cutoffs.requireApplied();
+    onApplied();
     return undefined;
   }
 
   async #apply(): Promise<void> {
     while (!this.isApplied()) {
       await this.#parts.settings.apply(this.#stored());
+      this.#parts.cutoffs.requireApplied();
       this.#parts.onApplied();
     }
   }

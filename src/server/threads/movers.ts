@@ -119,8 +119,6 @@ export class Movers {
     const hasTies = modes.isMonitor || modes.isRedirectTarget || modes.staysInDoor || modes.fieldsets !== undefined || session.remoteWatch !== undefined ||
       (session.relay !== undefined && (session.relay.isBound || session.relay.isMoving || isListener)) ||
       (modes.tracking !== undefined && (modes.tracking.redirectId !== 0 || this.#parts.services.news.tracking.keyCount > trackedKeysMax));
-    // A client between two doors would miss the check of its login.
-    if (who.provisional !== undefined) return false;
     const hasTlsOfNode = connection.kind === 'tls' && !(connection instanceof TlsConnection);
     return !hasTlsOfNode && session.isListed && !who.isInternal && !isLeaving && !isLarge && !hasTies;
   }
