@@ -6,6 +6,7 @@
  * next is asked. A new guard is a line among them.
  */
 import type { ScriptStore } from '../../channel/script-store.ts';
+import { SlotHold } from '../../cluster/slot-table.ts';
 import { CommandFlag, type ContainerCommand, type DoorCommand } from '../../commands/table/command.ts';
 import {
   arityOf, execId, flagsOf, fullNames, lookup, lookupForClient, lookupSubcommand, Place, placeOf, rows, singleKeyOf,
@@ -105,7 +106,9 @@ export class Judge {
 
   /** Returns the redirect or error for a client that waits for keys, if its command's slot is served here no more; '' if it is. */
   redirectOf(session: Session, command: number, slot: number): string {
-    if (this.keys.situations![slot] === 0) return '';
+    const situation = this.keys.situations![slot]!;
+    // The owner of a held slot is not saved or committed yet. The door asks again when the hold ends.
+    if (situation === 0 || (situation & SlotHold.all) !== 0) return '';
     const answer = decideSlot(SlotInput.clusterEnabled | SlotInput.oneKey | this.keys.slotInput(session, flagsOf[command]!, slot));
     const isServed = answer === SlotAnswer.serve || answer === SlotAnswer.askShard;
     return isServed ? '' : slotErrorText(answer, slot, this.#services.endpointOf(session, slot, answer));
