@@ -1,12 +1,18 @@
 /**
  * The keys of a command that has several, which may be in different shards. Slots and hashes are computed once, and the entries are brought into the
  * processor's cache together, in the steps of structures/prefetch.ts. Nothing that is kept here depends on what the tables hold.
+ *
+ * So no lock is needed: beside a writer a read may go astray, which only fetches the wrong cache line.
  */
 import { homeBucketOf, likelyRecordOf } from '../structures/prefetch.ts';
+import { coldFlag, outsideFlag } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
 
 /** Keys from this argument on are looked up one by one. */
 export const knownArgumentsMax = 256;
+const lineWords = 16;
+/** The processor fetches the rest of a longer value by itself. */
+const fetchedBytesMax = 512;
 
 export class CommandKeys {
   /** These are by argument. */
@@ -29,6 +35,19 @@ export class CommandKeys {
     this.#touch(keyspaces, end, step);
     for (let i = 1; i < end; i += step) if (roots[i] !== 0) words[i] = likelyRecordOf(keyspaces[shards[i]!]!.arena.i32, roots[i]!, hashes[i]!, words[i]!) * 2;
     this.#touch(keyspaces, end, step);
+  }
+
+  /** Also fetches the strings that lie in these entries. */
+  fetchValues(keyspaces: readonly Keyspace[], end: number, step: number): void {
+    let read = 0;
+    for (let i = 1; i < end; i += step) {
+      const { i32 } = keyspaces[this.shards[i]!]!.arena;
+      const first = this.#words[i]!;
+      if (first === 0 || (i32[first]! & (outsideFlag | coldFlag)) !== 0) continue;
+      const last = Math.min(i32.length - 1, first + lineWords + (Math.min(i32[first + 1]!, fetchedBytesMax) >> 2));
+      for (let word = first + lineWords; word <= last; word += lineWords) read ^= i32[word]!;
+    }
+    this.read ^= read;
   }
 
   #touch(keyspaces: readonly Keyspace[], end: number, step: number): void {

@@ -111,6 +111,7 @@ export class DirectExecution {
     let isShared = this.#mayShareLocks(request);
     for (let attemptsLeft = attemptsMax; attemptsLeft > 0; attemptsLeft--) {
       let attempt: Attempt = Attempt.contended;
+      this.#shard.moveTo(this.#parts[shards[0]!]!).pointAt(request, shards, this.command.context);
       if (locks.lockAll(this.#needed, isShared ? LockMode.shared : LockMode.exclusive)) {
         attempt = this.#executeLocked(request, shards, isShared);
       }
@@ -136,9 +137,9 @@ export class DirectExecution {
 
   #executeLocked(request: Request, shards: readonly number[], isShared: boolean): Attempt {
     const { command, bound } = this;
-    const shard = this.#shard.moveTo(this.#parts[shards[0]!]!);
+    const shard = this.#shard;
     if (!this.#enterShards(isShared)) return Attempt.needsWorker;
-    shard.pointAt(request, shards, command.context);
+    shard.readClock();
     // A shared read stops at a cold value, so it need not ask the disk.
     bound.cold.isPrefetched = isShared || (contextFlags(command.context) & RequestFlag.prefetched) !== 0;
     if (!bound.admits(shard.call, isShared ? 0 : shard.saveWork.of(shard.call))) return Attempt.needsWorker;

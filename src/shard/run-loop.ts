@@ -167,7 +167,6 @@ export class RunLoop {
     if (assertsAll) this.#assertKeyIsHeld();
     call.connection = connection;
     this.#stream.beginRun(call.reply, connection, (contextFlags(context) & RequestFlag.silent) !== 0);
-    if (keyStepOf[call.id] !== 0 && call.argc > 2) call.fetchKeys(keyStepOf[call.id]!);
   }
 
   #endDirect(command: DirectCommand): void {

@@ -12,7 +12,7 @@ import { contextDb, requestWord, RunEnd, runWord, Trait } from '../channel/recor
 import { Counter } from '../channel/shard-stats.ts';
 import { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
-import { flagsOf } from '../commands/table/table.ts';
+import { flagsOf, keyStepOf } from '../commands/table/table.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import { JointEffects } from '../effects/joint-effects.ts';
@@ -302,13 +302,15 @@ export class Shard {
 
   // Commands that a door executes directly (direct-execution.ts).
 
-  /** Points the call at a command whose shards are locked, so that it can be weighed. */
+  /** Points the call at a command before its shards are locked, so that the locks are not held during cache misses. */
   pointAt(request: Request, shards: readonly number[], context: number): void {
     const { call } = this;
-    this.readClock();
     call.db = contextDb(context);
     call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
     call.pointAt(request);
+    if (keyStepOf[call.id] === 0 || call.argc <= 2) return;
+    for (let i = 0; i < shards.length; i++) this.keyspaces[shards[i]!]!.arena.refresh();
+    call.fetchKeys(keyStepOf[call.id]!);
   }
 
   /** Executes the command at which the call points, and hands on all that it leaves but for the writing of the AOF. */

@@ -22,7 +22,7 @@ import { countReceivers } from '../../messages/count-receivers.ts';
 import { clockAfterUse } from './clock-after-use.ts';
 import { afterUpkeep, expireKey, needsUpkeep } from './expire-fields.ts';
 import type { CommandHost } from './command-host.ts';
-import { CommandFlag } from '../table/command.ts';
+import { CommandFlag, leavesValues } from '../table/command.ts';
 import { CommandKeys, knownArgumentsMax } from '../../keyspace/command-keys.ts';
 import {
   accessClock, expiryFlag, expiryMs, expiryOwner, fieldExpiryFlag, incompressibleFlag, ownExpiryFlag, setAccessClock,
@@ -52,7 +52,6 @@ export interface CallContext {
 }
 
 const executePart = (call: Call): void => call.host.executePart();
-const known = new CommandKeys();
 
 export class Call {
   readonly reply: ReplyWriter;
@@ -88,8 +87,9 @@ export class Call {
   /** The argument whose slot was asked for last, and that slot. */
   #slotArgument = 0;
   #slotOfArgument = 0;
-  /** The keys before this argument are in `known`. */
+  /** The keys before this argument are in `#known`. */
   #knownEnd = 0;
+  readonly #known = new CommandKeys();
   /** The place in the keyspace's LookAhead of the only key that the command names; -1 if it was not looked up ahead. */
   keyAhead = -1;
   /** Not 0 while the slot is moving, when the presence of the keys decides what becomes of the command (slot-decision.ts). */
@@ -324,8 +324,9 @@ export class Call {
     return this.#keyspaces.length;
   }
 
-  /** Prepares the look-ups of a command whose keys are every `step`th argument from 1 on. */
+  /** Prepares the look-ups of a command whose keys are every `step`th argument from 1 on. It needs no lock. */
   fetchKeys(step: number): void {
+    const known = this.#known;
     const end = Math.min(this.argc, knownArgumentsMax);
     let i = 1;
     for (; i < end; i += step) {
@@ -334,12 +335,13 @@ export class Call {
       known.hashes[i] = this.#keyspaces[shard]!.hashOf(this.bytes, this.offset(i), this.length(i));
     }
     known.fetch(this.#keyspaces, this.db, this.#knownEnd = Math.min(i, end), step);
+    if ((this.#flagsOf[this.id]! & leavesValues) === 0) known.fetchValues(this.#keyspaces, this.#knownEnd, step);
   }
 
   /** Returns the slot of key argument `i`. A key at argument 1 is always the first, whose slot came with the request. */
   slotOf(i: number): number {
     if (i === 1) return this.slot;
-    if (i < this.#knownEnd) return known.slots[i]!;
+    if (i < this.#knownEnd) return this.#known.slots[i]!;
     if (i !== this.#slotArgument) {
       this.#slotArgument = i;
       this.#slotOfArgument = keySlot(this.bytes, this.offset(i), this.length(i));
@@ -350,7 +352,7 @@ export class Call {
   /** Returns the keyspace that key argument `i` belongs to. Throws UndeclaredKeyError, as everything does that looks for a key. */
   keyspaceOf(i: number): Keyspace {
     if (i === 1 && this.participants.length === 1) return this.#keyspaces[this.#own]!;
-    return i < this.#knownEnd ? this.#keyspaces[known.shards[i]!]! : this.keyspaceOfSlot(this.slotOf(i));
+    return i < this.#knownEnd ? this.#keyspaces[this.#known.shards[i]!]! : this.keyspaceOfSlot(this.slotOf(i));
   }
 
   keyspaceOfSlot(slot: number): Keyspace {
@@ -486,7 +488,7 @@ export class Call {
     if (this.keyAhead >= 0) return keyspace.ahead.find(this.keyAhead, this.bytes, offset, length);
     if (i >= this.#knownEnd) return keyspace.find(this.db, slot, this.bytes, offset, length);
     const root = keyspace.ahead.rootOf(this.db, slot);
-    return root === 0 ? 0 : keyspace.table.find(root, known.hashes[i]!, this.bytes, offset, length);
+    return root === 0 ? 0 : keyspace.table.find(root, this.#known.hashes[i]!, this.bytes, offset, length);
   }
 
   #live(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): number {
