@@ -75,6 +75,7 @@ export class Door {
   /** Whether the node is the primary of a group. */
   leadsGroup = false;
   outdatedMembers: readonly string[] = [];
+  requiredRevision = 0;
   awaitsListeners = false;
   /** Called when `view` or the slots have changed. `isStricter`: some command may have to wait or be refused that need not before. */
   onChange: (isStricter: boolean) => void = () => {};

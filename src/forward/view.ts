@@ -16,10 +16,13 @@ export interface GroupRoute {
   readonly isPrimary: boolean;
   /** Whether the member's users are the primary's, were so when it last had a primary, or are those of its start. */
   readonly users: 'confirmed' | 'unconfirmed' | 'recalled';
-  /** The logins after this uptime are checked again, once for each revision of the settings. */
-  readonly cutoff?: { readonly revision: number; readonly uptimeMs: number } | undefined;
+  /** The logins after this uptime are checked again, once for each change of the settings. */
+  readonly cutoff?: { readonly change: string; readonly uptimeMs: number } | undefined;
   /** The ids of the members that have yet to do so. */
   readonly outdatedMembers?: readonly string[];
+  /** The primary does not hear a member that loads. So that one tells its revision, which must be the required one. */
+  readonly loadingRevision?: number | undefined;
+  readonly requiredRevision?: number;
   /** The addresses of the members that answer. */
   readonly reachable: ReadonlySet<string>;
   /** What tells this member's clients from those of others. */

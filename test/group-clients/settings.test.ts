@@ -1,6 +1,7 @@
 /** Users and directives that a group keeps for all its members. */
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { say } from '../forward/support.ts';
 import { ask, claimPorts, killMembers, never, restart, settled, startMember } from '../group/members.ts';
@@ -68,6 +69,24 @@ test.runIf(isLong)('a member that loads its data passes commands on from its fir
   await restart(replica, { awaitReady: false, config });
   const client = await until('the member listens', () => open(replica).catch(() => false as const));
   expect(await say(client, 'AUTH new', 'INCR a', 'INFO persistence')).toEqual(['+OK', ':2', expect.stringContaining(' loading:1')]);
+});
+
+test('a member that loads its data forwards no login with a password that has just been retired', async () => {
+  const [primary, replica] = await startGroup({}, {});
+  await sayAt(replica, 'SET a 1', 'CONFIG SET requirepass old', 'SAVE');
+  const isSettled = (server: Server): boolean => !/nextKey|formerKey/.test(JSON.stringify(settingsOf(server)));
+  await until('the key is replaced', () => [primary, replica].every(isSettled));
+  await replica.kill();
+  const group = JSON.parse(readFileSync(fileOf(primary), 'utf8')).roster.members.join(' ');
+  await restart(replica, { awaitReady: false, config: { ...never, group, 'key-load-delay': '600000000' } });
+  const early = await until('the member listens', () => open(replica).catch(() => false as const));
+  const late = await open(replica);
+  expect(await say(early, 'AUTH old', 'INCR a')).toEqual(['+OK', ':2']);
+  expect(await sayAt(primary, 'AUTH old', 'CONFIG SET requirepass new')).toEqual(['+OK', '+OK']);
+  const reply = say(late, 'AUTH old', 'INCR a').catch(() => 'closed');
+  // The command may wait for the end of the load.
+  await Promise.race([reply, delay(1000)]);
+  expect(await sayAt(primary, 'AUTH new', 'INCR a')).toEqual(['+OK', ':3']);
 });
 
 test('a member keeps the subscribers and blocked clients that have come while it loaded its data', async () => {

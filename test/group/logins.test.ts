@@ -1,6 +1,6 @@
 /** Who can log in at real members that start, apply their files, or survive their group. The tests share one group. */
 import { execFile } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { GroupView } from '../../src/commands/call/group.ts';
@@ -30,9 +30,16 @@ beforeAll(async () => {
 
 afterAll(killMembers);
 
-test('a member that has missed a rotation closes the clients that came with the retired password', async () => {
-  await sayAt(primary, 'SET k data', 'ACL SETUSER app on >kept ~* +@all', 'CONFIG SET requirepass old');
+// A primary that is killed during a change has a revision in its file that its successor gives to another change.
+test.each([
+  ['a lower', 0], ['the same', 1],
+])('a member that has missed a rotation, and has %s revision, closes clients of the old password', async (_, lead) => {
+  await sayAt(primary, 'AUTH new', 'SET k data', 'ACL SETUSER app on >kept ~* +@all', 'CONFIG SET requirepass old');
   await replica.kill();
+  const path = join(replica.dir, `group-${replica.address.port}.json`);
+  const state = JSON.parse(readFileSync(path, 'utf8'));
+  state.roster.settings.cutoffs.revision = state.roster.settings.revision += lead;
+  writeFileSync(path, JSON.stringify({ ...state, checksum: undefined }));
   expect(await sayAt(primary, 'AUTH old', 'CONFIG SET requirepass new')).toEqual(['+OK', '+OK']);
   for (const { pid } of [primary, witness]) process.kill(pid, 'SIGSTOP');
   const replies: Promise<string>[] = [];
@@ -59,24 +66,29 @@ test('logins at a suspended member last only if they precede the rotation, or ha
   await say(healthy, 'AUTH job first');
   await say(early, 'AUTH job second');
   await sayAt(primary, 'AUTH new', 'ACL SETUSER job <first');
-  const late = await Promise.all([0, 1, 2].map(() => open(replica)));
+  const late = await Promise.all([0, 1, 2, 3].map(() => open(replica)));
+  const bystander = await open(primary);
+  const [, id] = await bystander.pipeline([['AUTH', 'new'], ['CLIENT', 'ID']]);
   const runId = /run_id:(\w+)/.exec(String(await early.call('INFO', 'server')))![1];
   let replies: Promise<string>[];
   process.kill(replica.pid, 'SIGSTOP');
   try {
     expect(await sayAt(primary, 'AUTH new', 'ACL SETUSER job <second', `CLIENT RELAY ${runId} 1 job name 0 2 0 0`))
       .toEqual(['+OK', '+OK', `-${notPrimary}`]);
-    replies = [['second', 'SET k stolen'], ['second', 'ACL SETUSER late'], ['third', 'GET k']]
-      .map(([password, command], i) => say(late[i]!, `AUTH job ${password}`, command!).then(String, () => 'closed'));
+    replies = [
+      ['second', 'SET k stolen'], ['second', 'ACL SETUSER late'], ['second', `CLIENT KILL ID ${id}`],
+      ['third', 'GET k'],
+    ].map(([password, command], i) => say(late[i]!, `AUTH job ${password}`, command!).then(String, () => 'closed'));
   } finally {
     process.kill(replica.pid, 'SIGCONT');
   }
   // The member may also hear of the change before it reads the login.
   const refused = expect.stringMatching(/^closed|^-WRONGPASS/);
-  expect(await Promise.all(replies)).toEqual([refused, refused, '+OK,$4 data']);
+  expect(await Promise.all(replies)).toEqual([refused, refused, refused, '+OK,$4 data']);
   for (const client of [healthy, early]) {
     expect(await say(client, 'CONFIG SET timeout 800', 'GET k', 'ACL GETUSER late')).toEqual(['+OK', '$4 data', '$-1']);
   }
+  expect(await say(early, `CLIENT KILL ID ${id}`)).toEqual([':1']);
 });
 
 test('a member that knows it is cut off accepts logins, and serves no READONLY reads', async () => {

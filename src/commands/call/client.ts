@@ -72,6 +72,16 @@ export interface ClientIdentity {
   relayed?: { readonly member: string; readonly id: number; readonly address: string } | undefined;
   /** Whether the client is another member of this node's group, whose commands are for this node alone. */
   readonly isMember?: boolean;
+  readonly login?: Login | undefined;
+}
+
+export interface Login {
+  readonly user: string;
+  /** The password's SHA-256, `certificate` or `none`. */
+  readonly proof: string;
+  readonly uptimeMs: number;
+  /** Whether the member has had no primary since. */
+  isProvisional: boolean;
 }
 
 export interface ClientModes {

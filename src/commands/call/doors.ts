@@ -1,6 +1,7 @@
 /** What commands have done in every door, since each keeps its own clients. Arguments and results are plain data. */
 import type { SubscriptionKind } from '../../messages/subscriptions.ts';
 import type { Guest } from '../../messages/tracking.ts';
+import type { Login } from './client.ts';
 
 /** The conditions of CLIENT LIST or CLIENT KILL, all of which have to hold. `ids` are in the order in which they were named. */
 export interface ClientFilter {
@@ -34,7 +35,7 @@ export interface DoorTasks {
   /** Has the door that `guest.mode` names keep the keys of another door's client (messages/tracking.ts). */
   takeGuest(guest: Guest, target: ClientName, hasMoved: boolean): Promise<void>;
   /** Has the other members of the group, or the one at an address, execute a command. Only the main thread's door does, and resolves with the replies as Latin-1 texts. */
-  askMembers(words: readonly Uint8Array[], address?: string): Promise<string[]>;
+  askMembers(words: readonly Uint8Array[], address?: string, login?: Login): Promise<string[]>;
   /** Makes a client known to the group's primary, as the target of invalidations. Resolves with whether this door has such a client. */
   bindClient(id: number): Promise<boolean>;
 }

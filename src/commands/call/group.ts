@@ -1,5 +1,5 @@
 /** The group of which the node is a member, as commands and the node's other parts see it. */
-import type { Client } from './client.ts';
+import type { Client, Login } from './client.ts';
 
 export type Words = readonly (string | Uint8Array)[];
 
@@ -72,8 +72,11 @@ export interface Group {
   readonly handover: Handover | undefined;
   /** Returns the command with which this member logs in at another; no words if there is no password. */
   loginAt(name: string): string[];
-  /** Has each other member that answers, or only the one at an address, execute a command by itself. Resolves with their replies. */
-  askOthers(words: Words, address?: string): Promise<Buffer[]>;
+  /**
+   * Has each other member that answers, or only the one at an address, execute a command by itself. Resolves with their
+   * replies. A client's command goes to no member at which its `login` is outdated.
+   */
+  askOthers(words: Words, address?: string, login?: Login): Promise<Buffer[]>;
   /**
    * Changes the group's users or directives: by `execute` if this member is the primary, and else by sending that `words`. Resolves with
    * the reply, or with nothing if that of `execute` holds.

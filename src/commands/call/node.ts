@@ -18,7 +18,7 @@ import type { ListedCommands } from '../server/listed-command.ts';
 import type { Broker } from '../../messages/broker.ts';
 import type { Tracking } from '../../messages/tracking.ts';
 import type { Backups } from './backups.ts';
-import type { Client } from './client.ts';
+import type { Client, Login } from './client.ts';
 import type { ClientName, Doors } from './doors.ts';
 import type { Group } from './group.ts';
 import type { HotKeySession, KeyWindows } from './hot-keys.ts';
@@ -65,7 +65,7 @@ export interface Node extends AnyDoorNode {
   readonly commandIndex: ListedCommands;
   readonly observer: Observer;
   /** `report` resolves with the JSON of ACTIVITY, as far as the user may see it. */
-  readonly activity: { report(user: string, asksOthers: boolean): Promise<string> };
+  readonly activity: { report(user: string, asksOthers: boolean, login?: Login): Promise<string> };
   readonly commandLogs: Readonly<Record<CommandLogName, CommandLog>>;
   /** The shards' keyspaces, whose counts may be read at any time. */
   readonly pool: { readonly keyspaces: readonly Keyspace[] };
@@ -110,6 +110,8 @@ export interface Clients {
   readonly leadsGroup: boolean;
   /** The ids of the group's members that have missed a change of the settings. */
   readonly outdatedMembers: readonly string[];
+  /** The revision of the settings that a member needs for forwarding new clients while it loads. */
+  readonly requiredRevision: number;
   /** Whether it has just been handed that role, and holds writes back until the members' subscribers listen here. */
   readonly awaitsListeners: boolean;
   /** Returns why the sharded channels of a slot, or of several of which that is the first, are not served here; undefined if they are. */

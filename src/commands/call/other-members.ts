@@ -8,7 +8,8 @@ export function hasOtherMembers({ server: { config }, session }: AnyDoorCall): b
 
 /** Has the other members execute the command, or `words`, each by itself. Resolves with their replies, one character a byte. */
 export async function askOtherMembers(call: AnyDoorCall, words = wordsOf(call)): Promise<string[]> {
-  return hasOtherMembers(call) ? (await call.server.doors.ask('askMembers', words)).flat() : [];
+  const { login } = call.session.who;
+  return hasOtherMembers(call) ? (await call.server.doors.ask('askMembers', words, undefined, login)).flat() : [];
 }
 
 /** Returns the sum of the replies that are integers. */

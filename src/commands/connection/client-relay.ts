@@ -7,7 +7,9 @@ import * as forwardErrors from '../../protocol/forward-errors.ts';
 import type { AnyDoorCall } from '../call/door-call.ts';
 import { mayBeName, setName } from './client-name.ts';
 
-const at = { member: 2, id: 3, user: 4, name: 5, db: 6, resp: 7, noTouch: 8, keepsWatch: 9, address: 10, resumes: 11 } as const;
+const at = {
+  member: 2, id: 3, user: 4, name: 5, db: 6, resp: 7, noTouch: 8, keepsWatch: 9, address: 10, resumes: 11, revision: 12,
+} as const;
 
 /** Replies with the connection's id. The user of the connection may have any rights by then, so ACL rules do not apply to the command. */
 export function relay(call: AnyDoorCall): void {
@@ -18,12 +20,14 @@ export function relay(call: AnyDoorCall): void {
     if (who.account.isRestricted) return call.fail(forwardErrors.actAsRestricted);
     if (!door.leadsGroup) return call.fail(forwardErrors.notPrimary);
   }
-  if (call.argc !== at.address && call.argc !== at.resumes + 1) return call.fail(errors.syntax);
+  if (![at.address, at.resumes + 1, at.revision + 1].includes(call.argc)) return call.fail(errors.syntax);
   // A client that was taken along from the former primary has missed nothing only if writes still wait for it.
   if (call.argc > at.resumes && call.int(at.resumes) === 1 && !door.awaitsListeners) return call.fail(forwardErrors.notPrimary);
   // The client may have come with a retired password. Its member tries again, or closes it once it has caught up.
   const isNewLogin = who.relayed?.id !== call.int(at.id) || who.user !== call.latin1(at.user);
-  if (isNewLogin && door.outdatedMembers.includes(call.latin1(at.member))) return call.fail(forwardErrors.notPrimary);
+  const isOutdated = door.outdatedMembers.includes(call.latin1(at.member)) ||
+    (call.argc > at.revision && !(call.int(at.revision) >= door.requiredRevision));
+  if (isNewLogin && isOutdated) return call.fail(forwardErrors.notPrimary);
   const user = access.find(call.latin1(at.user));
   const db = call.int(at.db);
   const resp = call.int(at.resp);

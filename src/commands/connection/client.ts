@@ -92,7 +92,8 @@ export const client = containerRow('client', {
     anyDoorRow('relay', {
       arity: -10, flags: [...admin, 'no_multi', 'no_auth', 'allow_busy'],
       since: '9.0.0', summary: 'Has a connection between members of a group stand for a client.',
-      syntax: 'CLIENT RELAY member client-id username connection-name index protover no-touch keeps-watch [address resumes]',
+      syntax: 'CLIENT RELAY member client-id username connection-name index protover no-touch keeps-watch ' +
+        '[address resumes [revision]]',
       isInternal: true, inSubscription: true,
       execute: relay,
     }),

@@ -1,14 +1,6 @@
 /** Who a client is: its user, what it says of itself, and what it is to this node. */
 import type { User } from '../../acl/user.ts';
-
-export interface Login {
-  readonly user: string;
-  /** The password's SHA-256, `certificate` or `none`. */
-  readonly proof: string;
-  readonly uptimeMs: number;
-  /** Whether the member has had no primary since. */
-  isProvisional: boolean;
-}
+import type { Login } from '../../commands/call/client.ts';
 
 export class Identity {
   readonly createdMs: number = 0;

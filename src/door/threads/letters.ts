@@ -3,6 +3,7 @@
  *
  * Bytes from the main thread are for a client's socket. Bytes from a door come from another node, whose link the main thread has taken over.
  */
+import type { Login } from '../../commands/call/client.ts';
 import type { UserChanges } from '../../acl/access-control.ts';
 import type { TapHandle } from '../../effects/tap.ts';
 import type { Request } from '../../protocol/request.ts';
@@ -10,7 +11,6 @@ import type { StreamHandle } from '../../shard/stream-output.ts';
 import type { Addresses, Connection } from '../../socket/connection.ts';
 import type { NewSocket } from '../../socket/new-sockets.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
-import type { Login } from '../clients/identity.ts';
 import type { Modes } from '../clients/modes.ts';
 import type { NodeView } from './node-view.ts';
 

@@ -47,7 +47,8 @@ export class DoorForwarding {
     openEndedStreams: () => this.#group?.openEndedStreams() ?? [],
     awaitMoved: async () => await this.#group?.listeners.awaitMoved(),
     bindClient: async (id) => await this.#group?.bindClient(id) ?? false,
-    askMembers: async (words, address) => (await this.#node.group?.askOthers(words, address))?.map((reply) => reply.toString('latin1')) ?? [],
+    askMembers: async (words, address, login) =>
+      (await this.#node.group?.askOthers(words, address, login))?.map((reply) => reply.toString('latin1')) ?? [],
   };
   #forwarder: Forwarder | undefined;
   #group: GroupRouter | undefined;
@@ -80,6 +81,7 @@ export class DoorForwarding {
     this.#route = route;
     door.leadsGroup = route.isPrimary;
     door.outdatedMembers = route.outdatedMembers ?? [];
+    door.requiredRevision = route.requiredRevision ?? 0;
     // A primary that hands its role over still has all listeners. Its successor holds while it loads scripts.
     door.awaitsListeners = route.isPrimary && (route.handover === 'moving' || (route.handover === 'holding' && route.standing.kind !== 'leading'));
     (this.#group ??= this.#openGroup()).follow(route);

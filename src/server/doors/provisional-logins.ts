@@ -5,7 +5,8 @@
 import type { AccessControl } from '../../acl/access-control.ts';
 import type { Clock } from '../../base/clock.ts';
 import { crypto } from '../../base/lazy-modules.ts';
-import type { Identity, Login } from '../../door/clients/identity.ts';
+import type { Login } from '../../commands/call/client.ts';
+import type { Identity } from '../../door/clients/identity.ts';
 import type { Door } from '../../door/door.ts';
 import type { GroupRoute } from '../../forward/view.ts';
 
@@ -38,7 +39,7 @@ export class ProvisionalLogins {
   /** `areUsersConfirmed` says that the users in force here are those of the primary. */
   check(areUsersConfirmed: boolean, cutoff?: GroupRoute['cutoff']): void {
     const { door } = this.#host;
-    const isNew = cutoff?.revision !== this.#cutoff?.revision || cutoff?.uptimeMs !== this.#cutoff?.uptimeMs;
+    const isNew = cutoff?.change !== this.#cutoff?.change || cutoff?.uptimeMs !== this.#cutoff?.uptimeMs;
     for (const session of isNew || this.#areUsersConfirmed === false ? door.sessions : []) {
       const { who } = session;
       if (isOutdated(this.#loginOf(who), this.#access, isNew ? cutoff?.uptimeMs : undefined)) door.closeNow(session);

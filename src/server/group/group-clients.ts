@@ -159,6 +159,7 @@ export class GroupClients implements Handover {
       reachable: new Set(standing.kind === 'failing' ? [] : view.members.filter(({ isReachable }) => isReachable).map(addressOf)),
       announcements: this.#announcements, streamEnds: this.#streamEnds, users: this.#group.users,
       cutoff: this.#group.cutoffs.own(), outdatedMembers: this.#group.cutoffs.outdatedRuns(),
+      requiredRevision: this.#group.cutoffs.requiredRevision,
     };
     this.#host.doors.each('followGroup', this.#route);
   }

@@ -97,6 +97,7 @@ export class GroupMembership {
     for (const member of members.split(' ')) this.hosts.add(addressOf(member).host);
     this.#endScouting = scout(this.#host, {
       me: name, members: members.split(' '), key: this.#recalledKey, logins: this.#logins, stamp: this.settings.applied,
+      revision: this.settings.revision,
     });
   }
 

@@ -1,7 +1,7 @@
 /** Runs this node's membership of a group: it gives the state machine its ticks, links and file, and has replication do what that decides. */
 import { hostLimits } from '../../base/host-limits.ts';
 import { randomHexId } from '../../base/random-hex.ts';
-import type { Client } from '../../commands/call/client.ts';
+import type { Client, Login } from '../../commands/call/client.ts';
 import type { Group, GroupView, Handover, LastHeard, Words } from '../../commands/call/group.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Member } from '../../group/member.ts';
@@ -52,6 +52,7 @@ export interface NodeParts {
   readonly hosts: Set<string>;
 }
 
+const electing: Situation = { state: 'electing', trouble: errors.electing, primary: undefined };
 const idDigits = 16;
 /** The longest time for which a client waits for the other members to answer its command. */
 const askedMsMax = 5000;
@@ -78,7 +79,7 @@ export class GroupNode implements Group {
   readonly #callbacks = new Set<() => void>();
   /** The uptime at which each member last began or ceased to be the primary. */
   readonly #roleChangesMs = new Map<string, number>();
-  #situation: Situation = { state: 'electing', trouble: errors.electing, primary: undefined };
+  #situation: Situation = electing;
   #reportedTrouble = '';
   #timer: NodeJS.Timeout | undefined;
   /** What replication has been told to do, and the part of the status that others have been told at once. */
@@ -158,8 +159,9 @@ export class GroupNode implements Group {
     return this.calls.loginAt(name);
   }
 
-  askOthers(words: Words, address?: string): Promise<Buffer[]> {
-    return this.calls.askOthers(words, askedMsMax, address);
+  askOthers(words: Words, address?: string, login?: Login): Promise<Buffer[]> {
+    const mayAsk = login && ((name: string): Promise<boolean> => this.cutoffs.isValidAt(name, login, askedMsMax));
+    return this.calls.askOthers(words, askedMsMax, address, mayAsk);
   }
 
   changeSettings(by: Client | undefined, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined> {
@@ -310,10 +312,12 @@ export class GroupNode implements Group {
     const before = this.#situation;
     const found = situationOf(this.#viewed);
     // No client reaches a primary before its users are in force here. Its roster may still be on its way to the disk.
-    const revision = this.#member.primary?.kept?.roster.settings?.revision ?? -1;
-    const isBehind = !this.#keeper.isApplied() || revision > (this.#parts.settings.revision ?? -1);
-    const isEarly = found.state === 'following' && before.primary === undefined && isBehind;
-    const now = this.#situation = isEarly ? before : found;
+    // Revisions do not tell: a change that no majority has stored shares its revision with the next primary's change.
+    const stamp = this.#member.primary?.kept?.roster.settings?.stamp;
+    const isBehind = !this.#keeper.isApplied() || (stamp !== undefined && stamp !== this.#parts.settings.applied);
+    const isEarly = found.state === 'following' && before.primary !== found.primary && isBehind;
+    const waiting = before.primary === undefined ? before : electing;
+    const now = this.#situation = isEarly ? waiting : found;
     const hasNewUsers = now.primary === undefined && this.#stamp !== this.#parts.settings.applied;
     this.#stamp = this.#parts.settings.applied;
     this.#hasHadPrimary ||= now.primary !== undefined;
@@ -323,7 +327,7 @@ export class GroupNode implements Group {
     if (now.primary !== before.primary) {
       for (const name of [before.primary, now.primary]) if (name !== undefined) this.#roleChangesMs.set(name, this.#host.clock.uptimeMs());
     }
-    const cutoffNews = JSON.stringify([this.cutoffs.own(), this.cutoffs.outdatedRuns()]);
+    const cutoffNews = JSON.stringify([this.cutoffs.own(), this.cutoffs.outdatedRuns(), this.cutoffs.requiredRevision]);
     const hasNewCutoffs = cutoffNews !== this.#cutoffNews;
     this.#cutoffNews = cutoffNews;
     if (isNew || hasNewUsers || hasNewCutoffs) for (const callback of this.#callbacks) callback();

@@ -3,6 +3,8 @@
  * tells each member from when on it has to check its logins again (`Cutoffs`), and until it has done so the primary
  * takes no new client from it. No clocks are compared: a cutoff is an uptime that the member itself has told.
  */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Login } from '../../commands/call/client.ts';
 import { contentOf, isError } from '../../forward/replies.ts';
 import type { GroupRoute } from '../../forward/view.ts';
 import type { Member } from '../../group/member.ts';
@@ -11,7 +13,7 @@ import type { Host } from '../host.ts';
 import type { GroupSettings } from './group-settings.ts';
 import type { MemberCalls } from './member-calls.ts';
 
-type Surroundings = Pick<Host, 'config' | 'runId'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'runId'>;
 
 interface CutoffParts {
   readonly member: Member;
@@ -21,6 +23,7 @@ interface CutoffParts {
 
 /** The longest time for which a silent member delays the storing of a change. */
 const surveyMsMax = 1000;
+const retryMs = 10;
 
 export class LoginCutoffs {
   readonly #host: Surroundings;
@@ -38,7 +41,12 @@ export class LoginCutoffs {
   own(): GroupRoute['cutoff'] {
     const { cutoffs } = this.#parts.settings;
     this.#ownMs = Math.max(this.#ownMs, cutoffs?.uptimesMs[this.#host.runId] ?? 0);
-    return cutoffs && { revision: cutoffs.revision, uptimeMs: this.#ownMs };
+    return cutoffs && { change: JSON.stringify(cutoffs), uptimeMs: this.#ownMs };
+  }
+
+  /** The revision of the last change that may have been answered. */
+  get requiredRevision(): number {
+    return this.#requiredRevision;
   }
 
   /** Returns the run ids of the members that lack a change which may have been answered. */
@@ -77,6 +85,19 @@ export class LoginCutoffs {
       uptimesMs[status.run] = isCurrent ? status.uptimeMs : formerMs[status.run] ?? 0;
     }
     return { ...next, cutoffs: { revision: next.revision!, uptimesMs } };
+  }
+
+  /** Waits for settings as new as another member's. Resolves with whether they came in time, and the login stands. */
+  async isValidAt(name: string, login: Login, timeoutMs: number): Promise<boolean> {
+    const [{ clock }, { member, settings }] = [this.#host, this.#parts];
+    const endMs = clock.uptimeMs() + timeoutMs;
+    const revision = await this.revisionAt(name, timeoutMs);
+    if (revision === undefined) return false;
+    while ((settings.revision ?? 0) < revision) {
+      if (clock.uptimeMs() > endMs) return false;
+      await delay(retryMs);
+    }
+    return member.role === 'leading' || !settings.refuses(login, this.own()?.uptimeMs);
   }
 
   /** Resolves with the revision in force on another member; 0 for an earlier release, undefined without an answer. */

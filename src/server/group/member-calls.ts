@@ -32,10 +32,14 @@ export class MemberCalls {
   }
 
   /** Resolves with the replies of the other members that answer in time. */
-  async askOthers(words: Words, timeoutMs: number, address?: string): Promise<Buffer[]> {
+  async askOthers(
+    words: Words, timeoutMs: number, address?: string, mayAsk?: (name: string) => Promise<boolean>,
+  ): Promise<Buffer[]> {
     const isMeant = (name: string): boolean => address === undefined || address === addressText(name);
     const names = this.#member.members.filter((name) => name !== this.me && isMeant(name) && this.#member.statusOf(name) !== undefined);
-    return (await Promise.all(names.map((name) => this.call(name, words, timeoutMs)))).filter((reply) => reply instanceof Uint8Array);
+    const ask = async (name: string): Promise<Buffer | Loss | undefined> =>
+      (mayAsk === undefined || await mayAsk(name) ? await this.call(name, words, timeoutMs) : undefined);
+    return (await Promise.all(names.map(ask))).filter((reply) => reply instanceof Uint8Array);
   }
 
   async call(name: string, words: Words, timeoutMs: number): Promise<Buffer | Loss> {

@@ -8,14 +8,16 @@ import { keyLogin } from './member-calls.ts';
 import { type Logins, surveyMember } from './member-link.ts';
 
 type Surroundings = Pick<Host, 'clock' | 'config' | 'doors' | 'logger' | 'onFault' | 'runId'>;
+type Findings = Pick<GroupRoute, 'login' | 'isPrimaryRecent' | 'reachable' | 'loadingRevision'>;
 
 export interface Scouted {
   readonly me: string;
   readonly members: readonly string[];
   readonly key: string | undefined;
   readonly logins: Logins;
-  /** The stamp of the settings in force here. */
+  /** The stamp and revision of the settings in force here. */
   readonly stamp: string;
+  readonly revision: number | undefined;
 }
 
 /** A load that is over sooner is not worth it. */
@@ -27,7 +29,9 @@ export function awaitScout(host: Surroundings): void {
 }
 
 /** Returns a function that ends the search, and returns the doors' route if that leads to a primary. */
-export function scout(host: Surroundings, { me, members, key, logins, stamp }: Scouted): () => GroupRoute | undefined {
+export function scout(
+  host: Surroundings, { me, members, key, logins, stamp, revision }: Scouted,
+): () => GroupRoute | undefined {
   const search: { isOver: boolean; hasFound: boolean; route?: GroupRoute } = { isOver: false, hasFound: false };
   const run = async (): Promise<void> => {
     while (!search.isOver) {
@@ -41,7 +45,12 @@ export function scout(host: Surroundings, { me, members, key, logins, stamp }: S
       const standing: Standing = primary === undefined || (primary.omittedSettings ?? '') !== stamp
         ? { kind: search.hasFound ? 'waiting' : 'failing', error: loading }
         : { kind: 'following', primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true } };
-      search.route = tell(host, standing, { login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined, reachable: new Set(statuses.map(({ name }) => addressText(name))) });
+      search.route = tell(host, standing, {
+        login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined,
+        reachable: new Set(statuses.map(({ name }) => addressText(name))),
+        // A primary of an earlier release tells no revision, and takes none.
+        loadingRevision: primary?.appliedRevision === undefined ? undefined : revision,
+      });
     }
   };
   run().catch(host.onFault);
@@ -51,7 +60,7 @@ export function scout(host: Surroundings, { me, members, key, logins, stamp }: S
   };
 }
 
-function tell({ doors, runId }: Surroundings, standing: Standing, found: Pick<GroupRoute, 'login' | 'isPrimaryRecent' | 'reachable'>): GroupRoute {
+function tell({ doors, runId }: Surroundings, standing: Standing, found: Findings): GroupRoute {
   const route: GroupRoute = {
     ...found, standing, isPrimary: false, memberId: runId, handover: 'none', announcements: [], streamEnds: new Map(),
     users: standing.kind === 'following' ? 'confirmed' : 'recalled',

@@ -3,7 +3,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { Group, Words } from '../../commands/call/group.ts';
-import type { Session } from '../../door/clients/session.ts';
 import { errorOf, errorReply } from '../../forward/replies.ts';
 import type { Member } from '../../group/member.ts';
 import type { Role, Settings, Status } from '../../group/status.ts';
@@ -92,7 +91,7 @@ export class SettingsKeeper {
     const { clock, config: { values } } = this.#host;
     const { settings, group, calls, cutoffs } = this.#parts;
     const endMs = clock.uptimeMs() + waitMsMaxOf(values);
-    const login = (by as Session | undefined)?.who.login;
+    const login = by?.who.login;
     let primaryRevision: number | undefined;
     let hasFollowed = false;
     if (by !== undefined) settings.callers.add(by);

@@ -2,6 +2,7 @@
  * Collects what a node and the other members of its group are doing, for ACTIVITY and the live page. It waits for no shard. Hot keys are counted
  * from a question on until nobody has asked for some seconds, so the first answer has none.
  */
+import type { Login } from '../../commands/call/client.ts';
 import { fullNames, singleKeyOf } from '../../commands/table/table.ts';
 import { contentOf, isError } from '../../forward/replies.ts';
 import type { LoggedCommand, NodeActivity } from '../../health/activity.ts';
@@ -48,8 +49,9 @@ export class Activity {
   }
 
   /** Resolves with this node first. Members that do not answer, or do not know the command, are left out. */
-  async collect(asksOthers: boolean): Promise<NodeActivity[]> {
-    const [own, replies = []] = await Promise.all([this.#own(), asksOthers ? this.#host.group?.askOthers(['ACTIVITY']) : undefined]);
+  async collect(asksOthers: boolean, login?: Login): Promise<NodeActivity[]> {
+    const others = asksOthers ? this.#host.group?.askOthers(['ACTIVITY'], undefined, login) : undefined;
+    const [own, replies = []] = await Promise.all([this.#own(), others]);
     return [own, ...replies.filter((reply) => !isError(reply)).flatMap((reply) => JSON.parse(String(contentOf(reply))) as NodeActivity[])];
   }
 
@@ -57,8 +59,8 @@ export class Activity {
     return nodes.map((node) => visibleActivity(node, this.#host.access, user));
   }
 
-  async report(user: string, asksOthers: boolean): Promise<string> {
-    return JSON.stringify(this.visibleTo(user, await this.collect(asksOthers)));
+  async report(user: string, asksOthers: boolean, login?: Login): Promise<string> {
+    return JSON.stringify(this.visibleTo(user, await this.collect(asksOthers, login)));
   }
 
   async #own(): Promise<NodeActivity> {
