@@ -1,6 +1,7 @@
 /** A client that sends pipelines, follows redirections, connects anew after an error, and sometimes goes away at any byte. */
 import { type Reply, ReplyError } from '../../support/resp-reply.ts';
 import { Cache } from './cache.ts';
+import { codeOf } from './causes.ts';
 import { Connection, encodeAll, logins, noForwarding, type Words } from './connection.ts';
 import { hasOnlyMessages, onlyReads, type Operation } from './history.ts';
 import type { Node } from './node.ts';
@@ -151,11 +152,12 @@ export class Client {
   #finish(node: Node, operation: Operation, request: Request, own: readonly Reply[]): string {
     const last = own.at(-1)!;
     const error = last instanceof ReplyError ? own.find((reply) => reply instanceof ReplyError)!.text : '';
+    const isAtLimit = codeOf(error) === 'OOM' && this.#world.plan.evictionPolicy !== undefined;
     operation.answeredMs = this.#world.nowMs;
     operation.outcome = error === '' ? 'done' : 'refused';
     if (request.watched !== undefined && last === null) Object.assign(operation, { outcome: 'refused', abortedBy: request.watched });
     else if (error === '') request.read(last, own);
-    else if (error.startsWith('OOM ') && this.#world.plan.evictionPolicy !== undefined) this.#world.reach('a write is refused at maxmemory');
+    else if (isAtLimit) this.#world.reach('a write is refused at maxmemory');
     else this.#checkRefusal(node, `${request.commands.at(-1)![0]} ${operation.name}`, error, operation.sentMs);
     if (error === '' && request.commands[0]![0] === 'FCALL') this.#world.used.add('functions');
     return error;
