@@ -1,5 +1,5 @@
 /** What a member tells the primary of its files, and what the primary makes of it. server/group/member-files.ts explains the rule. */
-import { type Digests, digestsOf, updated } from './items.ts';
+import { defaultPasswords, type Digests, digestsOf, updated } from './items.ts';
 import { type Resolution, resolveSettings, type State } from './resolve-settings.ts';
 
 /**
@@ -32,6 +32,8 @@ export function outcomeOf(declaration: Declaration, current: State, declared: Di
   const digests = digestsOf(files.written);
   const isNew = (name: string): boolean => declared === undefined || declared.get(name) !== digests.get(name);
   const due = mode === 'record' ? [] : names.filter((name) => mode === 'apply' || isNew(name));
+  // An earlier release also sends an aclfile line that requirepass-file overrides. It must not undo a rotation.
+  if (declaration.hasAclFile === undefined && !due.includes(defaultPasswords)) files.written.delete(defaultPasswords);
   const { items, held } = resolveSettings({ files, current, due, unanimous, isRequested: mode === 'apply' });
   return { items, held, declared: updated(declared ?? digests, digests, names) };
 }

@@ -197,3 +197,10 @@ test("an upgrade keeps the password of an aclfile's line that a password file no
   expect([group.accepts('default', 'filed', 'lined'), await group.diff()])
     .toEqual([['lined'], ['apply passwords default']]);
 });
+
+test("a rotation that a member of an earlier release brings wins over its aclfile's line", async () => {
+  const group = await PlayedSettings.with('requirepass old');
+  const files = { requirepass: 'new', 'passwords default': hashesOf(['old']) };
+  await group.members[0]!.files.take(anybody, JSON.stringify({ mode: 'changed', names: ['requirepass'], files }));
+  expect(group.accepts('default', 'old', 'new')).toEqual(['new']);
+});
