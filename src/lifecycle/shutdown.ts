@@ -3,6 +3,7 @@
  * logged and the stop goes on. If the step must succeed, however, nothing after it runs, so that a server that cannot save its
  * data keeps serving it.
  */
+import { isDefect } from '../base/assert.ts';
 import type { Logger } from '../base/logger.ts';
 
 export interface ShutdownStep {
@@ -27,7 +28,9 @@ export async function runShutdown(steps: readonly ShutdownStep[], logger: Logger
       logger.verbose(`Shutdown: ${step.name}`);
     } catch (error) {
       failedSteps.push(step.name);
-      logger.warning(`Shutdown: failed to ${step.name}`, { error });
+      const line = `Shutdown: failed to ${step.name}`;
+      if (error instanceof Error && !isDefect(error)) logger.warning(`${line}: ${error.message}`);
+      else logger.warning(line, { error });
       if (step.mustSucceed === true) return { isComplete: false, failedSteps, stoppedAt: step.name };
     }
   }

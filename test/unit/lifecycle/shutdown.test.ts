@@ -46,9 +46,17 @@ describe('runShutdown', () => {
     ], logger);
     expect(outcome).toEqual({ isComplete: true, failedSteps: ['throw', 'hang'] });
     expect(events.filter((event) => event.startsWith('warning'))).toEqual([
-      'warning: Shutdown: failed to throw', 'warning: Shutdown: failed to hang',
+      'warning: Shutdown: failed to throw: no', 'warning: Shutdown: failed to hang: not done within 5 ms',
     ]);
     expect(events.at(-1)).toBe('verbose: Shutdown: end');
+  });
+
+  it('logs a stack trace only for a defect', async () => {
+    const errors = [new Error('disk full'), new TypeError('defect')];
+    const logged: unknown[] = [];
+    const steps = errors.map((cause) => setUp().step('save', () => Promise.reject(cause)));
+    await runShutdown(steps, makeLogger((_level, _message, fields) => void logged.push(fields)));
+    expect(logged).toEqual([{}, { error: errors[1] }]);
   });
 
   it('stops at a failed step that must succeed', async () => {
