@@ -14,7 +14,8 @@ import { FileSink } from './file-sink.ts';
 import { type Counts, readMoment, type Sink } from './read-moment.ts';
 import { settleMoment } from './settle-moment.ts';
 
-const noMatch = 'no key of that moment matches. If a name has * ? [ or \\, put a backslash before each';
+const noMatch = 'no key of that moment matches: it may have been written later, or removed earlier. ' +
+  'If a name has * ? [ or \\, put a backslash before each';
 
 export const nowhere: Sink = { isSealed: false, define: () => undefined, add: () => undefined };
 
