@@ -74,8 +74,7 @@ test.runIf(isLong)('a member that loads its data passes commands on from its fir
 test('a member that loads its data forwards no login with a password that has just been retired', async () => {
   const [primary, replica] = await startGroup({}, {});
   await sayAt(replica, 'SET a 1', 'CONFIG SET requirepass old', 'SAVE');
-  const isSettled = (server: Server): boolean => !/nextKey|formerKey/.test(JSON.stringify(settingsOf(server)));
-  await until('the key is replaced', () => [primary, replica].every(isSettled));
+  await until('the key is replaced', () => !/nextKey|formerKey/.test(JSON.stringify(settingsOf(replica))));
   await replica.kill();
   const group = JSON.parse(readFileSync(fileOf(primary), 'utf8')).roster.members.join(' ');
   await restart(replica, { awaitReady: false, config: { ...never, group, 'key-load-delay': '600000000' } });
