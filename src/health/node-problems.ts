@@ -1,6 +1,6 @@
 /** Finds what is wrong with a node itself, in the fields of its INFO. A field that a server does not have finds nothing. */
 import { type Fields, rowsNamed } from './info-fields.ts';
-import { filesDiffer, type Level, type Problem } from './problem.ts';
+import { filesDiffer, type Level, type Problem, tlsFilesUnusable } from './problem.ts';
 
 type Finding = Problem | false;
 
@@ -16,7 +16,8 @@ const seeLog = 'The log of the server says why.';
 export function nodeProblems(info: Fields): Problem[] {
   const rejections = (info.get('rejecting_commands') ?? '').split(',');
   return [...ofFiles(info, rejections), ...ofReplication(info, rejections), ...ofMemory(info, rejections), ...ofClients(info, rejections), ...ofThreads(info)]
-    .concat(ofCertificates(info), ofIncidents(info), ofConfiguration(info)).filter((found) => found !== false);
+    .concat(ofCertificates(info), ofIncidents(info), ofConfiguration(info), ofTlsFiles(info))
+    .filter((found) => found !== false);
 }
 
 function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {
@@ -56,6 +57,12 @@ function ofReplication(info: Fields, rejections: readonly string[]): Finding[] {
     ...rowsNamed(info, /^slave\d+$/).map((row) => row.get('state') === 'online' && Number(row.get('lag')) > lagSecondsMax
       && problem('replica-silent', 'warning', `the replica ${row.get('ip')}:${row.get('port')} has been silent for ${row.get('lag')} seconds`, '')),
   ];
+}
+
+function ofTlsFiles(info: Fields): Finding[] {
+  const error = info.get('group_tls_files_error') ?? '';
+  const remedy = 'The certificates in use stay until the member stops. Correct the files before that.';
+  return [error !== '' && problem(tlsFilesUnusable, 'warning', `the TLS files cannot be used: ${error}`, remedy)];
 }
 
 function ofConfiguration(info: Fields): Finding[] {

@@ -28,8 +28,10 @@ export interface Problem {
 
 /** The code of a warning that fails nothing: files differ during every rollout, and a restart is one way to apply them. */
 export const filesDiffer = 'files-differ';
+/** This warning fails nothing either: files are half written during a renewal, and the certificates in use stay. */
+export const tlsFilesUnusable = 'tls-files-unusable';
 
 /** Whether a problem fails the `status` commands, and holds up a rolling restart. Slowness does not: a restart may be its remedy. */
 export function needsRepair(level: Level, code = ''): boolean {
-  return level !== 'slow' && level !== 'advice' && code !== filesDiffer;
+  return level !== 'slow' && level !== 'advice' && code !== filesDiffer && code !== tlsFilesUnusable;
 }

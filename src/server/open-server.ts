@@ -103,6 +103,7 @@ export async function openServer(
     doors.each('confirm');
   });
   await tls.open();
+  groupMembership.files.checkTls = (read) => tls.check(read);
   await listeners.open({ ...values });
   const http = new HttpPort(node, services.guard.access, server.activity);
   await http.open();

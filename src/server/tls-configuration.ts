@@ -40,6 +40,8 @@ export class TlsConfiguration {
   #loaded: LoadedTls | undefined;
   /** The state of the files just before they were loaded. */
   #fileState = '';
+  /** The directives and the state of the files that `check` last found usable. */
+  #checkedState = '';
   #waitedSeconds = 0;
   #isReloading = false;
 
@@ -83,6 +85,21 @@ export class TlsConfiguration {
       logger.warning(`Certificates have changed and cannot be used yet; the former ones stay: ${reason}`);
     } finally {
       this.#isReloading = false;
+    }
+  }
+
+  /** Resolves with the reason why a start with these values would fail, or have a new problem; else with ''. */
+  async check(values: ConfigValues): Promise<string> {
+    if (!usesTls(values)) return '';
+    const directives = reloadOptions.map((name) => values[name]);
+    const state = JSON.stringify([acceptsTls(values), directives, await fileState(values)]);
+    try {
+      if (state !== this.#checkedState) await this.#prepare(values);
+      this.#checkedState = state;
+      return '';
+    } catch (error) {
+      if (!(error instanceof ListenError)) throw error;
+      return error.lines[0]!;
     }
   }
 

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
+import { tessera } from '../archive/support.ts';
 import { certificates } from '../support/certificates.ts';
 import { isLong } from '../support/long-run.ts';
 import { ReplyError } from '../support/resp-reply.ts';
@@ -61,9 +62,9 @@ it.runIf(isLong)('stops the start with one sentence where lists or directives do
   for (const [config, sentence] of refusals) expect(await refusalOf({ port: b, config: { ...never, ...config } })).toContain(sentence);
 });
 
-it('has members talk over TLS, and log in as a user of their own', async () => {
-  const ports = await claimPorts(2);
-  const { certFile, keyFile, caFile } = certificates();
+it('has members talk over TLS, and log in as a user of their own; tools notice unusable TLS files', async () => {
+  const ports = await claimPorts(3);
+  const { certFile, keyFile, caFile, clientCertFile, clientKeyFile } = certificates();
   const members = await Promise.all(ports.map((port) => startTessera({
     shards: 1,
     config: {
@@ -71,9 +72,23 @@ it('has members talk over TLS, and log in as a user of their own', async () => {
       masteruser: 'member', masterauth: 'secret', user: ['member', 'on', '>secret', '~*', '&*', '+@all'],
     },
   })));
-  await until('both are in sync', async () => (await viewOf(members[0]!)).members.every(({ isInSync }) => isInSync));
+  await until('all are in sync', async () => (await viewOf(members[0]!)).members.every(({ isInSync }) => isInSync));
   for (const [i, member] of members.entries()) expect(await ask(member, 'INCR', 'count')).toBe(i + 1);
   expect(await ask(members[0]!, 'CLIENT', 'LIST')).toMatch(new RegExp(`laddr=${nameAt(ports[0]!)} .*cmd=group\\|tell user=member`));
+
+  const target = [nameAt(ports[0]!), '--tls', '--cacert', caFile, '--cert', clientCertFile, '--key', clientKeyFile];
+  const dryRun = async (): Promise<string> => (await tessera('group', 'restart', ...target, '--dry-run')).text;
+  for (const [path, content, reason] of [
+    [certFile, readFileSync(certFile).subarray(0, 300), 'Failed to load certificate'],
+    [keyFile, readFileSync(clientKeyFile), 'Failed to load private key'],
+  ] as const) {
+    const original = readFileSync(path);
+    writeFileSync(path, content);
+    expect(await dryRun()).toContain(`cannot use its TLS files, so it would not come back: ${reason}: ${path}`);
+    expect((await tessera('group', 'status', ...target)).text).toContain(`the TLS files cannot be used: ${reason}`);
+    writeFileSync(path, original);
+  }
+  expect(await dryRun()).toContain('restart the primary');
 });
 
 it('opens the file of format 1, also as an editor saves it', async () => {

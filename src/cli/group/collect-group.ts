@@ -1,6 +1,6 @@
 /** Collects what `tessera group status` shows: the group as its primary sees it, or else the member that was named, and each member's own figures. */
 import type { GroupMember, GroupState } from '../../health/group-state.ts';
-import { filesDiffer, needsRepair, type Problem } from '../../health/problem.ts';
+import { filesDiffer, needsRepair, type Problem, tlsFilesUnusable } from '../../health/problem.ts';
 import { parseAddress, type StatusRequest } from '../arguments.ts';
 import { type Seed, seedName } from '../cluster/collect-cluster.ts';
 import { type Access, type Address, isErrorReply, memberAccess } from '../connect.ts';
@@ -104,8 +104,10 @@ export function statusOf(first: Answer, answers: ReadonlyMap<string, Answer | st
   ];
   return {
     name, isWell: problems.length === 0, epoch, primary, seenBy: myself, problems, differences: differencesFrom(seen, answered),
-    warnings: answered.flatMap(({ group, health }) =>
-      health.problems.filter(({ code }) => code === filesDiffer).map(({ summary }) => `${group.myself}: ${summary} ("tessera group diff")`)),
+    warnings: answered.flatMap(({ group, health }) => health.problems
+      .filter(({ code }) => code === filesDiffer || code === tlsFilesUnusable)
+      .map(({ code, summary }) => `${group.myself}: ${summary}${code === filesDiffer ? ' ("tessera group diff")' : ''}`)
+    ),
     members: members.map((member) => {
       const answer = answers.get(member.address);
       return typeof answer === 'object' ? { ...member, figures: figuresOf(answer.info), runId: answer.info.get('run_id') ?? '' } : { ...member, figures: null, runId: null };

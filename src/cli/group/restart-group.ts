@@ -91,6 +91,12 @@ async function restartMember(restart: Restart, { address: name, runId, figures }
 async function checkFiles(report: Report, name: string, { address, access }: Seed): Promise<void> {
   const { error } = await withClient(address, access, async (client) => JSON.parse(await client.text('GROUP', 'DIFF')) as FilesReport)
     .catch(() => ({ error: '' }));
+  // GROUP DIFF has checked the TLS files anew, also on a member that has its own settings.
+  const info = await withClient(address, access, (client) => client.text('INFO', 'group'));
+  const tlsError = /^group_tls_files_error:(.+)/m.exec(info)?.[1];
+  if (tlsError !== undefined) {
+    throw new CommandError(`${name} cannot use its TLS files, so it would not come back: ${tlsError}`);
+  }
   if (error === '') return;
   if (!unknownName.test(error)) throw new CommandError(`${name} cannot read its files, so it would not start again: ${error}`);
   report.note(`${name} starts again only if the installed version knows what the running one does not, and the rest of its files is unchecked: ${error}`);

@@ -19,6 +19,8 @@ export interface Handover {
 
 /** A member's configuration, from all its sources (server/group/member-files.ts). */
 export interface GroupFiles {
+  /** Why the TLS files, as they were last read, cannot be used; else ''. */
+  readonly tlsError: string;
   /** Reads the files again. What has changed in them to what runs anyway counts as applied, and nothing else takes effect. */
   refresh(): Promise<void>;
   /** Compares the files as they were last read with what runs. Returns undefined while each member has its own settings. */

@@ -21,5 +21,6 @@ export function groupFields({ source }: InfoContext): readonly Field[] {
     ]),
     ['group_files_differences', files?.differences.filter(({ remedy }) => remedy !== 'prune').length ?? 0],
     ['group_files_unreadable', Number(Boolean(files?.error))],
+    ['group_tls_files_error', source.group!.files.tlsError.replaceAll(/\s+/g, ' ')],
   ];
 }

@@ -135,7 +135,8 @@ export interface InfoSource {
   /** What serves sockets without Node; undefined where Node's own sockets are used. */
   readonly wire?: { readonly turnCount: number; readonly driverName: string } | undefined;
   readonly cluster: { links(): readonly { readonly waitingBytes: number }[] } | undefined;
-  readonly group?: Pick<Group, 'view'> & { readonly files: Pick<Group['files'], 'report'> } | undefined;
+  readonly group?: Pick<Group, 'view'> &
+    { readonly files: Pick<Group['files'], 'report' | 'tlsError'> } | undefined;
   readonly persistence?: {
     /** The load that is under way; undefined if there is none. */
     readonly loading: { readonly startMs: number; readonly totalBytes: number; readonly loadedBytes: number } | undefined;

@@ -56,6 +56,9 @@ interface Reading {
 const secondsPerReading = 5;
 
 export class MemberFiles implements GroupFiles {
+  /** Resolves with the reason why the TLS files of a configuration cannot be used; else with ''. */
+  checkTls: (values: ConfigValues) => Promise<string> = () => Promise.resolve('');
+  tlsError = '';
   readonly #host: Surroundings;
   readonly #group: Membership;
   readonly #turns = new OneAtATime();
@@ -134,7 +137,7 @@ export class MemberFiles implements GroupFiles {
   async everySecond(): Promise<void> {
     const { access, disk } = this.#host;
     if (++this.#seconds % secondsPerReading === 0 && !this.#isLookPlanned) {
-      if (this.#group.node?.key !== undefined) await this.#refresh();
+      if (this.#group.node !== undefined) await this.#refresh();
       else if (access.overriddenCount > 0 && !disk.isStalled) this.#read();
     }
     await this.look();
@@ -163,9 +166,9 @@ export class MemberFiles implements GroupFiles {
   }
 
   async #refresh(): Promise<void> {
-    if (this.#group.node?.key === undefined || this.#host.disk.isStalled) return;
+    if (this.#group.node === undefined || this.#host.disk.isStalled) return;
     await this.#turns.use(async () => {
-      if (!this.#read()) return;
+      if (!this.#read() || this.#group.node?.key === undefined) return;
       const [{ items }, running] = [this.#reading, runningItems(this.#host)];
       const names = differingNames(items, this.#items).filter((name) => runsAsDeclared(name, items, running));
       if (names.length > 0) this.#count(updated(this.#items, items, names));
@@ -173,6 +176,7 @@ export class MemberFiles implements GroupFiles {
       this.#noteApplied(names);
       if (names.length > 0 && this.#hasPrimary()) await this.#declare('record', names);
     });
+    this.tlsError = await this.checkTls(this.#reading.values);
   }
 
   report(): FilesReport | undefined {

@@ -17,7 +17,8 @@ const gone = { isReachable: false, isInSync: false, lagBytes: undefined };
 const alone: Partial<GroupView> = { state: 'no-majority', trouble: 'NOQUORUM no majority', primary: undefined, members: [primary, { ...replica, ...gone }, { ...witness, ...gone }] };
 
 function infoOf(change: Partial<GroupView>, ...sections: string[]): string {
-  const node = Object.assign(new FakeNode(), { group: { view: () => ({ ...well, ...change }), files: { report: () => undefined } } });
+  const files = { report: () => undefined, tlsError: '' };
+  const node = Object.assign(new FakeNode(), { group: { view: () => ({ ...well, ...change }), files } });
   return new Observer(node, commandNames, node.startedMs).info(sections, node.startedMs);
 }
 
