@@ -69,7 +69,9 @@ export function ignoreSystemError(error: unknown): void {
 
 function inOrder(path: string, change: () => Promise<void>): Promise<void> {
   const outcome = lastChanges.get(path)?.then(change) ?? change();
-  const forget = (): void => { if (lastChanges.get(path) === ended) lastChanges.delete(path); };
+  const forget = (): void => {
+    if (lastChanges.get(path) === ended) lastChanges.delete(path);
+  };
   const ended = outcome.then(forget, forget);
   lastChanges.set(path, ended);
   return outcome;

@@ -67,7 +67,7 @@ export class ShardLocks {
   /** Takes the lock, unless it is held in a conflicting mode or another thread waits for it. */
   tryLock(shard: number, mode: LockMode = exclusive): boolean {
     const obstacles = conflictsOf(mode) | wanted | reserved;
-    for (let state = 0; (state & obstacles) === 0; ) {
+    for (let state = 0; (state & obstacles) === 0;) {
       const found = Atomics.compareExchange(this.#words, shard * lineWords, state, state + mode);
       if (found === state) return true;
       state = found;
@@ -79,7 +79,7 @@ export class ShardLocks {
   lock(shard: number, mode: LockMode): boolean {
     const at = shard * lineWords;
     let reservation = 0;
-    for (let spinsLeft = spinsMax, sleepsLeft = sleepsMax; ; ) {
+    for (let spinsLeft = spinsMax, sleepsLeft = sleepsMax; ;) {
       const state = this.#state(shard);
       if ((state & (conflictsOf(mode) | wanted | (reserved - reservation))) === 0) {
         if (this.#replace(shard, state, state - reservation + mode)) return true;
@@ -101,7 +101,7 @@ export class ShardLocks {
   }
 
   unlock(shard: number, mode: LockMode = exclusive): void {
-    for (let state: number = mode; ; ) {
+    for (let state: number = mode; ;) {
       const isLast = (state & holders) === mode;
       const next = isLast ? state & (wanted | reserved) : state - mode;
       const found = Atomics.compareExchange(this.#words, shard * lineWords, state, next);

@@ -7,7 +7,7 @@ import { CommandError } from './usage.ts';
 export async function askForYes(question: string, { complain }: Pick<Terminal, 'complain'>): Promise<void> {
   complain(`${question} Type yes to go on.`);
   const lines = createInterface({ input: process.stdin });
-  const { value: answer = '' } = await lines[Symbol.asyncIterator]().next() as { value?: string };
+  const { value: answer = '' } = (await lines[Symbol.asyncIterator]().next()) as { value?: string };
   lines.close();
   if (!/^y(?:es)?$/i.test(answer.trim())) throw new CommandError('nothing was changed: answer yes, or add --yes');
 }

@@ -14,8 +14,9 @@ export function parseKeyName(word: string): string {
 /** A byte that is given as `\xNN` is never a wildcard, and a quoted name matches only itself. */
 export function parseKeyPattern(word: string): string {
   if (isQuotedForm(word)) return exactPattern(parseKeyName(word));
-  return byteText(word)
-    .replaceAll(/\\\\|\\x[\da-fA-F]{2}/g, (escape) => (escape === '\\\\' ? escape : exactPattern(byteOf(escape))));
+  return byteText(word).replaceAll(/\\\\|\\x[\da-fA-F]{2}/g, (escape) =>
+    escape === '\\\\' ? escape : exactPattern(byteOf(escape)),
+  );
 }
 
 /** Returns the pattern that matches only this name. It never looks like an option. */

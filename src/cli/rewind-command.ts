@@ -36,9 +36,11 @@ export async function runRewindCommand(argv: readonly string[]): Promise<void> {
     if (positionals.length !== 1) throw new UsageError('it takes one directory');
     const second = Math.floor(parseMoment(values.at ?? 'latest', Date.now()) / 1000);
     if (second === Infinity) throw new UsageError('to which time? Give --at TIME');
-    say(await rewind(resolve(localPath(positionals[0]!)), second).catch((error: unknown) => {
-      throw error instanceof PersistenceError ? new CommandError(error.message) : error;
-    }));
+    say(
+      await rewind(resolve(localPath(positionals[0]!)), second).catch((error: unknown) => {
+        throw error instanceof PersistenceError ? new CommandError(error.message) : error;
+      }),
+    );
     return true;
   });
 }

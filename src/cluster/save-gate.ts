@@ -92,7 +92,10 @@ export class SaveGate {
   /** Holds the first state back. If it cannot be written, the start fails. */
   holdUntil(state: ClusterState, written: Promise<void>): void {
     const serial = this.#hold(state, 'bus');
-    void written.then(() => this.#finish(serial, undefined), () => undefined);
+    void written.then(
+      () => this.#finish(serial, undefined),
+      () => undefined,
+    );
   }
 
   takeReleased(): Output[] {

@@ -32,7 +32,12 @@ export class DirectCommands {
   }
 
   /** Returns whether the command was executed. */
-  execute(session: Session, request: Request, shards: readonly number[], { connection, context, number }: Sender): boolean {
+  execute(
+    session: Session,
+    request: Request,
+    shards: readonly number[],
+    { connection, context, number }: Sender,
+  ): boolean {
     if ((contextFlags(context) & ~plainFlags) !== 0 || !isPlainClient(session)) return false;
     const { batches } = this.#links;
     if (batches.hasOpenRuns(shards)) {
@@ -88,5 +93,11 @@ export class DirectCommands {
 
 /** Whether all earlier commands of the client have been executed, and its replies need not fit in with anything else. */
 function isPlainClient(session: Session): boolean {
-  return session.replies.takesDirect && !session.listens && !session.modes.isMonitored && !session.wait.isAlone && session.standIn === undefined;
+  return (
+    session.replies.takesDirect &&
+    !session.listens &&
+    !session.modes.isMonitored &&
+    !session.wait.isAlone &&
+    session.standIn === undefined
+  );
 }

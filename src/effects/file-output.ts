@@ -8,7 +8,13 @@ import type { EffectLog, LogReader } from './effect-log.ts';
 import type { LogControl } from './log-control.ts';
 
 /** Returns how many bytes were written; throws what the file system throws. */
-export type WriteToFile = (file: number, source: Uint8Array, offset: number, length: number, position: number) => number;
+export type WriteToFile = (
+  file: number,
+  source: Uint8Array,
+  offset: number,
+  length: number,
+  position: number,
+) => number;
 
 export class FileOutput implements LogReader {
   readonly #control: LogControl;

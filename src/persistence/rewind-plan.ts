@@ -72,13 +72,15 @@ function readTimes(marks: MarkStream, second: number): LogTimes {
  */
 function latestStart(files: Files, plan: OwnPlan, times: readonly LogTimes[]): number {
   const stampedSince = Math.min(...times.map(({ firstSecond }) => firstSecond));
-  return Math.max(...times.map(({ firstSecond, hasEarlierWrites }, log) => {
-    const { paths, firstIncrement } = plan.logs[log]!;
-    // The first bases of a generation are all of one moment, which is before any of its timestamps.
-    const isRewritten = firstIncrement > 0 && !paths[0]!.endsWith(`/${baseName(plan.appendFilename, 1)}`);
-    const baseSecond = isRewritten ? creationSecond(files, paths[0]!) : stampedSince;
-    return Math.min(firstSecond, Math.max(baseSecond, hasEarlierWrites ? stampedSince : 0));
-  }));
+  return Math.max(
+    ...times.map(({ firstSecond, hasEarlierWrites }, log) => {
+      const { paths, firstIncrement } = plan.logs[log]!;
+      // The first bases of a generation are all of one moment, which is before any of its timestamps.
+      const isRewritten = firstIncrement > 0 && !paths[0]!.endsWith(`/${baseName(plan.appendFilename, 1)}`);
+      const baseSecond = isRewritten ? creationSecond(files, paths[0]!) : stampedSince;
+      return Math.min(firstSecond, Math.max(baseSecond, hasEarlierWrites ? stampedSince : 0));
+    }),
+  );
 }
 
 /** Only a base in RDB format has its time. Returns Infinity for others. */

@@ -17,14 +17,31 @@ import { tlsError } from '../socket/tls-files.ts';
 import type { TlsSettings } from '../socket/tls-settings.ts';
 
 const fileOptions = [
-  'tls-cert-file', 'tls-key-file', 'tls-client-cert-file', 'tls-client-key-file', 'tls-ca-cert-file', 'tls-ca-cert-dir',
+  'tls-cert-file',
+  'tls-key-file',
+  'tls-client-cert-file',
+  'tls-client-key-file',
+  'tls-ca-cert-file',
+  'tls-ca-cert-dir',
   'tls-dh-params-file',
 ] as const;
 /** A change of any of these loads the files again. */
 const reloadOptions = [
-  ...fileOptions, 'tls-key-file-pass', 'tls-client-key-file-pass', 'tls-auth-clients', 'tls-auth-clients-user',
-  'tls-protocols', 'tls-ciphers', 'tls-ciphersuites', 'tls-prefer-server-ciphers', 'tls-session-caching',
-  'tls-session-cache-timeout', 'max-new-tls-connections-per-cycle', 'tls-replication', 'tls-cluster', 'tls-http',
+  ...fileOptions,
+  'tls-key-file-pass',
+  'tls-client-key-file-pass',
+  'tls-auth-clients',
+  'tls-auth-clients-user',
+  'tls-protocols',
+  'tls-ciphers',
+  'tls-ciphersuites',
+  'tls-prefer-server-ciphers',
+  'tls-session-caching',
+  'tls-session-cache-timeout',
+  'max-new-tls-connections-per-cycle',
+  'tls-replication',
+  'tls-cluster',
+  'tls-http',
 ] as const;
 
 interface TlsHost {
@@ -74,7 +91,7 @@ export class TlsConfiguration {
     this.#waitedSeconds = 0;
     this.#isReloading = true;
     try {
-      if (!usesTls(config.values) || await fileState(config.values) === this.#fileState) return;
+      if (!usesTls(config.values) || (await fileState(config.values)) === this.#fileState) return;
       await config.exclusively(async () => {
         const commit = await this.#prepare(config.values);
         commit();
@@ -146,7 +163,10 @@ async function fileState(values: ConfigValues): Promise<string> {
   const directory = values['tls-ca-cert-dir'];
   const names = directory === '' ? [] : await readdir(directory).catch(() => []);
   const paths = [...fileOptions.map((name) => values[name]), ...names.map((name) => join(directory, name))];
-  const states = paths.filter((path) => path !== '').map((path) =>
-    stat(path).then(({ ino, mode, uid, gid, mtimeMs, size }) => [ino, mode, uid, gid, mtimeMs, size], systemReason));
+  const states = paths
+    .filter((path) => path !== '')
+    .map((path) =>
+      stat(path).then(({ ino, mode, uid, gid, mtimeMs, size }) => [ino, mode, uid, gid, mtimeMs, size], systemReason),
+    );
   return (await Promise.all(states)).join(' ');
 }

@@ -58,7 +58,9 @@ export async function loadTls(values: ConfigValues, nowMs: number): Promise<Load
   const ticketKeys = systemRandom(ticketKeyBytes);
   const settings: TlsSettings = {
     options: {
-      ...server, ca, dhparam,
+      ...server,
+      ca,
+      dhparam,
       honorCipherOrder: values['tls-prefer-server-ciphers'],
       requestCert: values['tls-auth-clients'] !== 'no',
       rejectUnauthorized: values['tls-auth-clients'] === 'yes',
@@ -100,22 +102,28 @@ function protocolOptions(values: ConfigValues): SecureContextOptions {
 
 /** Node takes one list for TLS 1.3 and older versions. Each directive contributes only names of its own versions. */
 function cipherList({ values, problems }: Load): string {
-  return (['ciphersuites', 'ciphers'] as const).flatMap((kind) => {
-    const text = values[`tls-${kind}`] || tls().DEFAULT_CIPHERS;
-    const words = text.split(':').map((name) => name.trim()).filter((name) => name !== '');
-    // Node takes every name that begins with TLS_ for TLS 1.3. A comma, which OpenSSL skips, hides older IANA names.
-    const marked = words.map((name) => (name.includes('_WITH_') ? `,${name}` : name));
-    const names = marked.filter((name) => /^!?TLS_/.test(name) === (kind === 'ciphersuites'));
-    const line = `Failed to configure ${kind}: ${text}`;
-    if (names.length === 0) problems.push(line);
-    else tryContext(line, { ciphers: names.join(':') });
-    return names;
-  }).join(':');
+  return (['ciphersuites', 'ciphers'] as const)
+    .flatMap((kind) => {
+      const text = values[`tls-${kind}`] || tls().DEFAULT_CIPHERS;
+      const words = text
+        .split(':')
+        .map((name) => name.trim())
+        .filter((name) => name !== '');
+      // Node takes every name that begins with TLS_ for TLS 1.3. A comma, which OpenSSL skips, hides older IANA names.
+      const marked = words.map((name) => (name.includes('_WITH_') ? `,${name}` : name));
+      const names = marked.filter((name) => /^!?TLS_/.test(name) === (kind === 'ciphersuites'));
+      const line = `Failed to configure ${kind}: ${text}`;
+      if (names.length === 0) problems.push(line);
+      else tryContext(line, { ciphers: names.join(':') });
+      return names;
+    })
+    .join(':');
 }
 
 /** As in Redis, the client certificate counts once its key is set too. A node without a TLS port needs no other. */
 async function loadIdentities(
-  load: Load, common: SecureContextOptions,
+  load: Load,
+  common: SecureContextOptions,
 ): Promise<{ server: SecureContextOptions; client?: SecureContextOptions }> {
   const { values, problems } = load;
   const hasClient = values['tls-client-cert-file'] !== '' && values['tls-client-key-file'] !== '';
@@ -132,7 +140,9 @@ async function loadIdentities(
 }
 
 async function loadIdentity(
-  { values, nowMs, expiriesMs, problems }: Load, kind: 'server' | 'client', common: SecureContextOptions,
+  { values, nowMs, expiriesMs, problems }: Load,
+  kind: 'server' | 'client',
+  common: SecureContextOptions,
 ): Promise<SecureContextOptions> {
   const prefix = kind === 'server' ? 'tls' : 'tls-client';
   const [certFile, keyFile] = [values[`${prefix}-cert-file`], values[`${prefix}-key-file`]];
@@ -164,14 +174,15 @@ async function loadAuthorities({ values, nowMs, expiriesMs, problems }: Load): P
   const verifiesIncoming = hasTlsBus(values) || (hasTlsClients(values) && values['tls-auth-clients'] !== 'no');
   const isNeeded = verifiesIncoming || connectsOverTls(values);
   if (file === '' && directory === '') {
-    const line = 'Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, tls-replication or ' +
+    const line =
+      'Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, tls-replication or ' +
       'tls-auth-clients are enabled!';
     if (verifiesIncoming) throw tlsError(line);
     if (isNeeded) problems.push(line);
     return [];
   }
-  const inFile = file === '' ? [] : [...await readCaFile(file, problems)];
-  const all = new Map([...inFile, ...directory === '' ? [] : await readCaDirectory(directory, problems)]);
+  const inFile = file === '' ? [] : [...(await readCaFile(file, problems))];
+  const all = new Map([...inFile, ...(directory === '' ? [] : await readCaDirectory(directory, problems))]);
   // A list of authorities may keep expired ones.
   if (inFile.length > 0) expiriesMs.set('ca', Math.max(...inFile.map(([, certificate]) => expiryMs(certificate))));
   if (isNeeded && ![...all.values()].some((ca) => Date.parse(ca.validFrom) <= nowMs && nowMs < expiryMs(ca))) {

@@ -30,7 +30,10 @@ export async function readPem(what: string, path: string): Promise<string> {
 
 /** Adds the certificates of a text to `found`, and returns that. Problems begin with `prefix`. */
 export function parseCertificates(
-  text: string, prefix: string, problems: string[], found: Certificates = new Map(),
+  text: string,
+  prefix: string,
+  problems: string[],
+  found: Certificates = new Map(),
 ): Certificates {
   const blocks = text.replaceAll(/[\r\uFEFF]/g, '').split(/^(?=-----BEGIN )/m);
   for (const [index, block] of blocks.filter((each) => certificateMark.test(each)).entries()) {

@@ -16,7 +16,9 @@ export async function handshakeFailure(server: TlsOptions, client: ConnectionOpt
     acceptor.emit('connection', serverEnd);
   });
   const connected = new Promise<void>((resolve, reject) => {
-    tls().connect({ ...client, socket: clientEnd }, resolve).on('error', reject);
+    tls()
+      .connect({ ...client, socket: clientEnd }, resolve)
+      .on('error', reject);
   });
   try {
     await Promise.all([accepted, connected]);

@@ -32,7 +32,8 @@ afterAll(killMembers);
 
 // A primary that is killed during a change has a revision in its file that its successor gives to another change.
 test.each([
-  ['a lower', 0], ['the same', 1],
+  ['a lower', 0],
+  ['the same', 1],
 ])('a member that has missed a rotation, and has %s revision, closes clients of the old password', async (_, lead) => {
   await sayAt(primary, 'AUTH new', 'SET k data', 'ACL SETUSER app on >kept ~* +@all', 'CONFIG SET requirepass old');
   await replica.kill();
@@ -46,7 +47,9 @@ test.each([
   try {
     replica = await restart(replica);
     for (const [login, mode, command] of [
-      ['old', 'READWRITE', 'GET k'], ['old', 'READONLY', 'GET k'], ['old', 'READWRITE', 'ACL SETUSER late'],
+      ['old', 'READWRITE', 'GET k'],
+      ['old', 'READONLY', 'GET k'],
+      ['old', 'READWRITE', 'ACL SETUSER late'],
       ['app kept', 'READWRITE', 'GET k'],
     ] as const) {
       const client = await open(replica);
@@ -68,15 +71,21 @@ test('logins at a suspended member last only if they precede the rotation, or ha
   await sayAt(primary, 'AUTH new', 'ACL SETUSER job <first');
   const late = await Promise.all([0, 1, 2, 3].map(() => open(replica)));
   const bystander = await open(primary);
-  const [, id] = await bystander.pipeline([['AUTH', 'new'], ['CLIENT', 'ID']]);
+  const [, id] = await bystander.pipeline([
+    ['AUTH', 'new'],
+    ['CLIENT', 'ID'],
+  ]);
   const runId = /run_id:(\w+)/.exec(String(await early.call('INFO', 'server')))![1];
   let replies: Promise<string>[];
   process.kill(replica.pid, 'SIGSTOP');
   try {
-    expect(await sayAt(primary, 'AUTH new', 'ACL SETUSER job <second', `CLIENT RELAY ${runId} 1 job name 0 2 0 0`))
-      .toEqual(['+OK', '+OK', `-${notPrimary}`]);
+    expect(
+      await sayAt(primary, 'AUTH new', 'ACL SETUSER job <second', `CLIENT RELAY ${runId} 1 job name 0 2 0 0`),
+    ).toEqual(['+OK', '+OK', `-${notPrimary}`]);
     replies = [
-      ['second', 'SET k stolen'], ['second', 'ACL SETUSER late'], ['second', `CLIENT KILL ID ${id}`],
+      ['second', 'SET k stolen'],
+      ['second', 'ACL SETUSER late'],
+      ['second', `CLIENT KILL ID ${id}`],
       ['third', 'GET k'],
     ].map(([password, command], i) => say(late[i]!, `AUTH job ${password}`, command!).then(String, () => 'closed'));
   } finally {
@@ -100,8 +109,11 @@ test('a member that knows it is cut off accepts logins, and serves no READONLY r
   try {
     await until('the member is cut off', async () => (await status()).state === 'no-majority');
     expect(await say(early, 'GET k')).toEqual([expect.stringMatching(/^-MASTERDOWN/)]);
-    expect(await sayAt(replica, 'AUTH new', 'READONLY', 'GET k'))
-      .toEqual(['+OK', '+OK', expect.stringMatching(/^-MASTERDOWN/)]);
+    expect(await sayAt(replica, 'AUTH new', 'READONLY', 'GET k')).toEqual([
+      '+OK',
+      '+OK',
+      expect.stringMatching(/^-MASTERDOWN/),
+    ]);
   } finally {
     for (const { pid } of [primary, witness]) process.kill(pid, 'SIGCONT');
   }
@@ -127,7 +139,10 @@ test('apply and health name a requirepass that a line overrides', async () => {
 
 test.runIf(process.platform === 'linux')('at a terminal, apply lets everybody in only after a yes', async () => {
   writeFileSync(include, '');
-  for (const [answer, reply] of [['no', /^-NOAUTH/], ['yes', /data/]] as const) {
+  for (const [answer, reply] of [
+    ['no', /^-NOAUTH/],
+    ['yes', /data/],
+  ] as const) {
     const command = `sh '${launcher}' group apply ${nameOf(primary)} -a fresh`;
     const text = await new Promise((resolve) => {
       execFile('script', ['-qc', command, '/dev/null'], (_, output) => resolve(output)).stdin!.write(`${answer}\n`);
@@ -143,8 +158,12 @@ test("a survivor without its roster keeps the group's users, also over further r
   rmSync(join(primary.dir, `group-${primary.address.port}.json`));
   for (let start = 0; start < 2; start++) {
     const alone = await restart(primary, { config: { include, shards: '1', appendonly: 'yes' } });
-    expect(await sayAt(alone, 'GET k', 'AUTH app kept', 'AUTH last', 'GET k'))
-      .toEqual([expect.stringMatching(/^-NOAUTH/), '+OK', '+OK', '$4 data']);
+    expect(await sayAt(alone, 'GET k', 'AUTH app kept', 'AUTH last', 'GET k')).toEqual([
+      expect.stringMatching(/^-NOAUTH/),
+      '+OK',
+      '+OK',
+      '$4 data',
+    ]);
     await alone.kill();
   }
 });
@@ -152,7 +171,8 @@ test("a survivor without its roster keeps the group's users, also over further r
 test('a new group gets the users of a survivor that does not lead it', async () => {
   rmSync(join(witness.dir, `group-${witness.address.port}.json`));
   const members = await Promise.all([
-    restart(witness), ...[primary, replica].map((lost) => restart(lost, { dir: makeTempDir() })),
+    restart(witness),
+    ...[primary, replica].map((lost) => restart(lost, { dir: makeTempDir() })),
   ]);
   for (const member of members) {
     await until('the member serves', async () => String(await sayAt(member, 'AUTH app kept', 'GET k')) === '+OK,$-1');

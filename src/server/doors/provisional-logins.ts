@@ -31,8 +31,10 @@ export class ProvisionalLogins {
   note(who: Identity, proof: Uint8Array | 'certificate' | 'none'): void {
     if (this.#areUsersConfirmed === undefined) return;
     who.login = {
-      user: who.user, proof: typeof proof === 'string' ? proof : crypto().hash('sha256', proof),
-      uptimeMs: this.#host.clock.uptimeMs(), isProvisional: !this.#areUsersConfirmed,
+      user: who.user,
+      proof: typeof proof === 'string' ? proof : crypto().hash('sha256', proof),
+      uptimeMs: this.#host.clock.uptimeMs(),
+      isProvisional: !this.#areUsersConfirmed,
     };
   }
 

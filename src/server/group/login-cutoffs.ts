@@ -74,15 +74,16 @@ export class LoginCutoffs {
     const timeoutMs = Math.min(surveyMsMax, this.#host.config.values['group-timeout']);
     const keepsUsers = new Set(former.users).isSubsetOf(new Set(next.users));
     const fresh = keepsUsers ? [] : (await calls.askOthers(['GROUP', 'TELL'], timeoutMs)).map(statusIn);
-    const statuses = member.members
-      .map((name) => fresh.find((status) => status?.name === name) ?? member.lastStatusOf(name).status);
+    const statuses = member.members.map(
+      (name) => fresh.find((status) => status?.name === name) ?? member.lastStatusOf(name).status,
+    );
     const formerMs = cutoffsOf(former)?.uptimesMs ?? {};
     // A member that this process has never heard may be any of the former runs.
     const uptimesMs = statuses.includes(undefined) ? { ...formerMs } : {};
     for (const status of statuses) {
       if (status?.uptimeMs === undefined) continue;
       const isCurrent = status.name === calls.me || status.appliedRevision === former.revision;
-      uptimesMs[status.run] = isCurrent ? status.uptimeMs : formerMs[status.run] ?? 0;
+      uptimesMs[status.run] = isCurrent ? status.uptimeMs : (formerMs[status.run] ?? 0);
     }
     return { ...next, cutoffs: { revision: next.revision!, uptimesMs } };
   }

@@ -8,7 +8,14 @@ import type { WrittenUser } from '../../config/user-lines.ts';
 import { StartError } from '../../lifecycle/start-error.ts';
 import { aclFileLines, readFiles, readUserLine } from './declared-items.ts';
 import {
-  defaultOf, defaultPasswords, defaultRules, isOpen, type Items, itemsOfUsers, passwordDirectives, withChanges,
+  defaultOf,
+  defaultPasswords,
+  defaultRules,
+  isOpen,
+  type Items,
+  itemsOfUsers,
+  passwordDirectives,
+  withChanges,
 } from './items.ts';
 import { type Resolution, resolveSettings } from './resolve-settings.ts';
 import type { ItemsHost } from './running-items.ts';
@@ -28,7 +35,9 @@ export function openUsers(host: Surroundings): void {
   setPasswords(host, resolution.items);
   reportOverrides(host, resolution);
   warnOfLoneSecond(host);
-  config.onAccepted = (before, { setsUsers }) => { if (setsUsers !== true) followDirectives(host, before); };
+  config.onAccepted = (before, { setsUsers }) => {
+    if (setsUsers !== true) followDirectives(host, before);
+  };
   config.users = () => (access.hasFile ? [] : writtenUsers(host));
   access.resolveFile = (content) => resolveAclFile(host, content);
 }
@@ -37,8 +46,11 @@ export function openUsers(host: Surroundings): void {
 export function reportOverrides({ access, logger }: Surroundings, { overridden, items }: Resolution): void {
   access.overriddenCount = overridden.length;
   for (const { name, source, winner } of overridden) {
-    const danger = name !== 'requirepass' || !isOpen(items) ? '' : ': anybody can connect without a password. ' +
-      "Put a line such as 'user default on >PASSWORD ~* &* +@all' or 'user default off' into the file";
+    const danger =
+      name !== 'requirepass' || !isOpen(items)
+        ? ''
+        : ': anybody can connect without a password. ' +
+          "Put a line such as 'user default on >PASSWORD ~* &* +@all' or 'user default off' into the file";
     logger.warning(`${source.replace(/^the/, 'The')} has no effect, since ${winner} overrides it${danger}`);
   }
 }
@@ -47,12 +59,15 @@ function setPasswords({ access }: Surroundings, items: Items): void {
   for (const [name, present] of itemsOfUsers(access.lines())) {
     const [kind, user] = name.split(' ');
     const rules = items.get(name) ?? present;
-    if (kind === 'passwords' && rules !== present) access.setUser(user!, ['resetpass', ...rules.match(/\S+/g) ?? []]);
+    if (kind === 'passwords' && rules !== present) access.setUser(user!, ['resetpass', ...(rules.match(/\S+/g) ?? [])]);
   }
 }
 
 function followDirectives(host: Surroundings, before: Partial<ConfigValues>): void {
-  const { config: { values }, access } = host;
+  const {
+    config: { values },
+    access,
+  } = host;
   const [former, next] = [passwordsIn({ ...values, ...before }), passwordsIn(values)];
   if (passwordDirectives.every((name) => former.get(name) === next.get(name))) return;
   setPasswords(host, withChanges(new Map([...itemsOfUsers([access.defaultUser.line]), ...former]), next));
@@ -66,7 +81,10 @@ function warnOfLoneSecond({ config, access, logger }: Surroundings): void {
 
 /** Returns the content that ACL LOAD is to load. Passwords that the aclfile does not decide stay as they are. */
 function resolveAclFile(host: Surroundings, content: Uint8Array): Uint8Array {
-  const { config: { values }, access } = host;
+  const {
+    config: { values },
+    access,
+  } = host;
   let lines: string[];
   try {
     lines = aclFileLines(values, content);

@@ -26,7 +26,8 @@ export function isAboutAccess(name: string): boolean {
 export function exposureOf(before: Items, after: Items, hasCertificateLogins: boolean): Exposure | undefined {
   const allRights = defaultOf(defaultRules, after);
   const givesAllRights = after.get(defaultRules) === allRights && before.get(defaultRules) !== allRights;
-  const dropsPassword = enabledUsers(after).map(passwordsItemOf)
+  const dropsPassword = enabledUsers(after)
+    .map(passwordsItemOf)
     .some((name) => after.get(name) === 'nopass' && before.get(name)?.startsWith('#'));
   if (dropsPassword || (isOpen(after) && (!isOpen(before) || givesAllRights))) return 'everybody';
   const hasLogin = (items: Items): boolean =>
@@ -54,8 +55,10 @@ function enabledUsers(items: Items): string[] {
 
 /** Maps a fingerprint of each working password to its user's item. */
 function fingerprintsOf(items: Items): Map<string, string> {
-  return new Map(enabledUsers(items).flatMap((user) => {
-    const hashes = items.get(passwordsItemOf(user))?.match(/#\w+/g) ?? [];
-    return hashes.map((hash) => [crypto().hash('sha256', `${user} ${hash}`).slice(0, fingerprintDigits), user]);
-  }));
+  return new Map(
+    enabledUsers(items).flatMap((user) => {
+      const hashes = items.get(passwordsItemOf(user))?.match(/#\w+/g) ?? [];
+      return hashes.map((hash) => [crypto().hash('sha256', `${user} ${hash}`).slice(0, fingerprintDigits), user]);
+    }),
+  );
 }

@@ -16,8 +16,20 @@
 import { fromBytes } from '../../base/text-file.ts';
 import type { Exposure, Override } from '../../commands/call/group.ts';
 import {
-  changesTo, defaultOf, defaultPasswords, defaultRules, differingNames, type Digests, hashesOf, isDirective, isOpen,
-  isSecret, type Items, passwordDirectives, passwordsItemOf, withChanges,
+  changesTo,
+  defaultOf,
+  defaultPasswords,
+  defaultRules,
+  differingNames,
+  type Digests,
+  hashesOf,
+  isDirective,
+  isOpen,
+  isSecret,
+  type Items,
+  passwordDirectives,
+  passwordsItemOf,
+  withChanges,
 } from './items.ts';
 import { exposureOf, exposureTexts, isAboutAccess, revivedUsers, userItemOf } from './logins.ts';
 
@@ -66,7 +78,10 @@ export function resolveSettings(sources: Sources): Resolution {
   const { files, current, due = [], isRequested = false } = sources;
   const declared = new Map([...files.written, ...files.secrets]);
   if (files.secrets.has('requirepass')) declared.delete(defaultPasswords);
-  const isOpenedByAclFile = files.hasAclFile && !declared.has(defaultRules) && !files.secrets.has('requirepass') &&
+  const isOpenedByAclFile =
+    files.hasAclFile &&
+    !declared.has(defaultRules) &&
+    !files.secrets.has('requirepass') &&
     (current === undefined || isOpen(current.items));
   const loaded = withDefaultUser(declared, isOpenedByAclFile);
   const overridden = overridesIn(files, loaded);
@@ -74,7 +89,11 @@ export function resolveSettings(sources: Sources): Resolution {
     return { declared, overridden, items: loaded, held: new Map(), exposure: undefined, revived: [] };
   }
   const held = isRequested ? new Map<string, string>() : heldChanges(sources, declared, current);
-  const items = withFiles(current.items, declared, due.filter((name) => !held.has(name)));
+  const items = withFiles(
+    current.items,
+    declared,
+    due.filter((name) => !held.has(name)),
+  );
   const exposure = exposureOf(current.items, items, current.hasCertificateLogins);
   return { declared, overridden, items, held, exposure, revived: revivedUsers(current.retired, current.items, items) };
 }
@@ -108,11 +127,13 @@ function overridesIn({ written, secrets, hasAclFile }: Files, loaded: Items): Ov
     if (name === 'requirepass-second' && working.includes('nopass')) return false;
     return (isDirective(name) ? hashesOf([value]) : value).split(' ').some((rule) => !working.includes(rule));
   };
-  return [written, secrets].flatMap((items) => [...items].filter(loses).map(([name]) => ({
-    name: fromBytes(name),
-    source: isDirective(name) ? `${name}${items === secrets ? '-file' : ''}` : `the password in ${lineOf(name)}`,
-    winner: winnerOf(name),
-  })));
+  return [written, secrets].flatMap((items) =>
+    [...items].filter(loses).map(([name]) => ({
+      name: fromBytes(name),
+      source: isDirective(name) ? `${name}${items === secrets ? '-file' : ''}` : `the password in ${lineOf(name)}`,
+      winner: winnerOf(name),
+    })),
+  );
 }
 
 function heldChanges({ files, due = [], unanimous = [] }: Sources, declared: Items, state: State): Map<string, string> {

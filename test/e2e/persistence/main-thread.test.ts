@@ -11,10 +11,21 @@ import { until } from '../../support/until.ts';
 test.runIf(canInjectFaults)('no command has it sync, rename or remove a file, and replies wait for syncs', async () => {
   const [dir, port] = [makeTempDir(), await claimPort()];
   writeFileSync(`${dir}/users.acl`, '');
-  writeFileSync(`${dir}/tessera.conf`, [
-    'bind 127.0.0.1', `port ${port}`, `dir ${dir}`, `aclfile ${dir}/users.acl`, 'shards 1', 'enable-debug-command yes',
-    'cluster-enabled yes', `cluster-port ${await claimPort()}`, 'sync-replication yes', 'disk-timeout 0',
-  ].join('\n'));
+  writeFileSync(
+    `${dir}/tessera.conf`,
+    [
+      'bind 127.0.0.1',
+      `port ${port}`,
+      `dir ${dir}`,
+      `aclfile ${dir}/users.acl`,
+      'shards 1',
+      'enable-debug-command yes',
+      'cluster-enabled yes',
+      `cluster-port ${await claimPort()}`,
+      'sync-replication yes',
+      'disk-timeout 0',
+    ].join('\n'),
+  );
   vi.stubEnv('LD_PRELOAD', faultEnvironment()['LD_PRELOAD']);
   onTestFinished(() => void vi.unstubAllEnvs());
   const server = await startFromFile(`${dir}/tessera.conf`, port);
@@ -29,11 +40,21 @@ test.runIf(canInjectFaults)('no command has it sync, rename or remove a file, an
   expect(await saving).toBe('OK');
 
   for (const line of [
-    'CLUSTER ADDSLOTSRANGE 0 16383', 'CONFIG SET appendonly yes appendfsync always', 'SET a 1', 'SET a 2', 'SAVE',
-    'CLUSTER SAVECONFIG', 'CONFIG REWRITE', 'ACL SAVE', 'BACKUP START', 'BACKUP SEAL', 'BACKUP CLEANUP',
-    'BGREWRITEAOF', 'CONFIG SET appendonly no',
+    'CLUSTER ADDSLOTSRANGE 0 16383',
+    'CONFIG SET appendonly yes appendfsync always',
+    'SET a 1',
+    'SET a 2',
+    'SAVE',
+    'CLUSTER SAVECONFIG',
+    'CONFIG REWRITE',
+    'ACL SAVE',
+    'BACKUP START',
+    'BACKUP SEAL',
+    'BACKUP CLEANUP',
+    'BGREWRITEAOF',
+    'CONFIG SET appendonly no',
   ]) {
-    await until(line, async () => !(await client.call(...line.split(' ')) instanceof ReplyError));
+    await until(line, async () => !((await client.call(...line.split(' '))) instanceof ReplyError));
   }
   await server.kill();
 });

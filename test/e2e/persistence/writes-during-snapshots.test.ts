@@ -47,13 +47,21 @@ async function start(shards: number, config: Record<string, string> = {}): Promi
 beforeAll(async () => {
   const config = { appendonly: 'yes', 'repl-diskless-sync-delay': '0' };
   [subject, reader] = await Promise.all([start(2, config), start(1, { 'replica-read-only': 'no' })]);
-  const [, , dump, functions, sha] = await reader.client.pipeline([
-    ['SET', 'k', 'v'], ['FUNCTION', 'LOAD', library], ['DUMP', 'k'], ['FUNCTION', 'DUMP'], ['SCRIPT', 'LOAD', script],
-  ]) as string[];
+  const [, , dump, functions, sha] = (await reader.client.pipeline([
+    ['SET', 'k', 'v'],
+    ['FUNCTION', 'LOAD', library],
+    ['DUMP', 'k'],
+    ['FUNCTION', 'DUMP'],
+    ['SCRIPT', 'LOAD', script],
+  ])) as string[];
   const recorded = readFileSync(new URL('../../families/recordings/redis-8.0-search.rdb', import.meta.url));
   values = {
-    '%script': script, '%sha': sha!, '%library': library, '%port': reader.server.address.port,
-    '%dump': Buffer.from(dump!, 'latin1'), '%functions': Buffer.from(functions!, 'latin1'),
+    '%script': script,
+    '%sha': sha!,
+    '%library': library,
+    '%port': reader.server.address.port,
+    '%dump': Buffer.from(dump!, 'latin1'),
+    '%functions': Buffer.from(functions!, 'latin1'),
     '%schema': recorded.subarray(recorded.indexOf('hash\0') - 2, recorded.indexOf('json\0') - 2),
   };
 });
@@ -66,20 +74,30 @@ afterEach(async () => {
 /** Sends commands, all of which have to succeed. */
 async function run({ client }: Node, ...commands: readonly (string | readonly Word[])[]): Promise<Reply[]> {
   const replies = await client.pipeline(commands.map((each) => (typeof each === 'string' ? splitWords(each) : each)));
-  expect(replies.flatMap((reply, i) => (reply instanceof ReplyError ? `${commands[i]}: ${reply.text}` : [])))
-    .toEqual([]);
+  expect(replies.flatMap((reply, i) => (reply instanceof ReplyError ? `${commands[i]}: ${reply.text}` : []))).toEqual(
+    [],
+  );
   return replies;
 }
 
 /** Creates the keys for several rounds of examples, and returns the commands of these rounds. */
 async function prepare(node: Node, lines: readonly string[], tags: readonly string[]): Promise<Word[][]> {
   const setUp = new Set<string>();
-  const rounds = Array.from({ length: roundCount }, (_, round) => lines.map((line, i) =>
-    splitWords(line).map(String).map((word) => values[word] ?? word.replace(keyPattern, (name, kind: string) => {
-      const key = `${tags[round % tags.length]}${round}:${i}:${name.slice(1)}`;
-      for (const command of fixtures[kind]!) setUp.add(command.replaceAll('@', key));
-      return key;
-    }))));
+  const rounds = Array.from({ length: roundCount }, (_, round) =>
+    lines.map((line, i) =>
+      splitWords(line)
+        .map(String)
+        .map(
+          (word) =>
+            values[word] ??
+            word.replace(keyPattern, (name, kind: string) => {
+              const key = `${tags[round % tags.length]}${round}:${i}:${name.slice(1)}`;
+              for (const command of fixtures[kind]!) setUp.add(command.replaceAll('@', key));
+              return key;
+            }),
+        ),
+    ),
+  );
   await run(node, ...setUp);
   return rounds.flat();
 }
@@ -90,22 +108,22 @@ async function fill(node: Node, last: readonly string[]): Promise<Word[][]> {
   for (const db of [1, 2, 3]) await run(node, `SELECT ${db}`, `DEBUG POPULATE 500 db${db}`);
   await run(node, 'SELECT 9', `SET ${pausedTag} probe`, 'SELECT 0', 'DEBUG PAUSE-WALKS 1');
   const tags = [pausedTag, otherTag, ''];
-  return [...await prepare(node, [...examples, ...standaloneExamples], tags), ...await prepare(node, last, tags)];
+  return [...(await prepare(node, [...examples, ...standaloneExamples], tags)), ...(await prepare(node, last, tags))];
 }
 
 async function field(node: Node, name: string): Promise<string | undefined> {
-  return parseInfo(await node.client.call('INFO') as string).get(name);
+  return parseInfo((await node.client.call('INFO')) as string).get(name);
 }
 
 async function untilField(node: Node, name: string, value: string): Promise<void> {
-  await until(`${name} is ${value}`, async () => await field(node, name) === value);
+  await until(`${name} is ${value}`, async () => (await field(node, name)) === value);
 }
 
 /** A snapshot has begun once it retains a flushed database. The probe leaves the data as it was. */
 async function untilBegun(node: Node): Promise<void> {
   await until('the snapshot has begun', async () => {
     await run(node, 'SELECT 9', 'MULTI', 'FLUSHDB', `SET ${pausedTag} probe`, 'EXEC', 'SELECT 0');
-    return await field(node, 'mem_not_counted_for_evict') !== '0';
+    return (await field(node, 'mem_not_counted_for_evict')) !== '0';
   });
 }
 
@@ -128,15 +146,20 @@ async function savedDataOf(node: Node): Promise<Reply[]> {
 }
 
 test('every write command has an example', () => {
-  const covered = new Set([...examples, ...standaloneExamples, ...clusterExamples, ...flushExamples].flatMap((line) => {
-    const [name, subcommand] = line.toLowerCase().split(' ');
-    return [name, `${name}|${subcommand}`];
-  }));
+  const covered = new Set(
+    [...examples, ...standaloneExamples, ...clusterExamples, ...flushExamples].flatMap((line) => {
+      const [name, subcommand] = line.toLowerCase().split(' ');
+      return [name, `${name}|${subcommand}`];
+    }),
+  );
   const names = fullNames.filter((_, id) => (flagsOf[id]! & mayWrite) !== 0);
   expect(names.filter((name) => !covered.has(name.toLowerCase()))).toEqual([]);
 });
 
-describe.each([['all writes but FLUSHALL', []], ['all writes', flushExamples]])('during %s', (_, last) => {
+describe.each([
+  ['all writes but FLUSHALL', []],
+  ['all writes', flushExamples],
+])('during %s', (_, last) => {
   test('BGSAVE saves the data of its moment', async () => {
     const writes = await fill(subject, last);
     const before = await dataOf(subject);
@@ -202,7 +225,7 @@ test.each(['RELOAD NOSAVE', 'RELOAD NOSAVE NOFLUSH', 'LOADAOF'])('BGSAVE survive
 test('a slot migration and a BGSAVE beside it survive all writes of a cluster node but flushes', async () => {
   const cluster = await MixedCluster.start(['tessera', 'tessera'], {}, { shards: 2 });
   const [from, to] = cluster.members as [ClusterMember, ClusterMember];
-  const [, busPort] = await from.client.call('CONFIG', 'GET', 'cluster-port') as string[];
+  const [, busPort] = (await from.client.call('CONFIG', 'GET', 'cluster-port')) as string[];
   await run(from, 'CLUSTER ADDSLOTSRANGE 0 16382');
   await run(to, 'CLUSTER ADDSLOTS 16383', `CLUSTER MEET 127.0.0.1 ${from.port} ${busPort}`);
   await Promise.all([from.isUp(), to.isUp()]);

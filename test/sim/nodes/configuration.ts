@@ -8,8 +8,18 @@ import type { Topology } from './plan.ts';
 
 /** The chance of each feature, where the topology allows it. */
 const chances = {
-  'aof': 0.8, 'replicas': 1, 'snapshots': 0.4, 'migration': 0.7, 'compression': 0.15, 'cold-values': 0.15,
-  'database-limits': 0.1, 'field-expiry': 0.25, 'functions': 0.3, 'indexes': 0.1, 'users': 0.3, 'clock-steps': 0.2,
+  aof: 0.8,
+  replicas: 1,
+  snapshots: 0.4,
+  migration: 0.7,
+  compression: 0.15,
+  'cold-values': 0.15,
+  'database-limits': 0.1,
+  'field-expiry': 0.25,
+  functions: 0.3,
+  indexes: 0.1,
+  users: 0.3,
+  'clock-steps': 0.2,
 };
 export type Feature = keyof typeof chances;
 
@@ -28,12 +38,23 @@ export const policyNames = evictionPolicies.map(({ name }) => name);
 
 /** A seed has one policy, so two policies are no pair. */
 export const featurePairs = featureNames.flatMap((one, i) =>
-  [...featureNames.slice(i + 1), ...policyNames].map((other): readonly string[] => [one, other]));
+  [...featureNames.slice(i + 1), ...policyNames].map((other): readonly string[] => [one, other]),
+);
 
 /** A prime above the number of pairs, so that seeds in a row get unrelated pairs and none twice. */
 const pairStride = 1009;
 const topologyLots: readonly Topology[] = [
-  'single', 'single', 'single', 'single', 'single', 'pair', 'pair', 'cluster', 'sync-cluster', 'group', 'group',
+  'single',
+  'single',
+  'single',
+  'single',
+  'single',
+  'pair',
+  'pair',
+  'cluster',
+  'sync-cluster',
+  'group',
+  'group',
 ];
 
 /** A `wanted` topology goes before the seed's pair. */
@@ -44,7 +65,8 @@ export function drawConfiguration(scheduler: Scheduler, seed: number, wanted: To
   // Without an AOF, a restart of such a primary empties its replica too, and leaves nothing to check.
   const required = topology === 'single' || topology === 'group' ? pair : [...pair, 'aof'];
   const features = [
-    ...featureNames.filter((name) => allows(topology, name))
+    ...featureNames
+      .filter((name) => allows(topology, name))
       .filter((name) => required.includes(name) || scheduler.chance(chances[name])),
     ...unevenData.filter(() => scheduler.chance(0.2)),
   ];
@@ -62,8 +84,10 @@ export function reportPairs(isReached: (pair: string) => boolean): string[] {
   const missed = featurePairs.filter((pair) => !isReached(pair.join(' + ')));
   return [
     `pairs of features: ${featurePairs.length - missed.length} of ${featurePairs.length} reached`,
-    ...Array.from(Map.groupBy(missed, ([one]) => one), ([one, pairs]) =>
-      `never reached: ${one} with ${pairs.map(([, other]) => other).join(', ')}`),
+    ...Array.from(
+      Map.groupBy(missed, ([one]) => one),
+      ([one, pairs]) => `never reached: ${one} with ${pairs.map(([, other]) => other).join(', ')}`,
+    ),
   ];
 }
 

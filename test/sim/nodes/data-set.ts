@@ -77,7 +77,8 @@ export class DataSet {
   #crowd(prefix: string): Request[] {
     if (!this.#world.has('few-large-values') || this.#world.plan.topology !== 'single' || prefix !== '') return [];
     return Array.from({ length: crowdKeyCount / 1000 }, () =>
-      unchecked([['MSET', ...this.#newKeys(prefix, 1000).flatMap((key) => [key, padded(key, 60)])]]));
+      unchecked([['MSET', ...this.#newKeys(prefix, 1000).flatMap((key) => [key, padded(key, 60)])]]),
+    );
   }
 
   #newKeys(prefix: string, length: number): string[] {

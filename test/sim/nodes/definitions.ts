@@ -32,8 +32,14 @@ export function* deploy(world: World, node: Node, instanceCount: number): Task {
   const { scheduler, plan } = world;
   const steps: (() => Words[])[] = plan.isCluster ? [] : [() => [['SWAPDB', 2, 3]], () => [['SELECT', 2], ['FLUSHDB']]];
   if (world.has('functions')) {
-    steps.push(() => [['FUNCTION', 'LOAD', 'REPLACE',
-      `#!lua name=release\nredis.register_function('version', function() return ${world.tokenCount++} end)`]]);
+    steps.push(() => [
+      [
+        'FUNCTION',
+        'LOAD',
+        'REPLACE',
+        `#!lua name=release\nredis.register_function('version', function() return ${world.tokenCount++} end)`,
+      ],
+    ]);
   }
   for (let left = steps.length === 0 || (plan.isCluster && node.isWitness) ? 0 : instanceCount; left > 0; left--) {
     const [commands, sentMs] = [scheduler.pick(steps)(), world.nowMs];

@@ -94,8 +94,10 @@ export class MemoryLimit {
   }
 
   *#configure(limitBytes: number): Task {
-    yield* this.#node.insist(this.#world.has('database-limits')
-      ? ['CONFIG', 'SET', 'database-maxmemory', `0 ${limitBytes} ${this.#policy}`]
-      : ['CONFIG', 'SET', 'maxmemory', limitBytes, 'maxmemory-policy', this.#policy]);
+    yield* this.#node.insist(
+      this.#world.has('database-limits')
+        ? ['CONFIG', 'SET', 'database-maxmemory', `0 ${limitBytes} ${this.#policy}`]
+        : ['CONFIG', 'SET', 'maxmemory', limitBytes, 'maxmemory-policy', this.#policy],
+    );
   }
 }

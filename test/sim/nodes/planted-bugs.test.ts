@@ -25,7 +25,8 @@ test('a switch that has lost its statement is refused', () => {
 });
 
 test('the switches in the sources are those of the planted bugs, and each changes its file', () => {
-  const names = globSync('src/**/*.ts', { cwd: root }).map(read)
+  const names = globSync('src/**/*.ts', { cwd: root })
+    .map(read)
     .flatMap((source) => switchesIn(source).filter((name) => switchOn(source, name) !== source));
   expect(new Set(names)).toEqual(new Set(Object.keys(plantedBugs)));
 });

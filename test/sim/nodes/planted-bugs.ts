@@ -19,12 +19,15 @@ export const plantedBugs: Record<string, PlantedBug> = {
   // Durability.
   'half-a-batch-after-a-crash': { topology: 'single', faults: ['kill -9'], needs: hasAof },
   'reply-before-the-aof-has-the-write': {
-    topology: 'single', faults: ['kill -9', 'stalled thread', 'full disk'], needs: hasAof,
+    topology: 'single',
+    faults: ['kill -9', 'stalled thread', 'full disk'],
+    needs: hasAof,
   },
   'snapshot-has-a-later-write': {
-    topology: 'single', faults: ['BGSAVE', 'kill -9'],
-    needs: (plan) => !hasAof(plan) && plan.hasLastingNoise && plan.sizes.walkStepBytes! < 1000 &&
-      plan.ballastCount >= 200,
+    topology: 'single',
+    faults: ['BGSAVE', 'kill -9'],
+    needs: (plan) =>
+      !hasAof(plan) && plan.hasLastingNoise && plan.sizes.walkStepBytes! < 1000 && plan.ballastCount >= 200,
   },
   'sync-after-a-failed-one-is-believed': { topology: 'single', faults: ['failed syncs'], needs: hasAof },
   'checksums-are-not-compared': { topology: 'group', faults: ['flipped bits'], needs: hasAof },
@@ -34,13 +37,16 @@ export const plantedBugs: Record<string, PlantedBug> = {
   // Progress.
   'idle-door-refuses-writes': { topology: 'single', faults: ['start on a full disk'] },
   'door-waits-for-itself': {
-    topology: 'pair', faults: ['BGSAVE'], needs: ({ sizes, valueBytesMax }) => valueBytesMax > sizes.streamLogBytes!,
+    topology: 'pair',
+    faults: ['BGSAVE'],
+    needs: ({ sizes, valueBytesMax }) => valueBytesMax > sizes.streamLogBytes!,
   },
   'import-never-answers-its-source': { topology: 'cluster', faults: ['slot moved whole', 'CLUSTER FAILOVER'] },
 
   // Order.
   'orders-at-different-places': {
-    topology: 'single', faults: ['BGREWRITEAOF'],
+    topology: 'single',
+    faults: ['BGREWRITEAOF'],
     needs: (plan) => plan.doorChance > 0 && plan.preemptEvery < 1000 && hasAof(plan) && plan.clientCount > 3,
   },
   'doors-differ-in-the-order-of-messages': withSubscribers,

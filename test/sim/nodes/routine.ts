@@ -19,8 +19,11 @@ const writerCount = 2;
 
 /** The fields of INFO that show that a feature has had an effect. */
 const evidence = {
-  'aof': 'aof_current_size', 'replicas': 'connected_slaves', 'compression': 'compressions',
-  'cold-values': 'cold_written_bytes', 'field-expiry': 'expired_subkeys',
+  aof: 'aof_current_size',
+  replicas: 'connected_slaves',
+  compression: 'compressions',
+  'cold-values': 'cold_written_bytes',
+  'field-expiry': 'expired_subkeys',
 } as const;
 
 export class Routine {
@@ -115,7 +118,13 @@ export class Routine {
     if (world.plan.topology === 'pair') tasks.push(resynchronize(world, node, this.#pairs[0]!.replica!));
     else if (world.scheduler.chance(0.4)) tasks.push(fetchDataSet(world, node));
     if (world.has('migration')) {
-      tasks.push(migrate(world, this.#prefixes[1]!, this.#pairs.find(({ primary }) => primary !== node)!));
+      tasks.push(
+        migrate(
+          world,
+          this.#prefixes[1]!,
+          this.#pairs.find(({ primary }) => primary !== node)!,
+        ),
+      );
     }
     if (world.has('clock-steps')) tasks.push(stepClock(world, node, this.#prefixes[0]!));
     return tasks.map(function* (task) {

@@ -26,7 +26,7 @@ it.each([60_000, -60_000])('all clocks follow a step of %d ms as soon as one has
   expect([first.now(), second.now()]).toEqual([Date.now(), Date.now()]);
 });
 
-it('does not jitter with the rounding of the host\'s time, which it reads seldom', () => {
+it("does not jitter with the rounding of the host's time, which it reads seldom", () => {
   const clock = new Clock();
   for (; host.uptimeMs < 100; host.uptimeMs += 0.125) expect(clock.now()).toBe(host.originMs + host.uptimeMs);
   expect(vi.mocked(Date.now).mock.calls.length).toBeLessThan(12);

@@ -6,7 +6,10 @@ test('a history with only a flush says that the key may not have existed, and en
   const place = { url: 'file:///archive', endpoint: '', region: '', keyFile: '' } as Place;
   const linesOf = (kind: 'flushed' | 'deleted', command: string): string[] =>
     historyLines(place, { key: 'k', db: 0 } as HistoryQuestion, {
-      spans: [], changes: [{ kind, command, time: '2', before: '1', count: 1 }], omittedCount: 0, otherDatabases: [3],
+      spans: [],
+      changes: [{ kind, command, time: '2', before: '1', count: 1 }],
+      omittedCount: 0,
+      otherDatabases: [3],
     });
   expect(linesOf('flushed', 'FLUSHALL').at(-1)).toContain('add --db 3');
   expect(linesOf('flushed', 'FLUSHALL').join()).toContain('may not have existed');

@@ -27,8 +27,13 @@ test('a pattern reads back as memory and history print it', () => {
 });
 
 test.each([
-  ['\\xac\\xED*', '\xAC\xED*'], ['a\\x2a', 'a\\*'], ['a\\\\x41', 'a\\\\x41'], ['"user:*"', '"user:*"'],
-  ['"a\\n*"', 'a\n\\*'], ['é\\?', '\xC3\xA9\\?'], ['"a\\*"', '"a\\*"'],
+  ['\\xac\\xED*', '\xAC\xED*'],
+  ['a\\x2a', 'a\\*'],
+  ['a\\\\x41', 'a\\\\x41'],
+  ['"user:*"', '"user:*"'],
+  ['"a\\n*"', 'a\n\\*'],
+  ['é\\?', '\xC3\xA9\\?'],
+  ['"a\\*"', '"a\\*"'],
 ])('--match %s', (word, match) => {
   expect(parseKeysArguments(['127.0.0.1:1', '--match', word], {})).toMatchObject({ match });
 });

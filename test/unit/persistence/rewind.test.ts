@@ -46,7 +46,8 @@ test.each([
 });
 
 test.each([
-  ['a', 'b', 'lack timestamps'], ['#TS:10 a', '#TS:19 b', 'No write has'],
+  ['a', 'b', 'lack timestamps'],
+  ['#TS:10 a', '#TS:19 b', 'No write has'],
   ['a #TS:20 b', '#TS:30 c', 'only to 1970-01-01T00:00:21'],
 ])('logs of "%s" and "%s" stay as they are', (first, second, error) => {
   const files = diskWith(first, second);
@@ -55,7 +56,10 @@ test.each([
   expect(valuesIn(files)).toBe(before);
 });
 
-test.each([['#TS:25', 'only to'], ['#TS:19', 'under way']])('no log is cut if a base at %s is late', (stamp, error) => {
+test.each([
+  ['#TS:25', 'only to'],
+  ['#TS:19', 'under way'],
+])('no log is cut if a base at %s is late', (stamp, error) => {
   const files = diskWith('#TS:10 a #TS:20 #B:1:3 b #E');
   const parts = addIncrement(files, secondShard, false);
   files.put(parts.basePath, logOf(1, 'c'));

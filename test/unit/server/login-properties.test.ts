@@ -106,7 +106,7 @@ class World {
   }
 
   async command(host: PlayedHost, execute: (server: PlayedHost['server']) => unknown): Promise<void> {
-    const run = async (): Promise<void> => void await execute(host.server);
+    const run = async (): Promise<void> => void (await execute(host.server));
     await (host.server.node?.changeSettings(undefined, [], run) ?? run());
     host.isDirty ||= this.group === undefined;
   }
@@ -118,16 +118,18 @@ class World {
   /** Whether the operator has put a login into the files of all hosts. */
   isInAllFiles(login: string): boolean {
     const password = login.split(' ')[1]!;
-    return this.hosts.map(({ text, countedText }) => text + countedText)
+    return this.hosts
+      .map(({ text, countedText }) => text + countedText)
       .every((text) => text.includes(password) || text.includes(hashRuleOf(password)));
   }
 }
 
 const commonSteps: Record<string, Step> = {
-  'rotate': (world, host) => {
+  rotate: (world, host) => {
     const last = world.versions.at(-1)!;
     const changes = [
-      { main: world.newPassword('default') }, { app: world.newPassword('app') },
+      { main: world.newPassword('default') },
+      { app: world.newPassword('app') },
       { second: last.second === '' ? world.newPassword('default') : '' },
     ];
     world.deliver(host, world.versions.push({ ...last, ...world.pick(changes) }) - 1);
@@ -137,16 +139,20 @@ const commonSteps: Record<string, Step> = {
     host.isDirty = true;
     return await world.restart(host);
   },
-  'damage the files': (world, host) => host.write({
-    [host.server.access.hasFile ? 'acl' : 'conf']: world.pick(['', 'user default off\n']),
-  }),
-  'restart': (world, host) => world.restart(host),
+  'damage the files': (world, host) =>
+    host.write({
+      [host.server.access.hasFile ? 'acl' : 'conf']: world.pick(['', 'user default off\n']),
+    }),
+  restart: (world, host) => world.restart(host),
   'CONFIG SET': (world, host) =>
     world.command(host, ({ config }) => setDirectives(config, [['requirepass', world.newPassword('default')]])),
   'ACL SETUSER': (world, host) =>
     world.command(host, ({ access }) => access.setUser('app', ['on', 'resetpass', `>${world.newPassword('app')}`])),
   'CONFIG REWRITE': async (_, host) => {
-    const { text, server: { config, access } } = host;
+    const {
+      text,
+      server: { config, access },
+    } = host;
     await config.rewrite().catch((error: Error) => {
       expect(error.message).toContain('has nopass and requirepass-file is set');
       expect([host.text, access.defaultUser.needsNoPassword]).toEqual([text, true]);
@@ -155,7 +161,7 @@ const commonSteps: Record<string, Step> = {
     await host.server.files.refresh();
   },
   'ACL SAVE': async (_, { server }) => {
-    if (server.access.hasFile && await server.access.save()) await server.files.refresh();
+    if (server.access.hasFile && (await server.access.save())) await server.files.refresh();
   },
   'ACL LOAD': async (world, host) => {
     const { access, files } = host.server;
@@ -168,7 +174,7 @@ const commonSteps: Record<string, Step> = {
 
 const serverSteps: Record<string, Step> = {
   ...commonSteps,
-  'restore': async (world, host): Promise<'requested'> => {
+  restore: async (world, host): Promise<'requested'> => {
     const text = host.server.backup.text();
     await world.restart(host, host.newVolume());
     const before = world.accepted;
@@ -181,7 +187,9 @@ const serverSteps: Record<string, Step> = {
 
 const groupSteps: Record<string, Step> = {
   ...commonSteps,
-  'stop': async (world, host) => { if (world.running.length === 3) await world.stop(host); },
+  stop: async (world, host) => {
+    if (world.running.length === 3) await world.stop(host);
+  },
   'start with the next version': async (world, host) => {
     const late = world.hosts.find((each) => !world.running.includes(each)) ?? host;
     await world.stop(late);
@@ -194,7 +202,7 @@ const groupSteps: Record<string, Step> = {
     host.isDirty = true;
     return world.restart(host, host.newVolume(world.pick([host.volume, ...host.oldVolumes])));
   },
-  'apply': async (world, host): Promise<'requested'> => {
+  apply: async (world, host): Promise<'requested'> => {
     const [{ files }, before, prunes] = [host.server, world.accepted, world.pick([false, true])];
     await files.refresh();
     const { exposure } = files.report()![prunes ? 'ifPruned' : 'ifApplied']!;
@@ -203,7 +211,7 @@ const groupSteps: Record<string, Step> = {
     Object.assign(host, { isDirty: false, countedText: host.text });
     return 'requested';
   },
-  'restore': async (world, host) => {
+  restore: async (world, host) => {
     const text = host.server.backup.text();
     world.group = new PlayedSettings();
     for (const each of world.hosts) await world.start(each, each.newVolume());
@@ -227,7 +235,7 @@ async function playStep(world: World, step: Step, host: PlayedHost): Promise<voi
   await fileChangesEnded();
   const [before, { server }] = [world.accepted, host];
   server.warnings.length = 0;
-  const isRequested = await step(world, host) === 'requested';
+  const isRequested = (await step(world, host)) === 'requested';
   await world.settle();
   const after = world.accepted;
   for (const each of world.running) expect(acceptedBy(each.server, world.logins), 'property 1').toEqual(after);
@@ -237,12 +245,18 @@ async function playStep(world: World, step: Step, host: PlayedHost): Promise<voi
   // Any password is one of an open server.
   if (before.includes(anonymous) || after.includes(anonymous)) return world.retired.clear();
   const revived = after.filter((login) => world.retired.delete(login));
-  if (!isRequested) assert.deepEqual(revived.filter((login) => !world.isInAllFiles(login)), [], 'property 3');
+  if (!isRequested)
+    assert.deepEqual(
+      revived.filter((login) => !world.isInAllFiles(login)),
+      [],
+      'property 3',
+    );
   for (const login of before) if (!after.includes(login)) world.retired.add(login);
   return undefined;
 }
 
-const cases = ['a server', 'a group'].flatMap((kind) => Object.keys(layouts).map((layout) => [kind, layout] as const))
+const cases = ['a server', 'a group']
+  .flatMap((kind) => Object.keys(layouts).map((layout) => [kind, layout] as const))
   .flatMap((each, i) => Array.from({ length: seedCount }, (_, n) => [...each, firstSeed + 100 * i + n] as const));
 
 test.each(cases)('the properties hold for %s with %s (seed %i)', async (kind, layout, seed) => {

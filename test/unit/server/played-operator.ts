@@ -16,24 +16,35 @@ export interface Version {
 type Layout = (version: Version) => Record<string, string>;
 
 const line = (user: string, ...passwords: string[]): string =>
-  `user ${user} on ${passwords.filter(Boolean).map((password) => `>${password}`).join(' ')} ~* &* +@all\n`;
+  `user ${user} on ${passwords
+    .filter(Boolean)
+    .map((password) => `>${password}`)
+    .join(' ')} ~* &* +@all\n`;
 const fromFiles = 'requirepass-file DIR/main\nrequirepass-second-file DIR/second\n';
 const fromAclFile = 'aclfile DIR/acl\n';
 
 /** The ways to configure the same logins. The password `overridden` never works. */
 export const layouts: Record<string, Layout> = {
-  'directives': ({ main, second, app }) =>
-    ({ conf: `requirepass ${main}\nrequirepass-second "${second}"\n${line('app', app)}` }),
-  'lines over directives': ({ main, second, app }) =>
-    ({ conf: `requirepass overridden\n${line('default', main, second)}${line('app', app)}` }),
-  'an aclfile': ({ main, second, app }) =>
-    ({ conf: fromAclFile, acl: line('default', main, second) + line('app', app) }),
+  directives: ({ main, second, app }) => ({
+    conf: `requirepass ${main}\nrequirepass-second "${second}"\n${line('app', app)}`,
+  }),
+  'lines over directives': ({ main, second, app }) => ({
+    conf: `requirepass overridden\n${line('default', main, second)}${line('app', app)}`,
+  }),
+  'an aclfile': ({ main, second, app }) => ({
+    conf: fromAclFile,
+    acl: line('default', main, second) + line('app', app),
+  }),
   'password files over lines': (version) => ({
     ...version,
     conf: `${fromFiles}${line('default', 'overridden')}${line('app', 'overridden')}user-password-file app DIR/app\n`,
   }),
-  'password files over an aclfile': ({ main, second, app }) =>
-    ({ main, second, conf: fromFiles + fromAclFile, acl: line('default', 'overridden') + line('app', app) }),
+  'password files over an aclfile': ({ main, second, app }) => ({
+    main,
+    second,
+    conf: fromFiles + fromAclFile,
+    acl: line('default', 'overridden') + line('app', app),
+  }),
 };
 
 export class PlayedHost {
@@ -73,7 +84,9 @@ export class PlayedHost {
   }
 
   get text(): string {
-    return readdirSync(this.#path('')).map((name) => readFileSync(this.#path(name), 'utf8')).join('\n');
+    return readdirSync(this.#path(''))
+      .map((name) => readFileSync(this.#path(name), 'utf8'))
+      .join('\n');
   }
 
   newVolume(copyOf?: string): string {
@@ -101,7 +114,9 @@ export function acceptedBy({ access }: PlayedServer, logins: readonly string[]):
 export function logIn({ access, guard, door }: PlayedServer, login: string): Session {
   const who = new Identity(access.defaultUser, !access.needsPassword, 0);
   const session = {
-    who, connection: { certifiedNames: [] }, heedRules: () => undefined,
+    who,
+    connection: { certifiedNames: [] },
+    heedRules: () => undefined,
     authenticate: (account: User) => Object.assign(who, { account, authenticated: true }),
   } as unknown as Session;
   door.sessions.add(session);

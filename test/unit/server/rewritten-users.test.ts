@@ -30,7 +30,9 @@ test('a user of the command line gets no second line', async () => {
 });
 
 test.each([
-  ['requirepass-file DIR/secret', ''], ['include DIR/included', ''], ['', 'requirepass word'],
+  ['requirepass-file DIR/secret', ''],
+  ['include DIR/included', ''],
+  ['', 'requirepass word'],
   ['user app on', 'user-password-file app secret'],
 ])('a conflict with "%s" and the command line "%s" is refused', async (text, commandLine) => {
   const { access, config, configFile } = starterOf(text, commandLine)();
