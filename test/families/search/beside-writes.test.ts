@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { Clock } from '../../../src/base/clock.ts';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { Random } from '../../../src/base/random.ts';
+import { Setting, SlotMark } from '../../../src/channel/control.ts';
 import { planAggregation } from '../../../src/families/search/aggregate/aggregate-plan.ts';
 import { parseCreate } from '../../../src/families/search/definitions/parse.ts';
 import { planSearch } from '../../../src/families/search/query/search-plan.ts';
@@ -76,6 +77,19 @@ test('a key that no longer matches gives way to the next, one that still does st
     ['HSET', 'd0', 'owner', 'bob'], ['DEL', 'd1'], ['HSET', 'd2', 'note', 'new'], ['HSET', 'd3', 'rank', '5.5'], ['HSET', 'd4', 'rank', '-1'], ['HSET', 'd6', 'rank', '99']);
   expect([total, keys]).toEqual([18, ['d4', 'd2', 'd5', 'd3', 'd7']]);
   expect([hits.map(({ sortKey }) => sortKey), fieldOf(hits[1]!, 'note')]).toEqual([[-1, 2, 5, 5.5, 7], 'new']);
+});
+
+test('the last key of a migrated slot stays hidden from a search that began before its deletion', () => {
+  const rig = new Rig(3);
+  const { slotMarks, settings } = rig.bench.control;
+  slotMarks[keySlot(Buffer.from('d0'), 0, 2)] = SlotMark.hidden;
+  settings[Setting.hasHiddenSlots] = 1;
+  const { total } = rig.search(searching('red|n100*', 'LIMIT', '0', '0'), (step) => {
+    if (step > 0) return;
+    rig.write('DEL', 'd0');
+    settings[Setting.hasHiddenSlots] = 0;
+  });
+  expect(total).toBe(2);
 });
 
 test('a change of another field leaves the score, and a change of the text gives that of the new one', () => {

@@ -42,6 +42,8 @@ export interface EvaluationParts {
   readonly upkeep: Upkeep;
   readonly control: Control;
   readonly nowMs: number;
+  /** The slots that were hidden when the question came. The index may still have the keys that they have lost since. */
+  readonly formerlyHidden?: readonly boolean[] | undefined;
 }
 
 /** About so many nodes of a query are evaluated between two yields. */
@@ -189,10 +191,17 @@ export function* tagsOf(parts: EvaluationParts, field: string, reader: string | 
   return tags;
 }
 
+/** Returns for each slot whether it is hidden now or in `former`; undefined if none is. */
+export function hiddenSlots(control: Control, former?: readonly boolean[]): readonly boolean[] | undefined {
+  if (control.settings[Setting.hasHiddenSlots] === 0) return former;
+  return Array.from(control.slotMarks, (_, slot) => control.isHidden(slot) || former?.[slot] === true);
+}
+
 /** A key is not found while its slot is hidden by a migration, nor by a user who may not read it. */
-function visibilityOf({ index: { documents }, control, reader: search }: EvaluationParts, reader: string | undefined): (document: number) => boolean {
+function visibilityOf(parts: EvaluationParts, reader: string | undefined): (document: number) => boolean {
+  const { index: { documents }, control, reader: search, formerlyHidden } = parts;
   const globs = reader === undefined ? undefined : (JSON.parse(reader) as string[]).map((pattern) => new Glob().of(Buffer.from(pattern, 'latin1')));
-  const hidden = control.settings[Setting.hasHiddenSlots] === 0 ? undefined : Array.from(control.slotMarks, (_, slot) => control.isHidden(slot));
+  const hidden = hiddenSlots(control, formerlyHidden);
   return (document) => search.sees(document) && hidden?.[documents.word(document, DocumentWord.slot)] !== true
     && (globs === undefined || globs.some((glob) => glob.matches(documents.arena.u8, documents.keyOffset(document), documents.keyLength(document))));
 }

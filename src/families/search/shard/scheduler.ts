@@ -14,7 +14,7 @@ import type { HitPage, SearchRequest } from '../query-tree.ts';
 import type { Answer, Question, Time } from '../questions.ts';
 import { noSuchIndex, notYetIndexed, SearchError, timeoutReached } from '../search-error.ts';
 import { nodesOf } from '../statistics.ts';
-import { type Budget, evaluate, type EvaluationParts, tagsOf, warningsOf } from './evaluation.ts';
+import { type Budget, evaluate, type EvaluationParts, hiddenSlots, tagsOf, warningsOf } from './evaluation.ts';
 import { surveyIndex } from './expansion.ts';
 import type { Reader } from './readers.ts';
 import type { Results } from './results.ts';
@@ -29,6 +29,7 @@ interface Asked {
   /** The last ticket of the changed keys, and the time, when the question came. */
   readonly ticket: number;
   readonly askedMs: number;
+  readonly formerlyHidden: EvaluationParts['formerlyHidden'];
   readonly spent: { ms: number };
 }
 
@@ -86,11 +87,14 @@ export class Scheduler implements ShardIndexes {
   }
 
   ask(question: unknown, answer: (result: unknown) => void, spent = { ms: 0 }): void {
-    const { keyspace, clock } = this.#parts;
+    const { keyspace, clock, control } = this.#parts;
     const { kind, id } = question as Question;
     if (kind === 'cancel') return answer({ value: this.#cancel(id) });
     if (kind === 'forget') return answer({ value: this.#forget() });
-    this.#waiting.push({ question: question as Asked['question'], answer, spent, ticket: keyspace.changedKeys.lastTicket, askedMs: clock.now() });
+    this.#waiting.push({
+      question: question as Asked['question'], answer, spent, ticket: keyspace.changedKeys.lastTicket,
+      askedMs: clock.now(), formerlyHidden: hiddenSlots(control),
+    });
   }
 
   step(): boolean {
@@ -181,13 +185,13 @@ export class Scheduler implements ShardIndexes {
     return true;
   }
 
-  #begin(question: Query, { answer, spent }: Asked, index: ShardIndex, budget: Budget): void {
+  #begin(question: Query, { answer, spent, formerlyHidden }: Asked, index: ShardIndex, budget: Budget): void {
     const { control, clock } = this.#parts;
     // Only a query's own TIMEOUT counts what it loses to an index that is not complete.
     if ('request' in question && question.waitMs === Infinity && lacksGraph(index, question.request)) budget.leftMs = Infinity;
     const reader = index.readers.open(clock.uptimeMs());
     const parts = { index, reader, budget, control, clock, source: this.#source, upkeep: this.#upkeep, nowMs: this.#upkeep.nowMs };
-    const steps = this.#answer(question, parts, () => {
+    const steps = this.#answer(question, { ...parts, formerlyHidden }, () => {
       index.readers.close(reader);
       reading.view = undefined;
     });
