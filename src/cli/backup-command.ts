@@ -1,27 +1,28 @@
-/**
- * `tessera backup …` writes a node's data to a file or to standard output. It fetches the data over the node's client port. Exit codes: 0 done, 1
- * failed, 2 wrong arguments.
- */
+/** `tessera backup` fetches a node's data over its client port, and writes it to a file or to standard output. */
 import { SLOT_COUNT } from '../base/crc16.ts';
 import { formatAmount } from './amounts.ts';
-import { type BackupRequest, parseBackupArguments } from './arguments.ts';
 import { isErrorReply, withClient } from './connect.ts';
-import type { Client } from './connect.ts';
+import type { Access, Address, Client } from './connect.ts';
 import { fetchSnapshot, streamSnapshot } from './fetch-snapshot.ts';
 import { interruptible, interruption } from './interrupt.ts';
 import { firstContact, firstContactReason, reasonOf } from './reason.ts';
 import { isMyself, parseNodeLines, parsePairs } from './replies.ts';
 import { countSlots } from './slot-ranges.ts';
 import { isStandardOutput } from './standard-streams.ts';
-import { processTerminal } from './terminal.ts';
-import { backupUsage, CommandError, UsageError } from './usage.ts';
+import type { Terminal } from './terminal.ts';
+import { CommandError } from './usage.ts';
 
-/** Runs the command. `argv` has the words after `tessera backup`. */
-export async function runBackupCommand(argv: readonly string[]): Promise<void> {
-  const terminal = processTerminal();
+interface BackupRequest {
+  readonly action: 'backup';
+  readonly from: Address;
+  readonly access: Access;
+  readonly path: string;
+  /** Whether it is enough to have the keys of this node, although its cluster has others. */
+  readonly isNodeOnly: boolean;
+}
+
+export async function runBackup(request: BackupRequest, terminal: Terminal): Promise<void> {
   try {
-    const request = parseBackupArguments(argv, process.env);
-    if (request.action === 'help') return terminal.say(backupUsage.trimEnd());
     const share = request.isNodeOnly ? undefined : await askForShare(request);
     const warn = (text: string): void => terminal.complain(`WARNING: ${text}.`);
     if (isStandardOutput(request.path)) {
@@ -35,9 +36,7 @@ export async function runBackupCommand(argv: readonly string[]): Promise<void> {
     terminal.complain(`WARNING: this is no backup of the cluster. The node has ${share}, and the file lacks the keys of the other nodes.
 "tessera cluster backup HOST:PORT DIR" saves the whole cluster; --node-only says that this node alone is meant.`);
   } catch (error) {
-    process.exitCode = error instanceof UsageError ? 2 : 1;
-    const advice = error instanceof UsageError ? '\n"tessera backup --help" tells how.' : '';
-    terminal.complain(`tessera backup: ${error instanceof CommandError || error instanceof UsageError ? error.message : reasonOf(error)}${advice}`);
+    throw new CommandError(reasonOf(error), { cause: error });
   }
 }
 

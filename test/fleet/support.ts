@@ -4,13 +4,14 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Client } from '../../src/cli/connect.ts';
 import type { Access, Reply, Word } from '../../src/cli/connect.ts';
-import type { FleetAction } from '../../src/cli/cluster/fleet-arguments.ts';
+import type { FleetAction, FleetRequest } from '../../src/cli/cluster/requests.ts';
 import { runFleetCommand } from '../../src/cli/cluster/fleet-command.ts';
 import { formCluster } from '../../src/cli/cluster/form-cluster.ts';
 import type { LocalNode } from '../../src/cli/local/local-nodes.ts';
 import { isMyself, parseInfo, parseNodeLines } from '../../src/cli/replies.ts';
 import type { NodeLine } from '../../src/cli/replies.ts';
 import { CommandError } from '../../src/cli/usage.ts';
+import { requestOf } from '../support/command-line.ts';
 import { atExit } from '../support/at-exit.ts';
 import { claimPort } from '../support/free-port.ts';
 import type { Server } from '../support/server.ts';
@@ -120,7 +121,8 @@ export async function operate(action: FleetAction, words: readonly string[], int
     if (interruptAt !== undefined && line.includes(interruptAt)) control.abort(new CommandError('interrupted'));
   };
   const terminal = { width: 100, paint: (_: string, text: string) => text, say, complain: (line: string) => void (errors += `${line}\n`) };
-  const isOk = await runFleetCommand(action, words, { terminal, environment, signal: control.signal });
+  const request = requestOf<FleetRequest>(['cluster', action, ...words], environment);
+  const isOk = await runFleetCommand(request, { terminal, environment, signal: control.signal });
   return { isOk, output, errors };
 }
 

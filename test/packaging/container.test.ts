@@ -7,7 +7,7 @@ import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, renameSync
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { usageText } from '../../src/config/version.ts';
+import { commands as commandTable } from '../../src/cli/commands.ts';
 import { claimPort } from '../support/free-port.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
 import { RespClient } from '../support/resp-client.ts';
@@ -172,7 +172,7 @@ test('the version is told whatever the variables hold', () => {
 
 test('the commands of tessera get no options of the server', () => {
   const env = { PATH: `${commands}:${process.env.PATH}`, REDIS_ARGS: '--appendonly yes' };
-  const names = new Set(Array.from(usageText.matchAll(/^ +tessera ([a-z]+) --help/gm), ([, name]) => name!));
+  const names = new Set(commandTable.map(({ name }) => name.split(' ')[0]!));
   expect(names).toContain('group');
   // This program stands where the server does, and tells its arguments.
   const program = join(makeTempDir('program'), 'tessera');

@@ -53,19 +53,23 @@ const httpPart = 'src/shared/http-door.js';
 const terminalPart = 'libraries/pino-pretty.cjs';
 const nodeCheckPart = 'src/node-check.js';
 
-/** The words of the command `tessera` that load a part. */
-const wordsByPart: Readonly<Record<string, readonly string[]>> = {
-  'src/shared/backup-command.js': ['backup', '--help'],
-  'src/shared/archive-command.js': ['archive', '--help'],
-  'src/shared/rewind-command.js': ['rewind', '--help'],
-  'src/shared/doctor-command.js': ['doctor', '--help'],
-  'src/shared/status-command.js': ['status', '--help'],
-  'src/shared/move-command.js': ['import', '--help'],
-  'src/shared/data-command.js': ['memory', '--help'],
-  'src/shared/group-command.js': ['group', '--help'],
-  'src/shared/operate-group.js': ['group', 'restart', '--socket', '/dev/null', '--json'],
-  'src/shared/cluster-command.js': ['cluster', '--help'],
-  'src/shared/fleet-command.js': ['cluster', 'restore', '--help'],
+const noServer = /^tessera [a-z ]+: .*No such file or directory/;
+
+/** The command line of `tessera` that loads a part, and its answer. */
+const wordsByPart: Readonly<Record<string, readonly [line: string, answer: RegExp]>> = {
+  'src/shared/run-command.js': ['--help', /^Usage: tessera /],
+  'src/shared/completion.js': ['completion bash -- doc', /^doctor\n$/],
+  'src/shared/backup-command.js': ['backup -s /no/socket -', noServer],
+  'src/shared/archive-command.js': ['archive list file:///no/archive', /^tessera archive: .*there is no /],
+  'src/shared/rewind-command.js': ['rewind /no/dir --at 1700000000', /^tessera rewind: there is no tessera.layout/],
+  'src/shared/doctor-command.js': ['doctor -s /no/socket', noServer],
+  'src/shared/status-command.js': ['status -s /no/socket', noServer],
+  'src/shared/move-command.js': ['check -s /no/socket', noServer],
+  'src/shared/data-command.js': ['memory -s /no/socket', noServer],
+  'src/shared/group-command.js': ['group status -s /no/socket', noServer],
+  'src/shared/operate-group.js': ['group restart --socket /dev/null --json', /^\{"command":"restart"/],
+  'src/shared/cluster-command.js': ['cluster status -s /no/socket', noServer],
+  'src/shared/fleet-command.js': ['cluster rebalance -s /no/socket', noServer],
 };
 
 export const usedParts: readonly string[] = [...Object.keys(commandsByPart), ...Object.keys(wordsByPart), httpPart, terminalPart, nodeCheckPart].toSorted();
@@ -99,9 +103,9 @@ export function useCommandParts(command: string, root: string, takenPort: number
   const wrong: string[] = [];
   const use = (part: string, [program, ...words]: readonly string[], expected: RegExp): void => {
     const { stdout, stderr } = spawnSync(program!, words, { encoding: 'utf8', env: { ...process.env, ...withoutPackages } });
-    if (!expected.test(stdout)) wrong.push(`${part}: ${stdout}${stderr}`);
+    if (!expected.test(stdout || stderr)) wrong.push(`${part}: ${stdout}${stderr}`);
   };
-  for (const [part, words] of Object.entries(wordsByPart)) use(part, [command, ...words], new RegExp(words.includes('--json') ? `^\\{"command":"${words[1]}"` : `^Usage: tessera ${words[0]} `));
+  for (const [part, [line, answer]] of Object.entries(wordsByPart)) use(part, [command, ...line.split(' ')], answer);
   use(nodeCheckPart, [process.execPath, `${root}/dist/${nodeCheckPart}`], /^(all|some)\n$/);
   // `script` gives the server a terminal. The server logs that its port is taken, and ends.
   const start = `${command} --bind 127.0.0.1 --port ${takenPort} --shards 1 --io-threads 1 --save '' --dir ${makeTempDir('terminal')}`;

@@ -1,4 +1,4 @@
-/** `tessera archive …` and `tessera restore …`, which work on an archive without the server that wrote it. Exit codes: 0 done, 1 failed, 2 wrong arguments. */
+/** `tessera archive …` and `tessera restore …`, which work on an archive without the server that wrote it. */
 import { Catalog } from '../../archive/catalog.ts';
 import { readKeyFile } from '../../archive/key-file.ts';
 import { nextTerm, type TermHeader } from '../../archive/objects.ts';
@@ -7,11 +7,9 @@ import { randomHexId } from '../../base/random-hex.ts';
 import { interruptible, interruption } from '../interrupt.ts';
 import { reasonOf } from '../reason.ts';
 import { isStandardOutput } from '../standard-streams.ts';
-import { processTerminal } from '../terminal.ts';
-import { CommandError, UsageError } from '../usage.ts';
-import {
-  archiveUsage, type HistoryQuestion, parseArchiveArguments, parseRestoreArguments, type Place, restoreUsage,
-} from './archive-arguments.ts';
+import type { Terminal } from '../terminal.ts';
+import { CommandError } from '../usage.ts';
+import type { ArchiveRequest, HistoryQuestion, Place, RestoreRequest } from './requests.ts';
 import { besideRetention } from './beside-retention.ts';
 import { historyLines, restoreCommand } from './history-lines.ts';
 import { type History, readHistory } from './history.ts';
@@ -20,34 +18,31 @@ import { restore } from './restore.ts';
 
 type Say = (line: string) => void;
 
-/** `argv` has the words after `tessera`. */
-export async function runArchiveCommand([name, ...argv]: readonly string[]): Promise<void> {
-  const { say, complain } = processTerminal();
+/** Resolves with whether all is well. */
+export async function runArchive(request: ArchiveRequest | RestoreRequest, terminal: Terminal): Promise<boolean> {
   try {
-    if (argv[0] === 'help' || argv.some((word) => word === '-h' || word === '--help')) say(name === 'restore' ? restoreUsage : archiveUsage);
-    else await (name === 'restore' ? runRestore(argv, say, complain) : runAction(argv, say));
+    if ('action' in request) return await runAction(request, terminal.say);
+    await runRestore(request, terminal);
+    return true;
   } catch (error) {
-    process.exitCode = error instanceof UsageError ? 2 : 1;
-    complain(`tessera ${name}: ${reasonOf(error)}${error instanceof UsageError ? `\n"tessera ${name} --help" tells how.` : ''}`);
+    throw new CommandError(reasonOf(error), { cause: error });
   }
 }
 
-async function runRestore(argv: readonly string[], say: Say, complain: Say): Promise<void> {
-  const request = parseRestoreArguments(argv, process.env, Date.now());
+async function runRestore(request: RestoreRequest, { say, complain }: Terminal): Promise<void> {
   const catalog = await open(request.place);
   const consequence = 'path' in request.to ? `${request.to.path} is as it was` : 'the keys sent so far stay';
   const tell = 'path' in request.to && isStandardOutput(request.to.path) ? complain : say;
   await interruptible((signal) => restore(request, catalog, signal, tell), interruption(consequence));
 }
 
-async function runAction(argv: readonly string[], say: Say): Promise<void> {
-  const request = parseArchiveArguments(argv);
+async function runAction(request: ArchiveRequest, say: Say): Promise<boolean> {
   const { action, place, asJson } = request;
   const catalog = await open(place);
   if (action === 'list') {
     const listing = await listArchive(catalog);
     say(asJson ? JSON.stringify(listing, undefined, 2) : listingLines(place.url, listing).join('\n'));
-    if (listing.lines.some(({ problems }) => problems.length > 0)) process.exitCode = 1;
+    if (listing.lines.some(({ problems }) => problems.length > 0)) return false;
   } else if (request.action === 'history') {
     const [question, history] = await findHistory(catalog, request);
     const changes = history.changes
@@ -61,6 +56,7 @@ async function runAction(argv: readonly string[], say: Say): Promise<void> {
     for (const { name, terms } of await catalog.lines()) await catalog.vault.put(`terms/${nextTerm(name, terms.at(-1)?.id, randomHexId())}`, header);
     say(`${place.url} is released: the next server that tries goes on with its own data. Earlier moments stay for archive-retention.`);
   }
+  return true;
 }
 
 /** The quotes around a plain name may be its own, or those that `tessera compare` prints. Its own are tried first. */

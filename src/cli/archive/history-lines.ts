@@ -4,7 +4,7 @@ import { nameText, patternText } from '../../base/name-text.ts';
 import { plural } from '../amounts.ts';
 import { exactPattern } from '../key-arguments.ts';
 import { tableLines } from '../table.ts';
-import type { HistoryQuestion, Place } from './archive-arguments.ts';
+import type { HistoryQuestion, Place } from './requests.ts';
 import { type DatedChange, type History, isRemoval } from './history.ts';
 
 const columns = ['time', 'change', 'command', 'moment before'].map((title) => ({ title }));

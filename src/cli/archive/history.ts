@@ -6,7 +6,7 @@ import { readObjects } from '../../archive/playback.ts';
 import type { Vault } from '../../archive/vault.ts';
 import { wholeToMsOf } from '../../archive/wholeness.ts';
 import { CommandError } from '../usage.ts';
-import type { HistoryQuestion } from './archive-arguments.ts';
+import type { HistoryQuestion } from './requests.ts';
 import { type KeyChange, KeyChanges } from './key-changes.ts';
 
 export interface DatedChange extends Pick<KeyChange, 'kind' | 'command'> {

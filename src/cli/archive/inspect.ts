@@ -9,7 +9,7 @@ import type { Vault } from '../../archive/vault.ts';
 import { shortfallsOf, wholeToMsOf } from '../../archive/wholeness.ts';
 import { formatAmount, plural } from '../amounts.ts';
 import { CommandError } from '../usage.ts';
-import type { Place } from './archive-arguments.ts';
+import type { Place } from './requests.ts';
 import { besideRetention } from './beside-retention.ts';
 import { readMoment } from './read-moment.ts';
 import { contentsText, nowhere } from './restore.ts';

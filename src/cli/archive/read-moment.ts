@@ -7,7 +7,7 @@ import { RdbFile, type RdbKey, type RdbKeyName } from '../../persistence/rdb/rdb
 import { Glob } from '../../structures/glob.ts';
 import { slotOfName } from '../cluster/backup-files.ts';
 import { indexesOf, isDictionary } from '../move/indexes.ts';
-import type { Place } from './archive-arguments.ts';
+import type { Place } from './requests.ts';
 import { withPoint } from './scratch-server.ts';
 
 export interface Sink {

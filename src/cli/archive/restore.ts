@@ -9,7 +9,7 @@ import { formatAmount, plural } from '../amounts.ts';
 import { type RestoreCounts, Restorer } from '../move/restorer.ts';
 import { isStandardOutput, temporaryPath, writeOutput } from '../standard-streams.ts';
 import { CommandError } from '../usage.ts';
-import type { RestoreRequest } from './archive-arguments.ts';
+import type { RestoreRequest } from './requests.ts';
 import { FileSink } from './file-sink.ts';
 import { type Counts, readMoment, type Sink } from './read-moment.ts';
 import { settleMoment } from './settle-moment.ts';

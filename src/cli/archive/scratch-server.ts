@@ -12,7 +12,7 @@ import { Client } from '../connect.ts';
 import { reasonOf } from '../reason.ts';
 import { parseInfo } from '../replies.ts';
 import { CommandError } from '../usage.ts';
-import type { Place } from './archive-arguments.ts';
+import type { Place } from './requests.ts';
 
 const shardCountMax = 4;
 const lookMs = 25;

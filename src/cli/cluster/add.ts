@@ -5,7 +5,7 @@ import { isWitness } from '../replies.ts';
 import { CommandError } from '../usage.ts';
 import { assignmentStep, assignReplicas, chooseAssignments, noteSharedHosts } from './assign-replicas.ts';
 import type { Assignment } from './assign-replicas.ts';
-import type { AddTask } from './fleet-arguments.ts';
+import type { AddTask } from './requests.ts';
 import type { Fleet } from './fleet.ts';
 import { copyFunctions } from './functions.ts';
 import { answers, findNamed, findUnsettled, hasSlots, isPrimary, isReplica } from './members.ts';

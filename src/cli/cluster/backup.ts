@@ -12,7 +12,7 @@ import { countSlots, rangesText } from '../slot-ranges.ts';
 import { CommandError } from '../usage.ts';
 import { coverAllSlots, format, manifestName, survey, verifyChecksum, writeManifest } from './backup-files.ts';
 import type { Manifest } from './backup-files.ts';
-import type { BackupTask } from './fleet-arguments.ts';
+import type { BackupTask } from '../arguments.ts';
 import type { Fleet } from './fleet.ts';
 import { answers, hasSlots } from './members.ts';
 import type { Member } from './members.ts';

@@ -2,7 +2,7 @@
  * Runs a command that operates a running cluster: connects, makes the plan, shows it, and carries it out. Each plan follows from the
  * state of the cluster, so a command that was interrupted does the rest when it is run again.
  */
-import type { Environment } from '../arguments.ts';
+import type { Environment } from '../line/command.ts';
 import { interruptible } from '../interrupt.ts';
 import { readLocalMembers } from '../local/local-nodes.ts';
 import type { Terminal } from '../terminal.ts';
@@ -12,9 +12,7 @@ import { isMyself, parseNodeLines } from '../replies.ts';
 import { CommandError, failureText } from '../usage.ts';
 import { planAdd } from './add.ts';
 import { planBackup } from './backup.ts';
-import { parseFleetArguments } from './fleet-arguments.ts';
-import type { FleetAction, FleetRequest, HostPort } from './fleet-arguments.ts';
-import { fleetUsage } from './fleet-usage.ts';
+import type { FleetRequest, HostPort } from './requests.ts';
 import { Fleet } from './fleet.ts';
 import { planRebalance } from './rebalance.ts';
 import { planRemove } from './remove.ts';
@@ -32,14 +30,10 @@ export interface Surroundings {
   readonly signal: AbortSignal;
 }
 
-/** Runs the command, and returns whether it has succeeded. `words` follow the action. Throws UsageError. */
-export async function runFleetCommand(action: FleetAction, words: readonly string[], { terminal, environment, signal }: Surroundings): Promise<boolean> {
-  if (words.includes('-h') || words.includes('--help')) {
-    terminal.say(fleetUsage(action));
-    return true;
-  }
-  const request = parseFleetArguments(action, words, environment);
-  const report = new Report(terminal, action, request);
+/** Runs the command, and returns whether it has succeeded. */
+export async function runFleetCommand(request: FleetRequest, surroundings: Surroundings): Promise<boolean> {
+  const { terminal, environment, signal } = surroundings;
+  const report = new Report(terminal, request.task.action, request);
   try {
     report.succeed(await interruptible(() => operate(request, report, signal, environment), signal));
     return true;

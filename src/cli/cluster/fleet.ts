@@ -14,7 +14,7 @@ import { firstContact, firstContactReason, reasonOf } from '../reason.ts';
 import { inSyncIdsIn, isMyself, parseInfo, parseNodeLines, parsePairs } from '../replies.ts';
 import type { NodeLine } from '../replies.ts';
 import { CommandError } from '../usage.ts';
-import type { HostPort } from './fleet-arguments.ts';
+import type { HostPort } from './requests.ts';
 import { answers, findStaleRole, findUnsettled, hasSlots, isCatchingUp, isPrimary, isReplica, silenceText } from './members.ts';
 import type { Member, Peer } from './members.ts';
 import type { Report } from './report.ts';

@@ -1,5 +1,5 @@
 /** Runs `tessera cluster create` and `start`, for a cluster in a directory of this machine. */
-import type { CreateRequest } from '../arguments.ts';
+import type { CreateRequest } from './requests.ts';
 import { addressText } from './cluster-view.ts';
 import { createNodes } from '../local/create-nodes.ts';
 import { formCluster, untilAgreed } from './form-cluster.ts';

@@ -3,7 +3,7 @@ import { SLOT_COUNT } from '../../base/crc16.ts';
 import { formatAmount, formatCount, plural } from '../amounts.ts';
 import { slotsIn } from '../slot-ranges.ts';
 import { assignmentStep, assignReplicas, chooseAssignments, noteSharedHosts } from './assign-replicas.ts';
-import type { Measure, RebalanceTask } from './fleet-arguments.ts';
+import type { Measure, RebalanceTask } from './requests.ts';
 import type { Fleet } from './fleet.ts';
 import { answers, isPrimary, isReplica } from './members.ts';
 import type { Member } from './members.ts';

@@ -9,7 +9,7 @@ import { isWitness } from '../replies.ts';
 import { CommandError } from '../usage.ts';
 import { assignmentStep, assignReplicas, chooseAssignments, noteSharedHosts } from './assign-replicas.ts';
 import type { Assignment } from './assign-replicas.ts';
-import type { RemoveTask } from './fleet-arguments.ts';
+import type { RemoveTask } from './requests.ts';
 import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
 import { answers, findNamed, hasSlots, isPrimary, isReplica, silenceText } from './members.ts';

@@ -1,7 +1,7 @@
 /** Tells what a command plans and does: as lines for people, or as one JSON document at the end, with the lines on standard error. */
 import { paintParts } from '../table.ts';
 import type { Terminal } from '../terminal.ts';
-import type { FleetAction } from './fleet-arguments.ts';
+import type { FleetAction } from './requests.ts';
 
 /** A step of a plan. `text` is for people; the other fields are for programs. */
 export interface Step {

@@ -7,9 +7,9 @@ import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { makeDirectory } from '../../base/make-directory.ts';
-import type { Environment } from '../arguments.ts';
+import type { Environment } from '../line/command.ts';
 import { reasonOf } from '../reason.ts';
-import type { HostPort } from './fleet-arguments.ts';
+import type { HostPort } from './requests.ts';
 import type { Report } from './report.ts';
 
 export interface Journal {

@@ -14,7 +14,7 @@ import { stateOfNode, untilGone } from '../local/local-process.ts';
 import { nodeFailure } from '../local/node-failure.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
-import type { HostPort, RestartTask } from './fleet-arguments.ts';
+import type { HostPort, RestartTask } from './requests.ts';
 import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
 import { answers, findStaleRole, findUnsettled, hasSlots, isCatchingUp, isPrimary, isReplica, memberOf, silenceText } from './members.ts';

@@ -11,7 +11,7 @@ import { restoreMarker, restoreMarkerSlot } from './restore-marker.ts';
 import { CommandError } from '../usage.ts';
 import { eachKey, readBackup, survey } from './backup-files.ts';
 import type { Contents } from './backup-files.ts';
-import type { RestoreTask } from './fleet-arguments.ts';
+import type { RestoreTask } from '../arguments.ts';
 import type { Fleet } from './fleet.ts';
 import { answers, hasSlots, isPrimary, isReplica, memberOf } from './members.ts';
 import type { Member } from './members.ts';

@@ -1,5 +1,5 @@
 /** Runs `tessera cluster status`, which draws the cluster or prints everything about it as JSON. */
-import type { StatusRequest } from '../arguments.ts';
+import type { StatusRequest } from './requests.ts';
 import { viewCluster } from './cluster-view.ts';
 import type { Collected } from './cluster-view.ts';
 import type { Access } from '../connect.ts';

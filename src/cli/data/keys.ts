@@ -8,8 +8,9 @@ import type { Side } from '../move/side.ts';
 import type { Terminal } from '../terminal.ts';
 import { askForYes } from '../ask-for-yes.ts';
 import { CommandError } from '../usage.ts';
-import type { KeysRequest } from './data-arguments.ts';
+import type { KeysRequest } from './requests.ts';
 import { matchingKeys, scanCount, visibleKeys } from './matching-keys.ts';
+import { checkType, tellOfOtherDatabases } from './no-match.ts';
 
 /** What is done to each key, and the words for it. */
 interface Action {
@@ -23,12 +24,19 @@ const examplesMax = 10;
 const progressMs = 1000;
 
 export async function runKeys(side: Side, request: KeysRequest, terminal: Terminal): Promise<boolean> {
+  checkType(side, request.type);
   await side.expectDatabase(request.db);
+  if (!(await act(side, request, terminal))) await tellOfOtherDatabases(side, request, terminal);
+  return true;
+}
+
+/** Resolves with whether any key matches, as `list` and `change` do. */
+async function act(side: Side, request: KeysRequest, terminal: Terminal): Promise<boolean> {
   if (request.change === undefined) return await list(side, request, terminal);
   if (side.info.get('role') === 'slave') throw new CommandError(`${side.name} is a replica: name its primary`);
   const action = actionOf(request.change);
-  if (request.isConfirmed || await confirm(side, request, action, terminal)) await change(side, request, action, terminal);
-  return true;
+  if (!request.isConfirmed && !(await confirm(side, request, action, terminal))) return false;
+  return await change(side, request, action, terminal);
 }
 
 function actionOf(wanted: NonNullable<KeysRequest['change']>): Action {
@@ -51,7 +59,7 @@ async function list(side: Side, request: KeysRequest, { say, complain }: Termina
   }
   if (request.onlyCounts) say(String(count));
   else complain(plural(count, 'key') + (count === 0 && request.type !== undefined ? ` for which TYPE says '${request.type}'` : ''));
-  return true;
+  return count > 0;
 }
 
 /** Resolves with whether there is anything to do. Throws CommandError unless the answer is yes. */
@@ -70,11 +78,11 @@ async function confirm(side: Side, request: KeysRequest, { question }: Action, {
 }
 
 /** Throws CommandError if a key was refused. A lack of rights for one key does not keep it from the others. */
-async function change(side: Side, request: KeysRequest, { command, options, done }: Action, { say, complain }: Terminal): Promise<void> {
+async function change(side: Side, request: KeysRequest, { command, options, done }: Action, { say, complain }: Terminal): Promise<boolean> {
   const signal = interruption('run it again for the remaining keys');
   const pace = new Pace({ keysPerSecond: request.keysPerSecond, bytesPerSecond: Infinity });
   const allCount = side.databases.get(request.db)?.keys ?? 1;
-  const counts = { scanned: 0, changed: 0, refused: 0 };
+  const counts = { scanned: 0, matched: 0, changed: 0, refused: 0 };
   const progress = setInterval(() => {
     complain(`${plural(counts.changed, 'key')} ${done} so far, about ${Math.min(99, Math.round(100 * counts.scanned / allCount))}% scanned`);
   }, progressMs);
@@ -94,10 +102,12 @@ async function change(side: Side, request: KeysRequest, { command, options, done
       }
       signal.throwIfAborted();
       counts.scanned += scanCount;
+      counts.matched += keys.length;
     }
   } finally {
     clearInterval(progress);
     say(`${plural(counts.changed, 'key')} ${done}`);
   }
   if (counts.refused > 0) throw new CommandError(`this user may not change ${plural(counts.refused, 'other key')} of the pattern`);
+  return counts.matched > 0;
 }

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { ErrorReply, type Value } from '../move/resp-reader.ts';
 import type { Node, Side } from '../move/side.ts';
 import { CommandError } from '../usage.ts';
-import type { KeysRequest } from './data-arguments.ts';
+import type { KeysRequest } from './requests.ts';
 
 /** SCAN looks at about so many keys for a page. */
 export const scanCount = 1000;

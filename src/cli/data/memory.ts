@@ -8,7 +8,7 @@ import type { Side } from '../move/side.ts';
 import { type Column, type Part, type StretchCell, tableLines } from '../table.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
-import type { MemoryRequest } from './data-arguments.ts';
+import type { MemoryRequest } from './requests.ts';
 
 interface IndexUsage {
   readonly name: string;

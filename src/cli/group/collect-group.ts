@@ -1,12 +1,13 @@
 /** Collects what `tessera group status` shows: the group as its primary sees it, or else the member that was named, and each member's own figures. */
 import type { GroupMember, GroupState } from '../../health/group-state.ts';
 import { filesDiffer, needsRepair, type Problem, tlsFilesUnusable } from '../../health/problem.ts';
-import { parseAddress, type StatusRequest } from '../arguments.ts';
+import { parseAddress } from '../arguments.ts';
 import { type Seed, seedName } from '../cluster/collect-cluster.ts';
 import { type Access, type Address, isErrorReply, memberAccess } from '../connect.ts';
 import { readLocalNodes } from '../local/local-nodes.ts';
 import { figuresOf, type NodeFigures } from '../cluster/node-figures.ts';
 import { firstContact, firstContactReason, reasonOf, wrongPassword } from '../reason.ts';
+import type { Source } from '../server-arguments.ts';
 import { CommandError } from '../usage.ts';
 import { type Answer, askGroup, NoMemberError } from './ask-group.ts';
 import { differencesFrom } from './differences.ts';
@@ -41,7 +42,7 @@ export interface Primary extends Seed {
 }
 
 /** Returns whom to ask first. A login that the user gives takes precedence over those in a directory's files. */
-export function seedsOf({ from, access }: Pick<StatusRequest, 'from' | 'access'>): Seed[] {
+export function seedsOf({ from, access }: Source): Seed[] {
   return 'dir' in from ? readLocalNodes(from.dir, 'group').map((node) => ({ address: node, access: { ...node.access, ...access } })) : [{ address: from, access }];
 }
 

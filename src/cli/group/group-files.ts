@@ -6,7 +6,7 @@ import { reasonOf } from '../reason.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
 import { type Contact, contact, seedsOf, wayTo } from './collect-group.ts';
-import type { FilesRequest } from './group-arguments.ts';
+import type { FilesRequest } from './requests.ts';
 
 interface MemberReport extends FilesReport {
   readonly member: string;

@@ -9,7 +9,7 @@ import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
 import { collectGroup, type GroupStatus } from './collect-group.ts';
 import { drawGroup } from './draw-group.ts';
-import type { CreateGroupRequest } from './group-arguments.ts';
+import type { CreateGroupRequest } from './requests.ts';
 
 const askAgainMs = 100;
 /** Replicas may have to copy all data first. */

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { formatAmount, plural } from '../amounts.ts';
 import { fetchSnapshot, streamSnapshot } from '../fetch-snapshot.ts';
 import { type Contents, eachKey, readBackup, survey } from '../cluster/backup-files.ts';
-import type { BackupTask, RestoreTask } from '../cluster/fleet-arguments.ts';
+import type { BackupTask, RestoreTask } from '../arguments.ts';
 import { type Plan, Report } from '../cluster/report.ts';
 import { interruptible, interruption } from '../interrupt.ts';
 import { figuresOf } from '../cluster/node-figures.ts';
@@ -14,7 +14,7 @@ import type { Terminal } from '../terminal.ts';
 import { CommandError, failureText } from '../usage.ts';
 import { askGroup } from './ask-group.ts';
 import { findPrimary, type Primary, seedsOf } from './collect-group.ts';
-import type { OperateRequest } from './operate-arguments.ts';
+import type { OperateRequest } from './requests.ts';
 import { planRestart } from './restart-group.ts';
 
 /** Resolves with whether the command has succeeded. */

@@ -16,7 +16,7 @@ import { type LocalNode, readLocalNodes } from '../local/local-nodes.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import { collectGroup, contact, type GroupStatus, type MemberStatus, seedsOf, wayTo } from './collect-group.ts';
-import type { OperateRequest } from './operate-arguments.ts';
+import type { OperateRequest } from './requests.ts';
 
 interface Restart extends OperateRequest {
   readonly startsOver: boolean;

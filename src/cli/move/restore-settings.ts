@@ -10,7 +10,7 @@ import { reasonOf } from '../reason.ts';
 import { isMyself, parseNodeLines, parsePairs } from '../replies.ts';
 import { CommandError } from '../usage.ts';
 import type { RestoreTarget } from './restorer.ts';
-import type { SettingsMode } from './settings-mode.ts';
+import type { SettingsMode } from '../arguments.ts';
 
 export interface SettingsRestore extends RestoreTarget {
   readonly saved: readonly SavedSettings[];

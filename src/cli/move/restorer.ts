@@ -16,7 +16,7 @@ import type { Endpoint } from '../connect.ts';
 import { Pace } from './pace.ts';
 import { ErrorReply, pairsIn } from './resp-reader.ts';
 import { restoreSettings } from './restore-settings.ts';
-import type { SettingsMode } from './settings-mode.ts';
+import type { SettingsMode } from '../arguments.ts';
 import { type Route, Side, StartOver } from './side.ts';
 import { inPieces } from './spool.ts';
 import { TargetWriter } from './target-writer.ts';

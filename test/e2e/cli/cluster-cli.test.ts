@@ -154,7 +154,9 @@ describe.concurrent('a cluster that cannot be made', () => {
   });
 
   test('is told how it is asked for', async () => {
-    expect(await tessera(['create'])).toEqual({ code: 2, output: '', errors: 'tessera cluster: create needs a directory: --dir DIR\n"tessera cluster --help" tells how.\n' });
+    const errors = 'tessera cluster: DIR is missing: the directory, in which each node has its files in DIR/<port>\n' +
+      '"tessera cluster create --help" tells how.\n';
+    expect(await tessera(['create'])).toEqual({ code: 2, output: '', errors });
     const help = await tessera(['--help']);
     expect(help).toMatchObject({ code: 0, errors: '' });
     expect(help.output).toMatch(/^Usage: tessera cluster create/);

@@ -1,11 +1,11 @@
 /** `tessera memory` and `tessera keys`, on a cluster whose nodes forward commands and want a password. */
 import { execFile } from 'node:child_process';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { parseKeysArguments } from '../../../src/cli/data/data-arguments.ts';
 import { join, type Member, password, plainClient, startMember } from '../../forward/support.ts';
 import { run, times } from '../../move/support.ts';
 import type { Outcome } from '../../support/cluster-command.ts';
 import type { RespClient } from '../../support/resp-client.ts';
+import { requestOf } from '../../support/command-line.ts';
 
 const launcher = new URL('../../../src/launch.sh', import.meta.url).pathname;
 let members: Member[];
@@ -64,8 +64,8 @@ test('a user sees and changes only its own keys, and no key lives longer than be
 });
 
 test.each([
-  ['h:1 --delete', 'need --match'], ['h:1 --match a b --delete', 'one server'], ['h:1 --match a --match b', 'one --match'],
+  ['h:1 --delete', 'need --match'], ['h:1 --match a b --delete', 'one word too many'], ['h:1 --match a --match b', 'one --match'],
   ['h:1 --match a --delete --expire 1', 'exclude'], ['h:1 --match a --expire 0', 'from 1'], ['redis://h/1 --db 2', 'not in both'],
 ])('%s is refused', (line, reason) => {
-  expect(() => parseKeysArguments(line.split(' '), {})).toThrow(reason);
+  expect(() => requestOf(['keys', ...line.split(' ')])).toThrow(reason);
 });

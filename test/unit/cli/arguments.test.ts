@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { parseBackupArguments, parseClusterArguments } from '../../../src/cli/arguments.ts';
+import { requestOf } from '../../support/command-line.ts';
 
 function parse(line: string, environment: Record<string, string> = {}) {
-  return parseClusterArguments(line === '' ? [] : line.split(' '), environment);
+  return requestOf(['cluster', ...line.split(' ')], environment);
 }
 
 function parseBackup(line: string) {
-  return parseBackupArguments(line.split(' '), { REDISCLI_AUTH: 'a' });
+  return requestOf(['backup', ...line.split(' ')], { REDISCLI_AUTH: 'a' });
 }
 
 describe('tessera cluster create', () => {
@@ -75,30 +75,24 @@ describe('tessera cluster', () => {
     expect(parse('stop /c')).toEqual({ action: 'stop', dir: '/c' });
   });
 
-  it.each(['help', '--help', '-h', 'create --help', 'status -h'])('%s is for help', (line) => {
-    expect(parse(line)).toEqual({ action: 'help' });
-  });
-
   it.each([
-    ['', 'what to do is missing'],
-    ['make', "there is no 'make'"],
-    ['create', 'create needs a directory: --dir DIR'],
-    ['create --dir', "option '-d, --dir <value>' argument missing"],
-    ['create --dir /c /d', "'/d' is one word too many"],
+    ['create', 'DIR is missing: the directory, in which each node has its files in DIR/<port>'],
+    ['create --dir', '--dir needs a value: DIR'],
+    ['create --dir /c /d', "'/d' is one word too many, since --dir stands for DIR"],
     ['create --dir /c --nodes 0', "--nodes is a number from 1 to 100, not '0'"],
     ['create --dir /c --nodes three', "--nodes is a number from 1 to 100, not 'three'"],
     ['create --dir /c --nodes=-1', "--nodes is a number from 1 to 100, not '-1'"],
-    ['create --dir /c --base-port 99999', "--base-port is a number from 1 to 55533, not '99999'"],
+    ['create --dir /c --base-port 59999', "--base-port is a number from 1 to 55533, not '59999'"],
     ['create --dir /c --shards 129', "--shards is a number from 1 to 128, not '129'"],
     ['create --dir /c --tls --tls-cert-file a --tls-key-file b', '--tls needs --tls-cert-file, --tls-key-file and --tls-ca-cert-file'],
-    ['create --dir /c --tls-cert-file a', '--tls-cert-file, --tls-key-file and --tls-ca-cert-file are for --tls'],
+    ['create --dir /c --tls-cert-file a', '--tls-cert-file is for --tls'],
     ['create --dir /c --colour', "unknown option '--colour'"],
     ['create --dir /c -- maxmemory 1gb', "a directive begins with --, 'maxmemory' does not"],
     ['create --dir /c -- --version', "'--version' is no directive"],
-    ['stop', 'stop needs a directory: --dir DIR'],
-    ['stop --dir /c -- --maxmemory 1gb', 'directives after -- are for create, not for stop'],
-    ['status', 'status of what? HOST:PORT or --dir DIR'],
-    ['status :1 --dir /c', 'status takes one of HOST:PORT, --dir and --socket'],
+    ['stop', 'DIR is missing: the directory, in which each node has its files in DIR/<port>'],
+    ['stop --dir /c -- --maxmemory 1gb', "'--maxmemory' is one word too many, since --dir stands for DIR"],
+    ['status', 'SERVER is missing: HOST:PORT of any member, or --dir DIR'],
+    ['status :1 --dir /c', "':1' is one word too many, since --dir stands for SERVER"],
     ['status :0', "the port is a number from 1 to 65535, not '0'"],
     ['status :1 --cert c', '--cert and --key belong together'],
   ])('refuses: %s', (line, message) => {
@@ -115,9 +109,10 @@ describe('tessera backup', () => {
   });
 
   it.each([
-    [':1', 'of which node, and into which file? HOST:PORT FILE'], [':1 /f /g', "'/g' is one word too many"],
+    [':1', expect.stringMatching(/^FILE is missing: /)], [':1 /f /g', "'/g' is one word too many"],
     ['/f :1', expect.stringContaining('a server is written')],
-    ['-s /sock :1 /f', "'/f' is one word too many"], [':1 /f --cert c', '--cert and --key belong together'],
+    ['-s /sock :1 /f', "'/f' is one word too many, since --socket stands for SERVER"],
+    [':1 /f --cert c', '--cert and --key belong together'],
   ])('refuses: %s', (line, message) => {
     expect(() => parseBackup(line)).toThrow(expect.objectContaining({ name: 'UsageError', message }) as Error);
   });

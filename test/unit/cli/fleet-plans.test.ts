@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { parseFleetArguments } from '../../../src/cli/cluster/fleet-arguments.ts';
-import type { FleetAction } from '../../../src/cli/cluster/fleet-arguments.ts';
 import { planReplicas } from '../../../src/cli/cluster/plan-replicas.ts';
 import { planSlots } from '../../../src/cli/cluster/plan-slots.ts';
 import type { Distribution } from '../../../src/cli/cluster/plan-slots.ts';
 import { evenRanges, rangesOf, slotsIn } from '../../../src/cli/slot-ranges.ts';
+import { requestOf } from '../../support/command-line.ts';
 
 const threeOwners = evenRanges(3).flatMap((range, at) => slotsIn([range]).map(() => 'abc'[at]!));
 const weigh = (weight: (slot: number) => number): number[] => threeOwners.map((_, slot) => weight(slot));
@@ -120,8 +119,7 @@ describe('the plan for replicas', () => {
 });
 
 function parse(line: string) {
-  const [action, ...words] = line.split(' ');
-  return parseFleetArguments(action as FleetAction, words, { REDISCLI_AUTH: 'secret' });
+  return requestOf(['cluster', ...line.split(' ')], { REDISCLI_AUTH: 'secret' });
 }
 
 describe('the arguments', () => {
@@ -134,10 +132,10 @@ describe('the arguments', () => {
   });
 
   it.each([
-    ['rebalance', 'rebalance needs a cluster'], ['add a:1', 'add needs the new nodes'], ['remove a:1', 'remove needs the nodes'],
-    ['backup a:1', 'needs the directory'], ['backup a:1 b c', "'c' is one word too many"], ['restart a:1 b:2', "'b:2' is one word too many"],
-    ['backup a:1 b --keep', 'backup has no option --keep'], ['restore a:1 b --keep --replace', 'exclude each other'], ['add a:1 b:2 --of c', '--of is for --replica'],
-    ['rebalance a:1 --by size', '--by is one of'], ['rebalance a:1 --seconds 3', '--seconds is for --by load'], ['restart a:1 --timeout 0', 'from 1 to 86400'],
+    ['rebalance', 'SERVER is missing'], ['add a:1', 'add needs the new nodes'], ['remove a:1', 'NODE is missing'],
+    ['backup a:1', 'BACKUP is missing'], ['backup a:1 b c', "'c' is one word too many"], ['restart a:1 b:2', "'b:2' is one word too many"],
+    ['backup a:1 b --keep', "unknown option '--keep'"], ['restore a:1 b --keep --replace', 'exclude each other'], ['add a:1 b:2 --of c', '--of is for --replica'],
+    ['rebalance a:1 --by size', '--by is memory, load'], ['rebalance a:1 --seconds 3', '--seconds is for --by load'], ['restart a:1 --timeout 0', 'from 1 to 86400'],
   ])('refuse: %s', (line, message) => {
     expect(() => parse(line)).toThrow(expect.objectContaining({ name: 'UsageError', message: expect.stringContaining(message) }) as Error);
   });

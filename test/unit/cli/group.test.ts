@@ -3,12 +3,12 @@ import { expect, test } from 'vitest';
 import type { Answer } from '../../../src/cli/group/ask-group.ts';
 import { statusOf } from '../../../src/cli/group/collect-group.ts';
 import { drawGroup } from '../../../src/cli/group/draw-group.ts';
-import { parseGroupArguments } from '../../../src/cli/group/group-arguments.ts';
 import { groupStateOf } from '../../../src/health/group-state.ts';
 import { healthOf } from '../../../src/health/health.ts';
 import { fieldsOf } from '../../../src/health/info-fields.ts';
+import { requestOf, runLine } from '../../support/command-line.ts';
 
-const parse = (line: string): unknown => parseGroupArguments(line.split(' '), {});
+const parse = (line: string): unknown => requestOf(['group', ...line.split(' ')]);
 
 test.each([
   ['create g', { dir: 'g', memberCount: 3, hasWitness: false, basePort: 7000 }],
@@ -18,7 +18,6 @@ test.each([
   ['remove --dir g b:2', { action: 'remove', from: { dir: 'g' }, member: 'b:2' }],
   ['failover a:1', { action: 'failover', member: undefined }],
   ['stop g', { action: 'stop', dir: 'g' }],
-  ['add --help', { action: 'help' }],
 ])('reads %s', (line, request) => {
   expect(parse(line)).toMatchObject(request);
 });
@@ -26,11 +25,10 @@ test.each([
 test.each([
   ['create g -n 4', "--members is 3 or 5, not '4'"],
   ['create g -p 65534', '--base-port is a number from 1 to 65533'],
-  ['add a:1', 'add needs the group and the member'],
+  ['add a:1', 'MEMBER is missing'],
   ['remove a:1 b', "'b' is no HOST:PORT"],
-  ['failover', 'failover of what?'],
+  ['failover', 'SERVER is missing'],
   ['failover a:1 b:2 c:3', "'c:3' is one word too many"],
-  ['rebalance a:1', "there is no 'rebalance'"],
 ])('refuses %s', (line, message) => {
   expect(() => parse(line)).toThrow(message);
 });
@@ -85,8 +83,8 @@ test('a member that is away because of its password is named for that', () => {
   expect(statusWith({ 'a:1': primary, 'b:1': answerOf('b:1', 'group_error:MASTERDOWN a:1 (WRONGPASS invalid)') }).problems.join()).toContain('b:1 cannot log in at other members: wrong password');
 });
 
-test('a mistyped action gets a suggestion', () => {
-  expect(() => parse('failvoer a:1')).toThrow("there is no 'failvoer'; did you mean 'failover'?");
+test('a mistyped action gets a suggestion', async () => {
+  expect((await runLine('group failvoer a:1')).errors).toContain("there is no 'failvoer'; did you mean 'failover'?");
 });
 
 test('a member that has died in sync is not counted as a copy', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HistoryQuestion, Place } from '../../../src/cli/archive/archive-arguments.ts';
+import type { HistoryQuestion, Place } from '../../../src/cli/archive/requests.ts';
 import { historyLines } from '../../../src/cli/archive/history-lines.ts';
 
 test('a history with only a flush says that the key may not have existed, and ends with its database', () => {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { nameText, patternText } from '../../../src/base/name-text.ts';
 import { Random } from '../../../src/base/random.ts';
-import { parseKeysArguments } from '../../../src/cli/data/data-arguments.ts';
 import { exactPattern, parseKeyName, parseKeyPattern } from '../../../src/cli/key-arguments.ts';
 import { keyText } from '../../../src/cli/move/progress.ts';
+import { requestOf } from '../../support/command-line.ts';
 
 const random = new Random(1);
 const pieces = [...'\\\\""xn*[- \n\0\x1F\xAC', 'x41', '\xC3\xA9', '\xE2\x80\xAE', '\xEF\xBB\xBF'];
@@ -35,5 +35,5 @@ test.each([
   ['é\\?', '\xC3\xA9\\?'],
   ['"a\\*"', '"a\\*"'],
 ])('--match %s', (word, match) => {
-  expect(parseKeysArguments(['127.0.0.1:1', '--match', word], {})).toMatchObject({ match });
+  expect(requestOf(['keys', '127.0.0.1:1', '--match', word])).toMatchObject({ match });
 });

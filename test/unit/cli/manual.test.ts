@@ -1,25 +1,45 @@
-/** docs/cli.md against the commands that the program has. */
-import { readFileSync } from 'node:fs';
+/** The command table against the manual, the chart, the image, and the command lines that scripts may have. */
+import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { archiveUsage } from '../../../src/cli/archive/archive-arguments.ts';
-import { clusterUsage, groupUsage } from '../../../src/cli/usage.ts';
-import { usageText } from '../../../src/config/version.ts';
+import { splitWords } from '../../../src/base/words.ts';
+import { commands, sections } from '../../../src/cli/commands.ts';
+import { programHelp } from '../../../src/cli/line/help.ts';
+import { cliPage } from '../../docs/cli-reference.ts';
+import { requestOf } from '../../support/command-line.ts';
 
-const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
-const found = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), (match) => match[1]!);
-const commands = [...new Set(found(read('src/main.ts'), /words\[0\] === '(\w+)'/g))];
-const usages: Record<string, string> = { archive: archiveUsage, cluster: clusterUsage, group: groupUsage };
+const root = new URL('../../../', import.meta.url);
+const read = (path: string): string => readFileSync(new URL(path, root), 'utf8');
+const firstWords = [...new Set(commands.map(({ name }) => name.split(' ')[0]!))];
 
-function formsOf(command: string): string[] {
-  const actions = found(usages[command] ?? '', /^(?:Usage:)? +tessera \w+ ([a-z]+(?: \| [a-z]+)*)/gm).flatMap((list) => list.split(' | '));
-  return actions.length === 0 ? [command] : actions.map((action) => `${command} ${action}`);
+function refusalsOf(lines: readonly string[]): string[] {
+  return lines.flatMap((line) => {
+    try {
+      requestOf(splitWords(line)!);
+      return [];
+    } catch (error) {
+      return `${line}: ${String(error)}`;
+    }
+  });
 }
 
-test('the page names every command, and no other', () => {
-  expect(new Set(found(read('docs/cli.md'), /`tessera ([a-z]+(?: [a-z]+)?) [^a-z]/g))).toEqual(new Set(commands.flatMap(formsOf)));
+test('docs/cli.md is that of the table (npm run docs:commands)', () => {
+  expect(read('docs/cli.md')).toBe(cliPage());
 });
 
-test.each(commands)("--help and the image's entry point know %s", (command) => {
-  expect(usageText).toMatch(new RegExp(`tessera [a-z|]*${command}[a-z|]* --help`));
-  expect(read('container/entrypoint.sh')).toContain(`| ${command}`);
+test.each(firstWords)("the image's entry point knows %s", (word) => {
+  expect(read('container/entrypoint.sh')).toContain(`| ${word}`);
+});
+
+test('the examples of the manual and of --help are accepted', () => {
+  const pages = globSync(['*.md', 'docs/**/*.md'], { cwd: root }).map(read);
+  const blocks = pages.flatMap((page) => page.match(/```(?:sh|console)\n[^]*?```/g) ?? []);
+  const text = [...blocks, programHelp(sections)].join('\n').replaceAll(/ *\\\n */g, ' ');
+  const example = new RegExp(`(?<=^[$ ]*tessera |cli\\.sh )(?:${firstWords.join('|')}) .*?(?= [ #|>&$…]|$)`, 'gm');
+  const lines = text.match(example)!.map((line) => line.replaceAll(/:P(?:ORT)?\b/g, ':7000'));
+  expect(lines.length).toBeGreaterThan(50);
+  expect(refusalsOf(lines)).toEqual([]);
+});
+
+test('the command lines that earlier builds accepted are accepted', () => {
+  expect(refusalsOf(read('test/unit/cli/command-lines.txt').match(/^[^#\n].*/gm)!)).toEqual([]);
 });

@@ -1,11 +1,6 @@
 /** Every command reads the same words as the same server. */
 import { describe, expect, test } from 'vitest';
-import { parseRestoreArguments } from '../../../src/cli/archive/archive-arguments.ts';
-import { parseBackupArguments, parseClusterArguments } from '../../../src/cli/arguments.ts';
-import { parseFleetArguments } from '../../../src/cli/cluster/fleet-arguments.ts';
-import { parseKeysArguments } from '../../../src/cli/data/data-arguments.ts';
-import { parseGroupArguments } from '../../../src/cli/group/group-arguments.ts';
-import { parseImportArguments } from '../../../src/cli/move/move-arguments.ts';
+import { requestOf } from '../../support/command-line.ts';
 
 function sourceIn(request: object) {
   const { from, access } = request as { from: { addresses?: object[] }; access: object };
@@ -13,14 +8,14 @@ function sourceIn(request: object) {
 }
 
 const parsers: Record<string, (words: string[]) => object> = {
-  'cluster status': (words) => sourceIn(parseClusterArguments(['status', ...words], {})),
-  'cluster restore': (words) => sourceIn(parseFleetArguments('restore', [...words, 'file'], {})),
-  'group failover': (words) => sourceIn(parseGroupArguments(['failover', ...words], {})),
-  'group restore': (words) => sourceIn(parseGroupArguments(['restore', ...words, 'file'], {})),
-  backup: (words) => sourceIn(parseBackupArguments([...words, 'file'], {})),
-  restore: (words) => parseRestoreArguments(['file:///archive', '--into', ...words], {}, 0).to,
-  keys: (words) => parseKeysArguments(words, {}).server,
-  import: (words) => parseImportArguments([...words, 'target'], {}).source,
+  'cluster status': (words) => sourceIn(requestOf(['cluster', 'status', ...words])),
+  'cluster restore': (words) => sourceIn(requestOf(['cluster', 'restore', ...words, 'file'])),
+  'group failover': (words) => sourceIn(requestOf(['group', 'failover', ...words])),
+  'group restore': (words) => sourceIn(requestOf(['group', 'restore', ...words, 'file'])),
+  backup: (words) => sourceIn(requestOf(['backup', ...words, 'file'])),
+  restore: (words) => requestOf(['restore', 'file:///archive', '--into', ...words]).to!,
+  keys: (words) => requestOf(['keys', ...words]).server!,
+  import: (words) => requestOf(['import', ...words, 'target']).source!,
 };
 const secure = { login: { user: 'ann', password: 'p@,s' }, tls: { caFile: 'ca', insecure: false } };
 
@@ -62,19 +57,19 @@ test.each(['cluster restore', 'group restore', 'backup', 'restore'])('%s refuses
 });
 
 test('further nodes may be URLs with the same login', () => {
-  expect(parseFleetArguments('add', ['redis://:p@a:1,redis://:p@b:2', 'redis://c'], {}))
+  expect(requestOf(['cluster', 'add', 'redis://:p@a:1,redis://:p@b:2', 'redis://c']))
     .toMatchObject({ from: { addresses: [{ host: 'a' }, { host: 'b' }] }, task: { primaries: [{ host: 'c', port: 6379 }] } });
-  expect(parseGroupArguments(['add', 'rediss://a', 'rediss://b:1'], {})).toMatchObject({ member: 'b:1' });
-  expect(() => parseGroupArguments(['add', 'a:1', 'redis://:p@b:1'], {})).toThrow('b:1 is reached with the login and TLS of the first');
+  expect(requestOf(['group', 'add', 'rediss://a', 'rediss://b:1'])).toMatchObject({ member: 'b:1' });
+  expect(() => requestOf(['group', 'add', 'a:1', 'redis://:p@b:1'])).toThrow('b:1 is reached with the login and TLS of the first');
 });
 
 test.each([['redis://:secret@a', 'redis://***@a'], ['s3://bucket/a', 's3://bucket/a']])('%s is not taken for a path', (url, shown) => {
   const message = `'${shown}' is a URL, where a path on this machine is needed`;
-  expect(() => parseBackupArguments([':1', url], {})).toThrow(message);
-  expect(() => parseRestoreArguments(['file:///a', '--output', url], {}, 0)).toThrow(message);
-  expect(() => parseFleetArguments('backup', [':1', url], {})).toThrow(message);
-  expect(() => parseFleetArguments('restart', ['--dir', url], {})).toThrow(message);
+  expect(() => requestOf(['backup', ':1', url])).toThrow(message);
+  expect(() => requestOf(['restore', 'file:///a', '--output', url])).toThrow(message);
+  expect(() => requestOf(['cluster', 'backup', ':1', url])).toThrow(message);
+  expect(() => requestOf(['cluster', 'restart', '--dir', url])).toThrow(message);
   for (const words of [['create'], ['stop'], ['status', '--dir'], ['status', '--socket'], ['backup', ':1'], ['restore', ':1']]) {
-    expect(() => parseGroupArguments([...words, url], {})).toThrow(message);
+    expect(() => requestOf(['group', ...words, url])).toThrow(message);
   }
 });

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { parseCompareArguments, parseImportArguments } from '../../../../src/cli/move/move-arguments.ts';
+import type { CompareRequest } from '../../../../src/cli/move/move-arguments.ts';
 import { keyText } from '../../../../src/cli/move/progress.ts';
 import { ErrorReply, longBytes, ProtocolError, RespReader, type Value } from '../../../../src/cli/move/resp-reader.ts';
+import { requestOf } from '../../../support/command-line.ts';
 
 function read(...chunks: readonly string[]): Value[] {
   const values: Value[] = [];
@@ -25,15 +26,15 @@ test('a long string goes to its sink, whole and without its line end', () => {
 });
 
 test('URLs tell the address, the login, TLS and the databases', () => {
-  const { source, target, databases } = parseCompareArguments(['rediss://me:p%40ss@[::1]/3?cacert=ca.pem', 'localhost:7000/1'], { TESSERA_TARGET_AUTH: 'secret' });
+  const { source, target, databases } = requestOf<CompareRequest>(['compare', 'rediss://me:p%40ss@[::1]/3?cacert=ca.pem', 'localhost:7000/1'], { TESSERA_TARGET_AUTH: 'secret' });
   expect(source).toMatchObject({ name: '[::1]:6379', address: { host: '::1', port: 6379 }, access: { login: { user: 'me', password: 'p@ss' }, tls: { caFile: 'ca.pem' } } });
   expect([target.access, databases]).toEqual([{ login: { user: undefined, password: 'secret' } }, new Map([[3, 1]])]);
-  expect(parseImportArguments(['a', 'b', '--db', '0:1,2', '--db', '4:0', '--rate', '1mb'], {})).toMatchObject({ databases: new Map([[0, 1], [2, 2], [4, 0]]), rate: { bytesPerSecond: 2 ** 20 } });
+  expect(requestOf(['import', 'a', 'b', '--db', '0:1,2', '--db', '4:0', '--rate', '1mb'])).toMatchObject({ databases: new Map([[0, 1], [2, 2], [4, 0]]), rate: { bytesPerSecond: 2 ** 20 } });
 });
 
 test.each(['a', 'http://:secret@a b', 'redis://:secret#@a b', 'a/0 b --db 0:1', 'a b --db 0:1,2:1', 'a b --db x', 'a b --rate 0', 'a b --merge --flush', 'a b --until-quiet 1', 'a?tls=1 b'])(
   'import %s is refused, without a word of the password', (line) => {
-    expect(() => parseImportArguments(line.split(' '), {})).toThrow(expect.objectContaining({ name: 'UsageError', message: expect.not.stringContaining('secret') }));
+    expect(() => requestOf(['import', ...line.split(' ')])).toThrow(expect.objectContaining({ name: 'UsageError', message: expect.not.stringContaining('secret') }));
   });
 
 test('keys are shown as text, whatever bytes they have', () => {
