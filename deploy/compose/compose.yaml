@@ -42,7 +42,6 @@ services:
       - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ../monitoring/alerts.yml:/etc/prometheus/alerts.yml:ro
       - prometheus:/prometheus
-    ports: ['127.0.0.1:9090:9090']
 
   grafana:
     image: grafana/grafana:12.1.0
