@@ -21,14 +21,14 @@ jobs:
     container: { image: 'node:24-bookworm', options: --privileged }
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: .ci/run
   macos:
     runs-on: macos-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
       # The system's openssl is LibreSSL, and its listen queue of 128 is too short for the tests with many clients.
@@ -40,11 +40,11 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - run: npm install --global npm@12
       - run: npm ci --no-audit --no-fund
       - run: npm run test:long -- test/packaging/git-install.test.ts
@@ -58,7 +58,7 @@ jobs:
     container: node:24-trixie
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools valkey-server
       - run: npm ci --no-audit --no-fund
       - run: mkdir results && npm run bench -- --parts cores --out results
@@ -67,8 +67,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
-      - uses: azure/setup-helm@v4
+      - uses: actions/checkout@v6
+      - uses: azure/setup-helm@v5
       - run: npm ci --no-audit --no-fund
       # The pods run in namespaces of their own, which Ubuntu allows only with this.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
@@ -77,7 +77,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: docker build --build-arg "TESSERA_COMMIT=$GITHUB_SHA" --tag tessera .
       - run: docker run --detach --read-only --name node --env VALKEY_EXTRA_FLAGS='--requirepass secret' tessera
       - run: until docker logs node | grep -F '* Ready to accept connections'; do sleep 0.2; done

@@ -15,7 +15,7 @@ jobs:
     container: { image: 'node:24-bookworm', options: --privileged }
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: .ci/run
   packages:
     runs-on: ubuntu-latest
@@ -23,15 +23,15 @@ jobs:
     env:
       TESSERA_COMMIT: ${{ github.sha }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - run: npm install --global npm@12
       - run: npm ci --no-audit --no-fund
       - run: .ci/build-release "$GITHUB_REF_NAME" "$GITHUB_REPOSITORY" release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: release
@@ -48,13 +48,13 @@ jobs:
     env:
       ARCH: ${{ matrix.arch }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: |
           image="ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}-$ARCH"
           docker build --build-arg "TESSERA_COMMIT=$GITHUB_SHA" --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --tag "$image" .
           docker run --rm --read-only --user 999 "$image" --version | grep -F "v=${GITHUB_REF_NAME#v} sha=${GITHUB_SHA::8}"
           docker save --output image.tar "$image"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: image-${{ matrix.arch }}
           path: image.tar
@@ -71,12 +71,12 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
-      - uses: azure/setup-helm@v4
-      - uses: actions/download-artifact@v4
+      - uses: azure/setup-helm@v5
+      - uses: actions/download-artifact@v8
       - name: Load the images and log in
         run: |
           npm install --global npm@12
