@@ -1,5 +1,6 @@
 /** Draws the few kinds of pictures that the page has. */
 import { make, show } from './elements.js';
+import { clockTime } from './units.js';
 
 const namespace = 'http://www.w3.org/2000/svg';
 /** Points that are further apart are not joined: nothing is known of the time between them. */
@@ -34,8 +35,9 @@ export class Chart {
    * Draws the time up to the last point.
    * @param {{ atMs: number, value: number | null }[]} points
    * @param {number} spanMs
+   * @param {number} endMs the clock time of the last point, whose `atMs` is the server's uptime
    */
-  draw(points, spanMs) {
+  draw(points, spanMs, endMs) {
     const startMs = (points.at(-1)?.atMs ?? 0) - spanMs;
     const shown = points.flatMap(({ atMs, value }) => (value === null || atMs < startMs ? [] : [{ atMs, value }]));
     const highest = shown.reduce((most, { value }) => Math.max(most, value), 0);
@@ -49,8 +51,9 @@ export class Chart {
     this.#line.setAttribute('d', runs.map((run) => `M${run.join('L')}h0`).join(''));
     this.#area.setAttribute('d', runs.map((run) => `M${run[0]?.[0]},100L${run.join('L')}V100Z`).join(''));
     show(this.#valueAxis, [this.#format(top), this.#format(top / 2), '0'].map((text) => make('span', {}, text)));
-    show(this.#timeAxis, [`${spanMs / 60_000} min ago`, 'now'].map((text) => make('span', {}, text)));
-    this.element.setAttribute('aria-label', `At most ${this.#format(highest)} in the last ${spanMs / 60_000} min`);
+    const times = [endMs - spanMs, endMs].map((ms) => clockTime(ms, spanMs));
+    show(this.#timeAxis, times.map((text) => make('span', {}, text)));
+    this.element.setAttribute('aria-label', `At most ${this.#format(highest)} from ${times.join(' to ')}`);
   }
 
   /**

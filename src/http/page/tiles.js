@@ -46,6 +46,8 @@ const tiles = [
 const drawn = tiles.map((tile) => ({ ...tile, head: make('div'), chart: new Chart(tile.axis ?? tile.format, tile.format === size ? 1024 : 1000) }));
 /** @type {any[]} */
 let points = [];
+/** When the last point arrived. The charts keep this time while the server is silent. */
+let arrivalMs = Date.now();
 
 export function prepareTiles() {
   byId('tiles').append(...drawn.map(({ head, chart, isTrouble }) => make('div', { class: isTrouble ? 'tile trouble' : 'tile' }, head, chart.element)));
@@ -55,6 +57,7 @@ export function prepareTiles() {
 /** @param {any} frame */
 export function showTiles(frame) {
   const { point } = frame.figures;
+  arrivalMs = Date.now();
   points = [...(frame.history ?? points).filter((/** @type {any} */ { atMs }) => atMs > point.atMs - keptMs && atMs < point.atMs), point];
   for (const { title, value, format, remark, head, isTrouble } of drawn) {
     const amount = value(point);
@@ -66,7 +69,9 @@ export function showTiles(frame) {
 
 function drawCharts() {
   const spanMs = 60_000 * Number(/** @type {HTMLSelectElement} */ (byId('span')).value);
-  for (const { value, chart } of drawn) chart.draw(points.map((point) => ({ atMs: point.atMs, value: value(point) })), spanMs);
+  for (const { value, chart } of drawn) {
+    chart.draw(points.map((point) => ({ atMs: point.atMs, value: value(point) })), spanMs, arrivalMs);
+  }
 }
 
 /** @param {any} frame */

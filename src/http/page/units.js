@@ -64,3 +64,12 @@ export function longTime(seconds) {
   const [name, length] = seconds < 90 ? ['second', 1] : seconds < 5400 ? ['minute', 60] : seconds < 129_600 ? ['hour', 3600] : ['day', 86_400];
   return counted(Math.max(0, Math.round(seconds / length)), name);
 }
+
+/**
+ * Returns the local time of day for a chart's axis, with seconds if the chart spans only some minutes.
+ * @param {number} ms since 1970
+ * @param {number} spanMs
+ */
+export function clockTime(ms, spanMs) {
+  return new Date(ms).toTimeString().slice(0, spanMs > 600_000 ? 5 : 8);
+}

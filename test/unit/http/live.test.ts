@@ -87,3 +87,9 @@ test('all viewers share what is asked, each gets the history once, and without o
   expect(received.map(({ length }) => length)).toEqual([4, 3]);
   vi.useRealTimers();
 });
+
+test("a chart's axis has local clock times, with seconds for short spans", async () => {
+  const { clockTime } = await pageModule('units.js');
+  const ms = new Date(2026, 11, 27, 21, 4, 3).getTime();
+  expect([clockTime(ms, 300_000), clockTime(ms, 3_600_000)]).toEqual(['21:04:03', '21:04']);
+});
