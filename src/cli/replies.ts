@@ -1,4 +1,5 @@
 /** Parses replies of a node: CLUSTER NODES (and nodes.conf, which has the same form), INFO, and CLUSTER GETSLOTMIGRATIONS. */
+import { type Member, membersOf } from '../health/members.ts';
 import type { Reply } from './connect.ts';
 import { parseRange } from './slot-ranges.ts';
 import type { SlotRange } from './slot-ranges.ts';
@@ -20,7 +21,7 @@ export interface NodeLine {
 /** Reads CLUSTER NODES or nodes.conf. The witnesses that `clusterInfo` or the file names get the flag `witness`, which no line has. */
 export function parseNodeLines(text: string, clusterInfo = ''): NodeLine[] {
   const witnessIds = /witnesses[: ](\S*)/.exec(clusterInfo || text)?.[1] ?? '';
-  return text.split('\n').map((line) => line.trim()).filter((line) => line !== '' && !line.startsWith('vars ')).map(parseNodeLine)
+  return membersOf(text).filter(({ id }) => id !== 'vars').map(nodeLineOf)
     .map((line) => (witnessIds.includes(line.id) ? { ...line, flags: [...line.flags, 'witness'] } : line));
 }
 
@@ -37,24 +38,12 @@ export function isMyself({ flags }: NodeLine): boolean {
   return flags.includes('myself');
 }
 
-function parseNodeLine(line: string): NodeLine {
-  const [id, address, flags, primaryId, , , epoch, , ...slots] = line.split(' ') as [
-    string, string, string, string, string, string, string, string, ...string[],
-  ];
-  const [, host, port, busPort = 0] = /^(.*):(\d+)(?:@(\d+)|$)/.exec(address.split(',')[0]!) ?? ['', '', '0'];
+function nodeLineOf({ id, ip, port, busPort, flags, primaryId, epoch, ranges, openSlots }: Member): NodeLine {
   return {
-    id,
-    host: host!,
-    port: Number(port),
-    busPort: Number(busPort),
-    flags: flags.split(','),
-    primaryId: primaryId === '-' ? undefined : primaryId,
-    epoch: Number(epoch),
-    slots: slots.filter((word) => !word.startsWith('[')).map(parseRange),
-    open: slots.flatMap((word) => {
-      const [, slot, arrow, nodeId] = /^\[(\d+)-([<>])-(\w+)\]$/.exec(word) ?? [];
-      return slot === undefined ? [] : [{ slot: Number(slot), direction: arrow === '>' ? ('to' as const) : ('from' as const), nodeId: nodeId! }];
-    }),
+    id, host: ip, port, busPort, flags, primaryId: primaryId || undefined, epoch: Number(epoch),
+    slots: ranges.map(([start, end]) => ({ start, end })),
+    open: openSlots.map(({ slot, sourceId, targetId }) =>
+      sourceId === id ? { slot, direction: 'to', nodeId: targetId } : { slot, direction: 'from', nodeId: sourceId }),
   };
 }
 

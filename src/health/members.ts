@@ -1,10 +1,13 @@
-/** Reads the members of a cluster from the text of CLUSTER NODES. */
+/** Reads the text of CLUSTER NODES leniently. A node's own state comes from the strict cluster/nodes-conf.ts. */
 
 export interface Member {
   readonly id: string;
   /** Empty if the node that answers does not know it. */
   readonly ip: string;
   readonly port: number;
+  readonly busPort: number;
+  /** In decimal, since it has 64 bits. */
+  readonly epoch: string;
   /** Empty if the member announces none. */
   readonly hostname: string;
   /** What people call it: `host:port`. */
@@ -25,8 +28,9 @@ export function membersOf(text: string): Member[] {
 }
 
 function memberOf(line: string): Member {
-  const [id = '', endpoint = '', flags = '', primaryId = '', , , , link, ...slots] = line.split(' ');
-  const [, ip = '', port = '0', hostname = ''] = /^([^@,]*):(\d+)(?:@\d+)?(?:,([^,]*))?/.exec(endpoint) ?? [];
+  const [id = '', endpoint = '', flags = '', primaryId = '', , , epoch = '0', link, ...slots] = line.split(' ');
+  const [, ip = '', port = '0', busPort = '0', hostname = ''] =
+    /^([^@,]*):(\d+)(?:@(\d+))?(?:,([^,]*))?/.exec(endpoint) ?? [];
   const ranges = slots.filter((word) => !word.startsWith('[')).map((word) => {
     const [first = 0, last = first] = word.split('-').map(Number);
     return [first, last] as const;
@@ -37,6 +41,7 @@ function memberOf(line: string): Member {
   });
   return {
     id, ip, port: Number(port), hostname, address: `${hostname || (ip.includes(':') ? `[${ip}]` : ip)}:${port}`,
+    busPort: Number(busPort), epoch,
     flags: flags.split(','), primaryId: primaryId === '-' ? '' : primaryId, isLinked: link === 'connected',
     ranges, slotCount: ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0), openSlots,
   };
