@@ -37,7 +37,7 @@ export class HttpPort {
   readonly #events = new Events();
   #recorders: readonly NodeJS.Timeout[] = [];
   #door: Promise<HttpDoor> | undefined;
-  #open: readonly Listener[] = [];
+  #open = new Map<PlannedPort, Listener>();
   /** What it listens with now. */
   #values: ConfigValues | undefined;
 
@@ -45,6 +45,10 @@ export class HttpPort {
     this.#activity = activity;
     this.#host = host;
     this.#access = access;
+  }
+
+  get sockets(): PlannedPort[] {
+    return [...this.#open.keys()];
   }
 
   /** Listens as the configuration says now; connections stay. Rejects with ListenError, and the former settings hold then. */
@@ -71,13 +75,14 @@ export class HttpPort {
   async #listen(values: ConfigValues): Promise<void> {
     const { 'http-port': port, 'tls-http': tls } = values;
     const plan = listenPlan({ bind: values.bind, port, 'tls-port': 0, unixsocket: '' }) as readonly PlannedPort[];
-    const opened: Listener[] = [];
+    const opened = new Map<PlannedPort, Listener>();
     this.#open = opened;
     for (const planned of plan) {
       const listener = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => void this.#take(socket, tls));
       listener.maxConnections = values.maxclients;
       const where = { host: planned.address.host, port, ipv6Only: planned.address.isIpv6, backlog: values['tcp-backlog'] };
-      if (await listenOrSkip(planned, this.#host.logger, () => beginListening(listener, where))) opened.push(listener);
+      const isOpen = await listenOrSkip(planned, this.#host.logger, () => beginListening(listener, where));
+      if (isOpen) opened.set(planned, listener);
     }
     this.#values = values;
     // A server that is alone has no events that a slow look would miss.
@@ -143,8 +148,8 @@ export class HttpPort {
   #shut(): void {
     this.#recorders.forEach(clearInterval);
     // A listener that is closed keeps its connections.
-    for (const listener of this.#open) listener.close();
-    this.#open = [];
+    for (const listener of this.#open.values()) listener.close();
+    this.#open = new Map();
     this.#values = undefined;
   }
 }

@@ -33,6 +33,7 @@ import { listenToBell, openWire } from './open-wire.ts';
 import { SecretWatch } from './secret-watch.ts';
 import { makeServer, type Server } from './server.ts';
 import { followSettings } from './settings.ts';
+import { listeningLine, pageLine } from './start-lines.ts';
 import { TlsConfiguration } from './tls-configuration.ts';
 
 /** The size of each shard's log of effects that are not written yet. A shard waits when it is full. */
@@ -107,6 +108,8 @@ export async function openServer(
   await listeners.open({ ...values });
   const http = new HttpPort(node, services.guard.access, server.activity);
   await http.open();
+  logger.notice(listeningLine(listeners.sockets));
+  logger.notice(pageLine(http.sockets, values['tls-http']));
   if (values['cluster-enabled']) {
     await attempt(`open the cluster config file ${resolve(values.dir, values['cluster-config-file'])}`, () => membership.open(replication));
   }

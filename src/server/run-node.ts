@@ -1,6 +1,7 @@
 /** Runs a node from its first log line to its ordered stop: the log, the supervisor, signals and the pid file. */
 import { resolve } from 'node:path';
 import type { Piscina } from 'piscina';
+import { hostLimits } from '../base/host-limits.ts';
 import { trimAllocator } from '../base/large-garbage.ts';
 import { ServerLogger } from '../base/server-logger.ts';
 import { NodesConfError } from '../cluster/nodes-conf.ts';
@@ -22,6 +23,7 @@ import { PersistenceError } from '../persistence/persistence-error.ts';
 import { ListenError } from '../socket/listen-error.ts';
 import { openServer } from './open-server.ts';
 import type { OpenedServer } from './open-server.ts';
+import { setupLines } from './start-lines.ts';
 
 /** Starts the node with its first workers' threads; the process then lives until it is stopped. */
 export async function runNode(config: Config, warnings: readonly string[], threads: readonly Piscina[]): Promise<void> {
@@ -138,4 +140,5 @@ function greet({ values }: Config, logger: ServerLogger): void {
     process.stdout.write(logoText({ ...facts, version: tesseraVersion, nodeVersion: process.version }));
   }
   logger.notice(startedLine(facts));
+  for (const line of setupLines(values, hostLimits().cores)) logger.notice(line);
 }

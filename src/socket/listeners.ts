@@ -81,6 +81,11 @@ export class Listeners {
     if (hooks.wire !== undefined) hooks.wire.listeners.perTurn = () => this.#turnstile.perTurn * (hooks.threads?.active.length || 1);
   }
 
+  /** The sockets that are open, without the addresses that were skipped. */
+  get sockets(): PlannedSocket[] {
+    return Array.from(this.#open.values(), ({ planned }) => planned);
+  }
+
   /** Opens the sockets. Rejects with ListenError if there is not at least one; nothing is open then. */
   async open(values: ListenValues): Promise<void> {
     await this.reconfigure(values);

@@ -1,5 +1,6 @@
 /** The guidance that a new user gets from a single server. */
 import { beforeAll, expect, test } from 'vitest';
+import { tesseraVersion } from '../../../src/config/version.ts';
 import { ask } from '../../group/members.ts';
 import { runLine } from '../../support/command-line.ts';
 import { startTessera } from '../../support/start-server.ts';
@@ -11,6 +12,14 @@ beforeAll(async () => {
   server = await startTessera({ shards: 2 });
   await ask(server, 'MSET', 'a:0', 'v', 'b:2', 'v', 'b:3', 'v', 'a:4', 'v');
   for (const key of ['b:2', 'b:3', 'a:4']) await ask(server, 'MOVE', key, key.at(-1)!);
+});
+
+test('the log of a start tells the version, the directory, the cores and the address', async () => {
+  const [, dir] = (await ask(server, 'CONFIG', 'GET', 'dir')) as string[];
+  const address = `Listening on 127.0.0.1:${server.address.port}`;
+  for (const text of [`version=${tesseraVersion}`, `Data directory: ${dir}`, '(shards 2)', address, 'Live page: off']) {
+    expect(server.log).toContain(text);
+  }
 });
 
 test('keys refuses a misspelled type', async () => {

@@ -11,6 +11,7 @@ import { patienceMs, type Task, type World } from './world.ts';
 const bugLine = /internal error|has failed|data may differ|Bad packet/i;
 const lostSnapshotLine = /snapshot was given up: (?!it was cancelled)/;
 const routineLine = /ulimit -v|^Running mode|^Server initialized|^IP address| reported node /;
+const startLine = /^(?:Tessera version|Data directory|Cores:|Listening on|Live page)/;
 const lastCopyLine = /that (were|was) in sync ha(ve|s) restarted/;
 const changeLine = /sync|failover|elect|primary|rewrit|shut|migrat|import|ready/i;
 /** What `everysec` may lose, with some time to spare. */
@@ -128,6 +129,7 @@ export class Node {
   }
 
   #read({ message, error }: LogLine): void {
+    if (startLine.test(message)) return;
     const world = this.#world;
     if (!routineLine.test(message)) world.note(this.name, `${message.trim()}${error === undefined ? '' : `: ${typeof error === 'string' ? error : (error as Error).message}`}`);
     if (changeLine.test(message)) world.noteChange(this);
