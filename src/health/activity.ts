@@ -10,11 +10,38 @@ export interface NodeActivity {
   readonly info?: string;
   /** For how long its threads have run, and waited for a core. */
   readonly cpu?: { readonly ranMs: number; readonly waitedMs: number } | undefined;
-  /** The newest entries of these two command logs, the newest first. */
+  readonly host?: HostUse | undefined;
+  /** The newest entries of these command logs, the newest first. */
   readonly slow?: readonly LoggedCommand[];
   readonly largeReplies?: readonly LoggedCommand[];
+  readonly largeRequests?: readonly LoggedCommand[];
   readonly hot?: readonly HotKey[];
   readonly clients?: Clients;
+  /** The newest entries of ACL LOG. */
+  readonly denials?: readonly Denial[];
+  /** The last FLUSHALL or FLUSHDB, as the server's log describes it. */
+  readonly flush?: { readonly secondsAgo: number; readonly text: string } | undefined;
+}
+
+/** The limits of the host or container, and the process's use of them. */
+export interface HostUse {
+  readonly cores: number;
+  readonly memoryBytes: number;
+  readonly swappedBytes: number;
+  readonly majorFaults: number;
+  /** The sum of the main thread's long stalls. They are measured only while somebody keeps calling ACTIVITY. */
+  readonly stalledMs: number;
+  /** The file system of `dir`. Absent if the node saves no data, or the disk does not answer. */
+  readonly disk?: { readonly freeBytes: number; readonly sizeBytes: number } | undefined;
+}
+
+export interface Denial {
+  readonly id: number;
+  readonly count: number;
+  /** `auth`, or the kind of `object`: `command`, `key`, `channel` and so on. */
+  readonly reason: string;
+  readonly object: string;
+  readonly client: Caller;
 }
 
 export interface Caller {
@@ -26,7 +53,7 @@ export interface Caller {
 export interface LoggedCommand {
   readonly id: number;
   readonly atSeconds: number;
-  /** Microseconds in the slow log, and bytes in that of large replies. */
+  /** Microseconds in the slow log, and bytes in the others. */
   readonly figure: number;
   /** Its name in INFO commandstats. */
   readonly command: string;
@@ -47,8 +74,18 @@ export interface HotKey {
 /** The clients that are connected to a node. Links between members are none. */
 export interface Clients {
   readonly count: number;
-  /** Those with the most traffic, those with the most unread output, and the newest. */
+  /** Those with the most traffic, the largest buffers or the most subscriptions, monitors, and the newest. */
   readonly notable: readonly ClientActivity[];
+  /** The largest pools. */
+  readonly pools?: readonly Pool[];
+}
+
+/** The connections that have the same host, user and name, apart from numbers in the name. */
+export interface Pool extends Caller {
+  readonly count: number;
+  /** Silent for some seconds, and neither blocked nor listening. */
+  readonly idleCount: number;
+  readonly blockedCount: number;
 }
 
 export interface ClientActivity extends Caller {
@@ -60,4 +97,17 @@ export interface ClientActivity extends Caller {
   readonly sentBytes: number;
   readonly receivedBytes: number;
   readonly unreadBytes: number;
+  /** Unfinished or waiting commands, and those of an open transaction. */
+  readonly inputBytes?: number;
+  /** The commands of its open transaction. */
+  readonly queuedCount?: number;
+  readonly commandCount?: number;
+  readonly subscriptionCount?: number;
+  readonly isBlocked?: boolean;
+  readonly isMonitor?: boolean;
+}
+
+/** Returns the name of a connection's pool. */
+export function poolOf({ address, name, user }: Caller): Caller {
+  return { address: address.replace(/:\d+$/, ''), name: name.replaceAll(/\d+/g, '*'), user };
 }

@@ -4,23 +4,20 @@
  */
 import { archiveProblems, archiveStateOf } from './archive-state.ts';
 import { clusterProblems } from './cluster-problems.ts';
-import { commandProblems } from './command-problems.ts';
 import { groupProblems } from './group-problems.ts';
 import { groupStateOf } from './group-state.ts';
 import { type Fields, fieldsOf } from './info-fields.ts';
-import { loadProblems, starvationProblems } from './load-problems.ts';
 import { nodeProblems } from './node-problems.ts';
 import { levels, needsRepair, type Problem } from './problem.ts';
 import { latencyProblems, requestLatencyOf } from './request-latency.ts';
-import type { Watch } from './watch.ts';
 
 export interface HealthFacts {
   /** INFO, with at least the `healthSections`. The default sections have them. */
   readonly info: string;
   /** CLUSTER INFO and CLUSTER NODES, for a node of a cluster. */
   readonly cluster?: { readonly info: string; readonly nodes: string } | undefined;
-  /** What has happened in the seconds up to `info`. With it, causes are found in the node's load too. */
-  readonly watch?: Watch;
+  /** An earlier INFO. With it, latency is that since then, and not that of the last ten seconds. */
+  readonly before?: Fields;
 }
 
 export interface Health {
@@ -35,15 +32,16 @@ export interface Health {
 export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'archive', 'audit', 'tls', 'requests', 'incidents', 'shards'] as const;
 
 /** Problems that may have another one as their cause. They come behind the others of their level, in this order. */
-const symptoms = ['slow-command', 'cpu-starved', 'slow-requests', 'slow-forwarding', 'doors-busy', 'shards-busy', 'main-thread-busy', 'not-examined'];
-/** What in the load may explain slow requests. */
-const burdens = new Set(['keys-command', 'large-read', 'connection-storm', 'evicting', 'hot-key']);
+const symptoms = [
+  'commands-failing', 'slow-command', 'lock-contention', 'cpu-starved', 'process-stalled', 'slow-requests',
+  'slow-forwarding', 'doors-busy', 'shards-busy', 'main-thread-busy', 'not-examined',
+];
 
-export function healthOf({ info, cluster, watch }: HealthFacts): Health {
+export function healthOf({ info, cluster, before }: HealthFacts): Health {
   const fields = fieldsOf(info);
   const [group, archive] = [groupStateOf(fields), archiveStateOf(fields)];
   const found = [
-    ...speedProblems(fields, watch),
+    ...latencyProblems(requestLatencyOf(fields, before)),
     ...nodeProblems(fields),
     ...(archive === undefined ? [] : archiveProblems(archive)),
     ...(group === undefined ? [] : groupProblems(group)),
@@ -67,12 +65,4 @@ export function findLag(facts: HealthFacts): Problem | undefined {
 
 export function worstFirst<Found extends Problem>(problems: readonly Found[]): Found[] {
   return problems.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level) || symptoms.indexOf(a.code) - symptoms.indexOf(b.code));
-}
-
-function speedProblems(info: Fields, watch: Watch | undefined): Problem[] {
-  const ofLatency = latencyProblems(requestLatencyOf(info, watch?.before));
-  if (watch === undefined) return ofLatency;
-  const ofLoad = [...commandProblems(watch), ...loadProblems(watch), ...(ofLatency.length > 0 ? starvationProblems(watch) : [])];
-  const lacksCause = ofLatency.some(({ code }) => symptoms.includes(code));
-  return [...ofLoad.map((problem): Problem => (lacksCause && burdens.has(problem.code) ? { ...problem, level: 'slow' } : problem)), ...ofLatency];
 }

@@ -1,74 +1,121 @@
-/** What has happened on a node between two readings of its activity, some seconds apart. */
-import type { ClientActivity, LoggedCommand, NodeActivity } from './activity.ts';
+/** A series of readings of one node's activity, and the rates, means and trends of its figures. */
+import type { LoggedCommand, NodeActivity } from './activity.ts';
 import { type Fields, fieldsOf, pairsOf } from './info-fields.ts';
+import { latencyProblems, requestLatencyOf } from './request-latency.ts';
 
-export interface Growth {
-  readonly db: number;
-  readonly keysPerSecond: number;
+/** A field of INFO, a part of a field such as `calls=3,usec=9`, or a function of a reading. A missing field is 0. */
+export type Figure =
+  string | readonly [field: string, part: string] | ((info: Fields, reading: NodeActivity) => number);
+
+export interface KeyPattern {
+  readonly pattern: string;
+  readonly keyCount: number;
+  readonly bytes: number;
 }
 
-/** That is four million keys a day. */
-const growthPerSecondMin = 50;
+/** The result of a scan of all keys. */
+export interface Survey {
+  readonly heaviest?: KeyPattern | undefined;
+  /** The bytes that keys without expiry gain in a second, and the pattern that gains the most. */
+  readonly persistentPerSecond?: number;
+  readonly growing?: KeyPattern | undefined;
+}
 
 export class Watch {
+  readonly readings: readonly NodeActivity[];
+  /** The readings of each member of the group, since a command may have come through any of them. */
+  readonly members: readonly (readonly NodeActivity[])[];
   readonly first: NodeActivity;
   readonly last: NodeActivity;
   readonly before: Fields;
   readonly info: Fields;
   readonly seconds: number;
-  /** The notable clients of the whole group, since a command may have come through any member. */
-  readonly callers: readonly ClientActivity[];
-  /** The prefix of the keys of `growth`, once somebody has found it. */
-  prefix: { readonly pattern: string; readonly persistentBytes: number } | undefined;
+  survey: Survey | undefined;
+  readonly #infos: readonly Fields[];
 
-  constructor(first: NodeActivity, last: NodeActivity, members: readonly NodeActivity[] = [last]) {
-    this.callers = members.flatMap(({ clients }) => clients?.notable ?? []);
-    this.first = first;
-    this.last = last;
-    this.before = fieldsOf(first.info ?? '');
-    this.info = fieldsOf(last.info ?? '');
-    this.seconds = Math.max(1, last.atMs - first.atMs) / 1000;
+  constructor(readings: readonly NodeActivity[], members = [readings]) {
+    this.readings = readings;
+    this.members = members;
+    this.first = readings[0]!;
+    this.last = readings.at(-1)!;
+    this.#infos = readings.map(({ info = '' }) => fieldsOf(info));
+    this.before = this.#infos[0]!;
+    this.info = this.#infos.at(-1)!;
+    this.seconds = Math.max(1, this.last.atMs - this.first.atMs) / 1000;
   }
 
-  /** Returns by how much a counter has grown. It is a field, or the `part` of a field such as `calls=3,usec=9`. */
-  increase(name: string, part?: string): number {
-    const read = (fields: Fields): number => Number((part === undefined ? fields.get(name) : pairsOf(fields.get(name) ?? '').get(part)) ?? 0);
-    return Math.max(0, read(this.info) - read(this.before));
+  /** Returns the names of the fields that have this form in the last reading. */
+  fields(form: RegExp): string[] {
+    return [...this.info.keys()].filter((name) => form.test(name));
   }
 
-  perSecond(name: string): number {
-    return Math.round(this.increase(name) / this.seconds);
+  series(figure: Figure): number[] {
+    return this.#infos.map((info, i) => {
+      if (typeof figure === 'function') return figure(info, this.readings[i]!);
+      return Number(
+        (typeof figure === 'string' ? info.get(figure) : pairsOf(info.get(figure[0]) ?? '').get(figure[1])) ?? 0,
+      );
+    });
+  }
+
+  now(figure: Figure): number {
+    return this.series(figure).at(-1)!;
+  }
+
+  mean(figure: Figure): number {
+    return sum(this.series(figure)) / this.readings.length;
+  }
+
+  /** Returns the changes from each reading to the next. */
+  steps(figure: Figure): number[] {
+    const values = this.series(figure);
+    return values.slice(1).map((value, i) => value - values[i]!);
+  }
+
+  /** Returns by how much a counter has grown. An interval with a CONFIG RESETSTAT is left out. */
+  increase(figure: Figure): number {
+    return sum(this.steps(figure).filter((step) => step > 0));
+  }
+
+  perSecond(figure: Figure): number {
+    return Math.round(this.increase(figure) / this.seconds);
+  }
+
+  /** Returns a counter of microseconds as a share of the watched time. */
+  timeShare(figure: Figure): number {
+    return this.increase(figure) / (this.seconds * 1e6);
+  }
+
+  /** Returns the steady growth of a gauge in a second. It is 0 for a jump, a sawtooth, and growth that levels off. */
+  trend(figure: Figure): number {
+    const values = this.series(figure);
+    const slope = (from: number, to: number): number =>
+      (1000 * (values[to]! - values[from]!)) / (this.readings[to]!.atMs - this.readings[from]!.atMs);
+    const end = values.length - 1;
+    const [early, late] = [slope(0, end >> 1), slope(end >> 1, end)];
+    const risesMostly = values[end]! - values[0]! >= 0.8 * this.increase(figure);
+    return risesMostly && early > 0 && late >= 0.6 * early ? Math.min(slope(0, end), 2 * early) : 0;
   }
 
   /** The share of the time in which the node's threads had a core when they wanted one; 1 if that is not known. */
   get coreShare(): number {
-    const [before, now] = [this.first.cpu, this.last.cpu];
-    if (before === undefined || now === undefined || now.ranMs <= before.ranMs) return 1;
-    const ranMs = now.ranMs - before.ranMs;
-    return ranMs / (ranMs + Math.max(0, now.waitedMs - before.waitedMs));
+    const ranMs = this.increase((_, { cpu }) => cpu?.ranMs ?? NaN);
+    return ranMs === 0 ? 1 : ranMs / (ranMs + this.increase((_, { cpu }) => cpu?.waitedMs ?? NaN));
+  }
+
+  /** Whether requests have waited too long for this node's threads or locks. */
+  get isSlow(): boolean {
+    return latencyProblems(requestLatencyOf(this.info, this.before)).some(({ code }) => code === 'slow-requests');
   }
 
   /** Returns the entries that a log has gained, the worst first. */
-  logged(log: 'slow' | 'largeReplies'): LoggedCommand[] {
+  logged(log: 'slow' | 'largeReplies' | 'largeRequests'): LoggedCommand[] {
     const knownId = this.first[log]?.[0]?.id ?? -1;
-    return (this.last[log] ?? []).filter(({ id }) => id > knownId).toSorted((a, b) => b.figure - a.figure);
-  }
-
-  /** The database of a primary whose keys without expiry have grown the most, and by how many a second. */
-  get growth(): Growth | undefined {
-    const growths = [...this.info.keys()].filter((name) => /^db\d+$/.test(name)).map((name) => (
-      { db: Number(name.slice(2)), keysPerSecond: (persistentCount(this.info, name) - persistentCount(this.before, name)) / this.seconds }));
-    // A replica only repeats its primary, and a full cache makes room for what comes.
-    if (this.info.get('role') !== 'master' || this.before.get('loading') === '1' || this.#evictsAnyKey()) return undefined;
-    return growths.filter(({ keysPerSecond }) => keysPerSecond >= growthPerSecondMin).toSorted((a, b) => b.keysPerSecond - a.keysPerSecond)[0];
-  }
-
-  #evictsAnyKey(): boolean {
-    return Number(this.info.get('maxmemory')) > 0 && this.info.get('maxmemory_policy')?.startsWith('allkeys') === true;
+    const entries = this.readings.flatMap((reading) => reading[log] ?? []).filter(({ id }) => id > knownId);
+    return [...new Map(entries.map((entry) => [entry.id, entry])).values()].toSorted((a, b) => b.figure - a.figure);
   }
 }
 
-function persistentCount(info: Fields, db: string): number {
-  const row = pairsOf(info.get(db) ?? 'keys=0,expires=0');
-  return Number(row.get('keys')) - Number(row.get('expires'));
+export function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
 }

@@ -1,9 +1,8 @@
 /** Why a group is slow: the latency of requests, the one view at any member, and `tessera doctor` with planted incidents. */
 import { mkdirSync } from 'node:fs';
-import { availableParallelism, loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, test, type TestContext, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { type Diagnosis, examine } from '../../src/cli/doctor/examine.ts';
 import type { NodeActivity } from '../../src/health/activity.ts';
 import { healthOf } from '../../src/health/health.ts';
@@ -47,17 +46,9 @@ const examineAtAll = () => Promise.all(members.map((member) => examine({ name: n
 /** A busy machine is an incident of its own, so a diagnosis may be repeated. */
 const soon = (check: () => Promise<void>) => vi.waitFor(check, { timeout: patienceMs });
 
-/** Has the diagnoses of all members checked. The test is skipped if that keeps failing while the members lack CPU time. */
-async function diagnose(skip: TestContext['skip'], check: (diagnosis: Diagnosis) => void, beside?: () => Promise<void>) {
-  // Only Linux tells a process how long it has waited for a processor.
-  let isStarved = process.platform !== 'linux' && loadavg()[0]! > availableParallelism();
-  const checkAll = async () => {
-    const diagnoses = await examineAtAll();
-    isStarved ||= diagnoses.some(({ problems }) => problems.some(({ code }) => code === 'cpu-starved'));
-    diagnoses.forEach(check);
-  };
-  await soon(async () => void await Promise.all([checkAll(), beside?.()]))
-    .catch((error: unknown) => (isStarved ? skip('this machine is too busy for a group to be healthy') : Promise.reject(error)));
+/** Has the diagnoses of all members checked. */
+async function diagnose(check: (diagnosis: Diagnosis) => void) {
+  await soon(async () => (await examineAtAll()).forEach(check));
 }
 
 async function longWaitsAt(member: Server) {
@@ -130,13 +121,16 @@ test("any member shows slow commands with their real client, and only the key na
   await until('both are known', async () => await client.call('AUTH', 'shop', 'pass') === 'OK' && await tenant.call('AUTH', 'tenant', 'pass') === 'OK');
   await client.call('CLIENT', 'SETNAME', 'checkout');
   const caller = { address: /addr=(\S+)/.exec(String(await client.call('CLIENT', 'INFO')))![1], name: 'checkout', user: 'shop' };
-  await ask(primary, 'CONFIG', 'SET', 'slowlog-log-slower-than', 0);
+  await ask(primary, 'CONFIG', 'SET', 'slowlog-log-slower-than', 0, 'commandlog-request-larger-than', 0);
+  await tenant.call('GET', 'secret:3');
   const nodes = await until('both keys are hot', async () => {
     for (let i = 0; i < 5; i++) await client.pipeline([['GET', 'own:1'], ['GET', 'secret:1'], ['MGET', 'own:1', 'secret:2']]);
     const told = JSON.parse(String(await ask(third, 'ACTIVITY'))) as NodeActivity[];
     return told.some(({ hot }) => hot!.length >= 3) ? told : delay(300, undefined);
   });
-  await ask(primary, 'CONFIG', 'SET', 'slowlog-log-slower-than', 10_000);
+  await ask(primary, 'CONFIG', 'SET', 'slowlog-log-slower-than', 10_000, 'commandlog-request-larger-than', 2 ** 20);
+  expect(nodes.flatMap(({ denials }) => denials!).map(({ object }) => object)).toContain('secret:3');
+  expect(nodes.flatMap(({ largeRequests }) => largeRequests!).map(({ key }) => key)).toContain('secret:1');
   expect(nodes.flatMap(({ slow }) => slow)).toContainEqual(expect.objectContaining({ words: ['GET', 'secret:1'], client: caller }));
   expect(nodes.flatMap(({ clients }) => clients!.notable).filter(({ name }) => name === 'checkout')).toMatchObject([caller]);
   expect(String(await ask(primary, 'SLOWLOG', 'GET'))).toContain(`secret:1,${caller.address},checkout`);
@@ -152,21 +146,27 @@ test("any member shows slow commands with their real client, and only the key na
 
 describe('under load', () => {
   const load = new AsyncDisposableStack();
-  beforeAll(() => startLoad(members, load));
+  beforeAll(async () => {
+    // Latency depends on the machine, so only incidents about it set a target. Recorded healthy loads have the default.
+    await Promise.all(members.map((member) => ask(member, 'CONFIG', 'SET', 'latency-target', 0)));
+    await startLoad(members, load);
+  });
   afterAll(() => load.disposeAsync());
 
-  test('doctor finds nothing in a healthy group', async ({ skip }) => {
-    await diagnose(skip, ({ problems, nodes }) => expect([problems, nodes.length]).toEqual([[], 3]), async () => {
+  test('doctor finds nothing in a healthy group', async () => {
+    await diagnose((found) => expect([found.problems, found.nodes.length, found.checked.length]).toEqual([[], 3, 27]));
+    await soon(async () => {
       const outcome = await runProgram(['doctor', `redis://${nameOf(replica)}`, '--seconds', '3']);
       expect(outcome).toMatchObject({ code: 0, output: expect.stringContaining('Watched 3 nodes for 3 seconds, and found nothing wrong.') });
+      expect(outcome.output).toMatch(/^Checked on each node[^]*^ {2}locks +the busiest shard/m);
     });
   });
 
   for (const [name, { code, isPossible = true, plant }] of Object.entries(incidents)) {
-    test.runIf(isPossible && (isLong || quickIncidents.has(name)))(`doctor at any member names ${name} first`, async ({ skip }) => {
+    test.runIf(isPossible && (isLong || quickIncidents.has(name)))(`doctor at any member names ${name} first`, async () => {
       await using ends = new AsyncDisposableStack();
       const named = await plant({ primary, replica, archiveDir, ends });
-      await diagnose(skip, ({ problems: [first] }) => {
+      await diagnose(({ problems: [first] }) => {
         expect(first).toMatchObject({ code, remedy: expect.stringMatching(/\w/) });
         expect(`${first!.summary} ${first!.evidence}`).toMatch(named);
       });

@@ -48,7 +48,8 @@ export async function startLoad(members: readonly Server[], ends: AsyncDisposabl
 export const incidents: Readonly<Record<string, Incident>> = {
   'a slow replica': {
     code: 'slow-replica',
-    async plant({ replica, ends }) {
+    async plant({ primary, replica, ends }) {
+      await configure(primary, ends, 'latency-target', 400);
       loop(ends, 200, async () => {
         process.kill(replica.pid, 'SIGSTOP');
         await delay(800);
@@ -61,6 +62,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
     code: 'slow-disk',
     isPossible: canInjectFaults,
     async plant({ primary, ends }) {
+      await configure(primary, ends, 'latency-target', 400);
       await configure(primary, ends, 'appendfsync', 'always');
       ends.defer(inject(primary, 'syncs-slow'));
       return /waiting for the disk/;
@@ -121,7 +123,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
       await configure(primary, ends, 'maxmemory-policy', 'allkeys-lru');
       await configure(primary, ends, 'maxmemory', 200_000 + Number(/used_memory:(\d+)/.exec(String(await ask(primary, 'INFO', 'memory')))![1]));
       await repeat(replica, ends, 50, () => times(20, () => ['SET', `page:${count++}`, 'x'.repeat(2000), 'EX', 600]));
-      return /\d+ were evicted/;
+      return /\d+ keys were evicted/;
     },
   },
   'a prefix that grows without expiry': {
@@ -164,13 +166,13 @@ async function configure(server: Server, ends: AsyncDisposableStack, name: strin
   ends.defer(async () => void await ask(server, 'CONFIG', 'SET', name, before!));
 }
 
-async function repeat(server: Server, ends: AsyncDisposableStack, pauseMs: number, commands: () => Word[][], name = 'culprit'): Promise<void> {
+export async function repeat(server: Server, ends: AsyncDisposableStack, pauseMs: number, commands: () => Word[][], name = 'culprit'): Promise<void> {
   const client = ends.adopt(await connect(server), (open) => open.close());
   await client.call('CLIENT', 'SETNAME', name);
   loop(ends, pauseMs, () => client.pipelineRaw(commands()));
 }
 
-function loop(ends: AsyncDisposableStack, pauseMs: number, step: () => Promise<unknown>): void {
+export function loop(ends: AsyncDisposableStack, pauseMs: number, step: () => Promise<unknown>): void {
   const stop = new AbortController();
   const running = (async () => {
     while (!stop.signal.aborted) await step().then(() => delay(pauseMs));
@@ -181,6 +183,6 @@ function loop(ends: AsyncDisposableStack, pauseMs: number, step: () => Promise<u
   });
 }
 
-function times<Item>(count: number, make: (index: number) => Item): Item[] {
+export function times<Item>(count: number, make: (index: number) => Item): Item[] {
   return Array.from({ length: count }, (_, i) => make(i));
 }

@@ -1,5 +1,6 @@
 /** `tessera doctor`, which watches a server, a group or a cluster for some seconds, and says what is wrong. */
 import { needsRepair } from '../../health/problem.ts';
+import { aspects } from '../../health/resources/resource.ts';
 import { timeText } from '../../health/wording.ts';
 import { formatCount, plural } from '../amounts.ts';
 import type { Endpoint } from '../connect.ts';
@@ -20,7 +21,7 @@ export async function runDoctor({ server, seconds, asJson }: DoctorRequest, term
   return diagnosis.isOk;
 }
 
-function draw({ seconds, nodes, problems, notes }: Diagnosis, { say, paint }: Terminal): void {
+function draw({ seconds, nodes, problems, notes, checked }: Diagnosis, { say, paint }: Terminal): void {
   for (const [i, { level, scope, node, summary, evidence, remedy }] of problems.entries()) {
     const place = scope === 'node' && nodes.length > 1 ? ` (on ${node})` : '';
     say(`${i + 1}. ${paint(needsRepair(level) ? 'red' : 'yellow', level)}: ${paint('bold', summary)}${place}`);
@@ -28,9 +29,28 @@ function draw({ seconds, nodes, problems, notes }: Diagnosis, { say, paint }: Te
     say('');
   }
   for (const note of notes) say(`Note: ${note}\n`);
+  const busiest = nodes.toSorted((a, b) => b.commandsPerSecond - a.commandsPerSecond)[0]?.address;
+  const rows = checked.filter(({ node }) => node === busiest);
+  if (rows.length > 0) say(nodes.length > 1 ? `Checked on each node, here ${busiest} (--json has all):` : 'Checked:');
+  for (const row of rows) {
+    for (const [i, line] of packed(aspects.flatMap((aspect) => row[aspect])).entries()) {
+      say(`  ${(i === 0 ? row.resource : '').padEnd(13)}${paint('dim', line)}`);
+    }
+  }
+  if (rows.length > 0) say('');
   for (const { address, commandsPerSecond, meanUs } of nodes) {
     say(paint('dim', `${address}: ${formatCount(commandsPerSecond)} commands a second${meanUs === null ? '' : `, ${timeText(meanUs)} a request`}`));
   }
   const found = problems.length === 0 ? paint('green', 'nothing wrong') : plural(problems.length, 'problem');
   say(`Watched ${plural(nodes.length, 'node')} for ${seconds} seconds, and found ${found}.`);
+}
+
+/** Joins clauses into lines of at most 100 characters. */
+function packed(clauses: readonly string[]): string[] {
+  const lines: string[] = [];
+  for (const clause of clauses) {
+    const fits = lines.length > 0 && lines.at(-1)!.length + clause.length + 2 <= 100;
+    lines.push(fits ? `${lines.pop()}; ${clause}` : clause);
+  }
+  return lines;
 }

@@ -49,7 +49,7 @@ export class GroupWatch {
 }
 
 function loadOf(node: NodeActivity, before: NodeActivity | undefined): MemberLoad {
-  const watch = new Watch(before ?? node, node);
+  const watch = new Watch([before ?? node, node]);
   const forwarded = before === undefined ? null : watch.perSecond('total_forwarded_commands');
   return {
     address: node.address, forwarded, executed: forwarded === null ? null : Math.max(0, watch.perSecond('total_commands_processed') - forwarded),

@@ -2,33 +2,45 @@
  * Collects what a node and the other members of its group are doing, for ACTIVITY and the live page. It waits for no shard. Hot keys are counted
  * from a question on until nobody has asked for some seconds, so the first answer has none.
  */
+import type { AccessControl } from '../../acl/access-control.ts';
+import type { KnownDenial } from '../../commands/acl/access.ts';
 import type { Login } from '../../commands/call/client.ts';
 import { fullNames, singleKeyOf } from '../../commands/table/table.ts';
 import { contentOf, isError } from '../../forward/replies.ts';
-import type { LoggedCommand, NodeActivity } from '../../health/activity.ts';
+import type { Denial, LoggedCommand, NodeActivity } from '../../health/activity.ts';
 import { healthSections } from '../../health/health.ts';
 import type { CommandLogEntry } from '../../observe/command-log.ts';
-import { notableOf } from '../doors/notable-clients.ts';
+import type { ChangeLog } from '../audit/change-log.ts';
+import { joinClients } from '../doors/notable-clients.ts';
 import type { Host } from '../host.ts';
 import { readCpuWaits } from './cpu-waits.ts';
+import { readHostUse } from './host-use.ts';
 import type { HotKeyHost } from './hot-keys.ts';
 import { RecentHotKeys } from './recent-hot-keys.ts';
 import { type Rights, visibleActivity } from './visible-activity.ts';
 
 type Surroundings = HotKeyHost & Pick<Host, 'clock' | 'commandLogs' | 'config' | 'door' | 'doors' | 'group' | 'observer' | 'takeReports'> & {
-  readonly access: Rights;
+  readonly access: Rights & Pick<AccessControl, 'denials'>;
+  readonly changes: Pick<ChangeLog, 'recent'>;
 };
 
-const sections = ['server', 'stats', 'commandstats', 'requeststats', 'keyspace', ...healthSections];
+const sections = [
+  'server', 'stats', 'cpu', 'commandstats', 'errorstats', 'requeststats', 'databases', 'keyspace', 'throttling',
+  ...healthSections,
+];
 const entriesMax = 32;
 const wordBytesMax = 60;
 /** This is longer than the wait for a member that does not answer. */
 const countedSeconds = 8;
+const tickMs = 100;
+/** A tick that is later than this, and than `latency-target`, counts as a stall. */
+const stallMsMin = 200;
 
 export class Activity {
   readonly #host: Surroundings;
   readonly #hotKeys: RecentHotKeys;
   #secondsLeft = 0;
+  #stalledMs = 0;
 
   constructor(host: Surroundings) {
     this.#host = host;
@@ -40,7 +52,7 @@ export class Activity {
     const { clock, commandLogs, config, door, group } = this.#host;
     // A look at a witness's keys would only start a thread for its shard.
     const hasKeys = !door.loading && !config.values.witness;
-    if (hasKeys) this.#countHotKeys();
+    if (hasKeys) this.#keepSampling();
     this.#host.takeReports();
     return {
       address: group?.view().me ?? '', atMs: clock.uptimeMs(), hot: this.#hotKeys.latest,
@@ -64,23 +76,40 @@ export class Activity {
   }
 
   async #own(): Promise<NodeActivity> {
-    const { clock, doors, observer } = this.#host;
-    const ofDoors = await doors.ask('notableClients');
-    const clients = { count: ofDoors.reduce((sum, { count }) => sum + count, 0), notable: notableOf(ofDoors.flatMap(({ notable }) => notable)) };
-    return { info: await observer.infoInSlices(sections, clock), cpu: readCpuWaits(), clients, ...this.atHand() };
+    const { access, changes, clock, commandLogs, config, doors, observer } = this.#host;
+    const host = { ...await readHostUse(config.values), stalledMs: this.#stalledMs };
+    const clients = joinClients(await doors.ask('notableClients'));
+    const flush = changes.recent.find(({ text }) => /^(FLUSHALL|FLUSHDB)/.test(text));
+    return {
+      info: await observer.infoInSlices(sections, clock), cpu: readCpuWaits(), host, clients, ...this.atHand(),
+      largeRequests: commandLogs['large-request'].newest(entriesMax).map(loggedOf),
+      denials: access.denials.newest(entriesMax).map(denialOf),
+      flush: flush && { secondsAgo: Math.round((clock.now() - flush.atMs) / 1000), text: flush.text },
+    };
   }
 
-  #countHotKeys(): void {
+  #keepSampling(): void {
     const isCounting = this.#secondsLeft > 0;
     this.#secondsLeft = countedSeconds;
     if (isCounting) return;
     this.#hotKeys.look();
+    const { clock, config } = this.#host;
+    let [tickCount, lastMs] = [0, clock.uptimeMs()];
     const timer = setInterval(() => {
+      const lateMs = clock.uptimeMs() - lastMs - tickMs;
+      lastMs = clock.uptimeMs();
+      if (lateMs >= Math.max(stallMsMin, config.values['latency-target'] || Infinity)) this.#stalledMs += lateMs;
+      if (++tickCount % (1000 / tickMs) !== 0) return;
       if (--this.#secondsLeft > 0) return void this.#hotKeys.look();
       clearInterval(timer);
       this.#hotKeys.end();
-    }, 1000).unref();
+    }, tickMs).unref();
   }
+}
+
+function denialOf({ id, count, reason, object, user, client }: KnownDenial): Denial {
+  const [, address = '', name = ''] = / addr=(\S*).*? name=(\S*)/.exec(client) ?? [];
+  return { id, count, reason, object, client: { address, name, user } };
 }
 
 function loggedOf({ id, atSeconds, figure, args, commandId, clientAddress, clientName, user }: CommandLogEntry): LoggedCommand {

@@ -8,6 +8,7 @@ export type Rights = Pick<AccessControl, 'find' | 'judgeCall'>;
 
 export function visibleActivity(node: NodeActivity, access: Rights, userName: string): NodeActivity {
   const { address, atMs, info = '', cpu, slow = [], largeReplies = [], hot = [], clients } = node;
+  const { host, largeRequests = [], denials = [], flush } = node;
   const user = access.find(userName);
   if (user === undefined) return { address, atMs };
   if (!user.isRestricted) return node;
@@ -23,9 +24,10 @@ export function visibleActivity(node: NodeActivity, access: Rights, userName: st
   };
   return {
     address, atMs,
-    ...(may('info') && { info, cpu }),
+    ...(may('info') && { info, cpu, host }),
     ...(may('slowlog|get') && { slow: slow.map(shown) }),
-    ...(may('commandlog|get') && { largeReplies: largeReplies.map(shown) }),
+    ...(may('commandlog|get') && { largeReplies: largeReplies.map(shown), largeRequests: largeRequests.map(shown) }),
+    ...(may('acl|log') && { flush, denials: denials.filter((each) => each.reason !== 'key' || reads(each.object)) }),
     ...(may('hotkeys|get') && { hot: hot.filter(({ name }) => reads(name)) }),
     ...(may('client|list') && clients !== undefined && { clients }),
   };

@@ -1,9 +1,9 @@
 /** Where health draws the line for latency, load and certificates. */
 import { expect, test } from 'vitest';
 import type { ClientActivity, NodeActivity } from '../../../src/health/activity.ts';
+import { diagnose } from '../../../src/health/diagnose.ts';
 import { findLag, healthOf } from '../../../src/health/health.ts';
 import { joinProblems } from '../../../src/health/join-problems.ts';
-import { starvationProblems } from '../../../src/health/load-problems.ts';
 import { Watch } from '../../../src/health/watch.ts';
 
 const infoOf = (lines: readonly string[]) => ['role:master', 'latency_target_ms:50', ...lines].join('\r\n');
@@ -46,20 +46,26 @@ test.each<[string, string[], Partial<NodeActivity>, string[]]>([
   ['a hot key that slows others', ['total_commands_processed:500000', ...allFor('shard', stall, 'requeststat')], { hot }, ['hot-key', 'slow-requests']],
   ['a large reply on its way', [], { clients: behind(false) }, []],
   ['unread messages', [], { clients: behind(true) }, ['client-not-reading']],
-  ['connections and evictions', ['total_connections_received:5000', 'evicted_keys:9'], {}, ['connection-storm', 'evicting']],
+  ['connections and evictions', ['total_connections_received:5000', 'evicted_keys:9'], {}, ['evicting', 'connection-storm']],
   ['new keys with an expiry', ['db2:keys=5000,expires=4990'], {}, []],
   ['new keys without one', ['db2:keys=5000,expires=0'], {}, ['growing-prefix']],
 ])('five seconds with %s', (_, lines, parts, codes) => {
-  const info = infoOf(lines);
-  const watch = new Watch({ address: '', atMs: 0, cpu: { ranMs: 0, waitedMs: 0 }, info: infoOf([]) }, { address: '', atMs: 5000, info, ...parts });
-  expect(healthOf({ info, watch }).problems.map(({ code }) => code)).toEqual(codes);
+  // All figures grow evenly, and the client keeps reading.
+  const readings = [0, 0.5, 1].map((share): NodeActivity => ({
+    ...parts, address: '', atMs: 5000 * share,
+    info: infoOf(lines.map((line) => line.replaceAll(/(?<=[:=])\d+/g, (figure) => String(share * Number(figure))))),
+    cpu: parts.cpu && { ranMs: share * parts.cpu.ranMs, waitedMs: share * parts.cpu.waitedMs },
+    clients: { count: 1, notable: parts.clients?.notable.map((one) => ({ ...one, receivedBytes: 10 * share })) ?? [] },
+  }));
+  expect(diagnose(new Watch(readings), 'a').problems.map(({ code }) => code)).toEqual(codes);
 });
 
 test("a replica's lack of CPU time comes before the wait for it, whether or not its own clients wait", () => {
   const info = infoOf([...allFor('replicas', stall), `request_replica0:address=b,${stall}`]);
   const waiting = { ...healthOf({ info }).problems[0]!, node: 'a' };
-  const watch = new Watch({ address: '', atMs: 0, cpu: { ranMs: 0, waitedMs: 0 } }, { address: '', atMs: 5000, cpu: { ranMs: 9, waitedMs: 900 } });
-  const starved = ['b', 'c'].map((node) => ({ ...starvationProblems(watch)[0]!, node }));
+  const watch = new Watch([0, 1].map((i) => (
+    { address: '', atMs: 5000 * i, info: infoOf([]), cpu: { ranMs: 9 * i, waitedMs: 900 * i } })));
+  const starved = ['b', 'c'].map((node) => diagnose(watch, node).starved[0]!);
   expect(joinProblems([waiting], starved)).toEqual([starved[0], waiting]);
   expect(joinProblems([waiting, ...starved], starved)).toEqual([starved[0], waiting, starved[1]]);
 });

@@ -1,0 +1,98 @@
+/**
+ * Finds the keys that fill the memory and the keys that grow, with MEMORY PREFIXES. That command keeps workers busy, so
+ * the survey follows the watch.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { GroupState } from '../../health/group-state.ts';
+import { isGrowing } from '../../health/resources/memory.ts';
+import { largest } from '../../health/shares.ts';
+import type { Survey, Watch } from '../../health/watch.ts';
+import type { Prefix, PrefixReport } from '../../observe/prefixes/report.ts';
+import { parseAddress } from '../arguments.ts';
+import { type Client, type Endpoint, memberAccess, withClient } from '../connect.ts';
+
+type Report = PrefixReport & { readonly atMs: number };
+
+const apartMs = 1000;
+const silenceMsMax = 30_000;
+const candidatesMax = 5;
+const recentSeconds = '10';
+
+/** Resolves with undefined if the server does not tell. A witness has no keys, so its primary is asked. */
+export async function surveyKeys(
+  server: Omit<Endpoint, 'db'>,
+  group: GroupState | undefined,
+  watch: Watch,
+): Promise<Survey | undefined> {
+  const primary =
+    group?.members.some(({ address, role }) => address === group.myself && role === 'witness') === true
+      ? group.primary
+      : null;
+  const [address, access] =
+    primary === null ? [server.address, server.access] : [parseAddress(primary), memberAccess(server.access)];
+  const options = { ...access, silenceMsMax, returnsBuffers: true };
+  return await withClient(address, options, (client) => survey(client, isGrowing(watch))).catch(() => undefined);
+}
+
+async function survey(client: Client, seeksGrowth: boolean): Promise<Survey> {
+  const before = await report(client, '*');
+  const top = largest(before.prefixes, ({ bytes }) => bytes);
+  const heaviest = top && narrowest(top, ({ bytes }) => bytes);
+  if (!seeksGrowth) return { heaviest };
+  await delay(apartMs);
+  const after = await report(client, '*');
+  const persistentPerSecond = growthPerSecond(before, after);
+  const growing =
+    persistentPerSecond <= 0
+      ? undefined
+      : (compare(before, after) ?? (await probe(client, after, persistentPerSecond)));
+  return { heaviest, persistentPerSecond, growing };
+}
+
+/** Finds the growing prefix in two reports. In a sample, only the sizes of single keys are exact enough for that. */
+function compare(before: Report, after: Report): Prefix | undefined {
+  const earlier = new Map(flatten(before.prefixes).map(({ pattern, persistentBytes }) => [pattern, persistentBytes]));
+  const gain = ({ pattern, persistentBytes }: Prefix): number => persistentBytes - (earlier.get(pattern) ?? Infinity);
+  const top = largest(
+    flatten(after.prefixes).filter(({ keyCount }) => after.isExact || keyCount === 1),
+    gain,
+  );
+  return top && gain(top) >= (after.persistentBytes - before.persistentBytes) / 4 ? narrowest(top, gain) : undefined;
+}
+
+/** The sums of a report are always exact, so this asks for the likeliest prefixes one by one. */
+async function probe(client: Client, all: Report, totalPerSecond: number): Promise<Prefix | undefined> {
+  const candidates = all.prefixes
+    .filter(({ persistentKeyCount }) => persistentKeyCount > 0)
+    .toSorted((a, b) => recentBytesOf(b) - recentBytesOf(a) || b.persistentBytes - a.persistentBytes);
+  for (const prefix of candidates.slice(0, candidatesMax)) {
+    const before = await report(client, prefix.pattern);
+    await delay(apartMs);
+    if (growthPerSecond(before, await report(client, prefix.pattern)) >= totalPerSecond / 4) return prefix;
+  }
+  return undefined;
+}
+
+async function report(client: Client, pattern: string): Promise<Report> {
+  const reply = await client.call('MEMORY', 'PREFIXES', 'IDLE', recentSeconds, 'MATCH', Buffer.from(pattern, 'latin1'));
+  return { ...(JSON.parse((reply as Buffer).toString('latin1')) as PrefixReport), atMs: performance.now() };
+}
+
+function growthPerSecond(before: Report, after: Report): number {
+  return (1000 * (after.persistentBytes - before.persistentBytes)) / (after.atMs - before.atMs);
+}
+
+/** Descends while one child has nearly all of its parent's figure. */
+function narrowest(prefix: Prefix, figure: (prefix: Prefix) => number): Prefix {
+  const child = prefix.children.find((each) => figure(each) >= 0.8 * figure(prefix));
+  return child === undefined ? prefix : narrowest(child, figure);
+}
+
+function flatten(prefixes: readonly Prefix[]): Prefix[] {
+  return prefixes.flatMap((prefix) => [prefix, ...flatten(prefix.children)]);
+}
+
+/** Estimates the bytes of the keys without expiry that were used in the last seconds. New keys are among them. */
+function recentBytesOf({ bytes, idleBytes, persistentBytes }: Prefix): number {
+  return (bytes - idleBytes) * (persistentBytes / bytes);
+}

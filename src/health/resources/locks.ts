@@ -1,0 +1,138 @@
+/** The locks of the shards: how long they are held, who waits for them, and load that cannot spread over them. */
+import { nameText } from '../../base/name-text.ts';
+import type { HotKey } from '../activity.ts';
+import {
+  commandUses,
+  executedCommands,
+  largest,
+  ratio,
+  scripts,
+  senderText,
+  topCommandText,
+  topKeyText,
+  topSenderText,
+} from '../shares.ts';
+import { sum, type Watch } from '../watch.ts';
+import { percentText, sentences } from '../wording.ts';
+import { burden, type Measurement, type Resource } from './resource.ts';
+
+/** Uneven load matters only on a node that executes so many commands a second. */
+const perSecondMin = 1000;
+/** A key is hot with these shares. Its time comes from few samples, so it only confirms the traffic. */
+const [hotTrafficShare, hotTimeShare] = [0.5, 0.25];
+const keyless = /^(ping|publish|multi|exec|select|auth|hello|info|client\|.*)$/;
+const hotShardShare = 0.8;
+/** Shares of the time for which scripts lock all shards: for a note, and for a problem. */
+const [serialShareNoted, serialShareMax] = [0.01, 0.1];
+const waitShareMax = 0.25;
+const shardRows = /^shard\d+$/;
+
+export const locks: Resource = {
+  name: 'locks',
+  utilization: [scriptsOnAllShards, hotKey, busiestShard],
+  saturation: [lockWaits],
+  errors: [],
+  trend: [],
+  largestShare: (watch) =>
+    sentences(topCommandText(watch), topKeyText(watch, 'timeShare'), topSenderText(watch, 'commands')),
+  explains: [],
+};
+
+/**
+ * No counter has this time. But a command that locks all shards adds its time to each shard's `held_usec`, so their sum
+ * exceeds the time of all commands. `leases` counts the commands over several shards.
+ */
+function scriptsOnAllShards(watch: Watch): Measurement | [] {
+  const shards = watch.fields(shardRows);
+  const uses = executedCommands(watch);
+  const ofScripts = uses.filter(({ name }) => scripts.test(name));
+  const [top] = ofScripts;
+  if (shards.length < 2 || top === undefined) return [];
+  const heldUs = shards.map((shard) => watch.increase([shard, 'held_usec']));
+  const [totalUs, scriptUs] = [sum(uses.map(({ us }) => us)), sum(ofScripts.map(({ us }) => us))];
+  const serialUs = Math.min(...heldUs, (sum(heldUs) - totalUs) / (shards.length - 1));
+  const wideCount = sum(shards.map((shard) => watch.increase([shard, 'leases'])));
+  if (wideCount < 3 || scriptUs < totalUs / 3 || serialUs < scriptUs / 2) return [];
+  const share = serialUs / watch.seconds / 1e6;
+  return {
+    text: `all ${shards.length} shards are locked at once for about ${percentText(share)} of the time`,
+    finding: share >= serialShareNoted && {
+      code: 'scripts-lock-all-shards',
+      level: share * Math.max(watch.coreShare, 1 / 3) >= serialShareMax ? burden(watch) : 'note',
+      summary: 'scripts lock all shards, so they run one at a time',
+      cause: sentences(topCommandText(watch), senderText(watch, top.name, top.calls)),
+      remedy:
+        'Pass every key in KEYS. If scripts build key names, as those of BullMQ do, give each queue a hash tag ' +
+        'such as {mail}, and set scripts-stay-in-slot yes.',
+    },
+  };
+}
+
+function hotKey(watch: Watch): Measurement | [] {
+  const key = hotKeyOf(watch);
+  if (key === undefined) return [];
+  return {
+    text: `one key has ${percentText(key.timeShare)} of the time and ${percentText(key.trafficShare)} of the traffic`,
+    finding: {
+      code: 'hot-key',
+      level: burden(watch),
+      summary: `the key ${nameText(key.name)} is hot`,
+      cause: sentences(topCommandText(watch), topSenderText(watch, 'commands')),
+      remedy: 'Cache it in the clients (CLIENT TRACKING), or split it: the writes to one key use one core at most.',
+    },
+  };
+}
+
+function hotKeyOf(watch: Watch): HotKey | undefined {
+  if (!isLoaded(watch)) return undefined;
+  return watch.last.hot?.find((key) => key.trafficShare >= hotTrafficShare && key.timeShare >= hotTimeShare);
+}
+
+function busiestShard(watch: Watch): Measurement | [] {
+  const shards = watch.fields(shardRows);
+  if (shards.length === 0) return [];
+  const countOf = (shard: string): number => watch.increase([shard, 'commands']);
+  const top = largest(shards, countOf) ?? shards[0]!;
+  const share = ratio(countOf(top), sum(shards.map(countOf)));
+  const heldShare = watch.timeShare([top, 'held_usec']);
+  // A command over several shards counts for its first one.
+  const isUneven = shards.length > 1 && share >= hotShardShare && watch.increase([top, 'leases']) < countOf(top) / 100;
+  return {
+    text:
+      `the busiest shard has ${percentText(share)} of the commands, ` +
+      `and is locked ${percentText(heldShare)} of the time`,
+    finding: isUneven &&
+      isLoaded(watch) &&
+      countOf(top) >= perSecondMin * watch.seconds &&
+      hotKeyOf(watch) === undefined && {
+        code: 'hot-shard',
+        level: burden(watch),
+        summary: `one of ${shards.length} shards gets most of the load`,
+        remedy:
+          'Keys with the same hash tag share a shard. Use more tags, or none for keys that are not used together.',
+      },
+  };
+}
+
+function lockWaits(watch: Watch): Measurement | [] {
+  if (!watch.info.has('lock_wait_usec')) return [];
+  const share = ratio(watch.timeShare('lock_wait_usec'), watch.mean('running_doors'));
+  const queuedCount = watch.increase('queued_commands');
+  const queued = percentText(ratio(queuedCount, queuedCount + watch.increase('direct_commands')));
+  return {
+    text: `I/O threads waited for locks ${percentText(share)} of the time, and queued ${queued} of the commands`,
+    finding: share * watch.coreShare >= waitShareMax && {
+      code: 'lock-contention',
+      level: burden(watch),
+      summary: 'I/O threads wait for each other at the locks of shards',
+      remedy:
+        'More cores will not help. Spread writes over more keys, and give the keys of a transaction one hash tag.',
+    },
+  };
+}
+
+function isLoaded(watch: Watch): boolean {
+  const count = watch.increase('total_commands_processed') - watch.increase('total_forwarded_commands');
+  const keylessCount = sum(commandUses(watch).map(({ name, calls }) => (keyless.test(name) ? calls : 0)));
+  return count - keylessCount >= perSecondMin * watch.seconds;
+}
