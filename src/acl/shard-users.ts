@@ -25,13 +25,19 @@ export class ShardUsers {
     return this.#users.get(number) ?? this.#stranger;
   }
 
+  /** Returns the rules of the user that `of` has last returned, from which `ofLine` makes it in another thread. */
+  lineOf(user: User): string {
+    return this.#lines.find((line) => this.#users.get(Number.parseInt(line, 10)) === user) ?? '';
+  }
+
+  ofLine(line: string): User {
+    return line === '' ? this.#stranger : readUser(line.split(' ').slice(2), false);
+  }
+
   #read(): void {
     this.#lines = this.#rules.userLines.value;
     this.#users.clear();
-    for (const line of this.#lines) {
-      const [number, , ...words] = line.split(' ');
-      this.#users.set(Number(number), readUser(words, false));
-    }
+    for (const line of this.#lines) this.#users.set(Number.parseInt(line, 10), this.ofLine(line));
   }
 }
 

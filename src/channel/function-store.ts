@@ -2,7 +2,7 @@
  * The libraries of functions, as all threads see them. Whoever finds that they have changed reads them anew, and compiles
  * those that it calls. They are changed with the locks of all shards, so two changes never meet.
  *
- *   int32 words: [0] functions that have become called often, ever   [4 .. 15] a bit for each of the first functions that is called often
+ *   int32 words: [0] changes of the bits, ever   [4 .. 15] a bit for each of the first functions that doors run
  */
 import { assert } from '../base/assert.ts';
 import { ArgumentCache } from './argument-cache.ts';
@@ -14,8 +14,6 @@ export interface StoredFunction {
   readonly description?: string;
   /** The function's flags by the names that FUNCTION LIST shows, such as `no-writes`. */
   readonly flags: readonly string[];
-  /** The ScriptTrait bits that the function has once it is called often; absent if it may take its time. */
-  readonly quickTraits?: number;
 }
 
 export interface StoredLibrary {
@@ -40,8 +38,8 @@ export interface RunningFunction {
   readonly fromMs: number;
 }
 
-const oftenCountWord = 0;
-const firstOftenWord = 4;
+const changesWord = 0;
+const firstShortWord = 4;
 const wordCount = 16;
 const shardsMax = 128;
 const runningBytes = 8192;
@@ -60,8 +58,8 @@ export class FunctionStore {
   /** The names, as calls have them, for which `keepsStateAt` has been asked. */
   readonly #keepsState = new ArgumentCache<boolean>();
   #hasState = false;
-  /** The traits of functions by their names, as calls have them. */
-  readonly #traits = new ArgumentCache<number>();
+  /** Whether functions are short, by their names as calls have them. */
+  readonly #areShort = new ArgumentCache<boolean>();
 
   constructor(layout: Layout) {
     this.#words = layout.words(wordCount);
@@ -105,26 +103,28 @@ export class FunctionStore {
     return this.ownerOf(name)?.functions.find((each) => each.name.toLowerCase() === name);
   }
 
-  /** Notes that a function is called often, so that `traitsAt` tells whether it is quick. Its library is in use, so nobody changes it. */
-  noteOften(functionName: string): void {
+  /** Sets whether doors run a function. Its library is in use, so nobody changes it. */
+  setShort(functionName: string, isShort: boolean): void {
     const place = this.#placeOf(functionName);
-    if (place < 0) return;
-    Atomics.or(this.#words, firstOftenWord + (place >> 5), 1 << (place & 31));
-    Atomics.add(this.#words, oftenCountWord, 1);
+    if (place < 0 || this.#hasBit(place) === isShort) return;
+    if (isShort) Atomics.or(this.#words, firstShortWord + (place >> 5), 1 << (place & 31));
+    else Atomics.and(this.#words, firstShortWord + (place >> 5), ~(1 << (place & 31)));
+    Atomics.add(this.#words, changesWord, 1);
   }
 
-  /** Returns the ScriptTrait bits of the function whose name lies in these bytes, if it is called often; else 0. */
-  traitsAt(bytes: Uint8Array, offset: number, length: number): number {
-    const oftenCount = Atomics.load(this.#words, oftenCountWord);
-    this.#traits.follow(this.generation, oftenCount);
-    const known = this.#traits.find(bytes, offset, length);
+  /** Whether doors run the function whose name lies in these bytes. */
+  isShortAt(bytes: Uint8Array, offset: number, length: number): boolean {
+    this.#areShort.follow(this.generation, Atomics.load(this.#words, changesWord));
+    const known = this.#areShort.find(bytes, offset, length);
     if (known !== undefined) return known;
-    const name = latin1Of(bytes, offset, length);
-    const place = this.#placeOf(name);
-    const isOften = place >= 0 && (this.#words[firstOftenWord + (place >> 5)]! & (1 << (place & 31))) !== 0;
-    const traits = isOften ? this.find(name)!.quickTraits ?? 0 : 0;
-    this.#traits.set(bytes, offset, length, traits);
-    return traits;
+    const place = this.#placeOf(latin1Of(bytes, offset, length));
+    const isShort = place >= 0 && this.#hasBit(place);
+    this.#areShort.set(bytes, offset, length, isShort);
+    return isShort;
+  }
+
+  #hasBit(place: number): boolean {
+    return (this.#words[firstShortWord + (place >> 5)]! & (1 << (place & 31))) !== 0;
   }
 
   /** Whether the function whose name lies in these bytes belongs to a library that keeps state. */
@@ -142,12 +142,12 @@ export class FunctionStore {
   #placeOf(functionName: string): number {
     const name = functionName.toLowerCase();
     const place = this.libraries.flatMap(({ functions }) => functions).findIndex((each) => each.name.toLowerCase() === name);
-    return place < (wordCount - firstOftenWord) * 32 ? place : -1;
+    return place < (wordCount - firstShortWord) * 32 ? place : -1;
   }
 
   /** Sets all libraries. Returns false if there is no room for them. */
   replace(libraries: readonly StoredLibrary[]): boolean {
-    this.#words.fill(0, firstOftenWord);
+    this.#words.fill(0, firstShortWord);
     return this.#shared.set(libraries);
   }
 

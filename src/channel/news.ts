@@ -46,6 +46,8 @@ interface Arguments {
   length(i: number): number;
 }
 
+export type SuspendedNews = Pick<NewsWriter, 'bytes' | 'someDoors' | 'commonDoors'>;
+
 /** News in the making. */
 export class NewsWriter {
   #bytes = new Uint8Array(firstBytes);
@@ -132,6 +134,21 @@ export class NewsWriter {
       copyBytes(this.#bytes, this.length, news.#bytes, at, bytes);
       this.length += bytes;
     }
+  }
+
+  /** Takes all entries out, for the thread that continues their command. */
+  suspend(): SuspendedNews {
+    const news = { bytes: this.#bytes.slice(0, this.length), someDoors: this.someDoors, commonDoors: this.commonDoors };
+    this.clear();
+    return news;
+  }
+
+  resume({ bytes, someDoors, commonDoors }: SuspendedNews): void {
+    if (this.length + bytes.length > this.#bytes.length) this.#grow(this.length + bytes.length);
+    this.#bytes.set(bytes, this.length);
+    this.length += bytes.length;
+    this.someDoors |= someDoors;
+    this.commonDoors &= commonDoors;
   }
 
   clear(): void {

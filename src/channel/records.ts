@@ -182,6 +182,8 @@ export const replyWord = {
 export interface BigRequest {
   readonly index: Int32Array;
   readonly bytes: Uint8Array;
+  /** The state of a script that a door has begun (shard/script-handover.ts). */
+  readonly suspended?: unknown;
 }
 
 export function packContext(db: number, resp: 2 | 3, flags: number): number {

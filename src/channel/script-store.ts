@@ -49,17 +49,13 @@ export const ScriptTrait = {
   loaded: 1,
   /** The script uses no keys but those that it is called with. */
   usesOnlyGivenKeys: 2,
-  /** The script is called often, and takes no longer than a few quick commands. */
-  isQuick: 4,
+  /** The script's last calls were short, so doors run it (scripting/placement.ts). */
+  isShort: 4,
   /** The script says what it needs, and the traits below are what it has said. */
   declaresFlags: 8,
   noWrites: 16,
   allowsOom: 32,
   allowsStale: 64,
-  /** The script is quick where there is little in the values of its keys. */
-  readsValues: 128,
-  /** The script is quick where it has few keys and arguments. */
-  walksArguments: 256,
   /** Each key that the script uses begins with one of those that it is called with. */
   keysBeginWithGiven: 1024,
 } as const;
@@ -185,7 +181,7 @@ export class ScriptStore {
   add(digest: string, { text, traits }: StoredScript): boolean {
     return this.#locked(() => {
       const known = this.#index.get(digest);
-      if (known !== undefined) return this.#addTraits(known, traits);
+      if (known !== undefined) return this.#changeTraits(known, traits, 0);
       const bytes = textAt + ((text.length + 3) & ~3);
       const isFull = (): boolean => this.#words[usedWord]! + bytes > this.#records.length;
       if (isFull() || this.#words[evaluatedWord]! >= 2 * evaluatedKept) this.#removeOlder(isFull() ? 0 : evaluatedKept);
@@ -195,11 +191,11 @@ export class ScriptStore {
     });
   }
 
-  /** Gives a script, which may be gone, the traits of one that is called often. */
-  noteOftenCalled(digest: string, traits: number): void {
+  /** Sets whether doors run a script, which may be gone. */
+  setShort(digest: string, isShort: boolean): void {
     this.#locked(() => {
       const known = this.#index.get(digest);
-      if (known !== undefined) this.#addTraits(known, traits);
+      if (known !== undefined) this.#changeTraits(known, isShort ? ScriptTrait.isShort : 0, ScriptTrait.isShort);
     });
   }
 
@@ -212,9 +208,10 @@ export class ScriptStore {
 
   // Scripts that run.
 
-  /** The shard calls this when a script begins. */
-  begin(shard: number, kind: number): void {
-    Atomics.store(this.#words, firstShardWord + 2 * shard, ScriptState.running | kind);
+  /** The shard calls this when a script begins, or is resumed. */
+  begin(shard: number, kind: number, hasWritten = false): void {
+    const state = hasWritten ? ScriptState.writing : ScriptState.running;
+    Atomics.store(this.#words, firstShardWord + 2 * shard, state | kind);
   }
 
   /** The shard calls this when a script has ended. */
@@ -292,11 +289,12 @@ export class ScriptStore {
     });
   }
 
-  #addTraits(record: number, traits: number): true {
+  #changeTraits(record: number, added: number, removed: number): true {
     const before = this.#records.readInt32LE(record + traitsAt);
+    const traits = (before & ~removed) | added;
     if ((traits & ~before & ScriptTrait.loaded) !== 0) this.#words[evaluatedWord]! -= 1;
-    this.#records.writeInt32LE(before | traits, record + traitsAt);
-    if ((traits & ~before) !== 0) Atomics.add(this.#words, changesWord, 1);
+    this.#records.writeInt32LE(traits, record + traitsAt);
+    if (traits !== before) Atomics.add(this.#words, changesWord, 1);
     return true;
   }
 

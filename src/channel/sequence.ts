@@ -211,6 +211,14 @@ export class Sequence {
     return head === Atomics.load(this.#tails, shard * lineWords) ? -1 : this.#entries[this.#entryAt(shard, head)]!;
   }
 
+  /** Puts the only part in a door's lane first in the queue. It takes over the place of the last direct command. */
+  pushFirst(shard: number, door: number): void {
+    const head = (this.#heads[shard * lineWords]! - 1) | 0;
+    this.#entries[this.#entryAt(shard, head)] = door;
+    this.#shardPlaces[shard * lineFloats]! -= 1;
+    Atomics.store(this.#heads, shard * lineWords, head);
+  }
+
   pop(shard: number): void {
     this.#heads[shard * lineWords]! += 1;
   }

@@ -238,7 +238,7 @@ export class Deliveries {
     const known = sessions.at(position) ?? sessions.departures.at(position);
     const isAsked = batch.unaskedFor < 0;
     const receiver = isAsked ? sessions.at(position) : undefined;
-    if (isAsked && known !== undefined && known.replies.heldBack > 0) return;
+    if (isAsked && known !== undefined && (known.replies.heldBack > 0 || known.replies.nextBatch === batch)) return;
     let progress = this.#deliverTo(batch, client, receiver, batch.verdict === Verdict.unsaved);
     for (; progress === Progress.cut; progress = batch.deliver(client, nobody, false)) {
       this.#cutOff(receiver);

@@ -13,6 +13,7 @@ import type { Session } from './clients/session.ts';
 import { DirectReply } from './direct-reply.ts';
 import type { Sender } from './shards/part-builder.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
+import { queueSuspended } from './suspended-script.ts';
 
 /** The flags that need neither a worker nor a place among the client's messages. */
 const plainFlags = RequestFlag.noTouch | RequestFlag.mayWait | RequestFlag.silent | RequestFlag.prefetched;
@@ -38,7 +39,7 @@ export class DirectCommands {
     shards: readonly number[],
     { connection, context, number }: Sender,
   ): boolean {
-    if ((contextFlags(context) & ~plainFlags) !== 0 || !isPlainClient(session)) return false;
+    if (!session.replies.takesDirect || !isPlainClient(session, context)) return false;
     const { batches } = this.#links;
     if (batches.hasOpenRuns(shards)) {
       if (session.replies.batch === undefined) this.#links.clearTheWay(shards);
@@ -53,6 +54,10 @@ export class DirectCommands {
     if ((contextFlags(context) & RequestFlag.mayWait) !== 0) this.#links.expectWait(connection, number);
     this.#reply.begin(session.connection.output.pool);
     if (!this.#execution.tryExecute(request, shards, session.replies.batch?.unsaved ?? noShards)) return false;
+    if (this.#execution.isSuspended) {
+      queueSuspended(this.#links, session, request, shards);
+      return true;
+    }
 
     this.#links.noteDirect(command);
     if (session.replies.batch !== undefined || !this.#links.gate.letsLeave(command, shards)) {
@@ -91,10 +96,10 @@ export class DirectCommands {
   }
 }
 
-/** Whether all earlier commands of the client have been executed, and its replies need not fit in with anything else. */
-function isPlainClient(session: Session): boolean {
+/** Whether the client's replies need not fit in with anything else. */
+export function isPlainClient(session: Session, context: number): boolean {
   return (
-    session.replies.takesDirect &&
+    (contextFlags(context) & ~plainFlags) === 0 &&
     !session.listens &&
     !session.modes.isMonitored &&
     !session.wait.isAlone &&

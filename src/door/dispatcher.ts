@@ -221,6 +221,8 @@ export class Dispatcher {
   /** `sent` is the client's request, or a longer one. */
   #queueByKeys(session: Session, request: Request, sent: Request, flags: number): Wait {
     const { shards } = this.#judge.verdict.homes;
+    const wait = sent === request ? this.#send.deferScript(request, shards) : Wait.nothing;
+    if (wait !== Wait.nothing) return wait;
     const isApart = flags !== 0 || sent !== request || shards.length > 1;
     return this.#show(session, request, shards[0]!) || (isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!));
   }

@@ -15,17 +15,16 @@
  * A defect stops nobody else: a run counts only once it is closed.
  */
 import { maxBatchRuns, maxRingArguments, maxRingCommandBytes, packContext, RequestFlag, Trait } from '../channel/records.ts';
-import { type ScriptStore, ScriptTrait } from '../channel/script-store.ts';
-import { traitsOfScript } from '../commands/call/extent.ts';
-import { Extent } from '../commands/call/extent-kinds.ts';
+import type { ScriptStore } from '../channel/script-store.ts';
+import { isShortScript } from '../commands/call/extent.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { execId, extentOf, flagsOf, quickArgcOf } from '../commands/table/table.ts';
 import { nextPart, partWord, PlanMode, planWord, replyId } from '../commands/transactions/plan.ts';
 import { Request } from '../protocol/request.ts';
-import { sharesBatchOf } from '../shard/work-bound.ts';
+import { isScript, sharesBatchOf } from '../shard/work-bound.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
-import { DirectCommands } from './direct-commands.ts';
+import { DirectCommands, isPlainClient } from './direct-commands.ts';
 import { anyShard, type Batch, noShard } from './shards/batch.ts';
 import type { Batches } from './shards/batches.ts';
 import { toBigRequest } from './shards/big-request.ts';
@@ -46,6 +45,8 @@ const ungroupedMax = 256;
 const sharedArgcMax = 1024;
 /** So many long waits count as one. */
 const longWaitsInOne = 4;
+/** A short script waits so often for its shards before it goes to a worker. */
+const scriptWaitsMax = 4;
 /** The door's own commands are neither answered nor counted. */
 const ownContext = packContext(0, 2, RequestFlag.silent | RequestFlag.internal);
 /** Has no keys, so that to fetch its values is only to wait for a shard. */
@@ -101,16 +102,18 @@ export class Send {
     const session = this.#session!;
     if (this.#direct === undefined || session.replies.hasQueued || this.#isGrouped(request, shards)) return false;
     if (!this.#direct.execute(session, request, shards, this.#senderOf(session, this.#context | (flags << 20)))) return false;
+    if (isScript(request.id)) session.replies.shardWaits = 0;
     session.commandCount++;
     return true;
   }
 
   /** Whether a command is queued for speed, with the other commands of its pipeline for the same shard. */
-  #isGrouped({ at, next }: Request, shards: readonly number[]): boolean {
+  #isGrouped({ id, at, next }: Request, shards: readonly number[]): boolean {
     const { replies } = this.#session!;
     const { links, bytesBehind } = this;
-    if (bytesBehind === 0 || shards.length > 1 || replies.ungroupedCount > 0) {
-      replies.ungroupedCount = bytesBehind === 0 ? 0 : shards.length > 1 ? ungroupedMax : replies.ungroupedCount - 1;
+    const staysDirect = shards.length > 1 || isScript(id);
+    if (bytesBehind === 0 || staysDirect || replies.ungroupedCount > 0) {
+      replies.ungroupedCount = bytesBehind === 0 ? 0 : staysDirect ? ungroupedMax : replies.ungroupedCount - 1;
       return false;
     }
     if (bytesBehind < (next - at) * deepPipeline && ++links.pipelinedCount <= pipelinedMax) return false;
@@ -125,6 +128,23 @@ export class Send {
   /** What the shard has said if the last direct command has blocked its client; else undefined. */
   get blockedFor(): string | undefined {
     return this.#direct!.blockedFor;
+  }
+
+  /**
+   * Has a short script wait until it can be tried directly again, or returns `Wait.nothing` if it is to be queued.
+   * Only workers run queued scripts, and the next calls would find a worker's locks and be queued too, without end.
+   */
+  deferScript(request: Request, shards: readonly number[]): Wait {
+    const session = this.#session!;
+    if (!isScript(request.id) || this.#direct === undefined || isLarge(request)) return Wait.nothing;
+    if (!isPlainClient(session, this.#context)) return Wait.nothing;
+    if (!isShortScript(this.#scripts, extentOf[request.id]!, request)) return Wait.nothing;
+    this.closeRun();
+    const { batch, shardWaits } = session.replies;
+    if (batch !== undefined) return (batch.traits & Trait.slow) === 0 ? Wait.replies : Wait.nothing;
+    const { locks, sequence } = this.links.control;
+    const taken = shards.find((shard) => locks.isSlow(shard) || !sequence.isEmpty(shard));
+    return shardWaits < scriptWaitsMax ? this.#waitFor(taken ?? shards[0]!) : Wait.nothing;
   }
 
   /** Sends a command to a shard. Returns what its client has to wait for instead, or `Wait.nothing`. */
@@ -226,9 +246,7 @@ export class Send {
   #traitsOf(request: Request): number {
     const { id } = request;
     if (request.argc <= quickArgcOf[id]!) return writesOf[id]!;
-    const extent = extentOf[id]!;
-    const isWeighed = extent < Extent.script ? sharesBatchOf[id] === 1 && request.argc <= sharedArgcMax
-      : (traitsOfScript(this.#scripts, extent, request.bytes, request.offset(1), request.length(1)) & ScriptTrait.isQuick) !== 0;
+    const isWeighed = sharesBatchOf[id] === 1 && request.argc <= sharedArgcMax;
     return writesOf[id]! | (isWeighed ? Trait.weighed : Trait.slow);
   }
 

@@ -76,6 +76,8 @@ export const TransactionState = {
   /** MULTI is due before the next effect. */
   due: 1,
   open: 2,
+  /** It is open, and goes on with the next transaction that begins. */
+  suspended: 3,
 } as const;
 
 const headerBytes = 256;
@@ -245,6 +247,12 @@ export class EffectLog {
   get isSaved(): boolean {
     const head = this.words[LogWord.head]!;
     return this.words[LogWord.written] === head && (this.control.policy === 'always' ? this.durable : this.consumed) === head;
+  }
+
+  /** Keeps an open transaction from ending, so that another thread can continue it (shard/script-handover.ts). */
+  suspendTransaction(): void {
+    const { words } = this;
+    if (words[LogWord.transaction] === TransactionState.open) words[LogWord.transaction] = TransactionState.suspended;
   }
 
   /** Whether more than so many bytes can be written without waiting. */

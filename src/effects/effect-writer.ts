@@ -151,12 +151,13 @@ export class EffectWriter implements Effects {
 
   beginTransaction(): void {
     if (this.#isInLoneBatch) return;
-    assert(!this.isInTransaction, 'transactions do not nest');
-    this.#words[LogWord.transaction] = TransactionState.due;
+    const isResumed = this.#words[LogWord.transaction] === TransactionState.suspended;
+    assert(isResumed || !this.isInTransaction, 'transactions do not nest');
+    this.#words[LogWord.transaction] = isResumed ? TransactionState.open : TransactionState.due;
   }
 
   endTransaction(): void {
-    if (this.#isInLoneBatch) return;
+    if (this.#isInLoneBatch || this.#words[LogWord.transaction] === TransactionState.suspended) return;
     const isOpen = this.#words[LogWord.transaction] === TransactionState.open;
     this.#words[LogWord.transaction] = TransactionState.none;
     if (isOpen) this.#put(exec, 0, exec.length);

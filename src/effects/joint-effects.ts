@@ -69,6 +69,24 @@ export class JointEffects implements Effects {
     }
   }
 
+  /** Leaves the batch unfinished, and returns the shards whose parts have begun. */
+  suspend(): number[] {
+    const begun = this.#held.filter((shard) => this.#hasPart[shard] === 1);
+    this.#hasPart.fill(0);
+    this.#hasParts = false;
+    return begun;
+  }
+
+  /** Continues the parts that another thread has begun for this batch. Their first lines stay as they are. */
+  resume(begun: readonly number[]): void {
+    for (const shard of begun) {
+      this.count++;
+      this.#hasParts = true;
+      this.#hasPart[shard] = 1;
+      this.#overflowCounts[shard] = -1;
+    }
+  }
+
   change(_: KeyEvent, { slot }: ChangedKey): void {
     this.#first = this.#last = slot % this.#writers.length;
   }

@@ -7,6 +7,7 @@ import { LuaError, placeAt } from './lua-error.ts';
 
 const turnsPerLook = 10_000;
 const bytesPerTurn = 8;
+const copiedBytesPerTurn = 64;
 /**
  * The number of looks, or of bytes, after which the heap is measured. To ask for its size takes as long as thousands of turns,
  * unless these deal with long texts.
@@ -35,6 +36,20 @@ export function onCountdown(callback: () => void): void {
   hasLongTexts = false;
 }
 
+/** Gives a script a whole countdown, so that its first look tells how much it has done. */
+export function restartCountdown(): void {
+  countdown[0] = turnsPerLook;
+  bytesLeft = bytesPerMeasurement;
+}
+
+/**
+ * Ends the countdown, so that a look comes before the script's next command. Whatever would be different in another
+ * thread has to call this or `look`: a script may be replayed up to its first look (scripting/script-journal.ts).
+ */
+export function lookSoon(): void {
+  countdown[0] = 0;
+}
+
 export function look(): void {
   countdown[0] = turnsPerLook;
   lookAround();
@@ -53,8 +68,14 @@ export function countBytes(bytes: number): void {
   countSteps(bytes / bytesPerTurn);
 }
 
+/** The same for bytes that are only copied. */
+export function countCopied(bytes: number): void {
+  countSteps(Math.floor(bytes / copiedBytesPerTurn));
+}
+
 /** Has to be called before a library makes something of so many bytes: a loop of ours has no turns. */
 export function charge(bytes: number): void {
+  countCopied(bytes);
   bytesLeft -= bytes;
   if (bytesLeft >= 0) return;
   bytesLeft = bytesPerMeasurement;

@@ -5,6 +5,7 @@
  * place, unless the one that is there is not at home either: then that one moves. A key without a value keeps its place until
  * one comes that is at home there. A full table is laid out anew, from its last place to its first.
  */
+import { lookSoon } from './countdown.ts';
 import type { LuaValue } from './value.ts';
 
 /** Returns the places of all keys, none of which has taken another's. The hash part had `firstSize` places at first. */
@@ -127,6 +128,7 @@ function hashOfString(text: string): number {
 
 /** Returns a number that stands for the address, which Lua goes by and no script can rely on. */
 function hashOfObject(key: object): number {
+  lookSoon();
   let hash = objectHashes.get(key);
   if (hash === undefined) objectHashes.set(key, (hash = objectCount++ >>> 0));
   return hash;

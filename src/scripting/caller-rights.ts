@@ -40,6 +40,15 @@ export class CallerRights {
     this.#auditor = settings[Setting.audits] === 0 ? undefined : this.#auditor ?? new Auditor(audit);
   }
 
+  /** The caller's rules as plain data, for a script that goes on in another thread. */
+  get userLine(): string | undefined {
+    return this.#user && this.#users.lineOf(this.#user);
+  }
+
+  set userLine(line: string | undefined) {
+    this.#user = line === undefined ? undefined : this.#users.ofLine(line);
+  }
+
   /** Returns why the caller may not execute the command; '' if they may. */
   refusalOf(request: Request): string {
     const denial = this.#judged(request);

@@ -12,6 +12,7 @@ import { CommandFlag, mayWrite } from '../commands/table/command.ts';
 import { arityOf, flagsOf, lookupForClient, lookupSubcommand, Place, placeOf, singleKeyOf } from '../commands/table/table.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { ResultUse } from '../lua/call-forms.ts';
+import { countCopied, countSteps, look } from '../lua/countdown.ts';
 import type { LuaValue } from '../lua/value.ts';
 import { growBuffer } from '../protocol/buffer-sink.ts';
 import { quotedText } from '../protocol/quoted-text.ts';
@@ -25,7 +26,10 @@ import { errorTable } from './error-table.ts';
 import { KeyJudge, type ScriptSlots } from './key-judge.ts';
 import { executeLocally, isLocal } from './local-commands.ts';
 import { MadeCommand } from './made-command.ts';
+import { suspendsAtRandom } from './placement.ts';
+import { type JournalEntry, ScriptJournal } from './script-journal.ts';
 import { ScriptReplies } from './script-replies.ts';
+import { reserveStack } from './stack.ts';
 
 /** What a script may do, and has done so far. */
 export interface ScriptRun {
@@ -41,14 +45,23 @@ export interface ScriptRun {
   hasWritten: boolean;
   /** The databases in which the script has written, while any database has a limit. */
   readonly writtenDatabases: number[];
-  /** Called before the script's first write. Returns false if the script has been killed and must not write. */
-  readonly beginWriting: () => boolean;
 }
 
+/** The state of the commands of a suspended script. */
+export interface SuspendedCommands {
+  readonly entries: JournalEntry[];
+  readonly replies: Uint8Array;
+  readonly userLine: string | undefined;
+  readonly isAuthorized: boolean;
+}
+
+/** A command counts as so many turns of a loop. */
+const stepsOfCommand = 40;
 const fullDatabase = (call: Call): number => call.host.fullDatabase();
 const replySink: ReplySink = { makeRoom: growBuffer };
 
 export class CommandCaller {
+  readonly journal = new ScriptJournal();
   #call: Call;
   readonly #whole = new WholeEffects();
   /** The command in hand. */
@@ -59,8 +72,10 @@ export class CommandCaller {
   #outer: Call['effects'] | undefined;
   readonly #rights: CallerRights;
   readonly #keys: KeyJudge;
-  /** Asks the main thread. Only workers have it: a script that a door executes calls no such command. */
+  /** Asks the main thread. Only workers have it. */
   readonly #questioner: Questioner | undefined;
+  /** Whether the script was suspended at a command that the audit log has already. */
+  #isAuthorized = false;
   /** Whether the last command has been answered with an error. */
   hasFailed = false;
   /** What a command has thrown, after which the shard's data may not be whole. */
@@ -79,12 +94,33 @@ export class CommandCaller {
   }
 
   /** Has to be called when a script begins, and `end` when it is over. */
-  begin(): void {
+  begin(isOnDoor: boolean): void {
     this.#rights.begin();
+    this.journal.begin(isOnDoor);
+    this.#replies.length = 0;
+    this.#isAuthorized = false;
+  }
+
+  suspend(): SuspendedCommands {
+    const replies = new Uint8Array(this.#replies.bytes);
+    const { userLine } = this.#rights;
+    return { entries: this.journal.entries, replies, userLine, isAuthorized: this.#isAuthorized };
+  }
+
+  /** Follows `begin`. */
+  resume({ entries, replies, userLine, isAuthorized }: SuspendedCommands, run: ScriptRun): void {
+    // Bug switch resumed-script-writes-twice: skip.
+    this.journal.replay(entries);
+    this.#replies.bytes = replies;
+    this.#rights.userLine = userLine;
+    this.#isAuthorized = isAuthorized;
+    if (run.hasWritten) this.#beginWriting(run);
   }
 
   /** Executes a command of any kind. Returns the value of its reply, as `ScriptReplies` does. */
   execute(args: readonly LuaValue[], run: ScriptRun, use: ResultUse): LuaValue {
+    if (this.journal.isReplaying) return this.#replayed();
+    this.#prepare();
     try {
       this.#execute(args, run);
     } catch (thrown) {
@@ -110,6 +146,8 @@ export class CommandCaller {
 
   /** Executes the command that was put together. `key`: the value of its only key, if it has just one. */
   close(site: CommandSite, key: LuaValue, run: ScriptRun, use: ResultUse): LuaValue {
+    if (this.journal.isReplaying) return this.#replayed();
+    this.#prepare();
     const flags = flagsOf[site.id]!;
     this.#made.end();
     this.#request.id = site.id;
@@ -120,6 +158,20 @@ export class CommandCaller {
       return this.#refused(thrown);
     }
     return this.#valueFor(use);
+  }
+
+  #prepare(): void {
+    reserveStack();
+    countSteps(stepsOfCommand);
+  }
+
+  /** Returns the result that the next command has had on the door. */
+  #replayed(): LuaValue {
+    const entry = this.journal.next();
+    this.hasFailed = true;
+    if (typeof entry === 'string') return errorTable(entry);
+    this.#replies.note(this.#replies.bytes, entry as number, 0);
+    return this.#valueFor('value');
   }
 
   #valueFor(use: ResultUse): LuaValue {
@@ -133,6 +185,7 @@ export class CommandCaller {
     this.hasFailed = true;
     this.#call.stats.countError(thrown.text);
     if (this.#request.id >= 0) this.#call.stats.countRejected(this.#request.id);
+    this.journal.record(thrown.text);
     return errorTable(thrown.text);
   }
 
@@ -165,18 +218,27 @@ export class CommandCaller {
 
   /** Judges whether the command may be executed now, and by the script's caller. */
   #judge(flags: number, run: ScriptRun): void {
+    if (this.#isAuthorized) return void (this.#isAuthorized = false);
+    countCopied(this.#request.next);
     if (run.isStale && (flags & CommandFlag.stale) === 0) throw new CallRefusal(errors.staleData);
     const refusal = this.#rights.refusalOf(this.#request);
     if (refusal !== '') throw new CallRefusal(refusal);
   }
 
+  /** Notes that the command is too much for a door, which suspends the script here. */
+  #requireWorker(): void {
+    this.#isAuthorized = this.journal.isRecording;
+    look();
+  }
+
   /** Has the main thread execute the command. */
   #askDoor(run: ScriptRun): void {
+    this.#requireWorker();
     if (this.#questioner === undefined) throw new CallRefusal(errors.notAllowed);
     const { id, argc, bytes } = this.#request;
     const words = Array.from({ length: argc }, (_, i) => bytes.slice(this.#request.offset(i), this.#request.offset(i) + this.#request.length(i)));
     const reply = this.#questioner.ask({ id, words, connection: this.#call.connection, resp: run.resp });
-    this.#replies.note(reply, reply.length);
+    this.#replies.note(reply, 0, reply.length);
     if (run.isMonitored) this.#show();
   }
 
@@ -187,6 +249,7 @@ export class CommandCaller {
       this.#call.effects = this.#outer;
       this.#whole.end();
     }
+    this.journal.begin(false);
     this.#made.release();
     this.#replies.end();
   }
@@ -196,9 +259,15 @@ export class CommandCaller {
     if (isWrite) this.#judgeWrite(flags, run);
     else if (run.isReadOnly && (flags & mayWrite) !== 0) throw new CallRefusal(errors.readOnly);
     this.#request.slot = this.#keys.slotOf(this.#request, key, run.slots, site);
+    if (this.journal.isRecording && !this.#isShort()) this.#requireWorker();
     if (isWrite && !run.allowsOom && this.#call.control.databaseLimits.end !== 0) this.#judgeRoom(run);
     if (isWrite && !run.hasWritten) this.#beginWriting(run);
     return this.#answer(run, true);
+  }
+
+  #isShort(): boolean {
+    const call = this.#call;
+    return !(suspendsAtRandom && call.random.below(6) === 0) && call.host.handover!.admits(this.#request);
   }
 
   /** Judges whether the script may write. Once it has written, it goes on to its end. */
@@ -220,7 +289,7 @@ export class CommandCaller {
   }
 
   #beginWriting(run: ScriptRun): void {
-    if (!run.beginWriting()) throw new CallRefusal(errors.killed);
+    if (!this.#call.control.scripts.beginWriting(this.#call.participants[0]!)) throw new CallRefusal(errors.killed);
     run.hasWritten = true;
     this.#outer = this.#call.effects;
     this.#whole.begin(this.#outer);
@@ -232,15 +301,16 @@ export class CommandCaller {
     const call = this.#call;
     const { reply } = call;
     const { bytes, pos, end, sink, resp } = reply;
+    const start = this.journal.isRecording ? this.#replies.length : 0;
     reply.bytes = this.#replies.bytes;
-    reply.pos = 0;
+    reply.pos = start;
     reply.end = reply.bytes.length;
     reply.sink = replySink;
     reply.resp = run.resp;
     try {
       if (isInShard) call.executeMade(this.#request);
       else executeLocally(call, this.#request);
-      this.#replies.note(reply.bytes, reply.pos);
+      this.#replies.note(reply.bytes, start, reply.pos);
     } catch (thrown) {
       this.fatal = thrown;
       throw thrown;
@@ -252,6 +322,8 @@ export class CommandCaller {
       reply.resp = resp;
     }
     if (run.isMonitored) this.#show();
+    this.journal.record(start);
+    countCopied(this.#replies.length - start);
   }
 
   /** Shows the command to those who watch what clients execute. */

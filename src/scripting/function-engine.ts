@@ -13,7 +13,6 @@ import * as errors from '../protocol/function-errors.ts';
 import { readRegistration, refuse, type Registration } from './function-registration.ts';
 import { libraryUsesOnlyGivenKeys } from './given-keys.ts';
 import { keepsState } from './library-state.ts';
-import { quickTraitsOfFunctions } from './quick-script.ts';
 import { redisLibrary, type RedisLibraryParts } from './redis-library.ts';
 import { refuseUnknown, shownError } from './script-engine.ts';
 
@@ -22,8 +21,6 @@ export interface NewLibrary {
   readonly register: () => readonly Registration[];
   readonly usesOnlyGivenKeys: boolean;
   readonly keepsState: boolean;
-  /** The ScriptTrait bits of functions that are quick, by their names. */
-  readonly quickTraits: ReadonlyMap<string, number>;
 }
 
 const chunkName = 'user_function';
@@ -62,8 +59,7 @@ export class FunctionEngine {
     const chunk = parse(behindHead(source), chunkName);
     const run = compileChunk(chunk, chunkName, this.#globalsWhileLoading, { mayYield: source.includes('coroutine') });
     const usesOnlyGivenKeys = libraryUsesOnlyGivenKeys(chunk.body);
-    const quickTraits = quickTraitsOfFunctions(chunk.body, usesOnlyGivenKeys);
-    return { register: () => this.#registeredBy(run), usesOnlyGivenKeys, keepsState: keepsState(chunk.body), quickTraits };
+    return { register: () => this.#registeredBy(run), usesOnlyGivenKeys, keepsState: keepsState(chunk.body) };
   }
 
   /** Returns the functions of a library that has been compiled before, to be called with their keys and arguments. */

@@ -20,7 +20,7 @@ import { FunctionEngine } from './function-engine.ts';
 import type { Registration } from './function-registration.ts';
 import { GivenTexts } from './given-texts.ts';
 import { nameOfLibrary } from './library-head.ts';
-import { callsOfOften } from './script-engine.ts';
+import { Placement } from './placement.ts';
 import type { Runnable, ScriptExecutor, ScriptsParts } from './script-executor.ts';
 import { scriptFlags, ScriptRefusal } from '../commands/scripting/script-flags.ts';
 
@@ -35,8 +35,6 @@ const syncWord = wordBytes('sync');
 
 interface LibraryFunction extends Runnable {
   readonly library: StoredLibrary;
-  /** The number of calls that are left until the function counts as called often. */
-  callsLeft: number;
 }
 
 export class Functions implements FunctionRunner {
@@ -65,7 +63,6 @@ export class Functions implements FunctionRunner {
     if (keyCount < 0) return call.fail(negativeKeys);
     // The door has sent the call here for the library that another client has replaced since.
     if (runnable.library.keepsState && this.#parts.leavesStateToOther) return call.fail(errors.libraryReplaced);
-    if (--runnable.callsLeft === 0) this.#store.noteOften(runnable.name);
     return this.#executor.run(call, runnable, keyCount, isReadOnly);
   }
 
@@ -149,7 +146,7 @@ export class Functions implements FunctionRunner {
   #examine(source: string, others: readonly StoredLibrary[]): StoredLibrary {
     const name = nameOfLibrary(source);
     if (others.some((other) => other.name === name)) refuse(errors.libraryExists(name));
-    const { register, usesOnlyGivenKeys, keepsState, quickTraits } = attempt(
+    const { register, usesOnlyGivenKeys, keepsState } = attempt(
       () => this.#ownEngine.compile(source), (thrown) => errors.notCompiled(this.#executor.reasonOf(thrown)),
     );
     const { clock } = this.#parts;
@@ -157,7 +154,7 @@ export class Functions implements FunctionRunner {
     onCountdown(() => { if (clock.now() - fromMs > loadingMsMax) throw new Interruption(errors.loadTimeout); });
     const functions = attempt(register, (thrown) => errors.notRegistered(this.#executor.replyTo(thrown)));
     if (functions.length === 0) refuse(errors.noFunctions);
-    const stored = functions.map((each) => storedOf(each, keepsState ? undefined : quickTraits.get(each.name)));
+    const stored = functions.map(storedOf);
     return { name, source, generation: this.#store.generation, usesOnlyGivenKeys, keepsState, functions: stored };
   }
 
@@ -180,8 +177,6 @@ export class Functions implements FunctionRunner {
     for (const [name, runnable] of this.#runnables) {
       const owner = this.#store.ownerOf(name);
       if (owner?.name !== runnable.library.name || owner.generation !== runnable.library.generation) this.#runnables.delete(name);
-      // The store counts no function as called often after a change.
-      else runnable.callsLeft = callsOfOften;
     }
   }
 
@@ -201,20 +196,21 @@ export class Functions implements FunctionRunner {
   }
 
   get #ownEngine(): FunctionEngine {
-    return (this.#engine ??= new FunctionEngine(this.#executor.library, this.#executor.functionState, () => this.#parts.clock.now() / 1000));
+    return (this.#engine ??= new FunctionEngine(this.#executor.library, this.#executor.functionState, this.#executor.seconds));
   }
 }
 
 function runnableOf({ name, flags, callback }: Registration, library: StoredLibrary): LibraryFunction {
-  const { usesOnlyGivenKeys } = library;
+  const { usesOnlyGivenKeys, source, keepsState } = library;
   return {
     name, kind: ScriptKind.function, flags: scriptFlags(flags), given: new GivenTexts(), usesOnlyGivenKeys, readsKeysOnly: false,
-    readsArgumentsOnly: false, run: callback, library, callsLeft: callsOfOften,
+    readsArgumentsOnly: false, run: callback, library, source,
+    placement: new Placement(ScriptKind.function, name, source, keepsState),
   };
 }
 
-function storedOf({ name, description, flags }: Registration, quickTraits: number | undefined): StoredFunction {
-  return { name, flags, ...(description === undefined ? {} : { description }), ...(quickTraits === undefined ? {} : { quickTraits }) };
+function storedOf({ name, description, flags }: Registration): StoredFunction {
+  return { name, flags, ...(description === undefined ? {} : { description }) };
 }
 
 /** Returns the libraries with others added, which may replace those of the same name. Throws a ScriptRefusal. */

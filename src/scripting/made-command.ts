@@ -1,5 +1,6 @@
 /** A command that a script puts together from Lua values, in buffers that serve one after the other. */
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
+import { countCopied } from '../lua/countdown.ts';
 import { putText } from '../lua/text-bytes.ts';
 import type { LuaValue } from '../lua/value.ts';
 import { Request } from '../protocol/request.ts';
@@ -63,6 +64,7 @@ export class MadeCommand {
   }
 
   #grow(length: number): void {
+    countCopied(this.#at + length);
     const wider = new Uint8Array(Math.max(this.#bytes.length * 2, this.#at + length));
     wider.set(this.#bytes.subarray(0, this.#at));
     this.#bytes = wider;

@@ -1,4 +1,5 @@
 /** Answers the client with a Lua value. */
+import { countCopied, countSteps, look } from '../lua/countdown.ts';
 import { LuaTable } from '../lua/table.ts';
 import type { LuaValue } from '../lua/value.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -7,7 +8,23 @@ import * as errors from '../protocol/script-errors.ts';
 
 /** The greatest depth of tables in each other, which is as deep as Lua's stack lets Redis go. */
 const depthMax = 2000;
+const shortDepthMax = 32;
 const integerEnd = 2 ** 63;
+
+/** Counts the work of answering with a value. It has no bound otherwise, since a table may occur many times in it. */
+export function countReply(value: LuaValue, depth = 0): void {
+  countSteps(1);
+  if (typeof value === 'string') countCopied(value.length);
+  if (!(value instanceof LuaTable)) return;
+  if (depth > shortDepthMax) return look();
+  const { array, hash } = value;
+  for (let i = 0; i < array.length; i++) countReply(array[i], depth + 1);
+  if (hash === undefined) return;
+  for (const [key, item] of hash) {
+    countReply(key, depth + 1);
+    countReply(item, depth + 1);
+  }
+}
 
 export class ReplyMaker {
   #call: Call | undefined;

@@ -11,7 +11,7 @@ import { LuaTable } from '../lua/table.ts';
 import type { LuaFunction, LuaValue } from '../lua/value.ts';
 import { keysBeginWithGiven, usesOnlyGivenKeys } from './given-keys.ts';
 import { GivenTexts } from './given-texts.ts';
-import { quickTraits } from './quick-script.ts';
+import { Placement } from './placement.ts';
 import { redisLibrary, type RedisLibraryParts } from './redis-library.ts';
 import { flagsOfScript, traitsOfFlags } from '../commands/scripting/script-flags.ts';
 import type { Runnable } from './script-executor.ts';
@@ -19,17 +19,7 @@ import type { Runnable } from './script-executor.ts';
 export interface CompiledScript extends Runnable {
   /** The ScriptTrait bits that follow from the script's text. */
   readonly traits: number;
-  /** The ScriptTrait bits that the script has once it is called often. */
-  readonly traitsOfOften: number;
-  /** The number of calls so far, up to `callsOfOften`. */
-  calls: number;
 }
-
-/**
- * The number of calls from which on a script counts as called often. It takes some hundredths of a second to make an engine in a
- * door, which pays for scripts that are called all the time.
- */
-export const callsOfOften = 1000;
 
 const chunkName = 'user_script';
 const parameters = ['KEYS', 'ARGV'];
@@ -58,11 +48,11 @@ export class ScriptEngine {
     const itemReaders = seesGlobals ? [] : indexedOnly(chunk.body.block, parameters);
     const run = compileChunk(chunk, chunkName, this.#globals, { parameters, itemReaders, mayYield: source.includes('coroutine'), takesForms: true });
     const usesGiven = usesOnlyGivenKeys(chunk.body);
-    const quick = quickTraits(chunk.body, usesGiven);
     const keyTrait = usesGiven ? ScriptTrait.usesOnlyGivenKeys : keysBeginWithGiven(chunk.body) ? ScriptTrait.keysBeginWithGiven : 0;
     return {
       name: digest, kind: ScriptKind.script, flags,
-      usesOnlyGivenKeys: usesGiven, traits: traitsOfFlags(flags) | keyTrait, traitsOfOften: quick, calls: 0,
+      usesOnlyGivenKeys: usesGiven, traits: traitsOfFlags(flags) | keyTrait,
+      source: text, placement: new Placement(ScriptKind.script, digest, text, false),
       given: new GivenTexts(), readsKeysOnly: itemReaders.includes('KEYS'), readsArgumentsOnly: itemReaders.includes('ARGV'),
       run: seesGlobals ? this.#withGlobals(run) : run,
     };

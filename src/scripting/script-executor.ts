@@ -1,6 +1,8 @@
 /**
  * Runs what is compiled, scripts and functions alike, and answers with what it gives. Meanwhile it looks now and then whether
  * somebody has killed it, and says when it takes so long that other clients are to be told.
+ *
+ * A door suspends the script at the first look, and a worker resumes it (shard/script-handover.ts).
  */
 import { empty } from '../base/empty.ts';
 import type { Clock } from '../base/clock.ts';
@@ -13,9 +15,9 @@ import type { Question } from '../channel/question.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { redisVersion } from '../config/version.ts';
-import { look, onCountdown } from '../lua/countdown.ts';
+import { look, onCountdown, restartCountdown } from '../lua/countdown.ts';
 import type { SharedState } from '../lua/globals.ts';
-import { SharedJsonOptions } from '../lua/libraries/json-options.ts';
+import { type JsonValues, SharedJsonOptions } from '../lua/libraries/json-options.ts';
 import { RandomNumbers } from '../lua/libraries/random-numbers.ts';
 import { asLuaError, Interruption, LuaError } from '../lua/lua-error.ts';
 import { formatNumber } from '../lua/number-text.ts';
@@ -24,13 +26,14 @@ import { first, type LuaFunction, type LuaValue } from '../lua/value.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { primaryDown, readOnlyReplica, writeRefusals, writerOnReplica } from '../protocol/replication-errors.ts';
 import * as errors from '../protocol/script-errors.ts';
-import { CommandCaller, type ScriptRun } from './command-caller.ts';
+import { CommandCaller, type ScriptRun, type SuspendedCommands } from './command-caller.ts';
 import type { GivenTexts } from './given-texts.ts';
 import { passedReply } from './passed-reply.ts';
+import type { Placement } from './placement.ts';
 import type { RedisLibraryParts } from './redis-library.ts';
-import { ReplyMaker } from './reply-maker.ts';
+import { countReply, ReplyMaker } from './reply-maker.ts';
 import type { ScriptFlags } from '../commands/scripting/script-flags.ts';
-import { noteRoom, reserveStack } from './stack.ts';
+import { noteRoom } from './stack.ts';
 
 export interface ScriptsParts {
   readonly clock: Clock;
@@ -46,6 +49,9 @@ export interface Runnable {
   readonly name: string;
   /** A ScriptKind. */
   readonly kind: number;
+  /** The text of the script, or of the function's library. */
+  readonly source: string;
+  readonly placement: Placement;
   readonly flags: ScriptFlags;
   readonly given: GivenTexts;
   /** Whether it can be seen to use no keys but those that it is called with. */
@@ -57,8 +63,18 @@ export interface Runnable {
   readonly run: LuaFunction;
 }
 
-/** The number of commands after which a script is looked after, besides its turns and calls, since commands may take long. */
-const commandsPerLook = 200;
+/** All that a worker needs to resume a script, as plain data. */
+export interface SuspendedScript {
+  readonly name: string;
+  readonly source: string;
+  readonly run: ScriptRun;
+  readonly db: number;
+  readonly json: JsonValues;
+  readonly commands: SuspendedCommands;
+}
+
+/** Unwinds the stack of a script that is suspended. */
+const suspension = new Interruption('');
 /**
  * The most arguments, and the most bytes of each, that are told of a function that runs (channel/function-store.ts has room for
  * them).
@@ -86,7 +102,6 @@ export class ScriptExecutor {
   /** The time at which the script in hand was first looked at; 0 before. */
   #fromMs = 0;
   #isHoldingUp = false;
-  #commandsLeft = commandsPerLook;
   #isKeptFromReplicas = false;
   /** Whether others can see the function in hand. */
   #isLong = false;
@@ -97,35 +112,33 @@ export class ScriptExecutor {
     this.#parts = parts;
     this.#call = call;
     this.#caller = new CommandCaller(call, parts.askDoor);
-    const random = new RandomNumbers(parts.store.randomState);
+    const { journal } = this.#caller;
+    const random = new RandomNumbers(parts.store.randomState, (draw) => journal.once(draw));
     this.scriptState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.script)) };
     this.functionState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.function)) };
     this.#run = {
       isReadOnly: true, allowsOom: false, isStale: false, isMonitored: false, resp: 2, hasWritten: false, writtenDatabases: [],
-      beginWriting: () => parts.store.beginWriting(this.#shard),
       slots: { given: -1, crossesSlots: true, areGivenOnly: false, only: -1, judgedKey: undefined, judgedSlot: 0 },
     };
     this.library = {
-      execute: (args, use) => {
-        this.#prepare();
-        return this.#caller.execute(args, this.#run, use);
-      },
+      execute: (args, use) => this.#caller.execute(args, this.#run, use),
       caller: this.#caller,
-      close: (site, key, use) => {
-        this.#prepare();
-        return this.#caller.close(site, key, this.#run, use);
-      },
-      allows: (args) => this.#caller.allows(args),
+      close: (site, key, use) => this.#caller.close(site, key, this.#run, use),
+      allows: (args) => journal.once(() => this.#caller.allows(args)),
       hasFailed: () => this.#caller.hasFailed,
       setResp: (resp) => { this.#run.resp = resp; },
       keepFromReplicas: (isKept) => {
+        if (isKept && journal.isRecording) look();
         this.#isKeptFromReplicas = isKept;
         this.#call.host.keepFromReplicas(isKept);
       },
-      log: parts.log,
+      log: (level, text) => journal.once(() => void parts.log(level, text)),
       version: redisVersion,
     };
   }
+
+  /** The clock of os.clock. */
+  readonly seconds = (): number => this.#caller.journal.once(() => this.#parts.clock.now() / 1000);
 
   /**
    * Runs a script or a function with `keyCount` keys and the arguments behind them. `isReadOnly`: the command that calls it must
@@ -134,38 +147,29 @@ export class ScriptExecutor {
   run(call: Call, runnable: Runnable, keyCount: number, isReadOnly: boolean): void {
     if (call !== this.#call) this.#caller.turnTo((this.#call = call));
     this.#shard = call.participants[0]!;
-    const { flags } = runnable;
-    const isStale = call.control.settings[Setting.isStale] === 1;
-    const refusal = isStale && !flags.allowsStale ? primaryDown : flags.areDeclared ? refusalOf(call, flags, isReadOnly) : '';
+    const { handover } = call.host;
+    const isOnDoor = handover?.isOnDoor === true;
+    const resumed = handover?.resumed as SuspendedScript | undefined;
+    const refusal = resumed === undefined ? this.#admit(runnable, keyCount, isReadOnly) : '';
     if (refusal !== '') return call.fail(refusal);
-    const run = this.#run;
-    run.isStale = isStale;
-    run.isMonitored = call.control.audience.doorsWith(Interest.commands) !== 0;
-    run.isReadOnly = isReadOnly || flags.noWrites;
-    run.allowsOom = flags.allowsOom;
-    run.resp = 2;
-    run.hasWritten = false;
-    empty(run.writtenDatabases);
     const { given } = runnable;
-    given.begin(call, keyCount);
-    const { slots } = run;
-    slots.given = slots.only = keyCount === 0 ? -1 : call.slot;
-    slots.crossesSlots = flags.crossesSlots;
-    slots.areGivenOnly = call.control.settings[Setting.scriptsStayInSlot] === 1 && call.participants.length < call.shardCount &&
-      !runnable.usesOnlyGivenKeys;
-    slots.judgedKey = first(given.key(1));
-    slots.judgedSlot = call.slot;
     const { db } = call;
     let result: LuaValue;
     let failure = '';
-    const { json, random } = runnable.kind === ScriptKind.script ? this.scriptState : this.functionState;
+    const { json, random } = this.#stateOf(runnable);
+    given.begin(call, keyCount);
+    this.#run.slots.judgedKey = first(given.key(1));
     json.beginScript();
-    this.#begin(runnable);
+    this.#begin(runnable, isOnDoor, resumed);
     try {
       result = first(runnable.run(
         runnable.readsKeysOnly ? given.key : given.keys(), runnable.readsArgumentsOnly ? given.argument : given.arguments(),
       ));
+      if (isOnDoor) countReply(result);
     } catch (thrown) {
+      // A worker may have a larger stack.
+      const isOverflow = isOnDoor && thrown instanceof RangeError && thrown !== this.#caller.fatal;
+      if (thrown === suspension || isOverflow) return this.#suspend(runnable);
       failure = this.#failureOf(thrown, runnable.name);
     } finally {
       call.db = db;
@@ -174,9 +178,52 @@ export class ScriptExecutor {
       random.endScript();
       this.#end();
     }
+    if (!isOnDoor) runnable.placement.noteWorkerCall(this.#parts.store, this.#fromMs === 0 && resumed === undefined);
     if (failure !== '') this.#fail(call, failure);
     else if (result === passedReply) this.#caller.pass(call.reply);
-    else this.#replies.write(call, run.resp, result);
+    else this.#replies.write(call, this.#run.resp, result);
+  }
+
+  /** Sets what a new call may do. Returns why it must not run at all, or ''. */
+  #admit({ flags, usesOnlyGivenKeys }: Runnable, keyCount: number, isReadOnly: boolean): string {
+    const call = this.#call;
+    const { settings, audience } = call.control;
+    const run = this.#run;
+    const { slots } = run;
+    run.isStale = settings[Setting.isStale] === 1;
+    run.isMonitored = audience.doorsWith(Interest.commands) !== 0;
+    run.isReadOnly = isReadOnly || flags.noWrites;
+    run.allowsOom = flags.allowsOom;
+    run.resp = 2;
+    run.hasWritten = false;
+    empty(run.writtenDatabases);
+    slots.given = slots.only = keyCount === 0 ? -1 : call.slot;
+    slots.crossesSlots = flags.crossesSlots;
+    slots.areGivenOnly =
+      settings[Setting.scriptsStayInSlot] === 1 && call.participants.length < call.shardCount && !usesOnlyGivenKeys;
+    slots.judgedSlot = call.slot;
+    if (run.isStale && !flags.allowsStale) return primaryDown;
+    return flags.areDeclared ? refusalOf(call, flags, isReadOnly) : '';
+  }
+
+  #stateOf({ kind }: Runnable): SharedState {
+    return kind === ScriptKind.script ? this.scriptState : this.functionState;
+  }
+
+  #suspend(runnable: Runnable): void {
+    const { name, source, placement } = runnable;
+    const { db, host } = this.#call;
+    const json = this.#stateOf(runnable).json.values;
+    const script: SuspendedScript = { name, source, run: this.#run, db, json, commands: this.#caller.suspend() };
+    placement.noteSuspended(this.#parts.store);
+    host.handover!.suspend(script);
+  }
+
+  #resume(runnable: Runnable, { run, db, json, commands }: SuspendedScript): void {
+    Object.assign(this.#run, run);
+    this.#call.db = db;
+    this.#stateOf(runnable).json.resumeScript(json);
+    this.#caller.resume(commands, this.#run);
   }
 
   /** Returns why a text does not compile. */
@@ -190,15 +237,6 @@ export class ScriptExecutor {
     if (thrown instanceof Interruption) return thrown.text;
     const error = asLuaError(thrown);
     return error === undefined ? this.#defect(thrown) : textOfError(error);
-  }
-
-  /** Has to be done before each command. */
-  #prepare(): void {
-    if (--this.#commandsLeft < 0) {
-      this.#commandsLeft = commandsPerLook;
-      look();
-    }
-    reserveStack();
   }
 
   /** Answers with an error, which is counted unless the statistics know it from a command. */
@@ -223,15 +261,18 @@ export class ScriptExecutor {
     return errors.scriptDefect;
   }
 
-  #begin(runnable: Runnable): void {
+  #begin(runnable: Runnable, isOnDoor: boolean, resumed: SuspendedScript | undefined): void {
     const { store } = this.#parts;
     const call = this.#call;
     if (call.news !== undefined) call.news.isByScript = true;
     this.#runnable = runnable;
-    this.#caller.begin();
+    this.#caller.begin(isOnDoor);
     this.#fromMs = 0;
     this.#isCounted = false;
-    store.begin(this.#shard, runnable.kind);
+    store.begin(this.#shard, runnable.kind, resumed?.run.hasWritten === true);
+    if (resumed !== undefined) this.#resume(runnable, resumed);
+    // The calls of a library that keeps state count together, since its memory grows over them all.
+    if (runnable.placement.allowsDoors) restartCountdown();
     onCountdown(this.#lookAround);
     noteRoom();
   }
@@ -255,6 +296,7 @@ export class ScriptExecutor {
     const nowMs = clock.now();
     if (this.#fromMs === 0) this.#fromMs = nowMs;
     if (store.isKilled(this.#shard)) throw new Interruption(kind === ScriptKind.function ? errors.functionKilled : errors.killed);
+    if (this.#caller.journal.isRecording) throw suspension;
     if (kind === ScriptKind.function && !this.#isLong) {
       this.#isLong = true;
       store.functions.setRunning(this.#shard, { name: name.slice(0, shownNameBytes), command: shownCommand(call), fromMs: this.#fromMs });

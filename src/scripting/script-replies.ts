@@ -1,4 +1,4 @@
-/** The reply to the newest command of the script in hand, in a buffer that serves all commands. */
+/** The replies to a script's commands. A door keeps them all for the journal, and a worker only the newest. */
 import type { ResultUse } from '../lua/call-forms.ts';
 import type { LuaValue } from '../lua/value.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -17,7 +17,9 @@ const retainedBytes = 1024 * 1024;
 
 export class ScriptReplies {
   bytes: Uint8Array = new Uint8Array(firstBytes);
-  #length = 0;
+  /** The end of the newest reply. */
+  length = 0;
+  #start = 0;
   #reader = new ReplyReader();
 
   /** Has to be called when a script is over. */
@@ -28,33 +30,35 @@ export class ScriptReplies {
     this.#reader = new ReplyReader();
   }
 
-  /** Notes a reply that is the first `length` of these bytes. */
-  note(bytes: Uint8Array, length: number): void {
+  /** Notes that the newest reply is `bytes[start, end)`. */
+  note(bytes: Uint8Array, start: number, end: number): void {
     this.bytes = bytes;
-    this.#length = length;
+    this.#start = start;
+    this.length = end;
   }
 
   /** Whether the newest reply is an error. */
   get isError(): boolean {
-    return this.bytes[0] === MINUS;
+    return this.bytes[this.#start] === MINUS;
   }
 
   /** Returns the value of the newest reply. If it is the script's own result, this may be `passedReply`; errors are tables in any case. */
   valueFor(use: ResultUse): LuaValue {
     if (use === 'nothing' && !this.isError) return undefined;
-    return use === 'chunk' && this.#canPass() ? passedReply : this.#reader.read(this.bytes, 0);
+    return use === 'chunk' && this.#canPass() ? passedReply : this.#reader.read(this.bytes, this.#start);
   }
 
   /** Writes the reply for which a script has given `passedReply`. */
   pass(reply: ReplyWriter): void {
-    reply.raw(this.bytes, 0, this.#length);
+    reply.raw(this.bytes, this.#start, this.length - this.#start);
   }
 
   /** Whether the script's client would get the same bytes of the reply's value: those of a text, or of an integer that Lua's numbers hold. */
   #canPass(): boolean {
     const { bytes } = this;
-    const type = bytes[0];
+    const type = bytes[this.#start];
     if (bytes.length > retainedBytes) return false;
-    return type === PLUS || (type === DOLLAR && bytes[1] !== MINUS) || (type === COLON && this.#length <= passedIntegerBytes);
+    if (type === COLON) return this.length - this.#start <= passedIntegerBytes;
+    return type === PLUS || (type === DOLLAR && bytes[this.#start + 1] !== MINUS);
   }
 }

@@ -9,9 +9,9 @@ import * as errors from '../protocol/errors.ts';
 import * as scriptErrors from '../protocol/script-errors.ts';
 import { Functions } from './functions.ts';
 import { firstKeyArgument } from './given-texts.ts';
-import { callsOfOften, type CompiledScript, ScriptEngine } from './script-engine.ts';
+import { type CompiledScript, ScriptEngine } from './script-engine.ts';
 import { ScriptRefusal } from '../commands/scripting/script-flags.ts';
-import { ScriptExecutor, type ScriptsParts } from './script-executor.ts';
+import { ScriptExecutor, type ScriptsParts, type SuspendedScript } from './script-executor.ts';
 
 /** The most compiled scripts that a thread keeps. */
 const compiledMax = 2000;
@@ -35,7 +35,7 @@ export class Scripts implements ScriptRunner {
   constructor(parts: ScriptsParts, call: Call) {
     this.#parts = parts;
     this.#executor = new ScriptExecutor(parts, call);
-    this.#engine = new ScriptEngine(this.#executor.library, this.#executor.scriptState, () => parts.clock.now() / 1000);
+    this.#engine = new ScriptEngine(this.#executor.library, this.#executor.scriptState, this.#executor.seconds);
     this.functions = new Functions(parts, this.#executor);
   }
 
@@ -44,9 +44,8 @@ export class Scripts implements ScriptRunner {
     if (Number.isNaN(keyCount)) return call.fail(errors.notInteger);
     if (keyCount > call.argc - firstKeyArgument) return call.fail(scriptErrors.tooManyKeys);
     if (keyCount < 0) return call.fail(scriptErrors.negativeKeys);
-    const script = isDigest ? this.#ofDigest(call) : this.#ofEvaluated(call);
+    const script = this.#resumed(call) ?? (isDigest ? this.#ofDigest(call) : this.#ofEvaluated(call));
     if (script === undefined) return undefined;
-    if (script.calls < callsOfOften && ++script.calls === callsOfOften) this.#parts.store.noteOftenCalled(script.name, script.traitsOfOften);
     return this.#executor.run(call, script, keyCount, isReadOnly);
   }
 
@@ -71,6 +70,12 @@ export class Scripts implements ScriptRunner {
     const script = this.#parts.store.find(call.latin1(2).toLowerCase());
     if (script === undefined) call.fail(scriptErrors.noScriptToShow);
     else call.reply.bulkLatin1(script.text);
+  }
+
+  /** Returns the script that a door has suspended, if any. The store may have evicted it since. */
+  #resumed(call: Call): CompiledScript | undefined {
+    const resumed = call.host.handover?.resumed as SuspendedScript | undefined;
+    return resumed && (this.#byDigest.get(resumed.name) ?? this.#engine.compile(resumed.name, resumed.source));
   }
 
   #ofDigest(call: Call): CompiledScript | undefined {

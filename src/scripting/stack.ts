@@ -2,18 +2,21 @@
  * A command must not run out of stack in the middle of a change. So a script that may have gone deep shows first that
  * there is room for one: if not, it gets the error before anything has begun.
  */
-import { countdown } from '../lua/countdown.ts';
+import { countdown, lookSoon } from '../lua/countdown.ts';
 
 /** The depth that has to be left on the stack: so many of the largest calls, and a command behind them. */
 const levels = 2000;
 const callsBetween = 32;
+/** After so many calls, the stack may overflow in one thread and not in another. */
+const replayableCalls = 1000;
 
 /** The calls that may be within each other at the last look. */
 let lookedAt = 0;
+let beganAt = 0;
 
-/** Notes that there is room for now: when a script begins too, since scripts are called from places where the stack is nearly empty. */
+/** Has to be called when a script begins, where the stack is nearly empty. */
 export function noteRoom(): void {
-  lookedAt = countdown[2]!;
+  beganAt = lookedAt = countdown[2]!;
 }
 
 /**
@@ -23,7 +26,8 @@ export function noteRoom(): void {
 export function reserveStack(): void {
   if (((countdown[2]! - lookedAt) | 0) < callsBetween) return;
   descend(levels);
-  noteRoom();
+  lookedAt = countdown[2]!;
+  if (((lookedAt - beganAt) | 0) > replayableCalls) lookSoon();
 }
 
 function descend(left: number): number {

@@ -15,9 +15,10 @@ import { type Control, Setting } from '../channel/control.ts';
 import { contextDb, contextFlags, RequestFlag } from '../channel/records.ts';
 import { LockMode } from '../channel/shard-locks.ts';
 import { Counter } from '../channel/shard-stats.ts';
+import { isShortScript } from '../commands/call/extent.ts';
 import { CommandFlag, sharesLock } from '../commands/table/command.ts';
 import type { KeyList } from '../commands/table/keys.ts';
-import { flagsOf } from '../commands/table/table.ts';
+import { extentOf, flagsOf } from '../commands/table/table.ts';
 import { KeyEvent } from '../effects/key-events.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Request } from '../protocol/request.ts';
@@ -25,9 +26,10 @@ import { mayServeWaiters } from './awaited-keys.ts';
 import { needsDisk } from './cold-work.ts';
 import { DirectCommand } from './direct-command.ts';
 import type { LockSet } from './lock-set.ts';
+import type { SuspendedCall } from './script-handover.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
-import { WorkBound } from './work-bound.ts';
+import { isScript, WorkBound } from './work-bound.ts';
 
 /** The result of one attempt. Unless the command is executed, nothing has changed. */
 const Attempt = { executed: 0, contended: 1, needsExclusiveLocks: 2, needsWorker: 3 } as const;
@@ -80,13 +82,35 @@ export class DirectExecution {
     try {
       return this.#lockAndExecute(request, shards);
     } catch (error) {
-      // The state of the shards is unknown, so they stay locked and the process ends, whatever the caller does.
-      empty(this.locks.held);
-      queueMicrotask(() => {
-        throw error;
-      });
-      throw error;
+      return this.#fail(error);
     }
+  }
+
+  /** Whether the last command is a script that has not ended. Its shards are locked until `handOver`. */
+  get isSuspended(): boolean {
+    return this.#shard.handover.suspended !== undefined;
+  }
+
+  /** Gives the suspended script to a worker. `queue` has to put it first into the queues of `shards`. */
+  handOver(queue: (suspended: SuspendedCall, shards: readonly number[]) => void): void {
+    const { handover } = this.#shard;
+    const shards = this.#needed.slice(0, this.#logCount);
+    try {
+      queue(handover.suspended!, shards);
+      handover.suspended = undefined;
+      this.locks.handOver(shards);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** The state of the shards is unknown, so they stay locked and the process ends, whatever the caller does. */
+  #fail(error: unknown): never {
+    empty(this.locks.held);
+    queueMicrotask(() => {
+      throw error;
+    });
+    throw error;
   }
 
   /** Whether the keys that a request has in a shard need no read from disk. It is false too behind slow work. */
@@ -115,7 +139,7 @@ export class DirectExecution {
       if (locks.lockAll(this.#needed, isShared ? LockMode.shared : LockMode.exclusive)) {
         attempt = this.#executeLocked(request, shards, isShared);
       }
-      locks.unlockAll();
+      if (!this.isSuspended) locks.unlockAll();
       if (attempt === Attempt.executed) return true;
       // Rare: a read starts over with exclusive locks.
       if (attempt === Attempt.needsExclusiveLocks) isShared = false;
@@ -142,16 +166,26 @@ export class DirectExecution {
     shard.readClock();
     // A shared read stops at a cold value, so it need not ask the disk.
     bound.cold.isPrefetched = isShared || (contextFlags(command.context) & RequestFlag.prefetched) !== 0;
-    if (!bound.admits(shard.call, isShared ? 0 : shard.saveWork.of(shard.call))) return Attempt.needsWorker;
+    const saveWork = isShared ? 0 : shard.saveWork.of(shard.call);
+    const isShort = isScript(request.id) ? this.#admitsScript(request, saveWork) : bound.admits(shard.call, saveWork);
+    if (!isShort) return Attempt.needsWorker;
     empty(command.awaited);
     if (mayWrite(request) && !this.#lockWaitersShards(request, shards)) return Attempt.contended;
     if (!this.#takePlace(request, isShared)) return Attempt.contended;
 
     if (isShared) return shard.executeShared(command, this.#door) ? Attempt.executed : Attempt.needsExclusiveLocks;
     shard.executeDirect(command);
+    if (isScript(request.id)) bound.addTime(command);
     const { held } = this.locks;
     for (let i = 0; i < held.length; i++) this.#parts[held[i]!]!.stats.f64[Counter.heldUs]! += command.tookUs;
     return Attempt.executed;
+  }
+
+  #admitsScript(request: Request, saveWork: number): boolean {
+    const { call, handover } = this.#shard;
+    handover.begin();
+    const isShort = isShortScript(this.#control.scripts, extentOf[request.id]!, request);
+    return isShort && this.bound.admitsScript(call, saveWork);
   }
 
   /** Updates this thread's views of the shards. Returns false if one has a long command, or a log lacks room. */
@@ -204,9 +238,11 @@ export class DirectExecution {
     command.isLogged = effectWriters[index]!.enabled;
     command.isMarked = command.isLogged && this.#logCount > 1 && mayWrite(request);
     const isRecorded = !isShared && (command.isLogged || rounds.isOn || stream?.isOpen || !definitions.isEmpty);
-    const hasPlace = isRecorded
-      ? sequence.takePlaceIfIdle(needed, this.#door, command)
-      : sequence.sharePlaceIfIdle(needed, command, !isShared);
+    // A script needs one in case it is suspended.
+    const hasPlace =
+      isRecorded || isScript(request.id)
+        ? sequence.takePlaceIfIdle(needed, this.#door, command)
+        : sequence.sharePlaceIfIdle(needed, command, !isShared);
     empty(command.logged);
     command.loggedPlace = 0;
     for (let i = 0; command.isLogged && i < this.#logCount; i++) {

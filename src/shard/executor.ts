@@ -105,6 +105,12 @@ export class Executor {
     if ((extras & Extra.waits) !== 0) this.#parts.waiters.serve();
   }
 
+  /** Executes the rest of a script that a door has admitted. No key is evicted in its middle. */
+  executeResumed(): void {
+    this.#isLimited = false;
+    this.executeWithExtras();
+  }
+
   /** Executes a command that another one carries. */
   executePart(): void {
     const accounting = this.#accounting;

@@ -13,6 +13,11 @@ interface HeldKey {
   readonly key: Uint8Array;
 }
 
+export interface SuspendedMarks {
+  readonly keys: Map<string, HeldKey>;
+  readonly areElsewhere: boolean;
+}
+
 export class HeldMarks {
   /** The keyspaces of all shards. */
   readonly #keyspaces: readonly Keyspace[];
@@ -36,6 +41,18 @@ export class HeldMarks {
 
   exchangeDatabases(): void {
     this.#areElsewhere = this.#keys.size > 0;
+  }
+
+  /** Takes the keys out, for the thread that continues the transaction. */
+  suspend(): SuspendedMarks {
+    const marks = { keys: this.#keys, areElsewhere: this.#areElsewhere };
+    this.resume({ keys: new Map(), areElsewhere: false });
+    return marks;
+  }
+
+  resume({ keys, areElsewhere }: SuspendedMarks): void {
+    this.#keys = keys;
+    this.#areElsewhere = areElsewhere;
   }
 
   /** Leaves effects that bless the keys which are blessed now, and take that from the others. */

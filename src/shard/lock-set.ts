@@ -67,6 +67,13 @@ export class LockSet {
     }
   }
 
+  /** Passes the locks of `shards` to the worker of the first, and unlocks the others. */
+  handOver(shards: readonly number[]): void {
+    for (const shard of shards) this.held.splice(this.held.indexOf(shard), 1);
+    this.#runner.handOver(shards[0]!, shards.length);
+    this.unlockAll();
+  }
+
   /** Executes the parts that are queued for these shards, with no lock held before. Returns false at slow work. */
   drainQueues(shards: readonly number[]): boolean {
     for (let i = 0; i < shards.length; i++) if (this.#locks.isSlow(shards[i]!)) return false;

@@ -23,6 +23,7 @@ import type { EffectReaders } from './effect-readers.ts';
 import { type Executor, Extra } from './executor.ts';
 import type { ReplyStream } from './reply-stream.ts';
 import { RoutedParts } from './routed-parts.ts';
+import type { ScriptHandover, SuspendedCall } from './script-handover.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { Part } from './shard-queue.ts';
 import type { Waiters } from './waiters.ts';
@@ -41,6 +42,7 @@ export interface RunLoopParts {
   readonly executor: Executor;
   readonly readers: EffectReaders;
   readonly waiters: Waiters;
+  readonly handover: ScriptHandover;
   /** Absent where all values stay in memory. */
   readonly cold: ColdKeys | undefined;
 }
@@ -260,9 +262,10 @@ export class RunLoop {
   }
 
   #executeBig(): void {
-    const { index, bytes } = this.#shard.worker!.takeBig(this.#part.door);
+    const { index, bytes, suspended } = this.#shard.worker!.takeBig(this.#part.door);
     this.#call.point(index[0]!, index[2]!, index[1]!, index.subarray(3), bytes);
-    this.#executor.executeWithExtras();
+    if (suspended === undefined) this.#executor.executeWithExtras();
+    else this.#parts.handover.resume(suspended as SuspendedCall, () => this.#executor.executeResumed());
     this.#accounting.endOne();
   }
 

@@ -74,8 +74,7 @@ export class Runner {
     } else if (shard.isMidway) {
       // Rare: a part goes on in its middle.
       shard.resume();
-    } else {
-      shard.queue.peek();
+    } else if (shard.queue.peek() && (shard.queue.first.traits & Trait.joint) !== 0) {
       if (!this.#isTurnOfJoint(shard)) return this.#park(shard);
       if (shard.queue.first.word(requestWord.shardCount) === this.#shardCount) this.#locks.owners.drop(index);
       this.#executeJoint(shard, index);
@@ -94,6 +93,12 @@ export class Runner {
   release(index: number): void {
     this.#held.push(index);
     this.#passOnAll();
+  }
+
+  /** Gives a shard's worker the locks of the batch that is first in the queue, which this thread holds. */
+  handOver(index: number, shardCount: number): void {
+    if (shardCount === 1) this.#locks.handOver(index);
+    else this.#handOver(this.#shardAt(index), shardCount);
   }
 
   #passOnAll(): void {

@@ -9,6 +9,7 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
 import { keysOf } from './call-keys.ts';
 import type { ThreadTaps } from './thread-taps.ts';
+import { isScript } from './work-bound.ts';
 
 /** With this, short work saves 256 KB at most, for which a snapshot's log has room (snapshot-share.ts). */
 const savedBytesPerElement = 8;
@@ -55,7 +56,8 @@ export class SaveWork {
   #mayChangeOtherKeys(call: Call): boolean {
     const { changesOtherDatabases, readsOtherKeys } = rows[call.id] as ShardCommand;
     if (placeOf[call.id] === Place.everyShard || changesOtherDatabases === true) return true;
-    if (readsOtherKeys === undefined) return false;
+    // Each command of a script is counted when it is called.
+    if (readsOtherKeys === undefined || isScript(call.id)) return false;
     call.showRequest(this.#request);
     const readsOthers = readsOtherKeys(this.#request, call.control.scripts);
     this.#request.release();

@@ -31,6 +31,7 @@ import { LongRuns } from './long-runs.ts';
 import { ReplyStream } from './reply-stream.ts';
 import { RunLoop } from './run-loop.ts';
 import { SaveWork } from './save-work.ts';
+import { ScriptHandover } from './script-handover.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { Part, ShardQueue } from './shard-queue.ts';
 import { scriptsOf } from './shard-scripts.ts';
@@ -45,6 +46,7 @@ export class Shard {
   readonly waitOrder: WaitOrder;
   readonly long: LongRuns;
   readonly saveWork: SaveWork;
+  readonly handover: ScriptHandover;
   /** The effects of the joint batches that this shard coordinates. */
   readonly jointEffects: JointEffects;
   /** Whether the worker has stopped between two runs of the first part. */
@@ -114,11 +116,15 @@ export class Shard {
     this.#waiters = waiters;
     this.#accounting = accounting;
     this.long = new LongRuns(parts, accounting, (part) => this.#executeLong(part));
-    this.#loop = new RunLoop(parts, { call, stream, news, accounting, use, executor, readers, waiters, cold });
+    const handover = this.handover = new ScriptHandover(this, parts, accounting);
+    this.#loop = new RunLoop(parts, {
+      call, stream, news, accounting, use, executor, readers, waiters, cold, handover,
+    });
     call.host = {
       refusalOfWrite: (flags) => executor.refusalOf(flags),
       fullDatabase: () => this.eviction.fullDatabase(call),
       executePart: () => (waiters.isServing ? executor.executeAllowed() : executor.executePart()),
+      handover,
       waits: waiters,
       tasks: this.long,
       watchesChanged: () => {
@@ -326,6 +332,7 @@ export class Shard {
     this.#chooseEffects(hasSeveralLogs ? jointEffects : this.#effects);
     this.#loop.executeDirect(command);
     stream?.effects.endJoint();
+    if (this.handover.suspended !== undefined) return;
     if (hasSeveralLogs) jointEffects.end();
     if (command.isMarked && jointEffects.count !== effectCount) command.end |= RunEnd.wrote;
     command.tookUs = Math.max(0, this.#accounting.nowMs - fromMs) * 1000;

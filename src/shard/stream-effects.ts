@@ -16,7 +16,7 @@ const arrivals: readonly KeyEvent[] = [KeyEvent.renameTo, KeyEvent.moveTo, KeyEv
 
 export class StreamEffects implements Effects {
   readonly enabled = true;
-  readonly #marks: HeldMarks;
+  readonly marks: HeldMarks;
   #log: Effects = noEffects;
   #stream: Effects = noEffects;
   /** Whether the changes that commands ask for are kept from the stream. */
@@ -28,7 +28,7 @@ export class StreamEffects implements Effects {
   #isJoint = false;
 
   constructor(keyspaces: readonly Keyspace[]) {
-    this.#marks = new HeldMarks(keyspaces);
+    this.marks = new HeldMarks(keyspaces);
   }
 
   /** Has the stream begin anew. */
@@ -52,16 +52,16 @@ export class StreamEffects implements Effects {
     this.#isTaken = !this.#isWithheld || unasked.includes(event);
     if (this.#isInTransaction && this.#isTaken && aboutMarks.includes(event)) {
       this.#isTaken = false;
-      this.#marks.hold(key);
+      this.marks.hold(key);
     }
     // A replica gives the new key the mark that it knows the old one to have.
-    if (this.#marks.areAnyHeld && this.#isTaken && arrivals.includes(event)) this.#marks.hold(key);
+    if (this.marks.areAnyHeld && this.#isTaken && arrivals.includes(event)) this.marks.hold(key);
     this.#log.change(event, key);
   }
 
   changeDatabases(areEmptied: boolean): void {
     this.#isTaken = !this.#isWithheld;
-    if (!areEmptied) this.#marks.exchangeDatabases();
+    if (!areEmptied) this.marks.exchangeDatabases();
     this.#log.changeDatabases(areEmptied);
   }
 
@@ -132,6 +132,6 @@ export class StreamEffects implements Effects {
   #end(): void {
     this.#stream.endTransaction();
     this.#isInTransaction = false;
-    this.#marks.tell(this.#stream);
+    this.marks.tell(this.#stream);
   }
 }

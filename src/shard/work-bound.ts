@@ -28,8 +28,8 @@ const largeWriteBytes = 4096;
 const argumentBytesPerElement = 64;
 /** The bytes that commands may copy at worst before their keys are looked up to know better. */
 const unseenBytesMax = 16 * 2 ** 20;
-/** The most commands of a quick script (scripting/quick-script.ts). */
-const commandsOfScript = 30;
+/** The elements that take a microsecond. */
+const elementsPerUs = 32;
 const never = 0xffff;
 
 const weighOf = rows.map((row) => ('weigh' in row ? row.weigh : undefined));
@@ -40,10 +40,16 @@ export const plainArgcOf: Uint8Array = quickArgcOf.map((argc, id) => (weighOf[id
 
 /** Holds 1 for each command whose work can be bounded whatever its arguments are. */
 const isBoundedOf = Uint8Array.from(rows, (_, id) =>
-  Number(quickArgcOf[id]! >= usualQuickArgc || weighOf[id] !== undefined || extentOf[id] !== Extent.unknown));
+  Number(quickArgcOf[id]! >= usualQuickArgc || weighOf[id] !== undefined ||
+    (extentOf[id] !== Extent.unknown && !isScript(id))));
 
 /** Holds 1 for those of them that may share a batch with other clients. Commands on whole values are long too often, and may hold several shards. */
 export const sharesBatchOf: Uint8Array = isBoundedOf.map((isBounded, id) => (extentOf[id] === Extent.all ? 0 : isBounded));
+
+/** A script has no bound. Doors run it only as a direct command, which they can suspend (script-handover.ts). */
+export function isScript(id: number): boolean {
+  return extentOf[id]! >= Extent.script;
+}
 
 /** Whether the quick commands of a database take a few steps, whatever their keys are. */
 export function isPlain(keyspace: Keyspace, db: number): boolean {
@@ -56,6 +62,8 @@ export class WorkBound {
   readonly #request = new Request();
   readonly #keys = new KeyList();
   #elements = 0;
+  /** The measured work of scripts. It counts apart, so that a preempted script sends no other command to a worker. */
+  #scriptElements = 0;
   #unseenBytes = 0;
   /** The bytes of the largest write so far, which later commands may read although no shard has them yet. */
   #writtenBytes = 0;
@@ -64,7 +72,7 @@ export class WorkBound {
 
   /** Begins commands that are executed together. */
   begin(): void {
-    this.#elements = this.#unseenBytes = this.#writtenBytes = this.#storedElements = 0;
+    this.#elements = this.#scriptElements = this.#unseenBytes = this.#writtenBytes = this.#storedElements = 0;
     this.cold.begin();
   }
 
@@ -80,13 +88,22 @@ export class WorkBound {
     return this.#elements <= shortElements;
   }
 
+  /** Whether a script may begin, with `further` elements. `addTime` has to count it afterwards. */
+  admitsScript(call: Call, further: number): boolean {
+    return this.#scriptElements + further + call.spanBytes / bytesPerElement <= shortElements;
+  }
+
+  addTime({ tookUs }: { readonly tookUs: number }): void {
+    this.#scriptElements += Math.ceil(tookUs * elementsPerUs);
+  }
+
   /** Returns the bound for the command that the call points at; Infinity if there is none. Nothing changes. */
   readonly #of = (call: Call): number => {
     const { id, argc } = call;
     if (id === execId) return call.sumOverParts(this.#of);
     const isQuick = argc <= quickArgcOf[id]!;
     if (!isQuick && isBoundedOf[id] === 0) return Infinity;
-    const ofBytes = Math.floor(call.spanBytes / (extentOf[id]! >= Extent.script ? bytesPerElement : argumentBytesPerElement));
+    const ofBytes = Math.floor(call.spanBytes / argumentBytesPerElement);
     const ofCold = call.control.settings[Setting.mayHaveCold] === 0 ? 0 : this.cold.of(call);
     return ofBytes + ofCold + (isQuick ? 1 : argc * elementsOfArgument) + this.#ofValues(call, isQuick) + this.#ofNewBytes(call);
   };
@@ -112,7 +129,7 @@ export class WorkBound {
     const elements = elementsToRead(call, extent);
     const removes = (flagsOf[id]! & CommandFlag.write) !== 0 && extent !== Extent.bytes;
     const returnsElements = extent === Extent.value || extent === Extent.range || extent === Extent.count;
-    const copies = extent >= Extent.script ? commandsOfScript + elements : returnsElements ? elements : 0;
+    const copies = returnsElements ? elements : 0;
     return elements === Infinity ? Infinity : elements * (removes ? removedElement : 1) + this.#ofKeys(call, copies);
   }
 

@@ -10,7 +10,7 @@ export interface Arguments {
 }
 
 /** The argument behind a range with which options begin. */
-export const firstRangeOption = 4;
+const firstRangeOption = 4;
 const limitWord = wordBytes('limit');
 const kindWords = [wordBytes('byscore'), wordBytes('bylex')];
 

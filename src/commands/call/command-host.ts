@@ -1,4 +1,5 @@
 /** What a command that carries others, or runs a script, needs of its shard. */
+import type { Request } from '../../protocol/request.ts';
 import type { Call } from './call.ts';
 import type { KeyWaits } from './key-waits.ts';
 import type { LongTasks } from './long-tasks.ts';
@@ -32,6 +33,16 @@ export interface ScriptRunner {
   readonly functions: FunctionRunner;
 }
 
+/** Moves a running script from a door to a worker (shard/script-handover.ts). */
+export interface Handover {
+  readonly isOnDoor: boolean;
+  /** Whether a door may execute the script's next command. */
+  admits(made: Request): boolean;
+  /** Ends the call without a reply. A worker gets the same call, and finds a copy of `script` in `resumed`. */
+  suspend(script: unknown): void;
+  readonly resumed: unknown;
+}
+
 /** What a command that carries others needs of its shard. */
 export interface CommandHost {
   /** Returns why commands with these CommandFlag bits are refused now; '' if they are not. */
@@ -49,6 +60,8 @@ export interface CommandHost {
   /** Keeps what commands change from replicas until it is called with false. */
   keepFromReplicas(isKept: boolean): void;
   readonly scripts: ScriptRunner;
+  /** Absent while files are loaded. */
+  readonly handover?: Handover;
   readonly waits: KeyWaits;
   readonly tasks: LongTasks;
 }

@@ -8,7 +8,7 @@ import { expandedBytes } from '../../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
-import { askedElements } from './asked-elements.ts';
+import { type Arguments, askedElements } from './asked-elements.ts';
 import type { Call } from './call.ts';
 import { Extent } from './extent-kinds.ts';
 
@@ -16,13 +16,6 @@ const maxlenWord = wordBytes('maxlen');
 const exactWord = wordBytes('=');
 const approximateWord = wordBytes('~');
 const element = new ListpackValue();
-/** The argument that is a script's first key, behind their number. */
-const firstKeyOfScript = 3;
-const elementsOfQuickScript = 32;
-/** What an element counts as that a script reads, since it makes a Lua value of it. */
-const elementsOfValue = 8;
-/** The most keys and other arguments of scripts that are quick with few of them. */
-export const fewArguments = 8;
 /** The bytes that take as long as an element where each byte is read. */
 export const bytesPerElement = 8;
 /** The bytes that take as long as an element where they are only copied. */
@@ -40,7 +33,7 @@ export const measuredBlocks = 64;
 
 /** Returns how many elements the call is going to deal with at most. Nothing changes yet. */
 export function elementsToRead(call: Call, extent: number): number {
-  if (extent >= Extent.script) return elementsOfScript(call, extent);
+  if (extent >= Extent.script) return Infinity;
   const keyspace = call.keyspaceOf(1);
   const entry = keyspace.find(call.db, call.slotOf(1), call.bytes, call.offset(1), call.length(1));
   if (entry !== 0 && isCold(keyspace.arena, entry)) return extent === Extent.count ? Infinity : elementsOfCold(keyspace, entry);
@@ -66,10 +59,14 @@ export function peekValue(call: Call, i: number, type: number): number {
   return entry !== 0 && typeOf(keyspace.arena, entry) === type ? entry : 0;
 }
 
-/** Returns the ScriptTrait bits of the script or function that these bytes name, in the way that `extent` says. */
-export function traitsOfScript(scripts: ScriptStore, extent: number, bytes: Uint8Array, offset: number, length: number): number {
-  if (extent === Extent.script) return scripts.traitsAt(bytes, offset, length);
-  return extent === Extent.scriptText ? scripts.traitsOfText(bytes, offset, length) : scripts.functions.traitsAt(bytes, offset, length);
+/** Whether doors run the script or function that argument 1 names, in the way that `extent` says. */
+export function isShortScript(scripts: ScriptStore, extent: number, command: Arguments): boolean {
+  const { bytes } = command;
+  const at = command.offset(1);
+  const length = command.length(1);
+  if (extent === Extent.function) return scripts.functions.isShortAt(bytes, at, length);
+  if (extent === Extent.script) return (scripts.traitsAt(bytes, at, length) & ScriptTrait.isShort) !== 0;
+  return (scripts.traitsOfText(bytes, at, length) & ScriptTrait.isShort) !== 0;
 }
 
 /** Returns what it takes to read every byte of a value that is not cold. */
@@ -93,25 +90,4 @@ function keptEntries(call: Call): number {
   if (!call.is(2, maxlenWord)) return 0;
   const threshold = call.int(call.is(3, exactWord) || call.is(3, approximateWord) ? 4 : 3);
   return Number.isNaN(threshold) ? 0 : threshold;
-}
-
-/** Returns a small number if the script is known to be quick, and else Infinity. */
-function elementsOfScript(call: Call, extent: number): number {
-  const traits = traitsOfScript(call.control.scripts, extent, call.bytes, call.offset(1), call.length(1));
-  if ((traits & ScriptTrait.isQuick) === 0) return Infinity;
-  if ((traits & ScriptTrait.walksArguments) !== 0 && call.argc - firstKeyOfScript > fewArguments) return Infinity;
-  return elementsOfQuickScript + ((traits & ScriptTrait.readsValues) === 0 ? 0 : elementsOfKeys(call) * elementsOfValue);
-}
-
-/** Returns how many elements the values of a script's keys have. */
-function elementsOfKeys(call: Call): number {
-  const end = Math.min(call.argc, firstKeyOfScript + call.int(2));
-  let elements = 0;
-  for (let i = firstKeyOfScript; i < end; i++) {
-    const keyspace = call.keyspaceOf(i);
-    const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
-    if (entry !== 0 && isCold(keyspace.arena, entry)) return Infinity;
-    if (entry !== 0 && typeOf(keyspace.arena, entry) !== ValueType.string) elements += keyspace.kindOf(entry).length(entry);
-  }
-  return elements;
 }

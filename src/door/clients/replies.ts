@@ -27,6 +27,8 @@ export class Replies implements ChunkReceiver {
   window = initialWindow;
   /** Whether some of those are queued, rather than executed directly. */
   hasQueued = false;
+  /** The batch of a suspended script, while the client's earlier replies wait in `batch`. */
+  nextBatch: Batch | undefined;
   /** How many further commands of the client's pipeline are not grouped by shard (send.ts). */
   ungroupedCount = 0;
   /** Whether a shard has blocked the client's last command. */
@@ -117,6 +119,16 @@ export class Replies implements ChunkReceiver {
     this.owed++;
   }
 
+  /** Makes the client the only one of a batch, whose replies follow those of the batch that it may be in. */
+  joinNext(batch: Batch, position: number): void {
+    if (this.batch === undefined) return this.join(batch, position);
+    // Rare: a script is suspended behind replies that wait.
+    this.batch.current = -1;
+    this.nextBatch = batch;
+    batch.join(position);
+    this.owed++;
+  }
+
   /** Takes replies of the batch. */
   append(bytes: Uint8Array, offset: number, length: number): void {
     this.#replyBytes += length;
@@ -142,9 +154,11 @@ export class Replies implements ChunkReceiver {
     this.shardWaits = this.waitsForShard ? this.shardWaits + 1 : 0;
     this.waitsForShard = this.hasQueued = false;
     this.leftCount++;
-    this.batch = undefined;
-    this.commands = this.#replyBytes = 0;
-    if (this.#trailing === undefined) return;
+    this.batch = this.nextBatch;
+    this.nextBatch = undefined;
+    this.commands = this.#replyBytes = this.#client = 0;
+    if (this.batch !== undefined) this.batch.isDirty = true;
+    if (this.batch !== undefined || this.#trailing === undefined) return;
     for (const bytes of this.#trailing) this.#output.append(bytes, 0, bytes.length);
     this.#trailing = undefined;
   }

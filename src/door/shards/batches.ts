@@ -114,30 +114,49 @@ export class Batches {
   enqueue(batch: Batch): void {
     const { sequence } = this.#control;
     const { shards } = batch;
-    batch.current = -1;
-    batch.unanswered = shards.length;
-    batch.isDirty = shards.length === 0 || batch.hasDirect;
     for (let i = 0; i < shards.length; i++) this.#hasOpenRuns[shards[i]!] = 0;
-    this.#list(batch);
-    if (batch.isJoint) this.#write(batch, batch.coordinator);
-    for (let i = 0; i < shards.length; i++) if (shards[i] !== batch.coordinator) this.#write(batch, shards[i]!);
-    this.queued.push(batch);
+    this.#close(batch);
     // No shard may answer, and the door has to judge the replies in any case.
     if (batch.isDirty) this.#control.wakeDoor(this.#door);
 
-    const place = batch.place = sequence.begin(this.#door, batch.isCrossed, batch.writesAcross);
+    batch.place = sequence.begin(this.#door, batch.isCrossed, batch.writesAcross);
     try {
       for (let i = 0; i < shards.length; i++) {
         const shard = shards[i]!;
-        const ring = this.#rings[shard]!;
-        ring.f64[(batch.replies[shard]!.record + requestWord.place) >> 1] = place;
-        ring.publish();
+        this.#publish(batch, shard);
         sequence.push(shard, this.#door);
         this.attend(shard);
       }
     } finally {
       sequence.end();
     }
+  }
+
+  /** Queues a batch ahead of all others, at the place of a direct command whose locks the door still holds. */
+  enqueueFirst(batch: Batch, place: number): void {
+    this.#close(batch);
+    batch.place = place;
+    for (const shard of batch.shards) {
+      this.#publish(batch, shard);
+      this.#control.sequence.pushFirst(shard, this.#door);
+    }
+  }
+
+  #close(batch: Batch): void {
+    const { shards } = batch;
+    batch.current = -1;
+    batch.unanswered = shards.length;
+    batch.isDirty = shards.length === 0 || batch.hasDirect;
+    this.#list(batch);
+    if (batch.isJoint) this.#write(batch, batch.coordinator);
+    for (let i = 0; i < shards.length; i++) if (shards[i] !== batch.coordinator) this.#write(batch, shards[i]!);
+    this.queued.push(batch);
+  }
+
+  #publish({ replies, place }: Batch, shard: number): void {
+    const ring = this.#rings[shard]!;
+    ring.f64[(replies[shard]!.record + requestWord.place) >> 1] = place;
+    ring.publish();
   }
 
   /** Closes a batch of direct commands, whose parts have their positions in the logs. No shard hears of it. */

@@ -1,6 +1,6 @@
 /** The functions that belong to no library: `type`, `pcall`, `pairs` and their like. */
 import { anyArgument, badArgument, functionArgument, integerArgument, optionalInteger, tableArgument, textArgument } from '../arguments.ts';
-import { charge, countdown, look } from '../countdown.ts';
+import { charge, countdown, look, lookSoon } from '../countdown.ts';
 import { getHeapStatistics } from '../heap.ts';
 import { loadChunk } from '../chunk.ts';
 import { next, nextItem } from '../iteration.ts';
@@ -18,6 +18,7 @@ let serialCount = 0x10000;
 
 /** Returns what tostring shows of a thing without a name, which in Lua is its address. */
 function serialOf(thing: object): string {
+  lookSoon();
   let serial = serials.get(thing);
   if (serial === undefined) serials.set(thing, (serial = serialCount += 16));
   return `0x${serial.toString(16).padStart(12, '0')}`;
@@ -154,6 +155,7 @@ const collectors: Readonly<Record<string, () => LuaValue>> = {
 };
 
 function usedKilobytes(): number {
+  lookSoon();
   return getHeapStatistics().used_heap_size / 1024;
 }
 
@@ -167,6 +169,7 @@ const collectgarbage: LuaFunction = function collectgarbage(option) {
 /** Makes the functions that load text, which sees `globals`. */
 function loaders(globals: LuaTable): { readonly load: LuaFunction; readonly loadstring: LuaFunction } {
   const loaded = (source: string, name: string): LuaResult => {
+    look();
     try {
       return loadChunk(source, name, globals);
     } catch (thrown) {

@@ -5,6 +5,7 @@
  *
  *   uint32 words: [0] changes, ever   [1 + i] option i of `optionNames`: 0 for its default, else its number plus 1
  */
+import { look } from '../countdown.ts';
 import { LuaTable } from '../table.ts';
 import { protect } from './library.ts';
 
@@ -52,6 +53,7 @@ export class SharedJsonOptions {
   }
 
   set<Name extends keyof JsonValues>(name: Name, value: JsonValues[Name]): void {
+    if (this.#found === undefined) look();
     this.#found ??= { ...this.options };
     (this.options as JsonValues)[name] = value;
   }
@@ -64,6 +66,18 @@ export class SharedJsonOptions {
       const value = word === 0 ? defaults[name] : typeof defaults[name] === 'number' ? word - 1 : switchValues[word - 1];
       Object.assign(this.options, { [name]: value });
     }
+  }
+
+  /** The options as plain data. */
+  get values(): JsonValues {
+    const { arrayMetatable: _, ...values } = this.options;
+    return values;
+  }
+
+  /** Gives the running script the options with which it has begun in another thread. */
+  resumeScript(values: JsonValues): void {
+    Object.assign(this.options, values);
+    this.#seenChanges = -1;
   }
 
   endScript(): void {

@@ -3,6 +3,8 @@
  * draw from one sequence, whose state is in memory that the threads share. A script that has set a seed draws alone until it ends, since it
  * relies on getting the numbers of that seed; the sequence goes on from there.
  */
+import { look } from '../countdown.ts';
+
 const multiplier = 0x5deece66dn;
 const increment = 0xbn;
 const stateBits = 48;
@@ -15,18 +17,26 @@ export class RandomNumbers {
   readonly #shared: BigInt64Array;
   /** The state while the running script draws alone. */
   #own: bigint | undefined;
+  readonly #record: (draw: () => number) => number;
 
-  constructor(shared: BigInt64Array = new BigInt64Array(1)) {
+  /** Each draw goes through `record`, which may return an earlier result instead. */
+  constructor(shared: BigInt64Array = new BigInt64Array(1), record = (draw: () => number): number => draw()) {
     this.#shared = shared;
+    this.#record = record;
   }
 
   /** Returns a number from 0 up to, but not including, 1. */
   next(): number {
-    const state = this.#own === undefined ? this.#advanceShared() : (this.#own = stateAfter(this.#own));
-    return (Number(state >> 17n) % greatest) / greatest;
+    return this.#record(this.#draw);
   }
 
+  readonly #draw = (): number => {
+    const state = this.#own === undefined ? this.#advanceShared() : (this.#own = stateAfter(this.#own));
+    return (Number(state >> 17n) % greatest) / greatest;
+  };
+
   seed(seed: number): void {
+    if (this.#own === undefined) look();
     this.#own = (BigInt.asUintN(32, BigInt(seed)) << 16n) | seedEnd;
   }
 

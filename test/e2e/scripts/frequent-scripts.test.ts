@@ -4,7 +4,7 @@
  */
 import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { callsOfOften } from '../../../src/scripting/script-engine.ts';
+import { shortCallsMin } from '../../../src/scripting/placement.ts';
 import { haveSameData } from '../../replication/same-data.ts';
 import { isLong, longOnly, roundsOf } from '../../support/long-run.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
@@ -48,7 +48,7 @@ test.each([...longOnly(1), 3])(`long and short calls come one after the other fo
   await until('the replica follows', async () => await client.call('WAIT', 1, 100) === 1, waitMs);
   const digest = String(await client.call('SCRIPT', 'LOAD', script));
   const call = (turns: number): Word[] => ['EVALSHA', digest, 1, 'count', turns];
-  for (let left = callsOfOften; left > 0; left -= 1000) await client.pipeline(Array.from({ length: 1000 }, () => call(1)));
+  for (let left = shortCallsMin; left > 0; left -= 1000) await client.pipeline(Array.from({ length: 1000 }, () => call(1)));
   await client.call('DEL', 'count', 'jobs', 'done');
 
   const subscriber = await open(primary);
@@ -101,13 +101,13 @@ test('a quick script may read whole values on several shards', async () => {
   const keys = ['a', 'b', 'c', 'd'];
   for (const key of keys) await client.call('RPUSH', key, 1, 2);
   const digest = String(await client.call('SCRIPT', 'LOAD', "return #redis.call('LRANGE', KEYS[1], 0, -1) + #redis.call('LRANGE', KEYS[2], 0, -1)"));
-  const calls = Array.from({ length: 2 * callsOfOften }, (_, i): Word[] => ['EVALSHA', digest, 2, 'a', keys[i % keys.length]!]);
+  const calls = Array.from({ length: 2 * shortCallsMin }, (_, i): Word[] => ['EVALSHA', digest, 2, 'a', keys[i % keys.length]!]);
   for (let from = 0; from < calls.length; from += 50) expect(new Set(await client.pipeline(calls.slice(from, from + 50)))).toEqual(new Set([4]));
 }, waitMs);
 
 test.runIf(isLong).each([
-  ['quick', callsOfOften, 400, "redis.call('SET', KEYS[1], redis.call('GET', KEYS[2])) return 1"],
-  ['longer', callsOfOften, 100, "local value = redis.call('GET', KEYS[2]) for _ = 1, #value / 5000 do redis.call('SET', KEYS[1], value) end return 1"],
+  ['quick', shortCallsMin, 400, "redis.call('SET', KEYS[1], redis.call('GET', KEYS[2])) return 1"],
+  ['longer', shortCallsMin, 100, "local value = redis.call('GET', KEYS[2]) for _ = 1, #value / 5000 do redis.call('SET', KEYS[1], value) end return 1"],
 ])('%s scripts may write more for replicas than the way there holds', async (_, callsBefore, count, text) => {
   const primary = await startTessera({ shards: 1 });
   servers.push(primary);

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { callsOfOften } from '../../../src/scripting/script-engine.ts';
+import { shortCallsMin } from '../../../src/scripting/placement.ts';
 import { haveSameData } from '../../replication/same-data.ts';
 import { isLong, roundsOf } from '../../support/long-run.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
@@ -46,7 +46,7 @@ async function open(server: Server): Promise<RespClient> {
 /** Has a script called often, and returns its digest. */
 async function makeOften(client: RespClient, text: string, ...args: Word[]): Promise<string> {
   const digest = String(await client.call('SCRIPT', 'LOAD', text));
-  await client.pipeline(Array.from({ length: callsOfOften }, () => ['EVALSHA', digest, 1, `${tags[0]}key`, ...args]));
+  await client.pipeline(Array.from({ length: shortCallsMin }, () => ['EVALSHA', digest, 1, `${tags[0]}key`, ...args]));
   await client.call('FLUSHALL');
   return digest;
 }

@@ -33,6 +33,7 @@ export const plantedBugs: Record<string, PlantedBug> = {
   'checksums-are-not-compared': { topology: 'group', faults: ['flipped bits'], needs: hasAof },
   'offset-kept-on-a-full-disk': { topology: 'pair', faults: ['SHUTDOWN FORCE on a full disk'], needs: hasAof },
   'cluster-state-is-not-synced': { topology: 'cluster', faults: ['power loss'] },
+  'resumed-script-writes-twice': { topology: 'steady', faults: [] },
 
   // Progress.
   'idle-door-refuses-writes': { topology: 'single', faults: ['start on a full disk'] },

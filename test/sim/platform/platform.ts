@@ -28,7 +28,9 @@ const ignore = (): undefined => undefined;
 const performance = { now: uptimeMs, nodeTiming: { uvMetricsInfo: { loopCount: 0 } } };
 
 /** The variables of all simulated processes. */
-export const environment: Record<string, string> = { TESSERA_ASSERT_ALL: 'yes', TESSERA_MOVE_BLOCKS: 'yes' };
+export const environment: Record<string, string> = {
+  TESSERA_ASSERT_ALL: 'yes', TESSERA_MOVE_BLOCKS: 'yes', TESSERA_SUSPEND_SCRIPTS: 'yes',
+};
 
 const simulatedProcess = {
   platform: 'simulated', arch: 'x64', version: 'v26.0.0', versions: { node: '26.0.0' }, execPath: '/usr/bin/node', env: environment, argv: [],

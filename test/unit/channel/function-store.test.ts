@@ -37,18 +37,21 @@ test('a function that runs long is seen until it ends', () => {
   expect(door.running).toBeUndefined();
 });
 
-test('the door is told of quick functions once they are called often, until the libraries change', () => {
+test('doors are told which functions are short, until the libraries change', () => {
   const [shard, door] = twoStores();
-  const traits = (name: string): number => door.traitsAt(Buffer.from(`..${name}..`), 2, name.length);
-  const functions = Array.from({ length: 400 }, (_, i) => ({ name: `F${i}`, flags: [], ...(i % 2 === 0 ? { quickTraits: 4 } : {}) }));
+  const isShort = (name: string): boolean => door.isShortAt(Buffer.from(`..${name}..`), 2, name.length);
+  const functions = Array.from({ length: 400 }, (_, i) => ({ name: `F${i}`, flags: [] }));
   const large = { name: 'a', source: '', usesOnlyGivenKeys: true, keepsState: false, generation: 0, functions };
+  const names = ['F0', 'f40', 'F41', 'F42', 'F398', 'none'];
   shard.replace([large]);
-  expect(['F0', 'f40', 'none'].map(traits)).toEqual([0, 0, 0]);
-  for (const name of ['F0', 'F40', 'F41', 'F398', 'none']) shard.noteOften(name);
-  expect(['F0', 'f40', 'F41', 'F42', 'F398', 'none'].map(traits)).toEqual([4, 4, 0, 0, 0, 0]);
+  expect(names.filter(isShort)).toEqual([]);
+  for (const name of ['F0', 'F40', 'F41', 'F398', 'none']) shard.setShort(name, true);
+  expect(names.filter(isShort)).toEqual(['F0', 'f40', 'F41']);
+  shard.setShort('F41', false);
+  expect(names.filter(isShort)).toEqual(['F0', 'f40']);
   // Beyond the functions that have a bit there is what runs on the shards.
   shard.setRunning(0, { name: 'f', command: ['x'.repeat(200)], fromMs: 0 });
-  expect(functions.slice(384).map(({ name }) => traits(name)).filter((each) => each !== 0)).toEqual([]);
+  expect(functions.slice(384).filter(({ name }) => isShort(name))).toEqual([]);
   shard.replace([large]);
-  expect(['F0', 'f40'].map(traits)).toEqual([0, 0]);
+  expect(names.filter(isShort)).toEqual([]);
 });

@@ -1,0 +1,44 @@
+/**
+ * Decides by its calls whether doors run a script or function. A call is short if it ends before the first look of the
+ * countdown (lua/countdown.ts). Workers give a script to the doors after a row of short calls, and a door that has to
+ * suspend a call gives the script back.
+ */
+import { ScriptKind, type ScriptStore } from '../channel/script-store.ts';
+
+/** So many short calls in a row make up for compiling a script in the doors, and for a suspended call. */
+export const shortCallsMin = 64;
+/** A door would take too long to compile a longer text. */
+const sourceBytesMax = 64 * 1024;
+
+/** For tests: doors run a script from its second call on, and suspend calls at random commands. */
+export const suspendsAtRandom: boolean = process.env['TESSERA_SUSPEND_SCRIPTS'] === 'yes';
+
+export class Placement {
+  readonly allowsDoors: boolean;
+  readonly #kind: number;
+  readonly #name: string;
+  #shortCalls = 0;
+
+  /** `kind` is a ScriptKind. The variables of a library that `keepsState` exist in one worker. */
+  constructor(kind: number, name: string, source: string, keepsState: boolean) {
+    this.#kind = kind;
+    this.#name = name;
+    this.allowsDoors = !keepsState && source.length <= sourceBytesMax;
+  }
+
+  noteWorkerCall(store: ScriptStore, isShort: boolean): void {
+    this.#shortCalls = isShort ? this.#shortCalls + 1 : 0;
+    if (this.#shortCalls < shortCallsMin && !suspendsAtRandom) return;
+    this.#shortCalls = 0;
+    if (this.allowsDoors) this.#publish(store, true);
+  }
+
+  noteSuspended(store: ScriptStore): void {
+    this.#publish(store, false);
+  }
+
+  #publish(store: ScriptStore, isShort: boolean): void {
+    if (this.#kind === ScriptKind.function) store.functions.setShort(this.#name, isShort);
+    else store.setShort(this.#name, isShort);
+  }
+}

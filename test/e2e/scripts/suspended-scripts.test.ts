@@ -1,0 +1,213 @@
+/** Scripts that have been short, begin on a door, and then turn out long. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { linuxFfi } from '../../../src/base/ffi.ts';
+import { shortCallsMin } from '../../../src/scripting/placement.ts';
+import { MixedCluster } from '../../cluster/mixed-cluster.ts';
+import { say } from '../../forward/support.ts';
+import { next, open } from '../../group-clients/support.ts';
+import { ask, killMembers, startMembers, viewOf } from '../../group/members.ts';
+import { haveSameData } from '../../replication/same-data.ts';
+import { isLong } from '../../support/long-run.ts';
+import { hasRedis } from '../../support/redis-binary.ts';
+import type { RespClient, Word } from '../../support/resp-client.ts';
+import type { Server } from '../../support/server.ts';
+import { startTessera } from '../../support/start-server.ts';
+import { until } from '../../support/until.ts';
+
+const soonBusy = { 'busy-reply-threshold': '20' };
+/** Without arguments a script does nothing. `spin` is too long for a door. */
+const head = 'if not ARGV[1] then return end local function spin() for _ = 1, 1e5 do end end ';
+
+async function isDirect(client: RespClient, call: Word[]): Promise<boolean> {
+  const count = async () => /direct_commands:(\d+)/.exec(String(await client.call('INFO', 'shards')))![1];
+  const before = await count();
+  await client.call(...call);
+  return (await count()) !== before;
+}
+
+/** Repeats a call until doors run it, and returns it. */
+async function warmUp(client: RespClient, call: Word[]): Promise<Word[]> {
+  await until('a door runs the script', async () => {
+    await client.pipeline(Array<Word[]>(shortCallsMin).fill(call));
+    return await isDirect(client, call);
+  });
+  return call;
+}
+
+async function shortScript(client: RespClient, body: string, key = 'k'): Promise<Word[]> {
+  return await warmUp(client, ['EVALSHA', String(await client.call('SCRIPT', 'LOAD', head + body)), 1, key]);
+}
+
+/** Runs a script that only reads and one that has written, each until `meanwhile` has ended. */
+async function expectBusy(server: Server, meanwhile = async (): Promise<void> => {}): Promise<void> {
+  const [caller, ...others] = await Promise.all([open(server), open(server), open(server)]);
+  const areRefused = async () => {
+    await until('the script runs', async () => (await say(others[0], 'GET b'))[0]!.startsWith('-BUSY'));
+    await meanwhile();
+    for (const other of [...others, await open(server)]) expect((await say(other, 'GET b'))[0]).toMatch(/^-BUSY/);
+  };
+
+  const killed = caller.callRaw(...(await shortScript(caller, 'while true do end', 'b')), 'go');
+  await areRefused();
+  expect(await ask(server, 'SCRIPT', 'KILL')).toBe('OK');
+  expect(String(await killed)).toMatch(/killed by user/);
+
+  const writes = `redis.call('INCR', KEYS[1])
+    repeat spin() until redis.call('INFO', 'clients'):find('maxclients:777')
+    return redis.call('INCR', KEYS[1])`;
+  const finished = caller.call(...(await shortScript(caller, writes, 'b')), 'go');
+  await areRefused();
+  expect((await say(others[0], 'SCRIPT KILL'))[0]).toMatch(/^-UNKILLABLE/);
+  await ask(server, 'CONFIG', 'SET', 'maxclients', 777);
+  expect(await finished).toBe(2);
+}
+
+describe('with an AOF and a replica', () => {
+  let server: Server;
+  let replica: Server;
+  let client: RespClient;
+
+  beforeAll(async () => {
+    server = await startTessera({ shards: 4, config: { ...soonBusy, appendonly: 'yes', 'io-threads': '1' } });
+    replica = await startTessera({ shards: 1, config: { replicaof: `127.0.0.1 ${server.address.port}` } });
+    await until('the replica follows', async () => (await ask(server, 'WAIT', 1, 100)) === 1);
+  });
+
+  afterAll(() => Promise.all([server.kill(), replica.kill()]));
+
+  beforeEach(async () => {
+    client = await open(server);
+    await client.call('FLUSHALL');
+  });
+
+  test('others get BUSY, and SCRIPT KILL works', async () => {
+    await expectBusy(server);
+    expect(await client.call('GET', 'b')).toBe('2');
+  });
+
+  test('the next calls go to a worker, and later ones to the door again', async () => {
+    const call = await shortScript(client, 'spin()');
+    await client.call(...call, 'go');
+    expect(await isDirect(client, call)).toBe(false);
+    await warmUp(client, call);
+  });
+
+  describe.each([
+    ['one shard', 'KEYS[1]'],
+    ['all shards', "'other'"],
+  ])('on %s', (_, second) => {
+    test.each([
+      'spin()',
+      "for _ = 1, 500 do redis.call('EXISTS', KEYS[1]) end",
+      "redis.call('KEYS', '*')",
+      "redis.call('INFO', 'server')",
+      "string.rep('x', 1e7)",
+      'pcall(spin)',
+      'coroutine.wrap(spin)()',
+      'local function deep() return 1 + deep() end pcall(deep)',
+    ])('each write is made once around %s', async (pause) => {
+      const push = (value: string) => `redis.call('RPUSH', KEYS[1], ${value}) redis.call('RPUSH', ${second}, ${value})`;
+      const body = `${push('1')} ${pause} ${push('2')} return redis.call('LRANGE', KEYS[1], 0, -1)`;
+      const call = await shortScript(client, body);
+      const around = ['a', 'b', 'c'].map((key) => ['INCR', key]);
+      const list = second === 'KEYS[1]' ? ['1', '1', '2', '2'] : ['1', '2'];
+      expect(await client.pipeline([...around, [...call, 'go'], ...around])).toEqual([1, 1, 1, list, 2, 2, 2]);
+      expect(await isDirect(client, call)).toBe(false);
+
+      const follower = await open(replica);
+      await until('the replica has everything', () => haveSameData(client, follower));
+      const digest = await client.call('DEBUG', 'DIGEST');
+      expect(await client.call('DEBUG', 'LOADAOF')).toBe('OK');
+      expect(await client.call('DEBUG', 'DIGEST')).toBe(digest);
+    });
+  });
+
+  test.each([
+    'math.random(1e9)',
+    'os.clock()',
+    'tostring({})',
+    "collectgarbage('count')",
+    "redis.call('TIME')[2]",
+    "redis.pcall('NOSUCH').err",
+    "redis.pcall('INCRBY', KEYS[1], 'x').err",
+    "redis.call('SELECT', 3).ok",
+    "redis.setresp(3) or type(redis.call('HGETALL', KEYS[1]).map)",
+  ])('the script keeps its result of %s', async (input) => {
+    const body = `local value = tostring(${input}) redis.call('SET', KEYS[1], value) spin()
+      return value == redis.call('GET', KEYS[1])`;
+    expect(await client.call(...(await shortScript(client, body)), 'go')).toBe(1);
+  });
+
+  test('no key expires in the middle', async () => {
+    const body = `redis.call('SET', KEYS[1], 1, 'PX', 1) spin() return redis.call('PTTL', KEYS[1])`;
+    expect(await client.call(...(await shortScript(client, body)), 'go')).toBe(1);
+  });
+
+  test('a function goes on with the rights of its caller, and is counted once', async () => {
+    const body = `${head} redis.call('INCR', 'k') spin() return {redis.call('INCR', 'k'), redis.pcall('GET', 'k').err}`;
+    await client.call('FUNCTION', 'LOAD', `#!lua name=l\nredis.register_function('f', function(_, ARGV) ${body} end)`);
+    await say(client, 'ACL SETUSER writer on nopass ~* +@all -get', 'AUTH writer any');
+    const call = await warmUp(client, ['FCALL', 'f', 0]);
+    await client.call('CONFIG', 'RESETSTAT');
+    expect(await client.call(...call, 'go')).toEqual([2, expect.stringMatching(/no permissions to run the 'get'/)]);
+    const stats = await client.call('INFO', 'commandstats');
+    for (const line of ['fcall:calls=1,', 'incr:calls=2,']) expect(stats).toContain(line);
+  });
+
+  test('subscribers get each message once, and a blocked client is served at the end', async () => {
+    const body = `local function tell(text) redis.call('PUBLISH', 'news', text) redis.call('LPUSH', KEYS[1], text) end
+      tell('first') spin() tell('last')`;
+    const call = await shortScript(client, body);
+    const [subscriber, waiter] = [await open(server), await open(server)];
+    await subscriber.call('SUBSCRIBE', 'news');
+    const popped = waiter.call('BLPOP', 'k', 'a', 'b', 0);
+    await until('it blocks', async () => String(await client.call('INFO', 'clients')).includes('blocked_clients:1'));
+    await client.call(...call, 'go');
+    expect(await popped).toEqual(['k', 'last']);
+    for (const text of ['first', 'last']) expect(await next(subscriber)).toContain(text);
+  });
+
+  test('a worker makes a reply that is far larger than its value', async () => {
+    const call = await shortScript(client, 'local t = 1 for _ = 1, 15 do t = {t, t} end return t');
+    expect(await client.callRaw(...call, 'go')).toHaveLength(4 * (2 ** 16 - 1));
+    expect(await isDirect(client, call)).toBe(false);
+  });
+});
+
+describe.runIf(isLong)('a long script', () => {
+  const drivers = ['auto', 'node', ...(linuxFfi() === undefined ? [] : ['epoll'])];
+  const timeoutMs = 2000;
+
+  describe.each(drivers)('with socket-driver %s', (driver) => {
+    test.each(['1', '2'])('leaves %s doors serving', async (doors) => {
+      const config = { ...soonBusy, cores: '16', 'socket-driver': driver, 'io-threads': doors };
+      const server = await startTessera({ config: { ...config, 'io-threads-always-active': 'no' } });
+      onTestFinished(() => server.kill());
+      if (doors !== '1') await ask(server, 'DEBUG', 'THREADS', doors, 2);
+      await expectBusy(server);
+      expect(await ask(server, 'GET', 'b')).toBe('2');
+    });
+  });
+
+  test('causes no failover in a group', async () => {
+    onTestFinished(killMembers);
+    const [primary, replica] = await startMembers({ ...soonBusy, 'group-timeout': String(timeoutMs) });
+    await expectBusy(primary, async () => {
+      await delay(2 * timeoutMs);
+      expect((await viewOf(primary)).state).toBe('leading');
+    });
+    expect(await say(await open(replica), 'GET b')).toEqual(['$1 2']);
+  });
+
+  test.runIf(hasRedis())('has no node of a cluster suspected', async () => {
+    const config = { ...soonBusy, 'cluster-node-timeout': String(timeoutMs), 'io-threads': '1' };
+    const cluster = await MixedCluster.start(['tessera', 'redis', 'redis'], config, { shards: 2 });
+    onTestFinished(() => cluster.stop());
+    await cluster.create();
+    await expectBusy(cluster.members[0]!.server, async () => {
+      await delay(2 * timeoutMs);
+      for (const { client } of cluster.members) expect(await client.call('CLUSTER', 'NODES')).not.toContain('fail');
+    });
+  });
+});
