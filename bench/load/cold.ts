@@ -13,7 +13,7 @@ import { type Contestant, withServer } from '../support/contestants.ts';
 import { info } from '../support/info.ts';
 import { beginStep, otherWork } from '../support/meter.ts';
 import { grouped, percent, type Report, round, times } from '../support/report.ts';
-import { quantile } from '../support/statistics.ts';
+import { quantile } from '../../src/benchmark/statistics.ts';
 
 const valueBytes = 1000;
 const clientCount = 8;

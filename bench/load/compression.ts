@@ -15,9 +15,9 @@ import { randomValue, webValue } from '../../test/support/web-values.ts';
 import { zipf } from '../../test/support/zipf.ts';
 import { type Contestant, withClient, withServer, withServers } from '../support/contestants.ts';
 import { info } from '../support/info.ts';
-import { wholeProcessSeconds } from '../support/processor-time.ts';
+import { wholeProcessSeconds } from '../../src/benchmark/processor-time.ts';
 import { grouped, percent, type Report, round, times } from '../support/report.ts';
-import { ReplyCounter } from './applications/reply-counter.ts';
+import { ReplyCounter } from '../../src/benchmark/reply-counter.ts';
 
 const [leastBytes, mostBytes] = [300, 20_000];
 /** Keys share so many values, which no server makes use of. */

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { type Contestant, tessera } from '../support/contestants.ts';
 import { grouped, type Report, spread, times } from '../support/report.ts';
-import { medianRatio } from '../support/statistics.ts';
+import { medianRatio } from '../../src/benchmark/statistics.ts';
 import type { Compared, Effort } from '../support/workloads.ts';
 import { compareOnKeys, flooded, value } from './throughput.ts';
 

@@ -11,7 +11,7 @@ import type { ClusterMember } from '../../test/cluster/mixed-cluster.ts';
 import { connect } from '../../test/support/start-server.ts';
 import { round, spread } from '../support/report.ts';
 import type { Report } from '../support/report.ts';
-import { median } from '../support/statistics.ts';
+import { median } from '../../src/benchmark/statistics.ts';
 import { TimerWatch } from '../support/timer-watch.ts';
 
 export interface FailoverOptions {

@@ -3,10 +3,10 @@ import { claimPort } from '../../test/support/free-port.ts';
 import { connect } from '../../test/support/start-server.ts';
 import { until } from '../../test/support/until.ts';
 import type { Contestant } from '../support/contestants.ts';
-import { processorSeconds } from '../support/processor-time.ts';
+import { processorSeconds } from '../../src/benchmark/processor-time.ts';
 import { redisBenchmark } from '../support/redis-benchmark.ts';
 import { type Report, round, times } from '../support/report.ts';
-import { median, medianRatio } from '../support/statistics.ts';
+import { median, medianRatio } from '../../src/benchmark/statistics.ts';
 
 const value = 'x'.repeat(64);
 

@@ -9,7 +9,7 @@ import type { Server } from '../../test/support/server.ts';
 import { until } from '../../test/support/until.ts';
 import { tessera, withClient, withServers } from '../support/contestants.ts';
 import { grouped, type Report, round, spread, times } from '../support/report.ts';
-import { median, medianRatio } from '../support/statistics.ts';
+import { median, medianRatio } from '../../src/benchmark/statistics.ts';
 import { benchmark, compare, type Effort, type Run } from '../support/workloads.ts';
 
 const oneClient = { pipeline: 1, clientCount: 1 };

@@ -1,10 +1,10 @@
 /** JSON documents: their memory, and the CPU time of commands beside that of GET and SET with the same text. The commands take turns. */
 import { type Contestant, withServer } from '../support/contestants.ts';
 import { info } from '../support/info.ts';
-import { processorSeconds } from '../support/processor-time.ts';
+import { processorSeconds } from '../../src/benchmark/processor-time.ts';
 import { redisBenchmark } from '../support/redis-benchmark.ts';
 import { grouped, type Report, spread, times } from '../support/report.ts';
-import { median } from '../support/statistics.ts';
+import { median } from '../../src/benchmark/statistics.ts';
 
 const record = JSON.stringify({
   id: 12_345, name: 'user0012345', email: 'u123@example.com', age: 27, active: true, tags: ['a', 'bb', 't7'], address: { city: 'City7', zip: '00007' }, score: 0.875,

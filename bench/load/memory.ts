@@ -6,7 +6,7 @@ import { collections, send } from '../support/data-set.ts';
 import { info } from '../support/info.ts';
 import { loadKeys } from '../support/loader.ts';
 import { grouped, type Report, round, spread } from '../support/report.ts';
-import { median } from '../support/statistics.ts';
+import { median } from '../../src/benchmark/statistics.ts';
 import type { Effort } from '../support/workloads.ts';
 
 /** How long servers get to free memory after a start and after a load, which they do on timers of their own. */

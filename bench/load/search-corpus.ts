@@ -5,9 +5,9 @@ import type { RespClient } from '../../test/support/resp-client.ts';
 import { asMap, ReplyError } from '../../test/support/resp-reply.ts';
 import { type Contestant, withServer } from '../support/contestants.ts';
 import { beginStep, otherWork } from '../support/meter.ts';
-import { processorSeconds } from '../support/processor-time.ts';
+import { processorSeconds } from '../../src/benchmark/processor-time.ts';
 import { grouped, type Report, round, spread } from '../support/report.ts';
-import { median } from '../support/statistics.ts';
+import { median } from '../../src/benchmark/statistics.ts';
 
 const schema = '$.name AS name TEXT WITHSUFFIXTRIE $.text AS text TEXT WITHSUFFIXTRIE $.country AS country TAG $.kinds[*] AS kinds TAG $.people AS people NUMERIC $.at AS at GEO';
 const syllables = [...'bcdfghklmnprstvw'].flatMap((consonant) => [...'aeiou'].map((vowel) => consonant + vowel));

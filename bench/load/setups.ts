@@ -13,11 +13,11 @@ import { until } from '../../test/support/until.ts';
 import { type Contestant, withClient } from '../support/contestants.ts';
 import { flood } from '../support/flood.ts';
 import { beginStep, otherWork } from '../support/meter.ts';
-import { threadTimes } from '../support/processor-time.ts';
+import { threadTimes } from '../../src/benchmark/processor-time.ts';
 import { type Load, redisBenchmark } from '../support/redis-benchmark.ts';
 import { type Report, round, spread, times } from '../support/report.ts';
-import { median, medianRatio } from '../support/statistics.ts';
-import { byTurns, type Effort, usualLoad } from '../support/workloads.ts';
+import { byTurns, median, medianRatio } from '../../src/benchmark/statistics.ts';
+import { type Effort, usualLoad } from '../support/workloads.ts';
 
 type Start = (config?: StartOptions['config'], port?: number) => Promise<Server>;
 

@@ -7,9 +7,9 @@ import type { CommandRow } from '../../src/commands/table/command.ts';
 import type { RespClient } from '../../test/support/resp-client.ts';
 import { connect } from '../../test/support/start-server.ts';
 import { type Contestant, withServers } from '../support/contestants.ts';
-import { threadTimes } from '../support/processor-time.ts';
+import { threadTimes } from '../../src/benchmark/processor-time.ts';
 import { type Report, round, times } from '../support/report.ts';
-import { median } from '../support/statistics.ts';
+import { median } from '../../src/benchmark/statistics.ts';
 import type { Effort } from '../support/workloads.ts';
 
 const clientCount = 10;

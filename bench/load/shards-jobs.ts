@@ -5,7 +5,7 @@ import type { Server } from '../../test/support/server.ts';
 import { until } from '../../test/support/until.ts';
 import { type Contestant, withClient, withServer } from '../support/contestants.ts';
 import { type Command, send } from '../support/data-set.ts';
-import { ioCount, wholeProcessSeconds } from '../support/processor-time.ts';
+import { ioCount, wholeProcessSeconds } from '../../src/benchmark/processor-time.ts';
 import { grouped, type Report, round } from '../support/report.ts';
 
 type Job = () => Promise<unknown>;

@@ -11,9 +11,10 @@ import { beginStep } from '../support/meter.ts';
 import { onDisk, type PretendedDisk } from '../support/pretended-disk.ts';
 import { redisBenchmark } from '../support/redis-benchmark.ts';
 import { type Report, round } from '../support/report.ts';
-import { median } from '../support/statistics.ts';
+import { median } from '../../src/benchmark/statistics.ts';
 import type { Effort } from '../support/workloads.ts';
-import { reseed, usualLoads } from './applications/loads.ts';
+import { prepareExchanges } from '../../src/benchmark/exchanges.ts';
+import { reseed, usualLoads } from '../../src/benchmark/loads.ts';
 
 interface Measurement {
   readonly name: string;
@@ -79,7 +80,7 @@ function renamedBytes(contestant: Contestant, { hurry }: Effort): Promise<number
 
 async function latenciesOfCache(contestant: Contestant, { rounds, hurry }: Effort): Promise<number[]> {
   // The load generator can only be loaded on Linux.
-  const { Generator, prepareExchanges } = await import('./applications/generator.ts');
+  const { Generator } = await import('../../src/benchmark/generator.ts');
   const load = usualLoads.find(({ name }) => name === 'cache')!;
   reseed();
   return await withServer(contestant, async (server, client) => {

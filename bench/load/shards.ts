@@ -7,7 +7,7 @@ import { makeTempDir, removeTempDir } from '../../test/support/temp-dir.ts';
 import { type Contestant, withServer } from '../support/contestants.ts';
 import { send } from '../support/data-set.ts';
 import { beginStep } from '../support/meter.ts';
-import { ioCount, wholeProcessSeconds } from '../support/processor-time.ts';
+import { ioCount, wholeProcessSeconds } from '../../src/benchmark/processor-time.ts';
 import { grouped, type Report, round } from '../support/report.ts';
 import { longStrings, mixedTypes, type Sample, writeSnapshot } from '../support/snapshot-file.ts';
 import type { Effort } from '../support/workloads.ts';

@@ -11,10 +11,10 @@ import { type Contestant, withClient, withServer, withServers } from '../support
 import { info } from '../support/info.ts';
 import { loadKeys } from '../support/loader.ts';
 import { PacedWriters } from '../support/paced-writers.ts';
-import { childSeconds, processorSeconds } from '../support/processor-time.ts';
+import { childSeconds, processorSeconds } from '../../src/benchmark/processor-time.ts';
 import { grouped, type Report, round, spread } from '../support/report.ts';
-import { median } from '../support/statistics.ts';
-import { byTurns, type Effort } from '../support/workloads.ts';
+import { byTurns, median } from '../../src/benchmark/statistics.ts';
+import { type Effort } from '../support/workloads.ts';
 
 const timeoutMs = 600_000;
 const [writesPerSecond, valueBytes] = [20_000, 64];

@@ -10,10 +10,10 @@ import type { Server } from '../../test/support/server.ts';
 import { connect } from '../../test/support/start-server.ts';
 import type { Contestant } from '../support/contestants.ts';
 import { info } from '../support/info.ts';
-import { processorSeconds } from '../support/processor-time.ts';
+import { processorSeconds } from '../../src/benchmark/processor-time.ts';
 import { grouped, round } from '../support/report.ts';
 import type { Report } from '../support/report.ts';
-import { median } from '../support/statistics.ts';
+import { median } from '../../src/benchmark/statistics.ts';
 
 const dimension = 300;
 const directionCount = 30;

@@ -27,7 +27,7 @@ import { encodeRequest } from '../../src/protocol/encode-request.ts';
 import { defaultRequestLimits } from '../../src/protocol/request-limits.ts';
 import { attachShards, type ShardMemory } from '../../src/shard/shard-memory.ts';
 import { toolOptions } from '../../test/support/tool-options.ts';
-import { median } from '../support/statistics.ts';
+import { median } from '../../src/benchmark/statistics.ts';
 import { connectTo, services } from './without-sockets.ts';
 
 const clientCount = 64;

@@ -19,9 +19,9 @@ import { loadTls } from '../../src/socket/load-tls.ts';
 import { certificates } from '../../test/support/certificates.ts';
 import type { Certificates } from '../../test/support/certificates.ts';
 import { claimPort } from '../../test/support/free-port.ts';
-import { processorSeconds } from '../support/processor-time.ts';
+import { processorSeconds } from '../../src/benchmark/processor-time.ts';
 import { Report, round } from '../support/report.ts';
-import { median } from '../support/statistics.ts';
+import { median } from '../../src/benchmark/statistics.ts';
 import { readingOwner } from '../../test/unit/socket/reading-owner.ts';
 
 /** The length of `*1\r\n$4\r\nPING\r\n`, and the replies to many of them. */

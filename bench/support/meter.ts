@@ -1,6 +1,6 @@
 /** Adds up what the watched servers use in each step of a part, for load/by-cores.ts. */
 import type { Server } from '../../test/support/server.ts';
-import { ioCount, threadSeconds, threadTimes, wholeProcessSeconds } from './processor-time.ts';
+import { ioCount, threadSeconds, threadTimes, wholeProcessSeconds } from '../../src/benchmark/processor-time.ts';
 import { SystemCalls } from './system-calls.ts';
 
 export interface Usage {

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { certificates } from '../../test/support/certificates.ts';
-import { processorSeconds } from './processor-time.ts';
+import { processorSeconds } from '../../src/benchmark/processor-time.ts';
 
 export interface Load {
   /** The name of one of its tests, or the words of a command, in which `__rand_int__` stands for a random number. */

@@ -2,8 +2,8 @@
  * The report of a part: tables with titles, charts and remarks. They are shown as they come, and kept as Markdown for the results file.
  * Columns of figures are aligned right.
  */
-import { type Chart, drawChart } from './chart.ts';
-import { median } from './statistics.ts';
+import { type Chart, drawChart } from '../../src/benchmark/chart.ts';
+import { median } from '../../src/benchmark/statistics.ts';
 
 export type Cell = string | number;
 

@@ -5,10 +5,10 @@
 import type { Server } from '../../test/support/server.ts';
 import type { Contestant } from './contestants.ts';
 import { beginStep, countRequests, otherWork } from './meter.ts';
-import { processorSeconds } from './processor-time.ts';
+import { processorSeconds } from '../../src/benchmark/processor-time.ts';
 import { type Load, redisBenchmark } from './redis-benchmark.ts';
 import { grouped, percent, type Report, round, spread, times } from './report.ts';
-import { median, medianRatio } from './statistics.ts';
+import { byTurns, median, medianRatio } from '../../src/benchmark/statistics.ts';
 
 export interface Effort {
   readonly rounds: number;
@@ -51,16 +51,6 @@ const warmUpSeconds = { tessera: 1.4, redis: 0.3, valkey: 0.3 };
 /** Fewer requests could end within the millisecond in which redis-benchmark measures. */
 const leastCount = 5000;
 export const usualLoad = { pipeline: 16, valueBytes: 64, clientCount: 50, keyCount: 100_000 };
-
-/** Returns what `measure` gives, by subject and round. Every other round reverses the order, so that no subject always runs first. */
-export async function byTurns<S, R>(subjects: readonly S[], rounds: number, measure: (subject: S, index: number) => Promise<R>): Promise<R[][]> {
-  const results = subjects.map((): R[] => []);
-  for (let turn = 0; turn < rounds; turn++) {
-    const order = [...subjects.entries()];
-    for (const [i, subject] of turn % 2 === 0 ? order : order.toReversed()) results[i]!.push(await measure(subject, i));
-  }
-  return results;
-}
 
 /** Returns a workload that redis-benchmark sends. */
 export function benchmark(name: string, test: Load['test'], load: Partial<Load> = {}): Workload {

@@ -3,7 +3,7 @@ import { askGroup } from '../cli/group/ask-group.ts';
 import type { GroupState } from '../health/group-state.ts';
 import { type Balancer, startBalancer } from './balancer.ts';
 import type { Directives } from './directives.ts';
-import { freePorts } from './free-port.ts';
+import { freePorts } from '../cli/free-port.ts';
 import { startedServers } from './test-file.ts';
 import { allStarted, TestNodes } from './test-nodes.ts';
 import { attemptsMax, host, isPortTaken, isYes, TestServer } from './test-server.ts';

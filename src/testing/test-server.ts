@@ -5,7 +5,7 @@ import { wordsOf } from './directives.ts';
 import type { Directives } from './directives.ts';
 import { inMilliseconds } from './duration.ts';
 import type { Duration } from './duration.ts';
-import { freePorts } from './free-port.ts';
+import { freePorts } from '../cli/free-port.ts';
 import { makeDirectory, ServerProcess } from './server-process.ts';
 import { startedServers } from './test-file.ts';
 

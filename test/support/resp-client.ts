@@ -7,10 +7,13 @@ import { connect as connectTcp } from 'node:net';
 import type { Socket } from 'node:net';
 import { readFileSync } from 'node:fs';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
+import { encodeCommand } from '../../src/benchmark/exchanges.ts';
 import type { Certificates } from './certificates.ts';
 import { decodeReply, findReplyEnd } from './resp-reply.ts';
 import type { Progress, Reply } from './resp-reply.ts';
 import { patienceMs, within } from './until.ts';
+
+export { encodeCommand };
 
 export type Word = string | number | Uint8Array;
 
@@ -133,22 +136,6 @@ export class RespClient {
     this.#length = rest.length;
     return found.complete ? buffer.subarray(0, found.end) : undefined;
   }
-}
-
-/** A command as a RESP array of bulk strings. */
-export function encodeCommand(words: readonly Word[]): Buffer {
-  const parts: Uint8Array[] = [];
-  // One text is made much faster than a buffer for each word.
-  let text = `*${words.length}\r\n`;
-  for (const word of words) {
-    if (word instanceof Uint8Array) {
-      parts.push(Buffer.from(`${text}$${word.length}\r\n`), word);
-      text = '\r\n';
-    } else {
-      text += `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`;
-    }
-  }
-  return parts.length === 0 ? Buffer.from(text) : Buffer.concat([...parts, Buffer.from(text)]);
 }
 
 function open(target: Target): Socket {

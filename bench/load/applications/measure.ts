@@ -5,12 +5,13 @@ import type { Server } from '../../../test/support/server.ts';
 import { openQueue } from '../../support/bullmq.ts';
 import { type Contestant, withClient, withServers } from '../../support/contestants.ts';
 import { beginStep, countRequests, otherWork } from '../../support/meter.ts';
-import { mainThreadSeconds, wholeProcessSeconds } from '../../support/processor-time.ts';
+import { mainThreadSeconds, wholeProcessSeconds } from '../../../src/benchmark/processor-time.ts';
 import type { Report } from '../../support/report.ts';
-import { median } from '../../support/statistics.ts';
-import { byTurns, type Effort } from '../../support/workloads.ts';
-import { type Answered, Generator, prepareExchanges } from './generator.ts';
-import { type Command, furtherLoads, type Load, reseed, usualLoads } from './loads.ts';
+import { byTurns, median } from '../../../src/benchmark/statistics.ts';
+import { type Effort } from '../../support/workloads.ts';
+import { prepareExchanges } from '../../../src/benchmark/exchanges.ts';
+import { type Answered, Generator } from '../../../src/benchmark/generator.ts';
+import { type Command, furtherLoads, type Load, reseed, resetCommands, usualLoads } from '../../../src/benchmark/loads.ts';
 import { type FullRun, type LoadResult, referenceOf, reportApplications } from './tables.ts';
 
 export interface ApplicationsEffort extends Effort {
@@ -36,7 +37,6 @@ const fillDepth = 500;
 const bullMq = { name: 'bullmq', summary: 'BullMQ itself, whose client bounds the rate; an exchange is one job, added and done' };
 /** Turns the seconds of a run into a number of jobs. */
 const jobsPerSecond = 3000;
-const reset: readonly Command[] = [['CONFIG', 'SET', 'appendonly', 'no', 'maxmemory', 0, 'maxmemory-policy', 'noeviction'], ['FLUSHALL']];
 
 export async function measureApplications(contestants: readonly Contestant[], effort: ApplicationsEffort, report: Report): Promise<void> {
   const loads = chosenLoads<Load | typeof bullMq>([...usualLoads, ...furtherLoads, bullMq], effort.only);
@@ -83,7 +83,7 @@ async function openTlsPorts(servers: readonly Server[]): Promise<number[] | unde
 
 async function prepare(load: Load, servers: readonly Server[], ports: readonly number[], { hurry }: Effort): Promise<Subject[]> {
   reseed();
-  const commands = [...reset, ...load.fill()];
+  const commands = [...resetCommands, ...load.fill()];
   for (const server of servers) await send(server, commands);
   const exchanges = prepareExchanges(load, exchangeCount / hurry);
   return servers.map((server, i) => ({ server, clients: new Generator(load, exchanges, ports[i]!) }));
@@ -91,7 +91,7 @@ async function prepare(load: Load, servers: readonly Server[], ports: readonly n
 
 async function prepareQueues(servers: readonly Server[], { queuesFrom }: ApplicationsEffort): Promise<Subject[]> {
   return await Promise.all(servers.map(async (server) => {
-    await send(server, reset);
+    await send(server, resetCommands);
     const queue = await openQueue(queuesFrom, server.address.port);
     const run = async (seconds: number): Promise<Answered> => {
       const count = Math.max(1, Math.round(seconds * jobsPerSecond));

@@ -1,10 +1,10 @@
 /** The tables of the part `applications`. The docs can quote its ratios by names such as `cache, CPU time, 16 cores`. */
 import type { Contestant } from '../../support/contestants.ts';
 import { grouped, percent, type Report, round, spread } from '../../support/report.ts';
-import { median, medianRatio } from '../../support/statistics.ts';
+import { median, medianRatio } from '../../../src/benchmark/statistics.ts';
 import { cpuRatio, type Run } from '../../support/workloads.ts';
-import type { Answered } from './generator.ts';
-import { usualLoads } from './loads.ts';
+import type { Answered } from '../../../src/benchmark/generator.ts';
+import { usualLoads } from '../../../src/benchmark/loads.ts';
 
 /** A run as fast as the server answers. Its times are for one exchange. */
 export interface FullRun extends Run {

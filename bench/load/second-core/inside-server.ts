@@ -10,9 +10,9 @@ import { makeTempDir, removeTempDir } from '../../../test/support/temp-dir.ts';
 import { until } from '../../../test/support/until.ts';
 import { withClient } from '../../support/contestants.ts';
 import { info } from '../../support/info.ts';
-import { mainThreadSeconds, wholeProcessSeconds } from '../../support/processor-time.ts';
-import type { RoundTrip } from '../applications/generator.ts';
-import type { Command } from '../applications/loads.ts';
+import { mainThreadSeconds, wholeProcessSeconds } from '../../../src/benchmark/processor-time.ts';
+import type { RoundTrip } from '../../../src/benchmark/exchanges.ts';
+import type { Command } from '../../../src/benchmark/loads.ts';
 import { send } from '../applications/measure.ts';
 
 export interface PreparedLoad {

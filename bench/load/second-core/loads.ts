@@ -2,8 +2,8 @@
 import { hash } from 'node:crypto';
 import { callsOfOneJob } from '../../support/bullmq.ts';
 import { tessera, withServer } from '../../support/contestants.ts';
-import { prepareExchanges, usualClientCount } from '../applications/generator.ts';
-import { contendedLoads, type Load, reseed, usualLoads } from '../applications/loads.ts';
+import { prepareExchanges } from '../../../src/benchmark/exchanges.ts';
+import { contendedLoads, type Load, reseed, usualClientCount, usualLoads } from '../../../src/benchmark/loads.ts';
 import type { PreparedLoad } from './inside-server.ts';
 
 /** Each client adds, takes and completes jobs in a queue of its own, with the calls that BullMQ makes. */

@@ -5,7 +5,7 @@ import { deserialize, serialize } from 'node:v8';
 import { newestOf } from '../../../test/support/redis-binary.ts';
 import { makeTempDir } from '../../../test/support/temp-dir.ts';
 import type { Report } from '../../support/report.ts';
-import { byTurns } from '../../support/workloads.ts';
+import { byTurns } from '../../../src/benchmark/statistics.ts';
 import { type ApplicationsEffort, chosenLoads } from '../applications/measure.ts';
 import { buildWithProbes, compileInsideClients } from './builds.ts';
 import { InsideServer } from './inside-server.ts';

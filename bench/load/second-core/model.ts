@@ -1,5 +1,5 @@
 /** Predicts the rate of a node with a door on each core. docs/performance.md explains the method. */
-import { median, quantile } from '../../support/statistics.ts';
+import { median, quantile } from '../../../src/benchmark/statistics.ts';
 import type { Run } from './inside-server.ts';
 import { readRecording, type Recording } from './recording.ts';
 import { replay } from './replay.ts';

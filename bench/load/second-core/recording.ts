@@ -1,5 +1,5 @@
 /** Turns the events of a one-door run (events.ts) into turns and their steps, without the time that recording took. */
-import { median } from '../../support/statistics.ts';
+import { median } from '../../../src/benchmark/statistics.ts';
 import { EventKind, inWorker } from './events.ts';
 
 /** Shard locks that are held together. */

@@ -1,6 +1,6 @@
 /** The tables of the part `second-core`. The docs can quote a cell by a name such as `cache, gain`. */
 import { grouped, percent, type Report, round, spread } from '../../support/report.ts';
-import { median, medianRatio } from '../../support/statistics.ts';
+import { median, medianRatio } from '../../../src/benchmark/statistics.ts';
 import type { Run } from './inside-server.ts';
 import type { InsideLoad } from './loads.ts';
 import { assumed, modelOf, type Recordings } from './model.ts';

@@ -1,6 +1,6 @@
 /** Puts groups of Tesseras, and Redis with Sentinel, through the same faults, and prints what each has lost. */
 import { Report } from '../../../bench/support/report.ts';
-import { median } from '../../../bench/support/statistics.ts';
+import { median } from '../../../src/benchmark/statistics.ts';
 import { Random } from '../../../src/base/random.ts';
 import { redisVersion } from '../../support/redis-binary.ts';
 import type { Deploy, Setup } from './deployment.ts';

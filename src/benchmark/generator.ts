@@ -1,22 +1,16 @@
-/** The load generator: a pool of clients that send prepared exchanges, each one at a time. It blocks this thread while it runs. */
-import { encodeCommand } from '../../../test/support/resp-client.ts';
+/** The load generator: clients that send prepared exchanges, each one at a time. A run blocks this thread. */
 import { addressOf, BareSocket, Readiness } from './bare-socket.ts';
-import type { Exchange, Load } from './loads.ts';
+import { type RoundTrip, roundTrip } from './exchanges.ts';
+import { type Load, usualClientCount } from './loads.ts';
 import { ReplyCounter } from './reply-counter.ts';
-
-/** Commands that are sent at once, and those of the same exchange that follow their replies. */
-export interface RoundTrip {
-  readonly bytes: Buffer;
-  readonly address: bigint;
-  readonly replyCount: number;
-  readonly next: RoundTrip | undefined;
-}
 
 export interface Answered {
   readonly count: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
 }
+
+type Clients = Pick<Load, 'clientCount' | 'overTls' | 'reconnects' | 'workers'>;
 
 interface Client {
   readonly number: number;
@@ -26,26 +20,13 @@ interface Client {
   beganMs: number;
 }
 
-export const usualClientCount = 50;
-const preparedBytesMax = 64e6;
 const patienceSeconds = 30;
 const waitMsMax = 100;
 const received = Buffer.allocUnsafeSlow(256 * 1024);
 const receivedAddress = addressOf(received);
-const ping = roundTrip([['PING']]);
-
-/** Returns up to `count` exchanges, which are then sent again and again. */
-export function prepareExchanges(load: Load, count: number): RoundTrip[] {
-  const exchanges: RoundTrip[] = [];
-  for (let bytes = 0; exchanges.length < count && bytes < preparedBytesMax; bytes += exchanges.at(-1)!.bytes.length) {
-    const commands = load.exchange(exchanges.length);
-    exchanges.push(load.reconnects ? oneByOne(commands)! : roundTrip(commands));
-  }
-  return exchanges;
-}
 
 export class Generator {
-  readonly #load: Load;
+  readonly #load: Clients;
   readonly #port: number;
   readonly #exchanges: readonly RoundTrip[];
   readonly #readiness = new Readiness();
@@ -57,7 +38,7 @@ export class Generator {
   #sentCount = 0;
   #latenciesMs: number[] = [];
 
-  constructor(load: Load, exchanges: readonly RoundTrip[], port: number) {
+  constructor(load: Clients, exchanges: readonly RoundTrip[], port: number, password?: string) {
     const { clientCount = usualClientCount, workers, reconnects } = load;
     this.#load = load;
     this.#port = port;
@@ -65,17 +46,32 @@ export class Generator {
     this.#senderCount = clientCount;
     this.#workersRequest = workers && roundTrip([workers.command]);
     const length = clientCount + (workers?.count ?? 0);
-    this.#clients = Array.from({ length }, (_, number) => ({ number, replies: new ReplyCounter(), socket: undefined, next: undefined, beganMs: 0 }));
+    this.#clients = Array.from({ length }, (_, number) => ({
+      number,
+      replies: new ReplyCounter(),
+      socket: undefined,
+      next: undefined,
+      beganMs: 0,
+    }));
     this.#idle = this.#clients.slice(0, clientCount);
-    // A first reply shows that the server has the client, and takes TLS tickets off the socket, at which a later read would block.
+    const greeting = roundTrip([password === undefined ? ['PING'] : ['AUTH', password]]);
+    // A first reply shows that the server has the client. It also consumes TLS tickets, which would block a later read.
     for (const client of reconnects ? [] : this.#clients) {
-      this.#send(client, ping);
+      this.#send(client, greeting);
       while (client.replies.owed > 0) read(client);
     }
     for (const worker of this.#clients.slice(clientCount)) this.#send(worker, this.#workersRequest!);
   }
 
-  /** Sends as fast as the server answers, or at a rate. Latency then counts from when an exchange was due, even if no client was free. */
+  /** The latencies of the last run. */
+  get latenciesMs(): readonly number[] {
+    return this.#latenciesMs;
+  }
+
+  /**
+   * Sends as fast as the server answers, or at a rate. Latency then counts from when an exchange was due, even if no
+   * client was free.
+   */
   run(seconds: number, perSecond?: number): Answered {
     const intervalMs = perSecond === undefined ? 0 : 1000 / perSecond;
     let dueMs = performance.now();
@@ -84,7 +80,8 @@ export class Generator {
     for (let nowMs = dueMs; nowMs < endMs || this.#idle.length < this.#senderCount; nowMs = performance.now()) {
       if (nowMs > endMs + patienceSeconds * 1000) throw new Error(`no reply within ${patienceSeconds} s`);
       if (nowMs >= endMs) dueMs = Infinity;
-      for (; dueMs <= nowMs && this.#idle.length > 0; dueMs += intervalMs) this.#begin(perSecond === undefined ? nowMs : dueMs);
+      for (; dueMs <= nowMs && this.#idle.length > 0; dueMs += intervalMs)
+        this.#begin(perSecond === undefined ? nowMs : dueMs);
       this.#readAll(this.#idle.length === 0 ? waitMsMax : Math.max(0, Math.min(dueMs - performance.now(), waitMsMax)));
     }
     const count = this.#latenciesMs.length;
@@ -137,13 +134,4 @@ export class Generator {
 
 function read({ socket, replies }: Client): void {
   replies.take(received, socket!.read(receivedAddress, received.length));
-}
-
-function roundTrip(commands: Exchange, next?: RoundTrip): RoundTrip {
-  const bytes = Buffer.concat(commands.map(encodeCommand));
-  return { bytes, address: addressOf(bytes), replyCount: commands.length, next };
-}
-
-function oneByOne([first, ...rest]: Exchange): RoundTrip | undefined {
-  return first && roundTrip([first], oneByOne(rest));
 }

@@ -21,7 +21,8 @@ export class ReplyCounter {
         continue;
       }
       const byte = bytes[at++]!;
-      if (this.#type === 0 && byte === minus) throw new Error(`the server has answered ${bytes.toString('latin1', at, end).split('\r')[0]}`);
+      if (this.#type === 0 && byte === minus)
+        throw new Error(`the server has answered ${bytes.toString('latin1', at, end).split('\r')[0]}`);
       if (this.#type === 0) this.#type = byte;
       else if (byte === lineFeed) this.#endLine();
       else if (byte === minus) this.#isNull = true;

@@ -1,13 +1,13 @@
 /** Measures the CPU time and the I/O of another process. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { linuxFfi, pointer } from '../../src/base/ffi.ts';
+import { linuxFfi, pointer } from '../base/ffi.ts';
 
 const ticksPerSecond = 100;
 
 /**
  * Returns the seconds that all current threads of the process have used, or NaN if the system does not tell. It is the
- * scheduler's own count. The times in /proc/PID/stat depend on which thread is running at a clock tick, and show only half of the
- * time of a thread that sleeps often.
+ * scheduler's own count. The times in /proc/PID/stat depend on which thread is running at a clock tick, and show only
+ * half of the time of a thread that sleeps often.
  */
 export function processorSeconds(pid: number): number {
   try {
@@ -42,16 +42,20 @@ export interface ThreadTime {
 /** Returns the time of each thread, the oldest first. Throws if the system does not tell. */
 export function threadTimes(pid: number): ThreadTime[] {
   const folder = `/proc/${pid}/task`;
-  return readdirSync(folder).toSorted((a, b) => Number(a) - Number(b)).map((thread) => ({
-    id: thread,
-    name: readFileSync(`${folder}/${thread}/comm`, 'utf8').trim(),
-    seconds: Number(readFileSync(`${folder}/${thread}/schedstat`, 'utf8').split(' ')[0]) / 1e9,
-  }));
+  return readdirSync(folder)
+    .toSorted((a, b) => Number(a) - Number(b))
+    .map((thread) => ({
+      id: thread,
+      name: readFileSync(`${folder}/${thread}/comm`, 'utf8').trim(),
+      seconds: Number(readFileSync(`${folder}/${thread}/schedstat`, 'utf8').split(' ')[0]) / 1e9,
+    }));
 }
 
 /** Returns the seconds that the ended children of a process have used. */
 export function childSeconds(pid: number): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/^.*\) /s, '').split(' ');
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
+    .replace(/^.*\) /s, '')
+    .split(' ');
   return (Number(fields[13]) + Number(fields[14])) / ticksPerSecond;
 }
 
