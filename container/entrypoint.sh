@@ -12,7 +12,7 @@ server=$1
 shift
 case ${1-} in
   -v | --version | -h | --help | -p | -a | -s | status | cluster | group | backup | archive | restore | rewind \
-    | check | import | compare | doctor | memory | keys | completion) exec "$server" "$@" ;;
+    | check | import | compare | doctor | memory | keys | benchmark | completion) exec "$server" "$@" ;;
   # Clients of a container come from outside of it. Whoever has a configuration file says there whom the server answers.
   '' | --*) set -- --protected-mode no "$@" ;;
 esac

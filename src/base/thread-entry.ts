@@ -8,7 +8,7 @@ const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
 declare const quickShardEntry: string;
 
 /** Returns the address of `workers/<name>`. */
-export function threadEntry(name: 'shard' | 'log' | 'snapshot' | 'archive' | 'door' | 'search'): string {
+export function threadEntry(name: 'shard' | 'log' | 'snapshot' | 'archive' | 'door' | 'search' | 'load'): string {
   const isQuick = name === 'shard' && typeof quickShardEntry !== 'undefined';
   return new URL(isQuick ? quickShardEntry : `../../workers/${name}.${extension}`, import.meta.url).href;
 }

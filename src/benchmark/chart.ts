@@ -16,7 +16,7 @@ interface Group {
   readonly remarks?: readonly string[];
 }
 
-const [width, margin, labelWidth, barsWidth] = [820, 16, 210, 380];
+const [width, margin, labelWidth, barsWidth] = [900, 16, 210, 380];
 const [rowHeight, groupGap, headHeight] = [17, 12, 44];
 const [ourColour, peerColour, ink] = ['#5aa2ea', '#e6a15c', '#1c1e21'];
 const legend = 'Bars are medians, and lines the range of the rounds. Each group has its own scale, from zero.';

@@ -3,6 +3,7 @@
  * from it. Related rows are in the `rows.ts` beside their code, which a row imports only when it runs.
  */
 import { archiveCommands } from './archive/rows.ts';
+import { benchmarkCommand } from './benchmark/benchmark-arguments.ts';
 import { clusterCommands } from './cluster/rows.ts';
 import { dataCommands } from './data/rows.ts';
 import { groupCommands } from './group/rows.ts';
@@ -83,6 +84,7 @@ export const sections: readonly Section[] = [
   { title: 'Operate a group', page: 'high-availability.md', commands: groupCommands },
   { title: 'Operate a cluster', page: 'cluster.md', commands: clusterCommands },
   { title: 'Back up and restore', page: 'backups.md', commands: [backup, ...archiveCommands] },
+  { title: 'Measure this host', page: 'benchmark.md', commands: [benchmarkCommand] },
   { title: 'Migrate from Redis or Valkey', page: 'importing.md', commands: moveCommands },
   { title: 'Set up', page: 'operations.md', commands: [completion] },
 ];

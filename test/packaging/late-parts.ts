@@ -62,6 +62,11 @@ const wordsByPart: Readonly<Record<string, readonly [line: string, answer: RegEx
   'src/shared/backup-command.js': ['backup -s /no/socket -', noServer],
   'src/shared/archive-command.js': ['archive list file:///no/archive', /^tessera archive: .*there is no /],
   'src/shared/rewind-command.js': ['rewind /no/dir --at 1700000000', /^tessera rewind: there is no tessera.layout/],
+  'src/shared/benchmark-command.js': ['benchmark --loads none', /^tessera benchmark: there is no load/],
+  'workers/load.js': [
+    'benchmark --loads limiter --cores 1 --seconds 1 --chart /dev/null',
+    process.platform === 'linux' ? /Tessera, 1 core +\d/ : /needs Linux/,
+  ],
   'src/shared/doctor-command.js': ['doctor -s /no/socket', noServer],
   'src/shared/status-command.js': ['status -s /no/socket', noServer],
   'src/shared/move-command.js': ['check -s /no/socket', noServer],

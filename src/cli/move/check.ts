@@ -70,12 +70,18 @@ function judgeModules(listed: Value | undefined, info: Fields, { missing, unknow
   for (const name of names) if (!own.has(name.toLowerCase())) missing.push(`the module ${name}`);
 }
 
-function judgeCommands(infos: readonly Fields[], { missing, different, unknown }: Findings): void {
+/** Adds up the nodes' INFO commandstats, by the command's name in lower case. */
+export function callCounts(infos: readonly Fields[]): Map<string, number> {
   const calls = new Map<string, number>();
   for (const [field, line] of infos.flatMap((info) => [...info]).filter(([name]) => name.startsWith('cmdstat_'))) {
     const name = field.slice('cmdstat_'.length).toLowerCase();
     calls.set(name, (calls.get(name) ?? 0) + Number(pairsOf(line).get('calls')));
   }
+  return calls;
+}
+
+function judgeCommands(infos: readonly Fields[], { missing, different, unknown }: Findings): void {
+  const calls = callCounts(infos);
   if (calls.size === 0) unknown.push('it tells no command statistics');
   const own = new Set(fullNames.map((name) => name.toLowerCase()));
   for (const [name, count] of [...calls].filter(([, each]) => each > 0)) {

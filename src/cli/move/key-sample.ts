@@ -47,7 +47,7 @@ export async function sampleDatabase(source: Side, db: number, sampleSize: numbe
 }
 
 /** Keys come from SCAN in the order of their hashes, so the first ones are as good as any. */
-async function someKeys(source: Side, db: number, count: number): Promise<string[]> {
+export async function someKeys(source: Side, db: number, count: number): Promise<string[]> {
   const keys = new Set<string>();
   for await (const some of count === 0 ? [] : source.scan(db, Math.min(count, 1000))) {
     for (const key of some) keys.add(key);
