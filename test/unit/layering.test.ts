@@ -48,10 +48,11 @@ const mayImport: Record<string, readonly string[]> = {
     'archive', 'forward', 'http', 'health', 'acl', 'door', 'shard', 'eviction', 'messages', 'socket', 'cluster', 'group', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
     'audit', 'channel', 'config', 'family-facts', 'base',
   ],
-  cli: ['archive', 'observe', 'commands', 'family-facts', 'structures', 'persistence', 'health', 'config', 'protocol', 'base'],
+  benchmark: ['socket', 'base'],
+  cli: ['archive', 'benchmark', 'observe', 'commands', 'family-facts', 'structures', 'persistence', 'health', 'config', 'protocol', 'base'],
   testing: ['cli', 'config', 'base'],
   main: ['server', 'cli', 'socket', 'lifecycle', 'persistence', 'memory', 'config', 'base'],
-  workers: ['archive', 'shard', 'persistence', 'server', 'base'],
+  workers: ['archive', 'benchmark', 'shard', 'persistence', 'server', 'base'],
 };
 
 /** The folders of which a folder may import types only, mostly the shape of what calls it. */
@@ -68,6 +69,7 @@ const mayKnow: Record<string, readonly string[]> = {
 
 /** The edges: who may ask for the time, wait, or throw dice. Everything else is given these as values. */
 const edges = [
+  'src/benchmark/generator.ts',
   'src/base/disk-space.ts',
   'src/base/clock.ts', 'src/base/server-logger.ts', 'src/lifecycle/', 'src/socket/', 'src/http/', 'src/door/closing.ts', 'src/door/client-pause.ts', 'src/door/clients/key-waits.ts', 'src/door/clients/patience.ts',
   'src/archive/credentials.ts', 'src/archive/s3-store.ts', 'src/persistence/log-thread.ts', 'src/shard/shard-thread.ts', 'src/server/', 'src/cli/', 'src/testing/', 'src/main.ts', 'src/boot/kept-program.ts', 'workers/',
@@ -204,7 +206,7 @@ describe('calls that wait for a disk', () => {
 
 describe('the platform', () => {
   /** What runs outside a node, or is left out of the simulator. */
-  const outside = /^src\/(boot|cli|testing|http|socket\/wire)\/|^src\/[\w-]+\.ts$/;
+  const outside = /^src\/(benchmark|boot|cli|testing|http|socket\/wire)\/|^src\/[\w-]+\.ts$/;
 
   it('of the simulator has every module of Node that a node uses, or says that it is absent', () => {
     const used = sources.filter(({ path }) => !outside.test(path)).flatMap(({ path, text, imports }) => [
