@@ -220,7 +220,8 @@ describe('the platform', () => {
 describe('configuration', () => {
   /** The options that the configuration itself acts on, since they guard CONFIG SET or name files with secrets. */
   const inside = ['enable-protected-configs', 'requirepass-second-file', 'masterauth-file', 'tls-key-file-pass-file', 'tls-client-key-file-pass-file'];
-  const readers = sources.filter(({ path }) => !path.startsWith('src/config/'));
+  // The benchmark writes directives, also for Redis, and reads none.
+  const readers = sources.filter(({ path }) => !/^src\/(config|cli\/benchmark)\//.test(path));
   const isRead = (name: string): boolean => readers.some(({ text, code }) =>
     (name.includes('-') ? text.includes(`'${name}'`) : new RegExp(`\\b${name}\\b`).test(code)));
 

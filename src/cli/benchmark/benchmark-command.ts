@@ -76,6 +76,7 @@ export async function benchmark(options: BenchmarkOptions, terminal: Terminal): 
   });
 
   const doubts = imitation?.notes.slice(0, 1) ?? [];
+  if (plan.unsharedCores < 2) doubts.push('This host is too small to show what more cores bring.');
   if (plan.isHostBusy) doubts.push('The host was busy, so repeat this on an idle one.');
   const conclusion = peer ? [conclusionOf(results), ...doubts].join(' ') : null;
   say(...legendLines(results).map((line) => terminal.paint('dim', line)), '');

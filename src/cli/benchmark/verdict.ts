@@ -39,7 +39,9 @@ export function verdictOf(servers: readonly Rounds[]): Verdict {
     return { choice: null, text: `${named(ours)} serves ${formatCount(median(ours.perSecond))} requests a second.` };
   }
   const verdict = compareRates(ours, peer) ?? compareRates(peer, ours) ?? compareCosts(ours, peer);
-  if (verdict.choice === 'Tessera' || !caveatsOf(ours).includes('warming up')) return verdict;
+  const contenders = [ours, ...servers.filter(({ cores, sharesCores }) => cores > ours.cores && !sharesCores)];
+  const isWarm = contenders.every((server) => !caveatsOf(server).includes('warming up'));
+  if (verdict.choice === 'Tessera' || isWarm) return verdict;
   return { choice: null, text: 'Undecided: Tessera is not ahead, but was still warming up. Raise --seconds.' };
 }
 

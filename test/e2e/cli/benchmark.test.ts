@@ -2,10 +2,13 @@
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { linuxFfi } from '../../../src/base/ffi.ts';
 import { readText } from '../../../src/base/host-limits.ts';
 import { isAlive } from '../../../src/base/is-alive.ts';
+import { allowedCpus } from '../../../src/benchmark/affinity.ts';
+import { roundTrip, shareExchanges } from '../../../src/benchmark/exchanges.ts';
+import { GeneratorPool } from '../../../src/benchmark/generator-pool.ts';
 import { forms } from '../../../src/cli/benchmark/command-forms.ts';
 import { imitate } from '../../../src/cli/benchmark/imitation.ts';
 import { readProfile } from '../../../src/cli/benchmark/profile.ts';
@@ -117,5 +120,19 @@ describe.runIf(linuxFfi())('tessera benchmark', () => {
     expect(new Set(commands.map(([name]) => name)).size).toBe(calls.size);
     const replies = await client.pipelineRaw([...load.fill(), ...commands]);
     expect(replies.map(String).filter((reply) => /^-[A-Z]/m.test(reply))).toEqual([]);
+  });
+
+  test.runIf(isLong)('threads share the clients and the rate, and count what the server has executed', async () => {
+    await client.call('CONFIG', 'SET', 'requirepass', 'other');
+    const target = { port: source.address.port, password: 'other', cores: 4 };
+    const pool = new GeneratorPool(Array.from({ length: 3 }, () => allowedCpus()[0]!));
+    onTestFinished(() => pool.close());
+    await pool.connect([target], shareExchanges([roundTrip([['INCR', 'sent']])]), 50);
+    expect(String(await client.call('INFO', 'clients'))).toContain('connected_clients:51\r');
+    const [full, paced] = [await pool.run(target, 0.1), await pool.run(target, 0.5, 57)];
+    expect(paced.flatMap(({ latenciesMs }) => latenciesMs).length).toBeLessThanOrEqual(30);
+    expect(await client.call('GET', 'sent')).toBe(
+      String([...full, ...paced].reduce((sum, { count }) => sum + count, 0)),
+    );
   });
 });

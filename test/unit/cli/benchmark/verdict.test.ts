@@ -41,3 +41,8 @@ test('the fastest of each product are compared, on the fewest cores that reach i
   expect(text).toContain('Tessera on 2 cores serves 1.50 times the requests of Valkey on 4 cores');
   expect(verdictOf(ours).choice).toBeNull();
 });
+
+test('Redis does not win while a larger Tessera still compiles', () => {
+  const larger = server('Tessera', { cores: 8, compilerShare: all(0.3) });
+  expect(verdictOf([server('Tessera', {}), larger, server('Redis', fast)]).choice).toBeNull();
+});
