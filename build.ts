@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import manifest from './package.json' with { type: 'json' };
+import { hotFolders, withPlainFields } from './src/boot/plain-fields.ts';
 
 const root = import.meta.dirname;
 const [next, dist] = [`${root}/dist.next`, `${root}/dist`];
@@ -37,6 +38,17 @@ const stampCommit = {
   name: 'stamp commit',
   transform(code: string, path: string): { code: string; map: null } | undefined {
     return path === `${root}/src/config/version.ts` ? { code: code.replace("'unbuilt'", JSON.stringify(commitName())), map: null } : undefined;
+  },
+};
+
+/** The changed sources by their text, since several bundles have the same modules. */
+const plainSources = new Map<string, string>();
+const plainFields: import('rolldown').Plugin = {
+  name: 'plain fields',
+  transform(code, path) {
+    if (!hotFolders.some((name) => path.startsWith(`${root}/src/${name}/`)) || !/\bclass\b/.test(code)) return null;
+    if (!plainSources.has(code)) plainSources.set(code, withPlainFields(code, this.parse(code, { lang: 'ts' })));
+    return { code: plainSources.get(code)!, map: null };
   },
 };
 
@@ -91,7 +103,7 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
     platform: 'node',
     external: [/^node:/, '@napi-rs/nice'],
     transform: { define: { __dirname: 'import.meta.dirname' } },
-    plugins: [notePackages, stampCommit],
+    plugins: [notePackages, stampCommit, plainFields],
   });
   const { output } = await build.write({ dir: next, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'src/shared/[name].js', comments: false, sourcemap: 'hidden' });
   await bundleLibrary(rolldown);
@@ -182,7 +194,7 @@ async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry:
     transform: { define: {
       __dirname: 'moduleDirectory', 'import.meta.dirname': 'moduleDirectory', 'import.meta.url': 'moduleUrl', quickShardEntry: "'../quick-shard.js'",
     } },
-    plugins: [stampCommit, { name: 'all at once', transform: importAtOnce }, includeFamilies(entry)],
+    plugins: [stampCommit, plainFields, { name: 'all at once', transform: importAtOnce }, includeFamilies(entry)],
   });
   const { output: [{ code }] } = await program.generate({ format: 'esm', codeSplitting: false, comments: false });
   const body = takeBuiltins(takeLateLibraries(code, 'src/shared')).replaceAll('import.meta.url', 'moduleUrl')

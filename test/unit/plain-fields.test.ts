@@ -1,0 +1,41 @@
+import { stripTypeScriptTypes } from 'node:module';
+import { runInNewContext } from 'node:vm';
+import { parseAst } from 'rolldown/parseAst';
+import { expect, test } from 'vitest';
+import { withPlainFields } from '../../src/boot/plain-fields.ts';
+
+const built = (code: string) => withPlainFields(code, parseAst(code, { lang: 'ts' }));
+const resultOf = (code: string) => runInNewContext(stripTypeScriptTypes(code));
+
+test.each([
+  [
+    'subclasses with the same private names',
+    `class A { #x = 1; #f() { return this.#x; } a() { return this.#f(); } }
+     class B extends A { #x = 2; #f() { return this.#x; } b() { return this.#f(); } }
+     class C extends B { #x = 3; get #f() { return this.#x; } all() { return '' + this.a() + this.b() + this.#f; } }
+     new C().all()`,
+    '123',
+  ],
+  [
+    'a class within a method',
+    `class A { #x = 1; f() { return new (class extends Object { #y = 2; g(a) { return a.#x + this.#y; } })().g(this); } }
+     new A().f()`,
+    3,
+  ],
+  ['texts, also behind letters beyond ASCII', `'µ😀'; class A { #x = 'a.#x'; y = this.#x; } new A().y`, 'a.#x'],
+  ['a value that the constructor reads', `class A { n = 0; constructor() { this.n = this.n + 1; } } new A().n`, 1],
+  ['a constant set in a branch', `class A { readonly n = 0; constructor(n) { if (n) this.n = n; } } new A().n`, 0],
+  ['a field that is set later', `class A { x: string; #x; constructor() { this.#x = 1; } } 'x' in new A()`, true],
+])('the build keeps the meaning of %s', (_, code, result) => {
+  expect([resultOf(code), resultOf(built(code))]).toEqual([result, result]);
+});
+
+test('the declarations of assigned fields go, and their lines stay', () => {
+  const code =
+    'class A {\nreadonly #a:\nA;\nreadonly b: number = 0;\nconstructor() { const c = this.#a = this.b = 1; }}';
+  expect(built(code)).toBe('class A {\n\n\n\nconstructor() { const c = this.$a = this.b = 1; }}');
+});
+
+test('a brand check fails the build', () => {
+  expect(() => built('class A { #a; is(b) { return #a in b; } }')).toThrow('#a in b');
+});
