@@ -17,8 +17,9 @@ const randomRange = 2 ** 32;
 /** The counter of a new key, which gives it a chance to be used before it goes. */
 const frequencyOfNew = 5;
 
+/** So small that V8 always inlines it. A call would box the time, for each key that was last used a second ago. */
 export function clockOfSecond(nowMs: number): number {
-  return Math.floor(nowMs / 1000) & clockMask;
+  return (nowMs / 1000) & clockMask;
 }
 
 /**

@@ -20,6 +20,6 @@ test.each<Case>([
   const lines = execFileSync(process.execPath, args, { encoding: 'utf8' }).trim().split('\n');
   const bytes = lines.map((line) => /^(\w+) .* ([\d.]+) B$/.exec(line)!).map(([, name, each]) => [name, Number(each)]);
   expect(bytes.map(([name]) => name)).toEqual(names);
-  // The smallest object takes 16 bytes. What is done by the clock adds a few for each request on a busy machine.
-  expect(bytes.filter(([, each]) => Number(each) >= 10)).toEqual([]);
+  // The smallest object takes 16 bytes.
+  expect(bytes.filter(([, each]) => Number(each) >= 4)).toEqual([]);
 }, 180_000);
