@@ -1,6 +1,7 @@
 /** What becomes of requests, and which of several guards has the first word. */
 import { beforeEach, describe, expect, it, test } from 'vitest';
-import { SlotOpen, SlotOwner } from '../../../../src/cluster/slot-table.ts';
+import { SlotHold, SlotOpen, SlotOwner } from '../../../../src/cluster/slot-table.ts';
+import { fullNames } from '../../../../src/commands/table/table.ts';
 import { Judge } from '../../../../src/door/judge/judge.ts';
 import { Outcome } from '../../../../src/door/judge/outcome.ts';
 import { Wait } from '../../../../src/door/clients/wait.ts';
@@ -32,6 +33,11 @@ function nameIn(table: Record<string, number>, value: number): string {
   return Object.keys(table).find((name) => table[name] === value)!;
 }
 
+function redirectWith(situation: number): string {
+  judge.keys.situations = new Uint8Array(16384).fill(situation);
+  return judge.redirectOf(client.session, fullNames.indexOf('blpop'), 7);
+}
+
 function moveAllSlots(): void {
   judge.keys.situations = new Uint8Array(16384).fill(SlotOwner.me | SlotOpen.migrating);
 }
@@ -57,6 +63,11 @@ test('EXEC tells why it is refused in its own words', () => {
   client.session.subscriptions = new Subscriptions();
   expect(outcomeOf('EXEC')).toMatch(/^refusal: EXECABORT Transaction discarded because of: Can't execute 'exec': only /);
   expect(outcomeOf('GET k')).toMatch(/^refusal: ERR Can't execute 'get': only /);
+});
+
+test("a blocked client is redirected only once its slot's new owner is saved", () => {
+  expect(redirectWith(SlotOwner.other | SlotHold.all)).toBe('');
+  expect(redirectWith(SlotOwner.other)).toMatch(/^MOVED 7 /);
 });
 
 describe('of several guards', () => {
