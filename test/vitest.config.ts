@@ -1,7 +1,10 @@
 import { globSync, readFileSync, realpathSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { LongFilesFirst } from './support/long-files-first.ts';
+import { parseCLI } from 'vitest/node';
+import { CostlyFirst } from './support/costly-first.ts';
+import { longOnlyFiles } from './support/file-table.ts';
+import { isLong } from './support/long-run.ts';
 import { withoutServers } from './support/redis-binary.ts';
 
 const root = new URL('..', import.meta.url).pathname;
@@ -22,6 +25,8 @@ const withTraces = globSync('test/{unit,agreement}/**/*.test.ts', { cwd: root })
 const alone = ['test/{generator,lua,acl}/**/*.test.ts', 'test/unit/socket/**/*.test.ts', 'test/unit/effects/effect-writer.test.ts'];
 /** These are run by test/e2e/clients/own-network.test.ts, in a network where they disturb nobody. */
 const elsewhere = process.env['OWN_NETWORK'] === undefined ? ['test/own-network/**'] : [];
+/** A file or folder that the command line names is run, even if only the long run has it otherwise. */
+const leftOut = isLong || parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0 ? [] : [...longOnlyFiles];
 /** Where nothing waits, each further worker would only load and compile the sources once more. */
 const busyWorkers = Math.min(6, availableParallelism());
 /** Each arena that a test makes would otherwise count as a reason for a full garbage collection, and V8 would optimize code that runs for one file. */
@@ -30,13 +35,17 @@ const execArgv = ['--external-memory-accounted-in-global-limit', '--initial-old-
 export default defineConfig({
   test: {
     root,
+    // Projects add their own to these.
+    exclude: leftOut,
+    // With the same options all processes share one compile cache.
+    execArgv,
     // Tests wait for conditions, and these waits end first, with words. A busy machine takes many times as long as an idle one.
     testTimeout: 180_000,
     hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
     // Many tests wait for servers most of their time. With fewer workers two processors would not always be busy.
     maxWorkers: withoutServers ? busyWorkers : 6,
-    sequence: { sequencer: LongFilesFirst, groupOrder: 2 },
+    sequence: { sequencer: CostlyFirst, groupOrder: 2 },
     // Node imports the files itself, as it does for the server. In Vite's copies each use of an import is a call, which slowed them by a quarter.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     globalSetup: 'test/support/build-program.ts',
@@ -47,7 +56,7 @@ export default defineConfig({
       // A process for each file takes a second of processor time, which is more than most tests need.
       { extends: true, test: {
         name: 'unit', include: ['test/{unit,agreement}/**/*.test.ts'], exclude: [...withTraces, ...alone], isolate: false,
-        execArgv, maxWorkers: busyWorkers, sequence: { groupOrder: 1 },
+        maxWorkers: busyWorkers, sequence: { groupOrder: 1 },
       } },
       { extends: true, test: { name: 'servers', include: ['test/!(unit|agreement)/**/*.test.ts', ...withTraces], exclude: [...alone, ...elsewhere], isolate: false } },
       { extends: true, test: { name: 'process', include: alone } },

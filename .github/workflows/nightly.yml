@@ -23,12 +23,14 @@ jobs:
   long:
     runs-on: ubuntu-latest
     container: { image: 'node:24-bookworm', options: --privileged }
-    timeout-minutes: 180
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v4
-      - run: .ci/run
-        env:
-          TEST_LONG: '1'
+      - run: .ci/install /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
+      - run: npm ci --no-audit --no-fund
+      - run: TEST_VARY_THREADS=all npm run test:long
+      - run: TEST_LONG=1 npm run test:late
+      - run: npm run fuzz:commands -- --seed "$GITHUB_RUN_NUMBER" --count 100000
   coverage:
     runs-on: ubuntu-latest
     # This container forbids io_uring, so the whole suite runs on epoll.
@@ -57,10 +59,12 @@ jobs:
           - { name: one steady node, run: 'sim -- --topology steady --seed $SEED --runs 400 --jobs 2 --minutes 60 --keep-going --traces traces' }
           - { name: same seed and same trace, run: 'sim -- --seed $SEED --runs 500 --twice' }
           - { name: coverage of whole nodes, run: 'sim -- --seed $SEED --runs 200 --coverage' }
+          - { name: planted bugs, run: 'sim -- --bug all --runs 1000' }
           - { name: cluster core, run: 'sim:core -- --seed $SEED --runs 2000' }
           - { name: moving slots, run: 'sim:core -- --seed $SEED --runs 2000 --moves' }
           - { name: switching replication, run: 'sim:core -- --seed $SEED --runs 2000 --switch' }
           - { name: kills, run: 'crash -- --seed $SEED --kills 100' }
+          - { name: kills with values on disk, run: 'crash -- --seed $SEED --kills 100 --cold' }
           - { name: primaries that end, run: 'crash -- --seed $SEED --primaries 200' }
           - { name: groups, run: 'crash -- --seed $SEED --group 300 --of tessera' }
           - { name: soak, run: 'soak -- --seed $SEED --seconds 3600' }

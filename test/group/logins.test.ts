@@ -9,6 +9,7 @@ import { notPrimary } from '../../src/protocol/forward-errors.ts';
 import { tessera } from '../archive/support.ts';
 import { say } from '../forward/support.ts';
 import { open } from '../group-clients/support.ts';
+import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -168,7 +169,7 @@ test("a survivor without its roster keeps the group's users, also over further r
   }
 });
 
-test('a new group gets the users of a survivor that does not lead it', async () => {
+test.runIf(isLong)('a new group gets the users of a survivor that does not lead it', async () => {
   rmSync(join(witness.dir, `group-${witness.address.port}.json`));
   const members = await Promise.all([
     restart(witness),

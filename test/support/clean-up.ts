@@ -1,4 +1,5 @@
 /** Runs with each test file. Ends what the file has left running and removes its directories: the next file may run in the same process. */
+import { flushCompileCache } from 'node:module';
 import { configureGlobal } from 'fast-check';
 import { afterAll, afterEach, expect } from 'vitest';
 import { seed } from '../unit/base/seed.ts';
@@ -10,6 +11,8 @@ import { varyThreadsOf } from './thread-mix.ts';
 configureGlobal({ seed });
 varyThreadsOf(expect.getState().testPath!, seed);
 afterAll(cleanUp);
+// Node would write its cache only at exit, and until then each process would compile all sources for itself.
+afterAll(() => flushCompileCache());
 
 // A client only sees that its connection has closed. The reason is in the log of one of the newest servers.
 afterEach(async ({ task }) => {

@@ -4,11 +4,10 @@
  */
 import { crc32 } from 'node:zlib';
 import { Random } from '../../src/base/random.ts';
-import { sized } from './long-run.ts';
 
 const variedFile = /\btest\/(crash|soak|cluster|replication|group)\/.*/;
-/** The share of the other files in which `npm test` varies. Each thread more takes CPU time at every start. */
-const shortShare = 0.15;
+/** The share of the other files that vary. Each thread more takes CPU time at every start. */
+const share = process.env['TEST_VARY_THREADS'] === 'all' ? 1 : 0.15;
 
 let random: Random | undefined;
 
@@ -21,7 +20,7 @@ export function varyThreads(seed: number): void {
 export function varyThreadsOf(path: string, seed: number): void {
   const [name, folder] = variedFile.exec(path) ?? [];
   const own = new Random(crc32(`${seed} ${name}`));
-  const varies = folder === 'crash' || folder === 'soak' || (folder !== undefined && own.float() < sized(shortShare, 1));
+  const varies = folder === 'crash' || folder === 'soak' || (folder !== undefined && own.float() < share);
   random = varies ? own : undefined;
 }
 

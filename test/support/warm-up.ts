@@ -17,9 +17,10 @@ const programs = new URL('../../dist/src/shared', import.meta.url).pathname;
 const cacheCount = 4;
 
 process.env['TESSERA_JUST_BUILT'] = 'yes';
+// Node keeps the code of doors only after an orderly stop, and most tests kill their servers.
 // The library's servers have other options of V8, and so a cache of their own.
 await Promise.all([
-  startTessera({ asOperatorsDo: false, shards: 2, config: { appendonly: 'yes', 'io-threads': '1' } }).then((server) => use(server, server.address)),
+  startTessera({ asOperatorsDo: false, shards: 2, config: { appendonly: 'yes', 'io-threads': '2' } }).then((server) => use(server, server.address)),
   TestServer.start({ shards: 2, appendonly: true }).then((server) => use(server, server)),
 ]);
 

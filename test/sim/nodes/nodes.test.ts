@@ -22,13 +22,13 @@ function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: str
 }
 
 test.each<Case>([
-  ['a node with all kinds of clients survives its faults, and the same seed gives the same trace',
-    ['--topology', 'single', '--runs', '1', '--with', 'doors,subscribers,caches,monitors', '--twice']],
   ['a node with 4 doors and 16 shards serves applications', ['--topology', 'steady', '--runs', '1', '--rounds', sized('1', '4'), '--with', 'subscribers']],
   ['features meet at the memory limit', ['--topology', 'single', '--runs', '1', '--faults', 'none', '--rest', '3',
     '--with', 'users,functions,snapshots,allkeys-lru']],
   ['no copy with wrong files wins', ['--topology', 'group', '--runs', '1', '--faults', 'older files,cut files']],
   ...longOnly<Case>(
+    ['a node with all kinds of clients survives its faults, and the same seed gives the same trace',
+      ['--topology', 'single', '--runs', '1', '--with', 'doors,subscribers,caches,monitors', '--twice']],
     ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],
     ['a group loses nothing when its primary is cut off', ['--topology', 'group', '--runs', '1', '--faults', 'stalled and cut off,kill -9']],
     ['damaged nodes repair themselves', ['--topology', 'sync-cluster', '--runs', '2', '--faults', 'flipped bits,lost pages']],

@@ -1,0 +1,23 @@
+import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { conditionAt, type RunReport } from './run-report.ts';
+import { makeTempDir } from './temp-dir.ts';
+
+test.each([
+  ["test.runIf(has('a') && b)('x', () => {});", 1, "needs has('a') && b"],
+  ["  it.skipIf(a).each([\n1,\n])('x', () => {});", 3, 'since a'],
+  ["describe.runIf(a)('x', () => {\n  test('y', f);\n  test.runIf(b)('z', f);\n});", 2, undefined],
+])('the condition in %j at line %d is: %s', (source, line, condition) => {
+  expect(conditionAt(source, line)).toBe(condition);
+});
+
+test('the summary tells why tests were skipped, and counts a run without a report as failed', () => {
+  const cwd = makeTempDir();
+  const report: RunReport = { passedCount: 2, failed: [], skipped: [{ file: 'a.test.ts', reason: 'needs hasS3' }] };
+  writeFileSync(`${cwd}/one.json`, JSON.stringify(report));
+  const words = [`${import.meta.dirname}/summarize-runs.ts`, 'one.json', 'two.json'];
+  const { status, stdout } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8' });
+  expect(stdout).toContain('1 skipped: needs hasS3 (a.test.ts)');
+  expect([status, stdout.split('\n').at(-2)]).toEqual([1, '2 passed, 1 failed, 1 skipped']);
+});
