@@ -1,4 +1,4 @@
-/** The program: runs a command such as `tessera status`, or else a server, whose start loads no code of the commands. */
+/** The program: runs a command such as `tessera status`, or else a server, which needs no code of the commands. */
 import { parseCommandLine } from './config/command-line.ts';
 import { versionText } from './config/version.ts';
 

@@ -78,7 +78,9 @@ async function confirm(side: Side, request: KeysRequest, { question }: Action, {
 }
 
 /** Throws CommandError if a key was refused. A lack of rights for one key does not keep it from the others. */
-async function change(side: Side, request: KeysRequest, { command, options, done }: Action, { say, complain }: Terminal): Promise<boolean> {
+async function change(
+  side: Side, request: KeysRequest, { command, options, done }: Action, { say, complain }: Terminal,
+): Promise<boolean> {
   const signal = interruption('run it again for the remaining keys');
   const pace = new Pace({ keysPerSecond: request.keysPerSecond, bytesPerSecond: Infinity });
   const allCount = side.databases.get(request.db)?.keys ?? 1;
