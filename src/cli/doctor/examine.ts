@@ -5,7 +5,7 @@ import { fieldsOf } from '../../health/info-fields.ts';
 import { joinProblems, type LocatedProblem } from '../../health/join-problems.ts';
 import { membersOf } from '../../health/members.ts';
 import { requestLatencyOf } from '../../health/request-latency.ts';
-import { needsSurvey } from '../../health/resources/memory.ts';
+import { isGrowing, needsSurvey } from '../../health/resources/memory.ts';
 import type { Watch } from '../../health/watch.ts';
 import { type Client, type Endpoint, memberAccess, withClient } from '../connect.ts';
 import { firstContact, firstContactReason, reasonOf } from '../reason.ts';
@@ -60,7 +60,7 @@ export async function examine(named: Server, seconds: number): Promise<Diagnosis
 
 function adviceFor(reason: string): string {
   if (reason.includes('max number of clients')) return '. Look for leaked connections, or raise maxclients.';
-  return reason.includes('nothing came') ? '. Otherwise suspect CLIENT PAUSE ALL, or a process that is stopped.' : '';
+  return reason.includes('nothing came') ? '. Look for CLIENT PAUSE ALL, or a process that is stopped.' : '';
 }
 
 function ask<Result>({ address, access }: Server, use: (client: Client) => Promise<Result>): Promise<Result> {
@@ -88,9 +88,11 @@ async function examineAt(client: Client, server: Server, seconds: number): Promi
   const found = watches.map((watch) => diagnose(watch, nameOf(watch), cluster));
   const silent = group?.members.filter(({ address, isReachable }) => isReachable && !watches.some((watch) => nameOf(watch) === address)) ?? [];
   const lacking = Object.entries(rightsByPart).filter(([part]) => !(part in watches[0]!.last)).map(([, command]) => command);
+  const lacksSurvey = surveyed !== undefined && surveyed.survey === undefined && isGrowing(surveyed);
   const gaps = refusal === undefined ? [
     ...silent.map(({ address }) => unexamined(address, 'It has not answered in time, or runs an earlier release.')),
     ...(lacking.length === 0 ? [] : [unexamined(server.name, `Your user also needs ${lacking.join(', ')}.`)]),
+    ...(lacksSurvey ? [unexamined(server.name, 'Its data grows, but MEMORY PREFIXES failed or is not allowed.')] : []),
   ] : [unexamined(server.name, `Only its INFO was read, since it refuses ACTIVITY: ${refusal}`)];
   return {
     nodes: watches.map((watch) => loadOf(watch, nameOf(watch))),
