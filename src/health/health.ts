@@ -33,8 +33,8 @@ export const healthSections = ['clients', 'memory', 'persistence', 'replication'
 
 /** Problems that may have another one as their cause. They come behind the others of their level, in this order. */
 const symptoms = [
-  'commands-failing', 'slow-command', 'lock-contention', 'cpu-starved', 'process-stalled', 'slow-requests',
-  'slow-forwarding', 'doors-busy', 'shards-busy', 'main-thread-busy', 'not-examined',
+  'commands-failing', 'cache-misses', 'slow-command', 'lock-contention', 'cpu-starved', 'process-stalled',
+  'slow-requests', 'slow-forwarding', 'doors-busy', 'shards-busy', 'main-thread-busy', 'not-examined',
 ];
 
 export function healthOf({ info, cluster, before }: HealthFacts): Health {

@@ -22,7 +22,9 @@ export async function watchNodes(client: Client, seconds: number): Promise<{ wat
   };
   const periodMs = Math.min(periodMsMax, Math.max(periodMsMin, (seconds * 1000) / intervalCount));
   const readings = await read();
-  for (const endMs = performance.now() + seconds * 1000; performance.now() < endMs;) {
+  const endMs = performance.now() + seconds * 1000;
+  // A trend needs three readings, however slowly the server answers.
+  for (let count = 1; count < 3 || performance.now() < endMs; count++) {
     await delay(periodMs);
     readings.push(...await read());
   }
