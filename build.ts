@@ -304,7 +304,9 @@ function makeTestingPackage(): void {
 
 /** Removes the program that operators start, and what nobody else imports. */
 function removeOperatorsProgram(folder: string): void {
-  for (const path of ['src/main.js', 'src/node-check.js', 'workers/shard.js']) rmSync(`${folder}/${path}`, { recursive: true, force: true });
+  for (const path of ['src/main.js', 'src/node-check.js', 'workers/shard.js', 'workers/load.js']) {
+    rmSync(`${folder}/${path}`, { recursive: true, force: true });
+  }
   const shared = `${folder}/src/shared`;
   for (;;) {
     const parts = readdirSync(shared).filter((name) => name.endsWith('.js'));

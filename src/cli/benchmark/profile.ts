@@ -29,9 +29,13 @@ export interface Profile {
 }
 
 const [sampleSize, batchKeys] = [1000, 50];
-/** Roughly what MEMORY USAGE counts beside the data: for a key, and for each element by encoding. */
-const keyOverheadBytes = 40;
-const overheadBytes: Readonly<Record<string, number>> = { hashtable: 35, skiplist: 80, stream: 12 };
+/** Roughly what MEMORY USAGE counts beside the data, by encoding. */
+const overheadBytes: Readonly<Record<string, readonly [ofKey: number, ofElement: number]>> = {
+  hashtable: [100, 35],
+  skiplist: [700, 80],
+  stream: [600, 12],
+};
+const packedOverheadBytes = [40, 3] as const;
 
 /** Throws CommandError. */
 export async function readProfile(endpoint: Endpoint): Promise<Profile> {
@@ -76,7 +80,8 @@ async function shapeOf(source: Side, db: number, key: string): Promise<Shape | u
   if (type === 'string') return { ...common, elementCount: 1, elementBytes: length };
   if (length === 0) return undefined;
   const [usage, encoding] = await Promise.all([ask('MEMORY', 'USAGE'), ask('OBJECT', 'ENCODING')]);
-  const bytes = (Number(usage) - key.length - keyOverheadBytes) / length - (overheadBytes[String(encoding)] ?? 3);
+  const [ofKey, ofElement] = overheadBytes[String(encoding)] ?? packedOverheadBytes;
+  const bytes = (Number(usage) - key.length - ofKey) / length - ofElement;
   return {
     ...common,
     elementCount: length,
