@@ -3,11 +3,13 @@
  * that does not end can be stopped, and one that takes more and more memory gets an error before the process has none left.
  */
 import { getHeapStatistics } from './heap.ts';
-import { LuaError, placeAt } from './lua-error.ts';
+import { asLuaError, LuaError, placeAt } from './lua-error.ts';
 
 const turnsPerLook = 10_000;
 const bytesPerTurn = 8;
 const copiedBytesPerTurn = 64;
+/** An error takes a stack trace. */
+const turnsPerError = 200;
 /**
  * The number of looks, or of bytes, after which the heap is measured. To ask for its size takes as long as thousands of turns,
  * unless these deal with long texts.
@@ -71,6 +73,16 @@ export function countBytes(bytes: number): void {
 /** The same for bytes that are only copied. */
 export function countCopied(bytes: number): void {
   countSteps(Math.floor(bytes / copiedBytesPerTurn));
+}
+
+/** Returns the error that a script catches, and throws anything else again. */
+export function catchError(thrown: unknown): LuaError {
+  const error = asLuaError(thrown);
+  if (error === undefined) throw thrown;
+  // A stack overflow comes at another depth in another thread, and it may have cut a look short.
+  if (thrown instanceof RangeError) lookSoon();
+  else countSteps(turnsPerError);
+  return error;
 }
 
 /** Has to be called before a library makes something of so many bytes: a loop of ours has no turns. */

@@ -5,7 +5,6 @@
  * place, unless the one that is there is not at home either: then that one moves. A key without a value keeps its place until
  * one comes that is at home there. A full table is laid out anew, from its last place to its first.
  */
-import { lookSoon } from './countdown.ts';
 import type { LuaValue } from './value.ts';
 
 /** Returns the places of all keys, none of which has taken another's. The hash part had `firstSize` places at first. */
@@ -27,7 +26,6 @@ let lastOrder: readonly LuaValue[] = [];
 export function orderOf(hash: ReadonlyMap<LuaValue, LuaValue>, firstSize: number): readonly LuaValue[] {
   if (firstSize === lastFirstSize && areLast(hash)) return lastOrder;
   const keys = [...hash.keys()];
-  // This may end the script.
   lastOrder = placeKeys(keys, firstSize).inOrder();
   lastKeys = keys;
   lastFirstSize = firstSize;
@@ -107,14 +105,12 @@ export class Places {
 
 const double = new Float64Array(1);
 const words = new Uint32Array(double.buffer);
-const objectHashes = new WeakMap<object, number>();
-let objectCount = 0;
 
 function hashOf(key: LuaValue): number {
   if (typeof key === 'string') return hashOfString(key);
   if (typeof key === 'boolean') return key ? 1 : 0;
-  if (typeof key !== 'number') return hashOfObject(key as object);
-  if (key === 0) return 0;
+  // Lua hashes an object's address, on which no script can rely. A constant gives the same order in every thread.
+  if (typeof key !== 'number' || key === 0) return 0;
   double[0] = key;
   return (words[0]! + words[1]!) >>> 0;
 }
@@ -124,12 +120,4 @@ function hashOfString(text: string): number {
   let hash = text.length;
   for (let i = text.length - 1; i >= 0; i--) hash ^= (hash << 5) + (hash >>> 2) + text.charCodeAt(i);
   return hash >>> 0;
-}
-
-/** Returns a number that stands for the address, which Lua goes by and no script can rely on. */
-function hashOfObject(key: object): number {
-  lookSoon();
-  let hash = objectHashes.get(key);
-  if (hash === undefined) objectHashes.set(key, (hash = objectCount++ >>> 0));
-  return hash;
 }

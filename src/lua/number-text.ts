@@ -1,6 +1,6 @@
 /** Reads and writes numbers as C does: with strtod, and with printf's %e, %f and %g, whose exact ties go to the even digit. */
-const decimal = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
-const hexadecimal = /^([+-]?)0x([\da-f]*)\.?([\da-f]*)(?:p([+-]?\d+))?$/i;
+const decimal = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+const hexadecimal = /^([+-]?)0x([\da-f]*)(?:\.([\da-f]*))?(?:p([+-]?\d+))?$/i;
 const named = /^([+-]?)(?:(inf(?:inity)?)|nan)$/i;
 const shownDigits = 14;
 /** Doubles hold every integer of so many digits. */
@@ -28,10 +28,10 @@ function parseWhole(text: string): number {
 }
 
 function parseAny(text: string): number | undefined {
-  const trimmed = text.replaceAll(/^[ \t\n\v\f\r]+|[ \t\n\v\f\r]+$/g, '');
+  const trimmed = text.replaceAll(/^[ \t\n\v\f\r]+|(?<![ \t\n\v\f\r])[ \t\n\v\f\r]+$/g, '');
   if (decimal.test(trimmed)) return Number(trimmed);
   const hex = hexadecimal.exec(trimmed);
-  if (hex !== null && hex[2] !== '' + hex[3]) return hexNumber(hex[1]!, hex[2]!, hex[3]!, Number(hex[4] ?? 0));
+  if (hex !== null && (hex[2] || hex[3])) return hexNumber(hex[1]!, hex[2]!, hex[3] ?? '', Number(hex[4] ?? 0));
   const name = named.exec(trimmed);
   if (name === null) return undefined;
   return name[2] === undefined ? Number.NaN : name[1] === '-' ? -Infinity : Infinity;

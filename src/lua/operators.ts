@@ -1,7 +1,7 @@
 /**
  * Does what Lua's operators do where the compiler does not know their operands. `what` describes an operand in errors: "local 'x'".
  */
-import { settled } from './countdown.ts';
+import { countBytes, settled } from './countdown.ts';
 import { fault, LuaError } from './lua-error.ts';
 import { formatNumber, parseNumber } from './number-text.ts';
 import { LuaTable } from './table.ts';
@@ -123,7 +123,9 @@ export function method(object: LuaValue, name: string, what: string): LuaFunctio
 /** Returns the number that `value` is, or that its text says. */
 export function toNumber(value: LuaValue): number | undefined {
   if (typeof value === 'number') return value;
-  return typeof value === 'string' ? parseNumber(value) : undefined;
+  if (typeof value !== 'string') return undefined;
+  countBytes(value.length);
+  return parseNumber(value);
 }
 
 type Arithmetic = (left: LuaValue, right: LuaValue, whatLeft?: string, whatRight?: string) => LuaValue;

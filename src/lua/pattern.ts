@@ -2,7 +2,7 @@
  * Lua's patterns. A pattern is read once into its parts; what is wrong with it is a part, too, and only an error when
  * matching comes there, as in Lua.
  */
-import { countdown, countSteps, look } from './countdown.ts';
+import { countBytes, countdown, countSteps, look } from './countdown.ts';
 import { fault } from './lua-error.ts';
 
 /** A part of a pattern. `set` has a 1 for each byte that fits. */
@@ -24,6 +24,8 @@ const capturesMax = 32;
 const unfinished = -1;
 const positionOnly = -2;
 const cachedPatterns = 256;
+/** The steps that it takes to read one character of a pattern. */
+const stepsOfCharacter = 16;
 const cache = new Map<string, Pattern>();
 
 const classes: Readonly<Record<string, RegExp>> = {
@@ -33,6 +35,7 @@ const classes: Readonly<Record<string, RegExp>> = {
 export function patternOf(text: string): Pattern {
   let pattern = cache.get(text);
   if (pattern === undefined) {
+    countSteps(text.length * stepsOfCharacter);
     pattern = new PatternReader(text).read();
     if (cache.size === cachedPatterns) cache.clear();
     cache.set(text, pattern);
@@ -211,6 +214,7 @@ export class Match {
         }
         case 'again': {
           const text = this.#captured(part.capture);
+          countBytes(text.length);
           if (!subject.startsWith(text, at)) return -1;
           at += text.length;
           break;
@@ -234,6 +238,7 @@ export class Match {
     const most = repeat === '?' ? start + 1 : subject.length;
     let at = start;
     while (at < most && fits(at)) at++;
+    countBytes(at - start);
     // Nothing that follows can fail.
     if (i === this.#parts.length - 1) return at < least ? -1 : at;
     for (; at >= least; at--) {
@@ -271,7 +276,9 @@ export class Match {
     for (let at = start + 1; at < subject.length; at++) {
       const byte = subject.charCodeAt(at);
       if (byte === close) {
-        if (--depth === 0) return at + 1;
+        if (--depth > 0) continue;
+        countBytes(at - start);
+        return at + 1;
       } else if (byte === open) {
         depth++;
       }

@@ -1,6 +1,6 @@
 /** Scripts that would not end, or take all memory, are stopped, whatever they catch. */
 import { afterEach, expect, test } from 'vitest';
-import { onCountdown } from '../../src/lua/countdown.ts';
+import { onCountdown, restartCountdown } from '../../src/lua/countdown.ts';
 import { Interruption } from '../../src/lua/lua-error.ts';
 import { longOnly } from '../support/long-run.ts';
 import { evaluate } from './sandbox.ts';
@@ -21,6 +21,48 @@ test.each([
   let looks = 0;
   onCountdown(() => { if (++looks > 3) throw new Interruption('enough'); });
   expect(() => evaluate(source)).toThrow(expect.objectContaining({ text: 'enough' }));
+});
+
+test.each([
+  'tonumber(s)',
+  'local _ = s + 1',
+  's:byte(1, 7000)',
+  "s:find('12', 1, true)",
+  "s:find('%d*')",
+  "quoted:find('%b\"\"')",
+  "string.find('', i .. ('%a'):rep(30))",
+  'cjson.decode(quoted)',
+  'cjson.encode(s)',
+  'struct.pack(blanks)',
+  'pcall(error)',
+  'coroutine.resume(coroutine.create(function() error() end))',
+])('%s counts as more than a turn of its loop', (work) => {
+  const values = `local s, blanks, t, sparse = ('1'):rep(2e4), (' '):rep(2e4), {}, {}
+    local quoted = '"' .. s .. '"'
+    for i = 1, 1000 do t[i] = i sparse[-i] = i end`;
+  restartCountdown();
+  onCountdown(() => { throw new Interruption('enough'); });
+  expect(evaluate(`${values} for i = 1, 200 do end return 1`)).toBe(1);
+  restartCountdown();
+  expect(() => evaluate(`${values} for i = 1, 200 do ${work} end`)).toThrow(Interruption);
+});
+
+test.each([
+  ["('1'):rep(1e6) .. 'x'", undefined],
+  ["'0x' .. ('1'):rep(1e6) .. 'x'", undefined],
+  ["'1' .. (' '):rep(1e6) .. 'x'", undefined],
+  ["('z'):rep(1e6), 36", 2 ** 64],
+  ["' 0x1.1 '", 1.0625],
+])('tonumber(%s) takes linear time', (args, value) => {
+  expect(evaluate(`return tonumber(${args})`)).toBe(value);
+});
+
+test('the order of keys that are functions does not depend on earlier scripts', () => {
+  const source = `local t, order = {}, ''
+    for i = 1, 5 do t[function() end] = i end
+    for _, i in pairs(t) do order = order .. i end
+    return order`;
+  expect(evaluate(source)).toBe(evaluate(source));
 });
 
 test.each([

@@ -1,12 +1,12 @@
 /** The functions that belong to no library: `type`, `pcall`, `pairs` and their like. */
 import { anyArgument, badArgument, functionArgument, integerArgument, optionalInteger, tableArgument, textArgument } from '../arguments.ts';
-import { charge, countdown, look, lookSoon } from '../countdown.ts';
+import { catchError, charge, countBytes, countdown, look, lookSoon } from '../countdown.ts';
 import { getHeapStatistics } from '../heap.ts';
 import { loadChunk } from '../chunk.ts';
 import { next, nextItem } from '../iteration.ts';
-import { asLuaError, fault, LuaError, placeAt } from '../lua-error.ts';
-import { callable, isTrue, metamethod, setRaw, stringMeta, textOf } from '../operators.ts';
-import { formatNumber, parseNumber } from '../number-text.ts';
+import { fault, LuaError, placeAt } from '../lua-error.ts';
+import { callable, isTrue, metamethod, setRaw, stringMeta, textOf, toNumber } from '../operators.ts';
+import { formatNumber } from '../number-text.ts';
 import { giving } from '../result-kinds.ts';
 import { LuaTable } from '../table.ts';
 import { first, spread, typeName, Userdata, type LuaFunction, type LuaResult, type LuaValue } from '../value.ts';
@@ -39,11 +39,13 @@ const tonumber: LuaFunction = function tonumber(value, radix) {
   const base = optionalInteger(radix, 10, 2, 'tonumber');
   if (base === 10) {
     anyArgument(1, 'tonumber', arguments.length);
-    return typeof value === 'string' ? parseNumber(value) : typeof value === 'number' ? value : undefined;
+    return toNumber(value);
   }
-  const text = textArgument(value, 1, 'tonumber', arguments.length).trim().toLowerCase();
+  const text = textArgument(value, 1, 'tonumber', arguments.length);
   if (base < 2 || base > 36) throw badArgument(2, 'tonumber', 'base out of range');
-  return parseWithBase(base === 16 ? text.replace(/^([+-]?)0x/, '$1') : text, base);
+  countBytes(text.length);
+  const numeral = text.trim().toLowerCase();
+  return parseWithBase(base === 16 ? numeral.replace(/^([+-]?)0x/, '$1') : numeral, base);
 };
 
 /** Reads a number as strtoul does: one that is too large becomes the greatest integer, and one below zero counts down from there. */
@@ -54,7 +56,7 @@ function parseWithBase(text: string, base: number): number | undefined {
   for (const character of digits) {
     const digit = /[\da-z]/.test(character) ? Number.parseInt(character, 36) : base;
     if (digit >= base) return undefined;
-    value = value * BigInt(base) + BigInt(digit);
+    if (value < 2n ** 64n) value = value * BigInt(base) + BigInt(digit);
   }
   if (value >= 2n ** 64n) return Number(2n ** 64n - 1n);
   return Number(text.startsWith('-') ? BigInt.asUintN(64, -value) : value);
@@ -91,9 +93,7 @@ function attempt(call: () => LuaResult, shown: (value: LuaValue) => LuaValue): L
   try {
     return [true, ...spread(call())];
   } catch (thrown) {
-    const caught = asLuaError(thrown);
-    if (caught === undefined) throw thrown;
-    return [false, shown(caught.value)];
+    return [false, shown(catchError(thrown).value)];
   }
 }
 
@@ -173,9 +173,7 @@ function loaders(globals: LuaTable): { readonly load: LuaFunction; readonly load
     try {
       return loadChunk(source, name, globals);
     } catch (thrown) {
-      const caught = asLuaError(thrown);
-      if (caught === undefined) throw thrown;
-      return [undefined, caught.value];
+      return [undefined, catchError(thrown).value];
     }
   };
   return {

@@ -1,5 +1,6 @@
 /** The library `cjson`: tables to JSON and back, with the options of the library of that name. */
 import { badArgument, integerArgument, textArgument } from '../arguments.ts';
+import { countBytes } from '../countdown.ts';
 import { giving } from '../result-kinds.ts';
 import type { LuaTable } from '../table.ts';
 import { Userdata, type LuaFunction, type LuaValue } from '../value.ts';
@@ -72,11 +73,15 @@ export function cjsonLibrary(shared: SharedJsonOptions): LuaTable {
   };
   const encode: LuaFunction = function encode(value) {
     if (arguments.length !== 1) throw badArgument(1, 'encode', 'expected 1 argument');
-    return encoder.encode(value);
+    const text = encoder.encode(value);
+    countBytes(text.length);
+    return text;
   };
   const decode: LuaFunction = function decode(value) {
     if (arguments.length !== 1) throw badArgument(1, 'decode', 'expected 1 argument');
-    return decoder.decode(textArgument(value, 1, 'decode', 1));
+    const text = textArgument(value, 1, 'decode', 1);
+    countBytes(text.length);
+    return decoder.decode(text);
   };
   return tableWith({
     encode: giving('string', encode),

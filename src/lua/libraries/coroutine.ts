@@ -1,7 +1,7 @@
 /** The library `coroutine`. */
 import { badArgument, functionArgument } from '../arguments.ts';
 import { Coroutine, yieldValues } from '../coroutine.ts';
-import { asLuaError } from '../lua-error.ts';
+import { catchError } from '../countdown.ts';
 import type { LuaTable } from '../table.ts';
 import type { LuaFunction, LuaValue } from '../value.ts';
 import { tableWith } from './library.ts';
@@ -20,9 +20,7 @@ const resume: LuaFunction = function resume(value, ...args) {
   try {
     return [true, ...coroutine.resume(args)];
   } catch (thrown) {
-    const caught = asLuaError(thrown);
-    if (caught === undefined) throw thrown;
-    return [false, caught.value];
+    return [false, catchError(thrown).value];
   }
 };
 

@@ -1,6 +1,6 @@
 /** The library `string`, whose functions are also the methods of all strings. */
 import { badArgument, integerArgument, numberArgument, optionalInteger, textArgument } from '../arguments.ts';
-import { charge, countBytes, settled } from '../countdown.ts';
+import { charge, countBytes, countSteps, settled } from '../countdown.ts';
 import { fault } from '../lua-error.ts';
 import { index, isTrue, stringMeta, textOf } from '../operators.ts';
 import { Match, patternOf } from '../pattern.ts';
@@ -25,6 +25,7 @@ const byte: LuaFunction = function byte(value, from, to) {
   const start = Math.max(1, first1);
   const end = Math.min(text.length, fromEnd(optionalInteger(to, first1, 3, 'byte'), text.length));
   if (start === end) return text.charCodeAt(start - 1);
+  countSteps(Math.max(0, end - start));
   return Array.from({ length: Math.max(0, end - start + 1) }, (_, i) => text.charCodeAt(start - 1 + i));
 };
 
@@ -90,6 +91,7 @@ const find: LuaFunction = function find(value, pattern, from, isPlain) {
   const start = startOf(text, from, 'find');
   if (isTrue(isPlain) || !specials.test(sought)) {
     const at = text.indexOf(sought, start);
+    countBytes((at < 0 ? text.length : at) - start + sought.length);
     return at < 0 ? undefined : [at + 1, at + sought.length];
   }
   const found = search(text, sought, start);

@@ -6,7 +6,7 @@
  *   s        text with a zero at its end                cn   n bytes; c0 all of them, or as many as the last number said
  */
 import { badArgument, numberArgument, optionalInteger, textArgument } from '../arguments.ts';
-import { charge } from '../countdown.ts';
+import { charge, countSteps } from '../countdown.ts';
 import { fault } from '../lua-error.ts';
 import { giving } from '../result-kinds.ts';
 import type { LuaTable } from '../table.ts';
@@ -33,6 +33,7 @@ class Format {
   #alignment = 1;
 
   constructor(text: string) {
+    countSteps(text.length);
     this.#text = text;
   }
 

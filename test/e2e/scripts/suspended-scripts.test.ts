@@ -139,6 +139,17 @@ describe('with an AOF and a replica', () => {
     expect(await client.call(...(await shortScript(client, body)), 'go')).toBe(1);
   });
 
+  test('a caught stack overflow leads no command past the ACL', async () => {
+    const body = `local depth = 0
+      local function deep(...) depth = depth + 1 return 1 + deep(...) end
+      pcall(deep, unpack({}, 1, 500))
+      redis.call('SET', KEYS[1], depth)
+      if redis.call('GET', KEYS[1]) == tostring(depth) then return redis.call('KEYS', 'k') end
+      return redis.call('GET', 'secret')`;
+    await say(client, 'SET secret leaked', 'ACL SETUSER narrow on nopass ~k +@all', 'AUTH narrow any');
+    expect(await client.call(...(await shortScript(client, body)), 'go')).toEqual(['k']);
+  });
+
   test('no key expires in the middle', async () => {
     const body = `redis.call('SET', KEYS[1], 1, 'PX', 1) spin() return redis.call('PTTL', KEYS[1])`;
     expect(await client.call(...(await shortScript(client, body)), 'go')).toBe(1);
