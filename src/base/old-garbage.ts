@@ -23,7 +23,12 @@ export class OldGarbage {
   /** Takes the size of the thread's old objects and code, dead ones included. */
   note(usedBytes: number): void {
     this.#leastBytes = Math.min(this.#leastBytes, usedBytes);
-    if (this.#isWaiting || usedBytes - this.#leastBytes < Math.max(growthBytesMin, this.#leastBytes * growthShareMin)) return;
+    if (usedBytes - this.#leastBytes >= Math.max(growthBytesMin, this.#leastBytes * growthShareMin)) this.collect();
+  }
+
+  /** Asks for a collection, unless one is pending. */
+  collect(): void {
+    if (this.#isWaiting) return;
     this.#isWaiting = true;
     void this.#collectSoon().then(this.#startOver, this.#startOver);
   }
@@ -33,3 +38,6 @@ export class OldGarbage {
     this.#leastBytes = Infinity;
   };
 }
+
+/** This thread's. */
+export const oldGarbage: OldGarbage = new OldGarbage();

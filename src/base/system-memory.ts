@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { type Ffi, linuxFfi } from './ffi.ts';
 import { noteGarbage } from './large-garbage.ts';
+import { oldGarbage } from './old-garbage.ts';
 
 /** Gives the memory of a part of `buffer` back to the system. The part reads as zeros afterwards. Returns false if the system refuses. */
 export type GiveBack = (buffer: SharedArrayBuffer, offset: number, bytes: number) => boolean;
@@ -31,11 +32,20 @@ export function memoryReturn(): GiveBack | undefined {
 }
 
 /** Gives back all of a ring but its beginning, which has its header. Nobody may read or write the rest meanwhile, and it reads as zeros afterwards. */
-export function shrinkRing(ring: MemoryRange): void {
+export function shrinkRing(ring: MemoryRange, keptBytes = ringKeptBytes): void {
   const known = systemPages();
   if (known === undefined) return;
-  const { offset, bytes } = known.wholePagesOf(ring, ringKeptBytes);
+  const { offset, bytes } = known.wholePagesOf(ring, keptBytes);
   if (bytes > 0) known.advise(ring.buffer, offset, bytes, dontNeed);
+}
+
+/**
+ * Reports dropped rings that some thread shrinks. Little of them is resident then, so a collection in the background is
+ * soon enough. A forced one would stop the thread for tens of milliseconds, and have V8 discard compiled code.
+ */
+export function noteDroppedRings(bytes: number): void {
+  if (systemPages() === undefined) noteGarbage(bytes);
+  else oldGarbage.collect();
 }
 
 /** Returns how much of the ranges is in memory, or 0 where the system does not tell. */

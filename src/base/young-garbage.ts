@@ -6,10 +6,9 @@
  * Node must have been started with `--expose-gc`, as src/launch.sh does. Otherwise nothing happens.
  */
 import { v8 } from './lazy-modules.ts';
-import { OldGarbage } from './old-garbage.ts';
+import { oldGarbage } from './old-garbage.ts';
 
 const garbageBytesMin = 1024 * 1024;
-const oldGarbage = new OldGarbage();
 
 /** Collects the young objects if there are enough, and watches what has survived. A thread that has work calls this several times a second. */
 export function collectYoungGarbage(): void {

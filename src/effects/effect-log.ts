@@ -80,7 +80,7 @@ export const TransactionState = {
   suspended: 3,
 } as const;
 
-const headerBytes = 256;
+export const headerBytes = 256;
 const maxCapacityBytes = 2 ** 30;
 const checksumLine = new ChecksumLine();
 

@@ -7,6 +7,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { noteGarbage } from '../base/large-garbage.ts';
+import { noteDroppedRings } from '../base/system-memory.ts';
 import type { Control } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
@@ -151,7 +152,9 @@ export class ThreadTaps implements EffectReader {
   /** The logs are freed only when every thread that has seen them has collected its garbage. */
   #forgetUnused(): void {
     const used = this.#known.filter((tap) => tap.openedCount > 0 || this.#announced.includes(tap));
-    for (const tap of this.#known) if (!used.includes(tap)) noteGarbage(bytesOfLogs(tap.handle.logs));
+    for (const tap of this.#known) {
+      if (!used.includes(tap)) (tap.isSnapshot ? noteDroppedRings : noteGarbage)(bytesOfLogs(tap.handle.logs));
+    }
     this.#known = used;
   }
 }

@@ -6,9 +6,8 @@
 import { dirname, join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { SLOT_COUNT } from '../../base/crc16.ts';
-import { noteGarbage } from '../../base/large-garbage.ts';
-import { shrinkRing } from '../../base/system-memory.ts';
-import { bytesOfLogs, EffectLog } from '../../effects/effect-log.ts';
+import { noteDroppedRings, shrinkRing } from '../../base/system-memory.ts';
+import { bytesOfLogs, EffectLog, headerBytes } from '../../effects/effect-log.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader, type UseNotes } from '../../effects/snapshot-logs.ts';
 import type { TapHandle } from '../../effects/tap.ts';
 import { endWalk } from '../../effects/tap.ts';
@@ -175,8 +174,8 @@ export class Snapshots {
     } finally {
       await close();
       // The logs themselves last until every thread has collected its garbage.
-      for (const { ring } of task.logs) shrinkRing(new Uint8Array(ring));
-      noteGarbage(bytesOfLogs(task.logs));
+      for (const { ring } of task.logs) shrinkRing(new Uint8Array(ring), headerBytes);
+      noteDroppedRings(bytesOfLogs(task.logs));
     }
   }
 

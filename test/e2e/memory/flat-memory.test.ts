@@ -39,7 +39,7 @@ test.runIf(process.platform === 'linux')('snapshots leave nothing behind', async
   const beforeBytes = server.residentBytes();
   // Each has logs of 4 MB.
   for (let i = 0; i < 30; i++) expect(await client.call('SAVE')).toBe('OK');
-  // That takes four seconds. A longer wait might meet the one collection that V8 makes some time after a start.
+  // A longer wait might meet the one collection that V8 makes some time after a start.
   await until('the logs of the snapshots are freed', () => server.residentBytes() < beforeBytes + 50 * MB, 15_000);
 });
 
