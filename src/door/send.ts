@@ -194,7 +194,20 @@ export class Send {
 
   /** Ends waits of the client that are over, and serves who is next: each shard for itself, or all held together. */
   settleWaits(session: Session, shards: readonly number[], isTogether: boolean): void {
-    for (const each of isTogether ? [shards] : shards.map((shard) => [shard])) this.#unasked(session, settlement!, each);
+    if (isTogether) return this.#unasked(session, settlement!, shards);
+    for (const shard of shards) {
+      if (!this.#settlesDirectly(session, shard)) this.#unasked(session, settlement!, [shard]);
+    }
+    return undefined;
+  }
+
+  #settlesDirectly(session: Session, shard: number): boolean {
+    if (this.#direct === undefined || session.wait.reason !== Wait.nothing || session.replies.isBlocked) return false;
+    // The client would wait for a commit, and be closed if that fails.
+    if (this.links.control.rounds.isOn) return false;
+    this.begin(session, session.context | (RequestFlag.silent << 20));
+    this.#oneShard[0] = shard;
+    return this.#direct.execute(session, settlement!, this.#oneShard, this.#senderOf(session, this.#context));
   }
 
   /**
