@@ -13,8 +13,8 @@ import { lock, unlock } from './shared-lock.ts';
 
 const frozen = 1;
 const onePlace = 2;
-/** The checkpoint is renewed whenever these bits of the word are 0. */
-const checkpointMask = (1 << 20) - onePlace;
+/** The checkpoint is renewed whenever these bits of the word are 0: so often that V8 compiles the branch at once. */
+const checkpointMask = (1 << 10) - onePlace;
 /** Long enough for a running door to queue a batch. */
 const spinsMax = 200;
 

@@ -66,9 +66,12 @@ export class ReplyStream implements ReplySink {
   #door = 0;
   #batch = 0;
   #traits = 0;
-  /** Where what is written stands in the sequence, and among messages (channel/position.ts). */
-  #place = 0;
-  #rank = 0;
+  /**
+   * The position of the replies in the sequence, and among messages (channel/position.ts). Both begin as fractions,
+   * since V8 discards compiled code when a field of integers gets its first one.
+   */
+  #place = 0.5;
+  #rank = 0.5;
   #ticket = 0;
   /** The doors that have been sent messages and are still to be woken. */
   readonly #toldDoors: number[] = [];

@@ -212,7 +212,8 @@ export class Replies implements ChunkReceiver {
   }
 
   #fitWindow(commands: number, replyBytes: number): void {
-    const fitting = Math.max(1, Math.floor((windowBytes * commands) / Math.max(1, replyBytes)));
+    // V8 would compile a division that has come out even so far for integers, and discard the code later.
+    const fitting = Math.max(1, Math.floor((windowBytes * commands + 0.5) / Math.max(1, replyBytes)));
     this.window = Math.min(fitting, maxWindow, this.window * 2) | 0;
   }
 
