@@ -4,7 +4,7 @@
  */
 import { copyOf } from '../base/copy-bytes.ts';
 
-const places = 64;
+const places = 256;
 /** The longest argument that is kept. */
 const keptBytes = 16 * 1024;
 /** About the number of bytes that decide about an argument's place. */

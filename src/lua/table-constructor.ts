@@ -37,7 +37,9 @@ export function tableOf(kinds: string, parts: readonly LuaValue[]): LuaTable {
 }
 
 function countOf(kinds: string, kind: string): number {
-  return kinds.length - kinds.replaceAll(kind, '').length;
+  let count = 0;
+  for (let i = 0; i < kinds.length; i++) if (kinds[i] === kind) count++;
+  return count;
 }
 
 /** Puts the items from index `first` on into the table. Returns the index behind them. */

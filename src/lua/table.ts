@@ -239,6 +239,11 @@ export class LuaTable {
   /** Makes room for a new key. */
   #layOut(newKey: LuaValue): void {
     const hash = this.#hash;
+    if (hash === undefined && this.#isDense && newKey === this.array.length + 1) {
+      // A full list gets its next item.
+      this.#arraySize = powerOfTwo(newKey);
+      return;
+    }
     if (typeof newKey !== 'number' && this.#arraySize === 0 && !this.#hasNumbers && !this.#hasRemoved && this.#places === undefined) {
       // No key can be in the array part.
       this.#hashSize = powerOfTwo(1 + (hash === undefined ? 0 : hash.size));

@@ -1,6 +1,6 @@
 /** Strings that scripts work with, and their bytes. Short ones are made faster here than by a call out of JavaScript. */
 const madeHereMax = 12;
-const writtenHereMax = 16;
+const writtenHereMax = 20;
 /** The longest text that is kept in case it comes again. */
 const keptMax = 64;
 

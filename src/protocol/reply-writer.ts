@@ -40,6 +40,11 @@ const GUARANTEED_ROOM_BYTES = 4096;
 /** The length of a type byte, an integer of 17 digits and CR LF, rounded up. */
 const HEADER_BYTES = 32;
 const SHORT_BYTES = GUARANTEED_ROOM_BYTES - 2 * HEADER_BYTES;
+/** Node copies a longer text faster than a loop does. */
+const LOOPED_CHARACTERS = 48;
+const { latin1Write } = Buffer.prototype as unknown as {
+  latin1Write(this: Uint8Array, text: string, offset: number, length: number): void;
+};
 /** The length up to which a loop over a text's characters is faster than the native encoder. */
 const LOOP_MOST_CHARACTERS = 40;
 /** The length up to which a copy by words is faster than any native one. */
@@ -396,7 +401,8 @@ export class ReplyWriter {
     if (this.end - this.pos < length) this.sink.makeRoom(this, length);
     const bytes = this.bytes;
     const pos = this.pos;
-    for (let i = 0; i < length; i++) bytes[pos + i] = text.charCodeAt(i);
+    if (length > LOOPED_CHARACTERS) latin1Write.call(bytes, text, pos, length);
+    else for (let i = 0; i < length; i++) bytes[pos + i] = text.charCodeAt(i);
     this.pos = pos + length;
   }
 }

@@ -9,7 +9,7 @@ import { type Question, Questioner } from '../channel/question.ts';
 import { oom } from '../protocol/errors.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag, mayWrite } from '../commands/table/command.ts';
-import { arityOf, flagsOf, lookupForClient, lookupSubcommand, Place, placeOf, singleKeyOf } from '../commands/table/table.ts';
+import { arityOf, flagsOf, lookupForClient, lookupSubcommand, Place, placeOf } from '../commands/table/table.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { ResultUse } from '../lua/call-forms.ts';
 import { countCopied, countSteps, look } from '../lua/countdown.ts';
@@ -136,7 +136,8 @@ export class CommandCaller {
   open({ name, arity }: CommandSite, argc: number): boolean {
     if (!hasArity(arity, argc)) return false;
     this.#made.begin(argc);
-    return this.#made.add(name);
+    this.#made.addName(name);
+    return true;
   }
 
   /** Adds an argument. Returns false if the value can be none, which `execute` has the error for. */
@@ -144,8 +145,8 @@ export class CommandCaller {
     return this.#made.add(value);
   }
 
-  /** Executes the command that was put together. `key`: the value of its only key, if it has just one. */
-  close(site: CommandSite, key: LuaValue, run: ScriptRun, use: ResultUse): LuaValue {
+  /** Executes the command that was put together. */
+  close(site: CommandSite, run: ScriptRun, use: ResultUse): LuaValue {
     if (this.journal.isReplaying) return this.#replayed();
     this.#prepare();
     const flags = flagsOf[site.id]!;
@@ -153,7 +154,7 @@ export class CommandCaller {
     this.#request.id = site.id;
     try {
       this.#judge(flags, run);
-      this.#executeInShard(key, flags, run, site);
+      this.#executeInShard(flags, run);
     } catch (thrown) {
       return this.#refused(thrown);
     }
@@ -213,7 +214,7 @@ export class CommandCaller {
     if (isBarred[id] === 1) throw new CallRefusal(errors.notAllowed);
     this.#judge(flags, run);
     if (isLocal(id)) return this.#answer(run, false);
-    return isForShard[id] === 1 ? this.#executeInShard(args[singleKeyOf[id]!], flags, run) : this.#askDoor(run);
+    return isForShard[id] === 1 ? this.#executeInShard(flags, run) : this.#askDoor(run);
   }
 
   /** Judges whether the command may be executed now, and by the script's caller. */
@@ -254,11 +255,11 @@ export class CommandCaller {
     this.#replies.end();
   }
 
-  #executeInShard(key: LuaValue, flags: number, run: ScriptRun, site?: CommandSite): void {
+  #executeInShard(flags: number, run: ScriptRun): void {
     const isWrite = (flags & CommandFlag.write) !== 0;
     if (isWrite) this.#judgeWrite(flags, run);
     else if (run.isReadOnly && (flags & mayWrite) !== 0) throw new CallRefusal(errors.readOnly);
-    this.#request.slot = this.#keys.slotOf(this.#request, key, run.slots, site);
+    this.#request.slot = this.#keys.slotOf(this.#request, run.slots);
     if (this.journal.isRecording && !this.#isShort()) this.#requireWorker();
     if (isWrite && !run.allowsOom && this.#call.control.databaseLimits.end !== 0) this.#judgeRoom(run);
     if (isWrite && !run.hasWritten) this.#beginWriting(run);
@@ -267,7 +268,8 @@ export class CommandCaller {
 
   #isShort(): boolean {
     const call = this.#call;
-    return !(suspendsAtRandom && call.random.below(6) === 0) && call.host.handover!.admits(this.#request);
+    if (suspendsAtRandom && call.random.below(6) === 0) return false;
+    return call.host.handover!.admits(this.#request, this.#keys.keySlots);
   }
 
   /** Judges whether the script may write. Once it has written, it goes on to its end. */

@@ -1,18 +1,12 @@
 /** What the name of a command tells of its calls, found out once where a script has the name written out. */
 import { CommandFlag } from '../commands/table/command.ts';
-import { arityOf, flagsOf, lookupForClient, Place, placeOf, rows, singleKeyOf } from '../commands/table/table.ts';
-import type { LuaValue } from '../lua/value.ts';
+import { arityOf, flagsOf, lookupForClient, Place, placeOf, rows } from '../commands/table/table.ts';
 import { isLocal } from './local-commands.ts';
 
 export interface CommandSite {
-  readonly name: string;
+  readonly name: Uint8Array;
   readonly id: number;
   readonly arity: number;
-  /** The argument that is the command's only key; 0 if keys have to be looked for. */
-  readonly key: number;
-  /** The key of the last call and its slot. Most calls in a script are about the same key each time. */
-  lastKey: LuaValue;
-  lastSlot: number;
 }
 
 /** By command: 1 for those that no script may call, and for those that a shard executes. */
@@ -25,9 +19,10 @@ export const isForShard = Uint8Array.from(
 
 /** Returns what a name tells; undefined if it is no command's, or if more than its name decides about the command. */
 export function siteOfCommand(name: string): CommandSite | undefined {
-  const id = lookupForClient(Buffer.from(name, 'latin1'), 0, name.length);
+  const bytes = Uint8Array.from(Buffer.from(name, 'latin1'));
+  const id = lookupForClient(bytes, 0, name.length);
   if (id < 0 || placeOf[id] !== Place.shard || isBarred[id] === 1 || isLocal(id)) return undefined;
-  return { name, id, arity: arityOf[id]!, key: singleKeyOf[id]!, lastKey: undefined, lastSlot: 0 };
+  return { name: bytes, id, arity: arityOf[id]! };
 }
 
 /** Whether a command may have so many arguments with its name. */

@@ -25,6 +25,16 @@ export class MadeCommand {
     this.#argc = 0;
   }
 
+  /** Adds the first argument. Bytes are copied faster than a string's characters. */
+  addName(name: Uint8Array): void {
+    const bytes = this.#bytes;
+    const { args } = this.request;
+    for (let i = 0; i < name.length; i++) bytes[i] = name[i]!;
+    args[0] = 0;
+    args[1] = this.#at = name.length;
+    this.#argc = 1;
+  }
+
   /** Adds an argument. Returns false if the value can be none. */
   add(value: LuaValue): boolean {
     const from = this.#at;

@@ -19,8 +19,8 @@ export interface RedisLibraryParts {
   readonly execute: (args: readonly LuaValue[], use: ResultUse) => LuaValue;
   /** Puts commands together whose names are written out. */
   readonly caller: Pick<CommandCaller, 'open' | 'add'>;
-  /** Executes the command that was put together, as `execute` does. `key`: the value of its only key. */
-  readonly close: (site: CommandSite, key: LuaValue, use: ResultUse) => LuaValue;
+  /** Executes the command that was put together, as `execute` does. */
+  readonly close: (site: CommandSite, use: ResultUse) => LuaValue;
   /** Whether the script's caller may execute a command; undefined if there is none. */
   readonly allows: (args: readonly LuaValue[]) => boolean | undefined;
   /** Whether the last command has been answered with an error. */
@@ -71,9 +71,7 @@ function siteMaker({ execute, caller, close, hasFailed }: RedisLibraryParts, thr
       const { length } = arguments;
       let isWhole = caller.open(site, length + 1);
       for (let i = 0; isWhole && i < length; i++) isWhole = caller.add(arguments[i] as LuaValue);
-      const value = isWhole
-        ? close(site, site.key === 0 ? undefined : (arguments[site.key - 1] as LuaValue), use)
-        : execute([name, ...(arguments as unknown as LuaValue[])], use);
+      const value = isWhole ? close(site, use) : execute([name, ...(arguments as unknown as LuaValue[])], use);
       if (throws && hasFailed()) throw new LuaError(value, placeAt(1));
       return value;
     };

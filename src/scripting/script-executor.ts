@@ -118,12 +118,12 @@ export class ScriptExecutor {
     this.functionState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.function)) };
     this.#run = {
       isReadOnly: true, allowsOom: false, isStale: false, isMonitored: false, resp: 2, hasWritten: false, writtenDatabases: [],
-      slots: { given: -1, crossesSlots: true, areGivenOnly: false, only: -1, judgedKey: undefined, judgedSlot: 0 },
+      slots: { given: -1, crossesSlots: true, areGivenOnly: false, only: -1, served: -1 },
     };
     this.library = {
       execute: (args, use) => this.#caller.execute(args, this.#run, use),
       caller: this.#caller,
-      close: (site, key, use) => this.#caller.close(site, key, this.#run, use),
+      close: (site, use) => this.#caller.close(site, this.#run, use),
       allows: (args) => journal.once(() => this.#caller.allows(args)),
       hasFailed: () => this.#caller.hasFailed,
       setResp: (resp) => { this.#run.resp = resp; },
@@ -158,7 +158,6 @@ export class ScriptExecutor {
     let failure = '';
     const { json, random } = this.#stateOf(runnable);
     given.begin(call, keyCount);
-    this.#run.slots.judgedKey = first(given.key(1));
     json.beginScript();
     this.#begin(runnable, isOnDoor, resumed);
     try {
@@ -201,7 +200,7 @@ export class ScriptExecutor {
     slots.crossesSlots = flags.crossesSlots;
     slots.areGivenOnly =
       settings[Setting.scriptsStayInSlot] === 1 && call.participants.length < call.shardCount && !usesOnlyGivenKeys;
-    slots.judgedSlot = call.slot;
+    slots.served = -1;
     if (run.isStale && !flags.allowsStale) return primaryDown;
     return flags.areDeclared ? refusalOf(call, flags, isReadOnly) : '';
   }

@@ -8,6 +8,7 @@ import { bucketOf, Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import { execId, quickArgcOf } from '../commands/table/table.ts';
 import { type CommandUse, countsKeys, countsTime } from './command-use.ts';
+import { Extra } from './executor.ts';
 import type { ShardParts } from './shard-parts.ts';
 
 const quickPartsMax = 64;
@@ -76,9 +77,12 @@ export class Accounting {
    * of those beside it.
    */
   beginPart(): boolean {
-    const { argc, id } = this.#call;
-    const { clock, control } = this.#parts;
-    const isQuick = this.extras === 0 && !this.isInternal && argc <= quickArgcOf[id]! && control.settings[Setting.slowerThanUs] !== 0;
+    const { argc, id, isMade } = this.#call;
+    const { clock, control, worker } = this.#parts;
+    // A door executes only short commands.
+    const isShort = argc <= quickArgcOf[id]! || (isMade && worker === undefined && this.isSlowLogCoarse);
+    const hasExtras = (this.extras & ~Extra.waits) !== 0;
+    const isQuick = isShort && !hasExtras && !this.isInternal && control.settings[Setting.slowerThanUs] !== 0;
     if (this.#quickPartCount > 0 && (!isQuick || this.#quickPartCount === quickPartsMax)) this.#endQuickParts(clock.now());
     return isQuick;
   }

@@ -11,7 +11,6 @@
 import type { SuspendedNews } from '../channel/news.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { Handover } from '../commands/call/command-host.ts';
-import { singleKeyOf } from '../commands/table/table.ts';
 import type { Request } from '../protocol/request.ts';
 import type { Accounting } from './accounting.ts';
 import type { SuspendedMarks } from './held-marks.ts';
@@ -51,13 +50,14 @@ export class ScriptHandover implements Handover {
     this.#bound.begin();
   }
 
-  admits(made: Request): boolean {
+  admits(made: Request, slots: readonly number[]): boolean {
     const { call, keyspaces } = this.#shard;
-    if (singleKeyOf[made.id] !== 0 && made.argc <= plainArgcOf[made.id]!) {
-      const shard = made.slot % keyspaces.length;
-      if (isPlain(keyspaces[shard]!, call.db) && !this.#shard.isTapped(shard)) return true;
+    let isQuick = slots.length > 0 && made.argc <= plainArgcOf[made.id]!;
+    for (let i = 0; isQuick && i < slots.length; i++) {
+      const shard = slots[i]! % keyspaces.length;
+      isQuick = isPlain(keyspaces[shard]!, call.db) && !this.#shard.isTapped(shard);
     }
-    return call.ofMade(made, this.#isWithinBound);
+    return isQuick || call.ofMade(made, this.#isWithinBound);
   }
 
   readonly #isWithinBound = (call: Call): boolean => this.#bound.admits(call, this.#shard.saveWork.of(call));

@@ -152,12 +152,14 @@ export class WorkBound {
   #ofKeys(call: Call, count: number): number {
     const { id } = call;
     const held = call.heldKeyspaces();
+    const only = held.length > 1 && singleKeyOf[id] === 1 ? call.keyspaceOf(1) : undefined;
     let largestBytes = 0;
     let hasExpiring = false;
-    for (let i = 0; i < held.length; i++) {
-      const { arena } = held[i]!;
-      largestBytes = Math.max(largestBytes, arena.largestElementBytes, arena.largestFlatBytes);
-      hasExpiring ||= held[i]!.expiringFieldsCount(call.db) > 0;
+    for (let i = only === undefined ? held.length : 1; i > 0; i--) {
+      const keyspace = only ?? held[i - 1]!;
+      const { arena } = keyspace;
+      if (arena.hasLargeValues) largestBytes = Math.max(largestBytes, arena.largestElementBytes, arena.largestFlatBytes);
+      hasExpiring ||= keyspace.expiringFieldsCount(call.db) > 0;
     }
     let copies = call.argc >= copiesFromArgcOf[id]! ? count : 0;
     if (this.#unseenBytes + copies * largestBytes <= unseenBytesMax) {

@@ -36,8 +36,8 @@ export interface ScriptRunner {
 /** Moves a running script from a door to a worker (shard/script-handover.ts). */
 export interface Handover {
   readonly isOnDoor: boolean;
-  /** Whether a door may execute the script's next command. */
-  admits(made: Request): boolean;
+  /** Whether a door may execute the script's next command, whose keys have these slots. */
+  admits(made: Request, slots: readonly number[]): boolean;
   /** Ends the call without a reply. A worker gets the same call, and finds a copy of `script` in `resumed`. */
   suspend(script: unknown): void;
   readonly resumed: unknown;

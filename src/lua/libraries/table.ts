@@ -124,8 +124,11 @@ export const unpack: LuaFunction = function unpack(list, from, to) {
   const end = to === undefined ? table.length : integerArgument(to, 3, 'unpack', arguments.length);
   if (start > end) return none;
   if (end - start + 1 >= unpackedMax) throw fault('too many results to unpack');
+  countSteps(end - start);
   if (start === 1 && end === table.array.length) return [...table.array];
-  return Array.from({ length: end - start + 1 }, (_, i) => table.get(start + i));
+  const values: LuaValue[] = [];
+  for (let i = start; i <= end; i++) values.push(table.get(i));
+  return values;
 };
 
 export function tableLibrary(): LuaTable {
