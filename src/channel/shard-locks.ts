@@ -76,10 +76,10 @@ export class ShardLocks {
   }
 
   /** Waits for the lock. Returns false if its holder is slow. Doors that hold other locks wait in ascending order. */
-  lock(shard: number, mode: LockMode): boolean {
+  lock(shard: number, mode: LockMode, spinFactor = 1): boolean {
     const at = shard * lineWords;
     let reservation = 0;
-    for (let spinsLeft = spinsMax, sleepsLeft = sleepsMax; ;) {
+    for (let spinsLeft = spinsMax * spinFactor, sleepsLeft = sleepsMax; ;) {
       const state = this.#state(shard);
       if ((state & (conflictsOf(mode) | wanted | (reserved - reservation))) === 0) {
         if (this.#replace(shard, state, state - reservation + mode)) return true;

@@ -13,6 +13,12 @@ import { LockMode, type ShardLocks } from '../channel/shard-locks.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import type { Runner } from './runner.ts';
 
+/**
+ * Scripts that hold all shards take turns, each for longer than the usual spin. If the next one slept, the whole node
+ * would stand still until it woke.
+ */
+const spinFactorForAll = 5;
+
 export class LockSet {
   readonly held: number[] = [];
   /** The time spent waiting, since the timer of requests last set it to 0. */
@@ -23,13 +29,15 @@ export class LockSet {
   readonly #clock: Clock;
   readonly #stats: ShardStats;
   readonly #ascending: number[] = [];
+  readonly #shardCount: number = 0;
   #mode: LockMode = LockMode.exclusive;
 
   /** `stats` are the door's. */
-  constructor({ locks, sequence }: Control, runner: Runner, clock: Clock, stats: ShardStats) {
+  constructor({ locks, sequence, shardCount }: Control, runner: Runner, clock: Clock, stats: ShardStats) {
     this.#locks = locks;
     this.#sequence = sequence;
     this.#runner = runner;
+    this.#shardCount = shardCount;
     this.#clock = clock;
     this.#stats = stats;
   }
@@ -89,22 +97,23 @@ export class LockSet {
   #waitForAll(shards: readonly number[]): boolean {
     const ascending = this.#ascending;
     this.unlockAll();
+    const spinFactor = shards.length > 1 && shards.length === this.#shardCount ? spinFactorForAll : 1;
     empty(ascending);
     for (let i = 0; i < shards.length; i++) insertSorted(ascending, shards[i]!);
     for (let i = 0; i < ascending.length; i++) {
       const shard = ascending[i]!;
       // A queued joint batch keeps its shards locked until it has them all, and may need one that this door holds.
-      if ((i > 0 && !this.#sequence.isEmpty(shard)) || !this.#wait(shard, this.#mode)) return false;
+      if ((i > 0 && !this.#sequence.isEmpty(shard)) || !this.#wait(shard, this.#mode, spinFactor)) return false;
       this.held.push(shard);
     }
     return true;
   }
 
-  #wait(shard: number, mode: LockMode): boolean {
+  #wait(shard: number, mode: LockMode, spinFactor = 1): boolean {
     if (this.#locks.tryLock(shard, mode)) return true;
     if (this.#locks.isSlow(shard)) return false;
     const fromMs = this.#clock.uptimeMs();
-    const isLocked = this.#locks.lock(shard, mode);
+    const isLocked = this.#locks.lock(shard, mode, spinFactor);
     const us = (this.#clock.uptimeMs() - fromMs) * 1000;
     this.waitedUs += us | 0;
     this.#stats.f64[Counter.lockWaits]! += 1;
