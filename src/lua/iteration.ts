@@ -39,6 +39,8 @@ export function iterate([call, state, start]: readonly LuaValue[]): Iteration {
 }
 
 class TableWalk implements Iteration {
+  /** Without a live instance, each full garbage collection would discard the optimized code that uses this class. */
+  static readonly kept: TableWalk = new TableWalk(new LuaTable());
   readonly call = undefined;
   key: LuaValue;
   value: LuaValue;
@@ -71,6 +73,8 @@ class TableWalk implements Iteration {
 }
 
 class ListWalk implements Iteration {
+  /** Without a live instance, each full garbage collection would discard the optimized code that uses this class. */
+  static readonly kept: ListWalk = new ListWalk(new LuaTable());
   readonly call = undefined;
   key = 0;
   value: LuaValue;

@@ -10,6 +10,13 @@ const { latin1Slice, latin1Write } = Buffer.prototype as unknown as {
   latin1Write(this: Uint8Array, text: string, offset: number, length: number): void;
 };
 
+const { charCodeAt } = String.prototype as { charCodeAt(this: string, index: number): number };
+
+/** Scripts have strings of so many inner kinds that V8 would look `text.charCodeAt` up for each character. */
+export function codeAt(text: string, index: number): number {
+  return charCodeAt.call(text, index);
+}
+
 /** The text that was made last by a call: scripts compare what a key holds with what they are given, and mostly both are the same. */
 let lastText = '';
 
@@ -40,13 +47,12 @@ function shortText(b: Uint8Array, at: number, length: number): string {
 /** Whether a text is that of the bytes from `offset` on, of which there are as many. */
 export function isTextOf(text: string, bytes: Uint8Array, offset: number): boolean {
   // Texts that differ mostly do so at their ends.
-  for (let i = text.length - 1; i >= 0; i--) if (text.charCodeAt(i) !== bytes[offset + i]) return false;
+  for (let i = text.length - 1; i >= 0; i--) if (codeAt(text, i) !== bytes[offset + i]) return false;
   return true;
 }
 
 /** Writes a text, one byte a character. There has to be room for all. */
-export function putText(bytes: Uint8Array, offset: number, text: string): void {
-  const { length } = text;
+export function putText(bytes: Uint8Array, offset: number, text: string, length = text.length): void {
   if (length > writtenHereMax) latin1Write.call(bytes, text, offset, length);
-  else for (let i = 0; i < length; i++) bytes[offset + i] = text.charCodeAt(i);
+  else for (let i = 0; i < length; i++) bytes[offset + i] = codeAt(text, i);
 }

@@ -63,7 +63,7 @@ export class MadeCommand {
   #putText(text: string): void {
     const { length } = text;
     if (this.#at + length > this.#bytes.length) this.#grow(length);
-    putText(this.#bytes, this.#at, text);
+    putText(this.#bytes, this.#at, text, length);
     this.#at += length;
   }
 

@@ -1,6 +1,5 @@
 /** Makes Lua values of the reply that a command has written. */
 import { assert } from '../base/assert.ts';
-import { FieldNames } from '../lua/field-names.ts';
 import { tableWith } from '../lua/libraries/library.ts';
 import { LuaTable } from '../lua/table.ts';
 import type { LuaValue } from '../lua/value.ts';
@@ -23,7 +22,6 @@ const SIMPLE = type('+');
 const VERBATIM = type('=');
 const CR = 0x0d;
 const DIGIT_ZERO = 0x30;
-const statusNames = new FieldNames(['ok'], [true]);
 
 export class ReplyReader {
   #bytes: Uint8Array = new Uint8Array(0);
@@ -40,7 +38,7 @@ export class ReplyReader {
     switch (this.#bytes[this.#at++]) {
       case BULK: return this.#bulk(this.#integer());
       case INTEGER: return this.#integer();
-      case SIMPLE: return LuaTable.ofFields(statusNames, [this.#line()]);
+      case SIMPLE: return LuaTable.ofNames(new Map().set('ok', this.#line()));
       case MINUS: return errorTable(this.#line());
       case ARRAY: return this.#array(this.#integer());
       case NULL: {

@@ -158,7 +158,7 @@ export class WorkBound {
     for (let i = only === undefined ? held.length : 1; i > 0; i--) {
       const keyspace = only ?? held[i - 1]!;
       const { arena } = keyspace;
-      if (arena.hasLargeValues) largestBytes = Math.max(largestBytes, arena.largestElementBytes, arena.largestFlatBytes);
+      largestBytes = Math.max(largestBytes, arena.largestElementBytes, arena.largestFlatBytes);
       hasExpiring ||= keyspace.expiringFieldsCount(call.db) > 0;
     }
     let copies = call.argc >= copiesFromArgcOf[id]! ? count : 0;

@@ -3,6 +3,7 @@ import { charge, countdown, look } from '../countdown.ts';
 import { noFieldNames } from '../field-names.ts';
 import { fault } from '../lua-error.ts';
 import { LuaTable } from '../table.ts';
+import { codeAt } from '../text-bytes.ts';
 import type { LuaValue } from '../value.ts';
 
 /** The memory that a value takes, roughly. */
@@ -16,6 +17,8 @@ const numberBytes = new Uint8Array(8);
 const view = new DataView(numberBytes.buffer);
 
 export class MessageReader {
+  /** Without a live instance, each full garbage collection would discard the optimized code that uses this class. */
+  static readonly kept: MessageReader = new MessageReader('', 0);
   readonly #text: string;
   at: number;
   #depth = 0;
@@ -31,7 +34,7 @@ export class MessageReader {
 
   read(): LuaValue {
     if (--countdown[0]! < 0) look();
-    const code = this.#text.charCodeAt(this.#take(1));
+    const code = codeAt(this.#text, this.#take(1));
     if (code < 0x80) return code;
     if (code >= 0xe0) return code - 0x100;
     if (code < 0x90) return this.#map(code & 15);
@@ -67,14 +70,14 @@ export class MessageReader {
   #unsigned(size: number): number {
     const at = this.#take(size);
     let value = 0;
-    for (let i = 0; i < size; i++) value = value * 256 + this.#text.charCodeAt(at + i);
+    for (let i = 0; i < size; i++) value = value * 256 + codeAt(this.#text, at + i);
     return value;
   }
 
   /** Takes the bytes of a number. */
   #number(size: number): DataView {
     const at = this.#take(size);
-    for (let i = 0; i < size; i++) numberBytes[i] = this.#text.charCodeAt(at + i);
+    for (let i = 0; i < size; i++) numberBytes[i] = codeAt(this.#text, at + i);
     return view;
   }
 
@@ -127,8 +130,8 @@ export class MessageReader {
     const text = this.#text;
     const { length } = likely;
     const from = this.at + 1;
-    if (length === 0 || length > shortStringMax || text.charCodeAt(this.at) !== shortString + length) return this.read();
-    for (let i = 0; i < length; i++) if (text.charCodeAt(from + i) !== likely.charCodeAt(i)) return this.read();
+    if (length === 0 || length > shortStringMax || codeAt(text, this.at) !== shortString + length) return this.read();
+    for (let i = 0; i < length; i++) if (codeAt(text, from + i) !== codeAt(likely, i)) return this.read();
     this.at = from + length;
     return likely;
   }

@@ -10,6 +10,8 @@ const firstBytes = 256;
 const notANumber = 0xfff8000000000000n;
 
 export class MessageWriter {
+  /** Without a live instance, each full garbage collection would discard the optimized code that uses this class. */
+  static readonly kept: MessageWriter = new MessageWriter();
   #bytes = Buffer.allocUnsafe(firstBytes);
   #at = 0;
   #depth = 0;
