@@ -35,7 +35,7 @@ import { Runner } from '../../src/shard/runner.ts';
 import type { ShardParts } from '../../src/shard/shard-parts.ts';
 import { attachLanes } from '../../src/shard/shard-queue.ts';
 import { scriptsOf } from '../../src/shard/shard-scripts.ts';
-import { Shard } from '../../src/shard/shard.ts';
+import { workerShards } from '../../src/shard/shard-visits.ts';
 import { ThreadTaps } from '../../src/shard/thread-taps.ts';
 import { KeyHash } from '../../src/structures/key-hash.ts';
 import { toolOptions } from '../../test/support/tool-options.ts';
@@ -219,7 +219,9 @@ function openDoor(): { door: Door; work: () => boolean } {
     links: new ShardLinks({ links, control, clock, logControl: undefined, partsOf }),
     control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), services: services(rules), soon: setImmediate,
   });
-  const shards = indexes.map((index) => new Shard({ ...partsOf(index), worker: { takeBig: unasked, skipBig: () => undefined, executeOrder: unasked }, onFullReplies: () => door.deliveries.deliverAll() }));
+  const worker = { takeBig: unasked, skipBig: () => undefined, executeOrder: unasked };
+  const onFullReplies = (): void => door.deliveries.deliverAll();
+  const shards = indexes.map(workerShards((index) => ({ ...partsOf(index), worker, onFullReplies })));
   const runner = new Runner({ control, shardAt: (index) => shards[index]! });
   const work = (): boolean => {
     let hasWorked = false;

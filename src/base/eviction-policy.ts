@@ -30,22 +30,3 @@ export const evictionPolicies: readonly EvictionPolicy[] = [
 
 /** Only the databases below this one can have a limit and a policy of their own. */
 export const limitedDatabasesMax = 1024;
-
-/** The parts of a shard's content that matter for freeing memory. */
-export interface ShardContent {
-  keyCount(db: number): number;
-  volatileCount(db: number): number;
-  /** Keys that are never evicted. */
-  readonly blessings: { count(db: number, onlyVolatile: boolean): number };
-}
-
-/** Whether a shard has keys of a database that a policy lets go. */
-export function canEvict(policy: EvictionPolicy, shard: ShardContent, db: number): boolean {
-  return evictableCount(policy, shard, db) > 0;
-}
-
-export function evictableCount({ order, onlyVolatile }: EvictionPolicy, shard: ShardContent, db: number): number {
-  if (order === undefined) return 0;
-  const count = onlyVolatile ? shard.volatileCount(db) : shard.keyCount(db);
-  return count === 0 ? 0 : Math.max(0, count - shard.blessings.count(db, onlyVolatile));
-}

@@ -22,8 +22,7 @@ import { DoorFigures } from './door-figures.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
 import { Layout } from './layout.ts';
-import { MemoryCeilings } from './memory-ceilings.ts';
-import { boardCount, layOutBoard } from './rank-board.ts';
+import { MemoryReports } from './memory-reports.ts';
 import { RollCalls } from './roll-calls.ts';
 import { Rounds } from './rounds.ts';
 import { ScriptStore } from './script-store.ts';
@@ -56,6 +55,8 @@ export const Setting = {
   coldBytes: 12,
   /** 1 while nothing is evicted or refused for want of memory, since the node takes in data. Values go to disk all the same. */
   keepsAllKeys: 13,
+  /** 1 with `replica-ignore-maxmemory no`. */
+  replicaEvicts: 15,
   /** 1 after DEBUG SET-ALL-COLD 1: all values are compressed, or go to disk, before each command. */
   allCold: 14,
   /** The value of DEBUG PAUSE-WALKS: snapshots and change feeds do not walk on shards below this index. */
@@ -194,11 +195,8 @@ export class Control {
   readonly sequence: Sequence;
   readonly rounds: Rounds;
   readonly rollCalls: RollCalls;
-  readonly ceilings: MemoryCeilings;
+  readonly memory: MemoryReports;
   readonly databaseLimits: DatabaseLimits;
-  readonly rankBoardOf: (board: number) => Float64Array;
-  /** Holds the database that gives keys for maxmemory at present, where some have policies of their own. */
-  readonly evictingDatabase: Int32Array;
   /** These hold for each shard the uptime at which active expiry last left nothing due, and that of its next sample for INFO. */
   readonly expiryDoneMs: Float64Array;
   readonly expirySampleDueMs: Float64Array;
@@ -264,10 +262,8 @@ export class Control {
     this.sequence = new Sequence(layout, shardCount, doorCount);
     this.rounds = new Rounds(layout, shardCount);
     this.rollCalls = new RollCalls(layout, doorCount);
-    this.ceilings = new MemoryCeilings(layout, shardCount);
-    this.databaseLimits = new DatabaseLimits(layout, shardCount);
-    this.rankBoardOf = layout.each(boardCount, (ofBoard) => layOutBoard(ofBoard, shardCount));
-    this.evictingDatabase = layout.words(1);
+    this.memory = new MemoryReports(layout, shardCount);
+    this.databaseLimits = new DatabaseLimits(layout);
     this.expiryDoneMs = layout.floats(shardCount);
     this.expirySampleDueMs = layout.floats(shardCount);
     this.settings = layout.floats(settingCount);

@@ -1,32 +1,24 @@
 /** The values of database-maxmemory as all threads read them. The main thread writes them. */
 import { type EvictionPolicy, evictionPolicies, limitedDatabasesMax } from '../base/eviction-policy.ts';
 import type { Layout } from './layout.ts';
-import { MemoryCeilings } from './memory-ceilings.ts';
 
-const [endWord, generationWord] = [0, 1];
+const endWord = 0;
 
 export class DatabaseLimits {
-  readonly openCeilings: (db: number) => MemoryCeilings;
   readonly #words: Int32Array;
   readonly #limits: Float64Array;
   /** Holds for each database 1 + the place of its policy, or 0. */
   readonly #policies: Uint8Array;
 
-  constructor(layout: Layout, shardCount: number) {
-    this.#words = layout.words(2);
+  constructor(layout: Layout) {
+    this.#words = layout.words(1);
     this.#limits = layout.floats(limitedDatabasesMax);
     this.#policies = layout.bytes(limitedDatabasesMax);
-    this.openCeilings = layout.each(limitedDatabasesMax, (ofDatabase) => new MemoryCeilings(ofDatabase, shardCount));
   }
 
   /** No database from this one on has ever had a limit or a policy of its own. */
   get end(): number {
     return this.#words[endWord]!;
-  }
-
-  /** This changes whenever a database's policy does. */
-  get generation(): number {
-    return this.#words[generationWord]!;
   }
 
   /** Returns 0 for no limit. */
@@ -48,6 +40,5 @@ export class DatabaseLimits {
       this.#limits[db] = limit?.limitBytes ?? 0;
     }
     Atomics.store(this.#words, endWord, end);
-    Atomics.add(this.#words, generationWord, 1);
   }
 }

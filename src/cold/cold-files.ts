@@ -101,7 +101,7 @@ export class ColdFiles {
     return this.#words[Word.errno]!;
   }
 
-  /** Until then nothing more goes out, in milliseconds since 1970: there was nothing to be had, or writing has failed. */
+  /** Until then nothing more goes out, in milliseconds since 1970: the files had no room, or writing has failed. */
   get restsUntilMs(): number {
     return this.#figures[Figure.restsUntilMs]!;
   }

@@ -24,6 +24,7 @@ import type { Judge } from './judge/judge.ts';
 import { goesToShard, needsMainThread } from './judge/main-commands.ts';
 import { Outcome, type Verdict } from './judge/outcome.ts';
 import type { LocalCommands } from './local-commands.ts';
+import type { MemoryGate } from './memory-gate.ts';
 import type { Monitors } from './monitors.ts';
 import type { Prefetch } from './prefetch.ts';
 import { copyKeys, flagsOfCall, noteWatches } from './requests.ts';
@@ -46,6 +47,7 @@ export interface DispatcherParts extends CommonParts {
   readonly keyWaits: KeyWaits;
   readonly throttle: Throttle;
   readonly prefetch: Prefetch;
+  readonly memoryGate: MemoryGate;
   readonly alone: LoneTransaction;
   readonly monitors: Monitors;
   readonly deliveries: Deliveries;
@@ -57,6 +59,8 @@ export class Dispatcher {
   readonly #judge: Judge;
   readonly #send: Send;
   #audit: DoorAudit | undefined;
+  /** Set while there is a memory limit. */
+  #memoryGate: MemoryGate | undefined;
 
   constructor(parts: DispatcherParts) {
     this.#parts = parts;
@@ -128,11 +132,13 @@ export class Dispatcher {
   #begin(session: Session, context?: number): void {
     session.modes.isMonitored = this.#parts.monitors.areSome;
     this.#audit = this.#parts.services.audit;
+    this.#memoryGate = this.#parts.control.memory.isLimited ? this.#parts.memoryGate : undefined;
     this.#send.begin(session, context);
   }
 
   #execute(session: Session, request: Request): void {
     const outcome = this.#judge.judge(session, request);
+    if (this.#memoryGate?.holds(session, request, outcome) === true) return this.#hold(session, request, Wait.memory);
     this.#audit?.note(session, request, outcome, this.#judge.verdict);
     if (outcome !== Outcome.shard) return this.#carryOut(session, request, outcome);
     const { shard } = this.#judge.verdict;

@@ -27,6 +27,7 @@ import { Intake } from './intake.ts';
 import { Judge } from './judge/judge.ts';
 import { KeyLocks } from './key-locks.ts';
 import { LocalCommands } from './local-commands.ts';
+import { MemoryGate } from './memory-gate.ts';
 import { Monitors } from './monitors.ts';
 import { Prefetch } from './prefetch.ts';
 import { Refusals } from './refusals.ts';
@@ -150,6 +151,7 @@ export class Door {
     const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits, timer });
     const dispatcher = this.#dispatcher = new Dispatcher({
       ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, rollCall, prefetch: new Prefetch(common, limits),
+      memoryGate: new MemoryGate(common),
     });
     const turn = this.#turn = new Turn({
       ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, rollCall, timer, soon: given.soon,

@@ -19,10 +19,10 @@ const frameMask = 0xffffff;
 const dictionaryShift = 24;
 
 /** Root words, and behind them float64 figures. */
-const Word = { count: 64, largeCount: 65, hasGrown: 66, sweptDb: 67, sweptSlot: 68, sweptPosition: 69 } as const;
-const Figure = { bytes: 35, savedBytes: 36, compressions: 37, failures: 38, decompressions: 39, sweptAtMs: 40, loadedAtMs: 41 } as const;
-/** Further figures, one for each limit of memory. Databases with high numbers share theirs. */
-const [firstLimitFigure, limitCount] = [1024, 257];
+const Word = { count: 64, largeCount: 65, sweptDb: 67, sweptSlot: 68, sweptPosition: 69 } as const;
+const Figure = {
+  bytes: 35, savedBytes: 36, compressions: 37, failures: 38, decompressions: 39, sweptAtMs: 40,
+} as const;
 
 /** It takes more than some dozen microseconds to decompress a larger value. */
 const smallBytesMax = 32 * 1024;
@@ -39,19 +39,9 @@ export interface SweepPlace {
   position: number;
 }
 
-// Each command asks these questions, so they touch no object but the arena.
-
+/** Each command asks this, so it touches no object but the arena. */
 export function hasLargeCompressed({ i32, rootIndex }: Arena): boolean {
   return i32[rootIndex + Word.largeCount] !== 0;
-}
-
-/** Whether a cold value has come back, from here or from disk, since the limits of memory were last looked at for a read. */
-export function hasGrown({ i32, rootIndex }: Arena): boolean {
-  return i32[rootIndex + Word.hasGrown] === 1;
-}
-
-export function setGrown({ i32, rootIndex }: Arena, has: boolean): void {
-  i32[rootIndex + Word.hasGrown] = Number(has);
 }
 
 export class CompressedValues {
@@ -64,7 +54,7 @@ export class CompressedValues {
   constructor(arena: Arena) {
     this.#arena = arena;
     this.#words = arena.i32.subarray(arena.rootIndex);
-    this.#figures = new Float64Array(arena.i32.buffer, arena.rootIndex * 4, firstLimitFigure + limitCount);
+    this.#figures = new Float64Array(arena.i32.buffer, arena.rootIndex * 4, Figure.sweptAtMs + 1);
   }
 
   // Figures, which may be read at any time.
@@ -82,16 +72,7 @@ export class CompressedValues {
     return this.#figures[Figure[name]]!;
   }
 
-  /** Returns when a search for values to compress has last found none in a database, or with -1 in all; 0 if it has found one. */
-  exhaustedAtMs(db: number): number {
-    return this.#figures[firstLimitFigure + ((db + 1) % limitCount)]!;
-  }
-
   // What whoever holds the shard keeps here for the next one.
-
-  setExhaustedAtMs(db: number, atMs: number): void {
-    this.#figures[firstLimitFigure + ((db + 1) % limitCount)] = atMs;
-  }
 
   setFigure(name: keyof typeof Figure, value: number): void {
     this.#figures[Figure[name]] = value;
@@ -137,7 +118,6 @@ export class CompressedValues {
 
   free(block: number): void {
     this.#count(block, -1);
-    if (this.count === 0) this.#figures.fill(0, firstLimitFigure);
     this.#arena.free(block, Purpose.flat);
   }
 

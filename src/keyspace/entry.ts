@@ -5,7 +5,8 @@
  *            23 value is cold, 24-27 encoding, or the subtype of a module value, 28 has expiry, 29 value lives outside,
  *            30 fields that expire (hashes), 31 the expiry is this node's own affair (ownExpiryFlag)
  *   word 1   length of the inline value in bytes, the address of the value, or the first half of its place on disk
- *   word 2   bits 0-23 access clock (seconds, or LFU minutes and counter), 24 the key is blessed (blessings.ts), 25 incompressibleFlag, 26-31 free
+ *   word 2   bits 0-23 access clock (seconds, or LFU minutes and counter), 24 the key is blessed (blessings.ts),
+ *            25-26 rejectedFlags, 27-29 listedFlags, 30-31 free
  *  [word 3,4 expiry, low and high 32 bits of milliseconds since 1970]
  *  [last     key length, when long]
  *   key bytes, then the inline value bytes
@@ -58,6 +59,12 @@ export const ownExpiryFlag = 1 << 31;
 export const blessedFlag = 1 << 24;
 /** Stands in word 2 until the value is written: it has not shrunk when it was to be compressed. */
 export const incompressibleFlag = 1 << 25;
+/** The same for a value that has been found unfit for the disk. */
+export const immovableFlag = 1 << 26;
+export const rejectedFlags: number = incompressibleFlag | immovableFlag;
+/** The bits of word 2 that say in which lists of candidates.ts the entry is. */
+export const listedShift = 27;
+export const listedFlags: number = 7 << listedShift;
 /** The flag that a key gets with an expiry: `ownExpiryFlag` while a thread executes what a client of a replica has sent, otherwise 0. */
 export const expiryOwner = { flag: 0 };
 export const valueHeaderBytes = 8;
@@ -78,7 +85,7 @@ export function copyWithExpiryRoom(arena: Arena, entry: number): number {
   const { i32, u8 } = arena;
   i32[fresh * 2] = (i32[fresh * 2]! & sizeBits) | (i32[entry * 2]! & ~sizeBits);
   i32[fresh * 2 + 1] = i32[entry * 2 + 1]!;
-  i32[fresh * 2 + 2] = i32[entry * 2 + 2]!;
+  i32[fresh * 2 + 2] = i32[entry * 2 + 2]! & ~listedFlags;
   copyBytes(u8, keyOffset(arena, fresh), u8, keyOffset(arena, entry), keyBytes + inlineBytes);
   return fresh;
 }

@@ -118,6 +118,7 @@ export class KeyMover {
       this.#keyspace.table.replace(root, hash, old, entry);
       mover.release(old);
     }
+    this.#keyspace.candidates.relocate(place[Place.db]! | 0, hash, old, entry, mover);
     let position = place[Place.hash] === hash >>> 0 ? place[Place.inValue]! : 0;
     do position = this.#moveSomeOfValue(entry, position);
     while (position !== moveEnd && mover.work < stepWork);

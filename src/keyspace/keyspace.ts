@@ -16,6 +16,7 @@ import { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { Accounts, chargeTo } from './accounts.ts';
 import { Blessings } from './blessings.ts';
+import { Candidates } from './candidates.ts';
 import { ChangedKeys } from './changed-keys.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
 import { DatabaseView } from './database-view.ts';
@@ -23,7 +24,7 @@ import { DueTimes } from './due-times.ts';
 import { CompressedValues } from './compressed-values.ts';
 import {
   copyWithExpiryRoom, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCold, keyLength, keyOffset, newEntry, type NextExpiry, outsideFlag,
-  incompressibleFlag, ownExpiryFlag, typeOf, typeOfKey, typeShift, ValueType, writeExpiry, writeKey,
+  ownExpiryFlag, rejectedFlags, typeOf, typeOfKey, typeShift, ValueType, writeExpiry, writeKey,
 } from './entry.ts';
 import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
@@ -77,6 +78,7 @@ export class Keyspace {
   readonly watches: Watches;
   readonly changedKeys: ChangedKeys;
   readonly blessings: Blessings;
+  readonly candidates: Candidates;
   readonly accounts: Accounts;
   readonly dueTimes: DueTimes;
   readonly waits: Waits;
@@ -118,7 +120,8 @@ export class Keyspace {
     this.watches = new Watches(arena);
     this.changedKeys = new ChangedKeys(arena, this.table, hash);
     this.waits = new Waits(arena);
-    this.blessings = new Blessings(arena, this.#roots);
+    this.candidates = new Candidates(this, this.#roots);
+    this.blessings = new Blessings(arena, this.#roots, this.candidates);
     this.accounts = new Accounts(this, this.#roots);
     this.dueTimes = new DueTimes(this, this.#roots);
     this.ahead = new LookAhead(arena, hash, this.#roots, this.table);
@@ -226,14 +229,16 @@ export class Keyspace {
       replacement.replaced = Replaced.nothing;
     } else {
       replacement.replaced = typeOfKey(arena, old) === typeOfKey(arena, fresh) ? Replaced.sameType : Replaced.otherType;
+      this.candidates.remove(db, old);
       // How much a key is used does not begin anew with another value, and it stays blessed.
-      arena.i32[fresh * 2 + 2] = arena.i32[old * 2 + 2]! & ~incompressibleFlag;
+      arena.i32[fresh * 2 + 2] = arena.i32[old * 2 + 2]! & ~rejectedFlags;
       this.#roots.countFlags(db, slot, fresh, arena.i32[old * 2]!, arena.i32[fresh * 2]!);
       this.table.replace(this.#roots.of(db, slot), hash, old, fresh);
       this.ahead.forget(old);
       this.unlinked.freeEntry(old);
     }
     this.dueTimes.note(db, slot, fresh);
+    this.candidates.update(db, fresh);
   }
 
   /**
@@ -246,9 +251,8 @@ export class Keyspace {
     assert(typeOf(this.arena, entry) !== ValueType.string && i32[target * 2 + 1] === 0, 'a value is handed to an entry without one');
     const [head, before] = [i32[entry * 2]!, i32[target * 2]!];
     const moved = (15 << 24) | fieldExpiryFlag;
-    i32[target * 2] = (before & ~moved) | (head & moved);
     i32[target * 2 + 1] = i32[entry * 2 + 1]!;
-    this.#roots.countFlags(db, slot, target, before, i32[target * 2]!);
+    this.#setHead(db, slot, target, (before & ~moved) | (head & moved));
     this.dueTimes.note(db, slot, target);
     i32[entry * 2 + 1] = 0;
   }
@@ -261,11 +265,8 @@ export class Keyspace {
   /** Notes whether a hash or a set has elements that expire. */
   setFieldExpiry(db: number, slot: number, entry: number, has: boolean): void {
     changeMark.isSet = true;
-    const { i32 } = this.arena;
-    const before = i32[entry * 2]!;
-    const after = has ? before | fieldExpiryFlag : before & ~fieldExpiryFlag;
-    i32[entry * 2] = after;
-    this.#roots.countFlags(db, slot, entry, before, after);
+    const before = this.arena.i32[entry * 2]!;
+    this.#setHead(db, slot, entry, has ? before | fieldExpiryFlag : before & ~fieldExpiryFlag);
   }
 
   /** Notes whether elements of a hash or a set expire, after some were removed or given another time. */
@@ -294,6 +295,7 @@ export class Keyspace {
     const hash = this.#hash.hash(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
     const former = chargeTo(db);
     this.#roots.countFlags(db, slot, entry, arena.i32[entry * 2]!, 0);
+    this.candidates.remove(db, entry);
     this.table.remove(this.#roots.of(db, slot), hash, entry);
     this.ahead.forget(entry);
     this.#roots.countKeys(db, -1);
@@ -306,10 +308,7 @@ export class Keyspace {
   setExpiry(db: number, slot: number, entry: number, atMs: number | bigint): number {
     changeMark.isSet = true;
     const target = hasExpiryRoom(this.arena, entry) ? entry : this.#withExpiryRoom(db, slot, entry);
-    const before = this.arena.i32[target * 2]!;
-    const after = (before & ~ownExpiryFlag) | expiryFlag | expiryOwner.flag;
-    this.arena.i32[target * 2] = after;
-    this.#roots.countFlags(db, slot, target, before, after);
+    this.#setHead(db, slot, target, (this.arena.i32[target * 2]! & ~ownExpiryFlag) | expiryFlag | expiryOwner.flag);
     writeExpiry(this.arena, target, atMs);
     this.dueTimes.note(db, slot, target);
     return target;
@@ -320,9 +319,7 @@ export class Keyspace {
     changeMark.isSet = true;
     const before = this.arena.i32[entry * 2]!;
     if ((before & expiryFlag) === 0) return false;
-    const after = before & ~(expiryFlag | ownExpiryFlag);
-    this.arena.i32[entry * 2] = after;
-    this.#roots.countFlags(db, slot, entry, before, after);
+    this.#setHead(db, slot, entry, before & ~(expiryFlag | ownExpiryFlag));
     return true;
   }
 
@@ -390,6 +387,7 @@ export class Keyspace {
     this.changedKeys.addAll(db);
     this.unlinked.addDatabase(db);
     this.dueTimes.release(db);
+    this.candidates.clear(db);
     this.#roots.forget(db);
     this.ahead.forgetAll();
   }
@@ -403,6 +401,7 @@ export class Keyspace {
     this.#roots.countKeys(db, -this.table.count(root));
     this.#eachOf(db, slot, (entry) => {
       this.#roots.countFlags(db, slot, entry, this.arena.i32[entry * 2]!, 0);
+      this.candidates.remove(db, entry);
       this.unlinked.freeEntry(entry);
     });
     this.table.clear(root);
@@ -416,6 +415,7 @@ export class Keyspace {
     changeMark.isSet = true;
     this.changedKeys.addAll(Math.min(a, b));
     this.#roots.swap(a, b);
+    this.candidates.swap(a, b);
     this.ahead.forgetAll();
   }
 
@@ -425,6 +425,8 @@ export class Keyspace {
     const [fromA, fromB] = [this.#countSlot(a, slot), this.#countSlot(b, slot)];
     this.changedKeys.addAll(Math.min(a, b));
     this.#roots.swapSlot(a, b, slot);
+    this.#eachOf(a, slot, (entry) => this.candidates.transfer(b, a, entry));
+    this.#eachOf(b, slot, (entry) => this.candidates.transfer(a, b, entry));
     this.accounts.swapSlot(a, b, slot);
     this.dueTimes.swapSlot(a, b, slot);
     this.ahead.forgetAll();
@@ -441,6 +443,12 @@ export class Keyspace {
     return this.hashOf(this.arena.u8, keyOffset(this.arena, entry), keyLength(this.arena, entry));
   }
 
+  #setHead(db: number, slot: number, entry: number, head: number): void {
+    this.#roots.countFlags(db, slot, entry, this.arena.i32[entry * 2]!, head);
+    this.arena.i32[entry * 2] = head;
+    this.candidates.update(db, entry);
+  }
+
   /** Calls `visit` once for each entry of a slot. */
   #eachOf(db: number, slot: number, visit: (entry: number) => void): void {
     for (let position = 0; position < scanEnd;) {
@@ -451,7 +459,7 @@ export class Keyspace {
   }
 
   #countSlot(db: number, slot: number): SlotCounts {
-    const counts: SlotCounts = [0, 0, 0, 0, 0, 0];
+    const counts: SlotCounts = [0, 0, 0, 0, 0];
     this.#eachOf(db, slot, (entry) => addEntry(counts, this.arena, entry));
     return counts;
   }
@@ -477,6 +485,7 @@ export class Keyspace {
   #withExpiryRoom(db: number, slot: number, entry: number): number {
     const { arena } = this;
     const fresh = copyWithExpiryRoom(arena, entry);
+    this.candidates.remove(db, entry);
     this.table.replace(this.#roots.of(db, slot), this.hashOfEntry(fresh), entry, fresh);
     this.ahead.forget(entry);
     arena.free(entry, Purpose.entry);

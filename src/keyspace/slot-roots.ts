@@ -1,10 +1,11 @@
 /**
  * The places of all slots' tables, and what databases and slots count. Layout from the arena's root area:
  *
- *   root word 0        address of the database array; per database 9 words:
+ *   root word 0        address of the database array; per database 8 words:
  *                        slot directory address (0 until the first key), keys, keys with expiry,
  *                        hashes with fields that expire, keys whose expiry is a replica's own affair,
- *                        blessed keys, those of them with expiry, granules in use (accounts.ts), its first value that waits to be freed
+ *                        blessed keys, granules in use (accounts.ts), its first value that waits to be freed
+ *                      behind the array stand the databases' rows of candidates.ts
  *        words 1 to 4  what waits to be freed (unlinked.ts)
  *                      behind those that clients see come as many hidden ones, for data that is to take their place
  *   slot directory     per slot of this shard a table root of 4 words; word 3 counts what active expiry
@@ -14,21 +15,21 @@
 import { assert } from '../base/assert.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
 import { COUNT } from '../structures/segments.ts';
+import { candidateRowWords } from './candidates.ts';
 import { dueTimesBytes, formatDueTimes } from './due-times.ts';
 import { blessedFlag, expiryFlag, fieldExpiryFlag, isBlessed, ownExpiryFlag } from './entry.ts';
 
 export const slotCount = 16384;
 export const rootWords = 4;
 const volatileWord = 3;
-const databaseWords = 9;
+const databaseWords = 8;
 const keysWord = 1;
 const expiringWord = 2;
 const expiringFieldsWord = 3;
 const ownExpiringWord = 4;
 const blessedWord = 5;
-const blessedExpiringWord = 6;
-const granulesWord = 7;
-const unlinkedWord = 8;
+const granulesWord = 6;
+const unlinkedWord = 7;
 const volatileFlags = expiryFlag | fieldExpiryFlag;
 const countedFlags = volatileFlags | ownExpiryFlag;
 
@@ -48,7 +49,7 @@ export const TrailerWord = {
 const trailerBytes = Object.keys(TrailerWord).length * 4;
 
 /** What a database counts, in the order of its words. */
-export type SlotCounts = [keys: number, expiring: number, expiringFields: number, ownExpiring: number, blessed: number, blessedExpiring: number];
+export type SlotCounts = [keys: number, expiring: number, expiringFields: number, ownExpiring: number, blessed: number];
 
 export class SlotRoots {
   readonly #arena: Arena;
@@ -71,7 +72,8 @@ export class SlotRoots {
   /** Lays out a fresh arena. Threads that attach to it later must not. */
   format(): void {
     assert(this.#arena.i32[this.#arena.rootIndex] === 0, 'a keyspace is laid out once');
-    this.#arena.i32[this.#arena.rootIndex] = this.#allocateZeroed(this.databaseCount * databaseWords * 4);
+    const databases = this.#allocateZeroed(this.databaseCount * (databaseWords + candidateRowWords) * 4);
+    this.#arena.i32[this.#arena.rootIndex] = databases;
     this.#arena.openAccounts(this.#database(0) + granulesWord, databaseWords);
   }
 
@@ -130,9 +132,13 @@ export class SlotRoots {
     return this.#arena.i32[this.#database(db) + ownExpiringWord]!;
   }
 
-  /** Returns the number of blessed keys, or of those among them that have an expiry. */
-  blessedCount(db: number, onlyVolatile: boolean): number {
-    return this.#arena.i32[this.#database(db) + (onlyVolatile ? blessedExpiringWord : blessedWord)]!;
+  blessedCount(db: number): number {
+    return this.#arena.i32[this.#database(db) + blessedWord]!;
+  }
+
+  /** Returns the Int32 index of a database's row of candidates.ts. */
+  candidateRow(db: number): number {
+    return this.#database(0) + this.databaseCount * databaseWords + db * candidateRowWords;
   }
 
   /** Returns the number of keys and hashes that active expiry has to visit in a slot. */
@@ -197,7 +203,7 @@ export class SlotRoots {
 
   /** Counts an entry whose head word was `before` and is `after` now. 0 stands for no entry. */
   countFlags(db: number, slot: number, entry: number, before: number, after: number): void {
-    if (isBlessed(this.#arena, entry)) this.countBlessed(db, before, after);
+    if (isBlessed(this.#arena, entry)) this.countBlessed(db, flag(after, -1) - flag(before, -1));
     if (((before ^ after) & countedFlags) === 0) return;
     const { i32 } = this.#arena;
     const at = this.#database(db);
@@ -207,12 +213,8 @@ export class SlotRoots {
     i32[this.of(db, slot) + volatileWord]! += flag(after, volatileFlags) - flag(before, volatileFlags);
   }
 
-  /** Counts a blessed entry whose head word was `before` and is `after` now. 0 stands for an entry that is not there, or not blessed. */
-  countBlessed(db: number, before: number, after: number): void {
-    const { i32 } = this.#arena;
-    const at = this.#database(db);
-    i32[at + blessedWord]! += flag(after, -1) - flag(before, -1);
-    i32[at + blessedExpiringWord]! += flag(after, expiryFlag) - flag(before, expiryFlag);
+  countBlessed(db: number, change: number): void {
+    this.#arena.i32[this.#database(db) + blessedWord]! += change;
   }
 
   /** Frees the directory of a database whose slots are empty. */
@@ -266,7 +268,6 @@ export function addEntry(counts: SlotCounts, { i32 }: Arena, entry: number): voi
   counts[2] += flag(head, fieldExpiryFlag);
   counts[3] += flag(head, ownExpiryFlag);
   counts[4] += flag(marks, blessedFlag);
-  counts[5] += flag(marks, blessedFlag) * flag(head, expiryFlag);
 }
 
 /** Returns how many slots belong to a shard. */

@@ -7,8 +7,8 @@ import {
   outsideFlag, ownExpiryFlag, setEncoding, sizeBits, typeOf, typeOfKey, valueLength, ValueType, writeColdPlace, writeKey,
 } from '../keyspace/entry.ts';
 import { chargeTo } from '../keyspace/accounts.ts';
+import { coldBytesMin } from '../keyspace/candidates.ts';
 import { changeMark, replacement } from '../keyspace/change-mark.ts';
-import { setGrown } from '../keyspace/compressed-values.ts';
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { readCold } from '../keyspace/read-cold.ts';
@@ -18,8 +18,8 @@ import { RdbReader } from './rdb/rdb-reader.ts';
 import { RdbWriter } from './rdb/rdb-writer.ts';
 import { type RestoreTarget, restoreValue, writeValue } from './rdb/value-codec.ts';
 
-/** A smaller value frees too little memory, and a larger one keeps others waiting for too long when it comes back. */
-const [leastBytes, mostBytes] = [128, 4 * 2 ** 20];
+/** A larger value keeps others waiting for too long when it comes back. */
+const mostBytes = 4 * 2 ** 20;
 /** The most blocks of a value, whose sizes have to be added up. */
 const mostBlocks = 16_384;
 /** A buffer that has grown beyond this is given up again. */
@@ -31,7 +31,7 @@ let writer = new RdbWriter();
  * Whether a value of at least `fromBytes` may go to disk. Collections with elements that expire stay, since those are looked at all the
  * time, and so do values whose kinds say so, and the values of blessed keys.
  */
-export function mayGoCold(keyspace: Keyspace, entry: number, fromBytes = leastBytes): boolean {
+export function mayGoCold(keyspace: Keyspace, entry: number, fromBytes = coldBytesMin): boolean {
   const { arena } = keyspace;
   if (isCompressed(arena, entry)) return !isBlessed(arena, entry);
   if ((arena.i32[entry * 2]! & (coldFlag | fieldExpiryFlag)) !== 0 || isBlessed(arena, entry)) return false;
@@ -92,7 +92,6 @@ function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number):
   const { times, value } = splitColdRecord(readCold(keyspace, entry));
   const restore = isCompressed(arena, entry) && typeOfKey(arena, entry) === ValueType.hash ? restorePackedHash : restoreValue;
   if (isCompressed(arena, entry)) compressed.addTo('decompressions', 1);
-  setGrown(arena, true);
   const encoding = encodingOf(arena, entry);
   const { flag } = expiryOwner;
   expiryOwner.flag = arena.i32[entry * 2]! & ownExpiryFlag;

@@ -1,4 +1,5 @@
 /** Compresses a value in memory: the first step on the way of cold values (cold-values.ts), which also brings it back. */
+import { List } from '../keyspace/candidates.ts';
 import {
   coldFlag, encodingOf, incompressibleFlag, outsideFlag, setValueAddress, typeOf, valueLength, valueOffset, ValueType,
 } from '../keyspace/entry.ts';
@@ -40,7 +41,7 @@ export function compressValue(keyspace: Keyspace, db: number, slot: number, entr
   const hasShrunk = !isHopeless && unnoticed(db, () => replace(keyspace, db, slot, entry, mode));
   failuresInRow = hasShrunk ? 0 : failuresInRow + 1;
   keyspace.compressed.addTo(hasShrunk ? 'compressions' : 'failures', 1);
-  if (!hasShrunk) keyspace.arena.i32[entry * 2 + 2]! |= incompressibleFlag;
+  if (!hasShrunk) keyspace.candidates.reject(db, List.compress, entry);
   return hasShrunk;
 }
 

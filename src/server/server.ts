@@ -155,7 +155,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     },
     stopWaits: (error) => void doors.each('stopWaits', error),
     noteDefect: (command, error, details) => records.noteDefect(command, error, details),
-    rejections: () => rejectionsOf(door, pool, clock),
+    rejections: () => rejectionsOf(door, pool),
     settleWrites: (slots) => settleWrites(door, slots),
   };
   // V8 looks everything up by name in an object that has getters of its own, and each request asks for the clock.

@@ -7,6 +7,7 @@ import { renameForClients } from '../commands/table/table.ts';
 import { misfitOf } from '../config/database-limits.ts';
 import type { ConfigValues, OptionName } from '../config/options.ts';
 import { shardsToHold } from '../config/thread-counts.ts';
+import { applyLimits } from '../eviction/limits.ts';
 import { familyDirectives } from '../families/list.ts';
 import { valueLimits } from '../keyspace/value-limits.ts';
 import type { Host } from './host.ts';
@@ -14,7 +15,7 @@ import type { Server } from './server.ts';
 
 /** The parts in which the configuration takes effect. */
 interface ConfiguredParts extends Pick<Server, 'services' | 'slotStatistics' | 'keyWindows'> {
-  readonly node: Pick<Host, 'config' | 'pool' | 'commandLogs' | 'setting'>;
+  readonly node: Pick<Host, 'clock' | 'config' | 'pool' | 'commandLogs' | 'setting'>;
 }
 
 /** The numbers that shards read as they are. The limits of compact values are such numbers too. */
@@ -55,6 +56,12 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
     node.setting(Setting.evictionPolicy, evictionPolicies.findIndex(({ name }) => name === policy));
   });
   follow(['database-maxmemory'], (values) => limitDatabases(node, values));
+  follow(['replica-ignore-maxmemory'], (values) => {
+    node.setting(Setting.replicaEvicts, Number(!values['replica-ignore-maxmemory']));
+  });
+  follow(['maxmemory', 'maxmemory-policy', 'database-maxmemory', 'value-compression'], () => {
+    applyLimits({ control: node.pool.control, keyspaces: node.pool.keyspaces, clock: node.clock });
+  });
   follow(['active-expire-effort'], (values) => node.setting(Setting.activeExpireEffort, values['active-expire-effort']));
   for (const [name, setting] of shardNumbers) follow([name], (values) => node.setting(setting, values[name]));
   follow(['activedefrag'], (values) => node.setting(Setting.defrag, values.activedefrag ? 1 : 0));
@@ -101,7 +108,7 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
   follow(['loglevel'], (values) => logger.setLevel(values.loglevel));
 }
 
-/** Sets maxmemory. Shards that sleep are woken if they have to free memory. */
+/** Sets maxmemory. */
 function limitMemory(node: Pick<Host, 'pool' | 'setting'>, logger: ServerLogger, limitBytes: number): void {
   node.setting(Setting.maxmemory, limitBytes);
   const { control } = node.pool;
@@ -111,10 +118,9 @@ function limitMemory(node: Pick<Host, 'pool' | 'setting'>, logger: ServerLogger,
   }
   if (limitBytes === 0 || node.pool.usedBytes <= limitBytes) return;
   logger.warning(`The new maxmemory of ${limitBytes} bytes is less than the ${node.pool.usedBytes} in use: keys are evicted, or writes refused, as maxmemory-policy says.`);
-  for (let shard = 0; shard < control.shardCount; shard++) control.wakeShard(shard);
 }
 
-/** Sets database-maxmemory. A shard's worker sees within its period what is too much. */
+/** Sets database-maxmemory. */
 function limitDatabases({ pool }: Pick<Host, 'pool'>, { 'database-maxmemory': limits, databases }: ConfigValues): void {
   const misfit = misfitOf(limits, databases);
   if (misfit !== undefined) throw new Error(misfit);

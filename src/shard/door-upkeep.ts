@@ -1,9 +1,8 @@
 /**
- * Expiry and eviction in a door, between the commands that it executes. A worker that did this would have to be woken, and doors would find
- * its shards locked. The door works for a moment and never waits; what it does not get done is left to workers.
+ * Active expiry in a door, between the commands that it executes. A worker that did this would have to be woken, and
+ * doors would find its shards locked. The door works for a moment and never waits; the rest is left to workers.
  */
 import type { Clock } from '../base/clock.ts';
-import { empty } from '../base/empty.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { ExpiryCycle } from './expiry-cycle.ts';
 import type { Runner } from './runner.ts';
@@ -12,10 +11,8 @@ import type { Shard } from './shard.ts';
 
 /** Doors come to each shard this often, which is before a worker would (shard-duties.ts). */
 const expiryPeriodMs = 40;
-/** The most time of one call for expiry, and for eviction. */
-const [expiryBudgetMs, evictionBudgetMs] = [0.25, 1];
-/** Bounds the visits also where the clock stands still. */
-const visitsPerShardMax = 8;
+/** The most time of one call. */
+const expiryBudgetMs = 0.25;
 
 export class DoorUpkeep {
   readonly #parts: readonly ShardParts[];
@@ -26,9 +23,6 @@ export class DoorUpkeep {
   /** The free bytes that each log needs. */
   readonly #effectBytesMin: number = 0;
   readonly #cycles: (ExpiryCycle | undefined)[];
-  /** The shards that are to free memory, and those of them that could not be had. */
-  readonly #asked: number[] = [];
-  readonly #missed: number[] = [];
   #expiryDueMs = 0;
   #nextShard = 0;
 
@@ -42,19 +36,9 @@ export class DoorUpkeep {
     this.#cycles = parts.map(() => undefined);
   }
 
-  /** Has a shard free memory in the next `run`. */
-  askToFree(shard: number): void {
-    if (!this.#asked.includes(shard) && !this.#missed.includes(shard)) this.#asked.push(shard);
-  }
-
-  /** The door must hold no lock. */
+  /** Goes on with the round through all shards. The door must hold no lock. */
   run(): void {
-    if (this.#control.settings[Setting.activeExpire] === 1) this.#expire();
-    if (this.#asked.length > 0) this.#free();
-  }
-
-  /** Goes on with the round through all shards. */
-  #expire(): void {
+    if (this.#control.settings[Setting.activeExpire] !== 1) return;
     const startMs = this.#clock.uptimeMs();
     if (startMs < this.#expiryDueMs) return;
     for (; this.#nextShard < this.#parts.length; this.#nextShard++) {
@@ -71,27 +55,6 @@ export class DoorUpkeep {
     }
     this.#nextShard = 0;
     this.#expiryDueMs = startMs + expiryPeriodMs;
-  }
-
-  #free(): void {
-    const [asked, missed] = [this.#asked, this.#missed];
-    const endMs = this.#clock.now() + evictionBudgetMs;
-    for (let visitsLeft = this.#parts.length * visitsPerShardMax; asked.length > 0; visitsLeft--) {
-      const index = asked.shift()!;
-      const shard = visitsLeft > 0 && this.#clock.now() < endMs ? this.#tryTake(index) : undefined;
-      if (shard === undefined) {
-        missed.push(index);
-        continue;
-      }
-      // Rare: a door frees memory for the writes to another shard.
-      shard.eviction.free();
-      if (!shard.eviction.isNeeded()) {
-        empty(asked);
-        empty(missed);
-      }
-      this.#release(shard);
-    }
-    while (missed.length > 0) this.#control.wakeShard(missed.pop()!);
   }
 
   #cycleOf(index: number): ExpiryCycle {

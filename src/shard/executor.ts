@@ -5,7 +5,6 @@
 import { assert, assertsAll } from '../base/assert.ts';
 import { maxRingCommandBytes } from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
-import { Setting } from '../channel/control.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { Call } from '../commands/call/call.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
@@ -14,7 +13,6 @@ import { flagsOf, fullNames, rows } from '../commands/table/table.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import { payer } from '../keyspace/accounts.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
-import { hasGrown, setGrown } from '../keyspace/compressed-values.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { errnoText } from '../base/errno-text.ts';
 import { defect } from '../protocol/defect-errors.ts';
@@ -24,7 +22,7 @@ import type { Accounting } from './accounting.ts';
 import { type CommandUse, countsTime, countsTraffic } from './command-use.ts';
 import { defectOf, isDataWhole } from './defects.ts';
 import type { EffectReaders } from './effect-readers.ts';
-import { type Eviction, hasLimit } from '../eviction/eviction.ts';
+import type { MemoryGuard } from '../eviction/memory-guard.ts';
 import { logsOrdinarySizes, reportIfLarge } from './large-commands.ts';
 import { freeAllUnlinked } from './memory-limit.ts';
 import { redirectMoving } from './moving-slot.ts';
@@ -49,8 +47,8 @@ export interface ExecutorParts {
   readonly use: CommandUse;
   readonly readers: EffectReaders;
   readonly waiters: Waiters;
-  /** Returns that of the shard in hand. */
-  readonly eviction: () => Eviction;
+  readonly memory: MemoryGuard;
+  readonly handover: { readonly suspended: unknown };
 }
 
 export class Executor {
@@ -84,30 +82,35 @@ export class Executor {
   begin(isBig: boolean, mayRefuse: boolean): void {
     this.#mayRefuse = mayRefuse;
     this.#looksAtSizes = !this.#accounting.isInternal && (isBig || logsOrdinarySizes(this.#shard.control.settings));
-    this.#isLimited = hasLimit(this.#shard.control) || this.#saveError() !== 0;
+    this.#isLimited = this.#shard.control.memory.isLimited || this.#saveError() !== 0;
   }
 
   /** Executes a command, unless it has to be refused or redirected. */
   execute(): void {
     const call = this.#call;
-    if (call.presencePolicy !== 0 && redirectMoving(call)) return this.#countRejected();
-    if (this.#isLimited && !this.#isAllowed(flagsOf[call.id]!)) return this.#countRejected();
-    return this.executeAllowed();
+    if (this.#isLimited) return this.executeWithExtras();
+    return call.presencePolicy !== 0 && redirectMoving(call) ? this.#countRejected() : this.executeAllowed();
   }
 
   /** Executes a command, does what there is to do beside it, and serves those who have waited for it. */
   executeWithExtras(): void {
+    const call = this.#call;
+    const { id, db } = call;
     const before = this.#stream.written(this.#reply);
-    this.execute();
+    const isRedirected = call.presencePolicy !== 0 && redirectMoving(call);
+    if (isRedirected || (this.#isLimited && !this.#isAllowed(flagsOf[id]!))) this.#countRejected();
+    else this.executeAllowed();
     const { extras } = this.#accounting;
     if ((extras & countsTraffic) !== 0) this.#parts.use.countTraffic(this.#stream.written(this.#reply) - before);
     if ((extras & Extra.reads) !== 0) noteReadKeys(this.#call);
     if ((extras & Extra.waits) !== 0) this.#parts.waiters.serve();
+    // This comes last, so that a client which tracks the keys that it has read learns of their eviction.
+    if (this.#isLimited && this.#parts.handover.suspended === undefined) this.#parts.memory.afterCommand(call, id, db);
   }
 
-  /** Executes the rest of a script that a door has admitted. No key is evicted in its middle. */
+  /** Executes the rest of a script that a door has admitted. */
   executeResumed(): void {
-    this.#isLimited = false;
+    this.#mayRefuse = false;
     this.executeWithExtras();
   }
 
@@ -119,6 +122,7 @@ export class Executor {
     const before = extras === 0 ? 0 : this.#stream.written(this.#reply);
     const hasChanged = changeMark.isSet;
     this.executeAllowed();
+    if (this.#isLimited) this.#parts.memory.afterInnerCommand(this.#call);
     this.#hasParts = true;
     if (hasChanged) changeMark.isSet = true;
     if (isQuick) return accounting.endQuickPart();
@@ -159,7 +163,7 @@ export class Executor {
     if ((flags & CommandFlag.write) === 0) return '';
     const saveError = this.#saveError();
     if (saveError !== 0) return errors.misconfAof(errnoText(saveError));
-    return (flags & CommandFlag.denyoom) !== 0 && !this.#parts.eviction().hasRoom ? errors.oom : '';
+    return (flags & CommandFlag.denyoom) !== 0 && this.#parts.memory.refuses(this.#call) ? errors.oom : '';
   }
 
   /** Returns why effects cannot be saved, as an errno; 0 if they can be, or need not be. */
@@ -169,23 +173,13 @@ export class Executor {
     return this.#shard.effectWriters[this.#shard.index]!.enabled ? control.refusal : control.staleError;
   }
 
-  /** Frees memory if that is due, and answers with an error what must not be executed. */
+  /** Answers with an error what must not be executed. */
   #isAllowed(flags: number): boolean {
-    if ((flags & CommandFlag.readonly) === 0 || this.#takeGrowth()) this.#parts.eviction().freeBefore(this.#call);
+    this.#parts.memory.makeAllCold(this.#shard.keyspaces[this.#shard.index]!);
     if (!this.#mayRefuse || (flags & CommandFlag.write) === 0) return true;
-    const refusal = this.refusalOf(flags) || (this.#parts.eviction().fullDatabase(this.#call) < 0 ? '' : errors.oom);
+    const refusal = this.refusalOf(flags) || (this.#parts.memory.fullDatabase(this.#call) < 0 ? '' : errors.oom);
     if (refusal !== '') this.#call.fail(refusal);
     return refusal === '';
-  }
-
-  /** Returns whether cold values have come back since the last call, by which reads take memory too. */
-  #takeGrowth(): boolean {
-    const { control: { settings }, keyspaces, index } = this.#shard;
-    if (settings[Setting.mayHaveCold] === 0) return false;
-    const { arena } = keyspaces[index]!;
-    if (!hasGrown(arena)) return settings[Setting.allCold] === 1;
-    setGrown(arena, false);
-    return true;
   }
 
   #countRejected(): void {

@@ -5,6 +5,8 @@ import { type Control, Setting } from '../channel/control.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
+import { ColdUpkeep } from '../eviction/cold-upkeep.ts';
+import { End } from '../eviction/freeing.ts';
 import { IdleCompression } from '../eviction/idle-compression.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageReturn } from '../memory/page-return.ts';
@@ -48,6 +50,8 @@ const freeingMs = 0.2;
 const blocksPerReading = 256;
 /** A worker expires keys once nobody has for so long. That is less than its period, and more than that of a busy door (door-upkeep.ts). */
 const expiryRestMs = 75;
+/** The pause after shards were too busy to free memory in them. */
+const blockedRestMs = 2;
 const usualRingBytes = 1024 * 1024;
 
 export class ShardDuties {
@@ -109,13 +113,23 @@ export class ShardDuties {
 
   /** Whether a step may find something to do. */
   hasWork(): boolean {
+    return this.#needsLock() || this.#shard.memory.hasWork();
+  }
+
+  #needsLock(): boolean {
     return this.#control.locks.isWorkersTurn(this.index, !this.#shard.queue.isEmpty) || this.#hasChores() || this.#expiry.isDue(expiryRestMs);
   }
 
   /** Executes what is queued, and does a step of the other work. Returns after how many milliseconds there is more of that. */
   step(): number {
+    const restMs = this.#stepUnderLock();
+    const end = this.#shard.memory.free();
+    return Math.min(restMs, end === End.timedOut ? 0 : end === End.blocked ? blockedRestMs : Infinity);
+  }
+
+  #stepUnderLock(): number {
     const fromMs = this.#clock.now();
-    if (!this.hasWork()) return this.#restMs();
+    if (!this.#needsLock()) return this.#restMs();
     if (!this.#runner.acquire(this.index)) return Infinity;
     const hasToExpire = this.#expiry.isDue(expiryRestMs) && !this.#expire(fromMs);
     this.mustTend = this.#tend(fromMs) || hasToExpire;
@@ -146,7 +160,8 @@ export class ShardDuties {
     const { unlinked, waits, cold } = this.#keyspace;
     const { locks } = this.#control;
     if (this.#compression.isDue || (cold !== undefined && cold.fileBytes > cold.aliveBytes)) return true;
-    return this.mustTend || this.#walkRestMs() === 0 || unlinked.hasAny || waits.hasReady || this.#shard.eviction.isNeeded() ||
+    if (this.#shard.memory.limits.areListsBehind(this.#keyspace)) return true;
+    return this.mustTend || this.#walkRestMs() === 0 || unlinked.hasAny || waits.hasReady ||
       this.#hasIndexWork() || locks.longCount(this.index, false) > 0 || this.#isCompactionDue();
   }
 
@@ -171,8 +186,9 @@ export class ShardDuties {
     const shard = this.#shard;
     if (this.#secondsSinceShrink >= ringShrinkSeconds) this.#shrinkRings();
     const indexed = this.#hasIndexWork() && this.indexes.step();
-    const evicted = shard.eviction.free();
-    if (evicted) shard.publishEffects();
+    const { candidates } = this.#keyspace;
+    shard.memory.makeAllCold(this.#keyspace);
+    candidates.walkOn();
     // Those who wait have to know of keys whose time was over, or that were evicted.
     shard.serveWaiters();
     const hasSaved = this.#walkRestMs() === 0 && this.taps.step(this.#clock, fromMs);
@@ -181,10 +197,11 @@ export class ShardDuties {
     this.#mustCompact = false;
     const returned = this.#pageReturn.step(fromMs);
     const compressed = this.#compression.step();
-    const tidied = this.#keyspace.cold !== undefined && shard.eviction.tidy();
+    const tidied = this.#keyspace.cold !== undefined && new ColdUpkeep(this.#keyspace).tidy();
     const hasToFree = this.#keyspace.unlinked.hasAny;
     if (hasToFree) this.#freeUnlinked(fromMs);
-    return shard.long.goOn() || hasToFree || evicted || returned || compressed || tidied || indexed;
+    shard.memory.limits.report(this.#keyspace);
+    return shard.long.goOn() || hasToFree || candidates.isIncomplete || returned || compressed || tidied || indexed;
   }
 
   #hasRecentCommands(nowMs: number): boolean {

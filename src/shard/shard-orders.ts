@@ -34,7 +34,7 @@ import { latin1 } from '../protocol/ascii.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
-import { reliefWhileLoading } from '../eviction/value-mover.ts';
+import { loadRelief } from '../eviction/load-relief.ts';
 import { measureSlots, type SlotMeasurement } from './slot-memory.ts';
 import { type KeyCounts, KeyIntake } from './key-intake.ts';
 import { scanKeySizes, type SizeCursor } from './key-sizes.ts';
@@ -101,7 +101,7 @@ export class ShardOrders {
 
   constructor(keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext, 'reply'>, clock: Clock) {
     this.#clock = clock;
-    this.#relieve = reliefWhileLoading(keyspace, context.control, context.random, clock);
+    this.#relieve = loadRelief(keyspace, { ...context, clock });
     this.#keyspace = keyspace;
     this.#log = log;
     this.#taps = taps;

@@ -49,8 +49,6 @@ export interface ShardParts {
   readonly pendingWrites?: PendingWrites;
   /** Called in a door when a reply ring of a shard is full. */
   readonly onFullReplies?: () => void;
-  /** Has a shard free memory soon. Without it the shard's worker is woken. */
-  readonly askToFree?: (shard: number) => void;
   /** What the shards of one thread share, so that it compiles each script once. Without it the shard has scripts of its own. */
   readonly scripts?: ThreadScripts;
   /** Called for each command slower than the slow log's threshold, or the latency monitor's. */

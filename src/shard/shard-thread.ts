@@ -21,7 +21,7 @@ import { type DutiesParts, ShardDuties } from './shard-duties.ts';
 import { openVisits } from './index-upkeep.ts';
 import { attachShards, type ShardMemory } from './shard-memory.ts';
 import type { NumberedOrder } from './shard-orders.ts';
-import { Shard } from './shard.ts';
+import { workerShards } from './shard-visits.ts';
 import { ThreadShards } from './thread-shards.ts';
 import { WalkPause } from './walk-pause.ts';
 import { channelBetween, type IndexQuestion, WorkerMail } from './worker-mail.ts';
@@ -76,8 +76,7 @@ export class ShardThread implements Loop {
       skipBig: () => control.locks.owners.drop(current().index),
       executeOrder: () => current().executeOrder(this.#mail.take(current().index, 0) as NumberedOrder),
     };
-    const made: (Shard | undefined)[] = task.arenas.map(() => undefined);
-    const shardAt = (index: number): Shard => made[index] ??= new Shard({ ...shards.partsOf(index), worker });
+    const shardAt = workerShards((index) => ({ ...shards.partsOf(index), worker }));
     const ports = Array.from({ length: control.doorCount }, (_, door) => (door === 0 ? task.port : channelBetween(task, door, task.index)));
     this.#index = task.index;
     this.#control = control;

@@ -25,7 +25,7 @@ import { ColdKeys } from './cold-keys.ts';
 import { CommandUse } from './command-use.ts';
 import type { DirectCommand } from './direct-command.ts';
 import { EffectReaders } from './effect-readers.ts';
-import { Eviction, hasLimit } from '../eviction/eviction.ts';
+import type { MemoryGuard } from '../eviction/memory-guard.ts';
 import { Executor } from './executor.ts';
 import { LongRuns } from './long-runs.ts';
 import { ReplyStream } from './reply-stream.ts';
@@ -46,6 +46,7 @@ export class Shard {
   readonly waitOrder: WaitOrder;
   readonly long: LongRuns;
   readonly saveWork: SaveWork;
+  readonly memory: MemoryGuard;
   readonly handover: ScriptHandover;
   /** The effects of the joint batches that this shard coordinates. */
   readonly jointEffects: JointEffects;
@@ -61,7 +62,6 @@ export class Shard {
   readonly #accounting: Accounting;
   readonly #readers: EffectReaders;
   readonly #waiters: Waiters;
-  readonly #evictions: (Eviction | undefined)[];
   readonly #loop: RunLoop;
   /** The effects of commands end here, whoever reads them on the way. */
   #chosenEffects: Effects;
@@ -74,7 +74,7 @@ export class Shard {
   /** The shards that the part in hand lists. */
   readonly #listedShards: number[] = [];
 
-  constructor(parts: ShardParts) {
+  constructor(parts: ShardParts, memory: MemoryGuard) {
     const { index, control, keyspaces } = parts;
     const effects = parts.effectWriters[index]!;
     const news = new NewsWriter();
@@ -103,7 +103,8 @@ export class Shard {
     const waiters: Waiters = new Waiters(call, control, stream, parts.clock, news);
     const use = new CommandUse(parts, call);
     const accounting = new Accounting(parts, call, use);
-    const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, eviction: () => this.eviction });
+    const handover = this.handover = new ScriptHandover(this, parts, accounting);
+    const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, memory, handover });
     const cold = this.#keyspace.cold === undefined ? undefined : new ColdKeys(call, parts);
     const scripts = parts.scripts ?? scriptsOf(parts);
     for (const { watches } of keyspaces) watches.broken = control.brokenWatches;
@@ -111,18 +112,17 @@ export class Shard {
     this.call = call;
     this.cold = cold;
     this.#stream = stream;
-    this.#evictions = keyspaces.map(() => undefined);
+    this.memory = memory;
     this.#readers = readers;
     this.#waiters = waiters;
     this.#accounting = accounting;
     this.long = new LongRuns(parts, accounting, (part) => this.#executeLong(part));
-    const handover = this.handover = new ScriptHandover(this, parts, accounting);
     this.#loop = new RunLoop(parts, {
       call, stream, news, accounting, use, executor, readers, waiters, cold, handover,
     });
     call.host = {
       refusalOfWrite: (flags) => executor.refusalOf(flags),
-      fullDatabase: () => this.eviction.fullDatabase(call),
+      fullDatabase: () => memory.fullDatabase(call),
       executePart: () => (waiters.isServing ? executor.executeAllowed() : executor.executePart()),
       handover,
       waits: waiters,
@@ -172,6 +172,11 @@ export class Shard {
     const { log } = this.#effects;
     const areTapsReady = log.tapCount === 0 || this.#parts.taps.admitDoor(this.index);
     return areTapsReady && log.freeBytes > bytes && this.#parts.stream?.hasRoom(bytes) !== false;
+  }
+
+  /** Whether this thread has heard of the shard's stream for replicas, if it has one, and that is not full. */
+  knowsStream(): boolean {
+    return this.#parts.stream?.hasRoom(0) !== false;
   }
 
   /** Whether a change feed or a snapshot is open on a shard whose lock this thread holds. */
@@ -291,6 +296,7 @@ export class Shard {
     this.cold?.expect(false);
     if (isMarkedAlone(part)) this.#effects.endBatch();
     this.#sealLog();
+    if (control.memory.isLimited) this.memory.limits.report(this.#keyspace);
     const mayHaveWritten = (part.traits & (Trait.writes | Trait.order)) !== 0;
     // The main thread reads the stream. Of a crossed batch its door tells it, once that is whole.
     const hasWritten = this.#commit(part, mayHaveWritten, (part.traits & Trait.joint) !== 0);
@@ -373,23 +379,9 @@ export class Shard {
     const between = this.#between;
     between.place = control.sequence.placeBetween(this.index);
     this.#sealLog();
+    if (control.memory.isLimited) this.memory.limits.report(this.#keyspace);
     if (this.#commit(between, false, false)) control.wakeDoor();
     this.#stream.sendMessages(between.place);
-  }
-
-  get eviction(): Eviction {
-    return this.#evictionOf(this.index);
-  }
-
-  #evictionOf(shard: number): Eviction {
-    return (this.#evictions[shard] ??= this.#newEviction(shard));
-  }
-
-  #newEviction(shard: number): Eviction {
-    const { control, keyspaces, clock, worker, askToFree = (other) => control.wakeShard(other) } = this.#parts;
-    const own = keyspaces[shard]!;
-    const needsWorker = (entry: number): boolean => worker === undefined && this.isTapped(shard) && !this.saveWork.admitsEviction(own, entry);
-    return new Eviction(this.call, { keyspaces, askToFree, needsWorker }, own, clock);
   }
 
   /** What doors execute is short, so the time stays in all their caches until a worker has a part. */
@@ -441,18 +433,16 @@ export class Shard {
   }
 
   /**
-   * The one commit step, for direct commands, parts and background work: shows their changes to replicas, snapshots,
-   * slot migrations and eviction. Returns whether the main thread has to be woken for the replication stream.
+   * The one commit step, for direct commands, parts and background work: shows their changes to replicas, snapshots
+   * and slot migrations. Returns whether the main thread has to be woken for the replication stream.
    */
   #commit(work: { readonly place: number }, mayHaveWritten: boolean, hasSeveralShards: boolean): boolean {
     const { control, stream, taps } = this.#parts;
     const { participants } = this.call;
-    const isLimited = hasLimit(control) || control.ceilings.areAnyKnown;
     const isStreamed = stream?.isOpen === true && stream.mark(work.place, 0);
     for (let i = 0; i < participants.length; i++) {
       const shard = participants[i]!;
       if (mayHaveWritten || isStreamed) control.rounds.noteChange(shard);
-      if (isLimited) this.#evictionOf(shard).noteUse();
       // Only a shard's own worker frees unlinked values, and it may be asleep.
       if (hasSeveralShards && this.keyspaces[shard]!.unlinked.hasAny) control.wakeShard(shard);
     }

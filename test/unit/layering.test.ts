@@ -41,7 +41,10 @@ const mayImport: Record<string, readonly string[]> = {
   archive: ['config', 'base'],
   group: ['replication', 'protocol', 'base'],
   socket: ['config', 'protocol', 'channel', 'base'],
-  door: ['audit', 'acl', 'messages', 'shard', 'socket', 'cluster', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
+  door: [
+    'audit', 'acl', 'messages', 'shard', 'eviction', 'socket', 'cluster', 'commands', 'keyspace', 'cold', 'structures',
+    'memory', 'protocol', 'effects', 'channel', 'base',
+  ],
   forward: ['door', 'cluster', 'commands', 'messages', 'structures', 'protocol', 'base'],
   http: ['health', 'socket', 'protocol', 'config', 'base'],
   server: [
@@ -72,6 +75,7 @@ const edges = [
   'src/benchmark/generator.ts',
   'src/base/disk-space.ts',
   'src/base/clock.ts', 'src/base/server-logger.ts', 'src/lifecycle/', 'src/socket/', 'src/http/', 'src/door/closing.ts', 'src/door/client-pause.ts', 'src/door/clients/key-waits.ts', 'src/door/clients/patience.ts',
+  'src/door/memory-gate.ts',
   'src/archive/credentials.ts', 'src/archive/s3-store.ts', 'src/persistence/log-thread.ts', 'src/shard/shard-thread.ts', 'src/server/', 'src/cli/', 'src/testing/', 'src/main.ts', 'src/boot/kept-program.ts', 'workers/',
 ];
 

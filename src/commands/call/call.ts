@@ -25,7 +25,7 @@ import type { CommandHost } from './command-host.ts';
 import { CommandFlag, leavesValues } from '../table/command.ts';
 import { CommandKeys, knownArgumentsMax } from '../../keyspace/command-keys.ts';
 import {
-  accessClock, expiryFlag, expiryMs, expiryOwner, fieldExpiryFlag, incompressibleFlag, ownExpiryFlag, setAccessClock,
+  accessClock, expiryFlag, expiryMs, expiryOwner, fieldExpiryFlag, ownExpiryFlag, setAccessClock,
   typeOf,
 } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -402,7 +402,7 @@ export class Call {
     const keyspace = this.keyspaceOf(i);
     const slot = this.slotOf(i);
     const entry = this.#live(keyspace, slot, this.#find(keyspace, slot, i));
-    if (entry !== 0) keyspace.arena.i32[entry * 2 + 2]! &= ~incompressibleFlag;
+    if (entry !== 0) keyspace.candidates.noteWrite(this.db, entry);
     if (entry !== 0 && !this.noTouch) this.touch(keyspace, entry);
     return entry;
   }

@@ -66,7 +66,7 @@ export const clusterOptions = {
   'replica-priority': integer(100, 0, int32Max, { aliases: ['slave-priority'] }),
   'replica-read-only': yesNo(true, { aliases: ['slave-read-only'] }),
   'replica-serve-stale-data': yesNo(true, { aliases: ['slave-serve-stale-data'] }),
-  'replica-ignore-maxmemory': yesNo(true, { aliases: ['slave-ignore-maxmemory'], ...foreign('a replica evicts nothing by itself') }),
+  'replica-ignore-maxmemory': yesNo(true, { aliases: ['slave-ignore-maxmemory'] }),
   'replica-ignore-disk-write-errors': yesNo(false, foreign('a replica that cannot write its files waits until it can')),
   'replica-lazy-flush': yesNo(false, { aliases: ['slave-lazy-flush'], ...besides, idle: true }),
   'replica-full-sync-buffer-limit': memory(0, 0, int64Max, foreign('what follows a data set waits at the primary')),

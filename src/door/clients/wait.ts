@@ -16,25 +16,27 @@ export const Wait = {
   doors: 6,
   /** The client waits until the main thread lets its transaction have the node to itself. */
   grant: 7,
+  /** The client waits with a write until memory has been freed (memory-gate.ts). */
+  memory: 8,
   /** The client waits for the answer to its own command, which may have it wait for keys. */
-  answer: 8,
+  answer: 9,
   /** The client waits for its turn, since its address or its user sends commands too fast (throttle.ts). */
-  rate: 9,
+  rate: 10,
   /** The client waits for the end of its own command, which the door or the main thread executes and which takes its time. */
-  command: 10,
+  command: 11,
   /** The client waits until keys, or the writes to a slot, are unlocked. */
-  locks: 11,
+  locks: 12,
   /** The client waits until a slot has been handed over to another node. */
-  slot: 12,
+  slot: 13,
   /** The client waits for the end of CLIENT PAUSE. */
-  pause: 13,
+  pause: 14,
   /** The client waits for the end of another's transaction, which has the node to itself, or for the main thread's next view of the node. */
-  door: 14,
+  door: 15,
   /** The client waits for keys that hold something for its command (key-waits.ts). */
-  keys: 15,
+  keys: 16,
   /** The client waits for another node, on which its command may block (forwarding.ts). */
-  remote: 16,
+  remote: 17,
   /** The client waits until its group has a primary, and this member a link to it (src/forward/group). */
-  primary: 17,
+  primary: 18,
 } as const;
 export type Wait = (typeof Wait)[keyof typeof Wait];

@@ -6,12 +6,14 @@
  */
 import type { Clock } from '../../base/clock.ts';
 import { empty } from '../../base/empty.ts';
-import { claimOf, type Control } from '../../channel/control.ts';
+import { claimOf, type Control, Setting } from '../../channel/control.ts';
 import { type BigRequest, Trait } from '../../channel/records.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
 import { type EffectLog, LogWord } from '../../effects/effect-log.ts';
 import type { LogControl } from '../../effects/log-control.ts';
 import { PendingWrites } from '../../effects/pending-writes.ts';
+import { End } from '../../eviction/freeing.ts';
+import type { MemoryGuard } from '../../eviction/memory-guard.ts';
 import type { DirectCommand } from '../../shard/direct-command.ts';
 import { DirectExecution } from '../../shard/direct-execution.ts';
 import { DoorUpkeep } from '../../shard/door-upkeep.ts';
@@ -20,6 +22,7 @@ import { Runner } from '../../shard/runner.ts';
 import { Shard } from '../../shard/shard.ts';
 import type { NumberedOrder } from '../../shard/shard-orders.ts';
 import type { ShardParts } from '../../shard/shard-parts.ts';
+import { memoryGuardOf } from '../../shard/shard-visits.ts';
 import { anyShard, type Batch } from './batch.ts';
 import { Batches } from './batches.ts';
 import { ReplyGate } from './reply-gate.ts';
@@ -58,6 +61,8 @@ export class ShardLinks {
   readonly gate: ReplyGate;
   /** Absent where workers execute everything, or values may be on disk. */
   readonly direct: DirectExecution | undefined;
+  /** Absent where workers execute everything. */
+  readonly memory: MemoryGuard | undefined;
   /** The Load of each shard when the first open batch was begun, and whether some had one. */
   readonly loads: Uint8Array;
   hasLoads = false;
@@ -103,9 +108,13 @@ export class ShardLinks {
     };
     const parts = links.map((_, index) => partsOf(index));
     const shards = links.map((): Shard | undefined => undefined);
-    const askToFree = (shard: number): void => this.#upkeep!.askToFree(shard);
-    const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies, askToFree, pendingWrites });
+    const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies, pendingWrites }, memory);
     const shardAt = (index: number): Shard => shards[index] ??= make(index);
+    const attend = (shard: number): void => {
+      this.batches.unattended[shard] = 1;
+      this.batches.hasUnattended = true;
+    };
+    const memory = this.memory = memoryGuardOf(parts[0]!, shardAt, { effectBytesMin, attend });
     const moving = make(0);
     const aloneAt = (index: number): Shard => moving.moveTo(parts[index]!);
     this.#runner = new Runner({ control, shardAt, aloneAt, isShort: isShortPart });
@@ -282,10 +291,23 @@ export class ShardLinks {
     }
   }
 
-  /** Expires and evicts keys at the end of a turn that has had commands. */
+  /** Expires keys and frees memory at the end of a turn that has had commands. */
   keepUp(): void {
     if (this.#hasExecuted) this.#upkeep?.run();
+    if (this.#hasExecuted && this.control.memory.isLimited) this.freeMemory();
     this.#hasExecuted = false;
+  }
+
+  /** Frees memory for a moment, for a database's limits or for all. Returns false if it leaves some to a worker. */
+  freeMemory(db?: number): boolean {
+    const isLeft = this.memory === undefined || this.memory.free(db) >= End.blocked;
+    if (isLeft) this.control.wakeShard(Math.max(0, this.freeShard(0)));
+    return !isLeft;
+  }
+
+  /** Whether maxmemory is exceeded and nothing can be freed. A replica has to queue its primary's commands anyway. */
+  get isOutOfMemory(): boolean {
+    return this.control.settings[Setting.followsPrimary] !== 1 && this.memory?.limits.maxmemory?.isFull() === true;
   }
 
   /** Hands a shard's worker a large command, which the next run of a private batch announces. */

@@ -1,8 +1,7 @@
 /** What is done for every front door alike, whether it is the main thread's or not. */
-import type { Clock } from '../../base/clock.ts';
 import { copyOf } from '../../base/copy-bytes.ts';
 import type { Logger } from '../../base/logger.ts';
-import { type Control, Setting } from '../../channel/control.ts';
+import { Setting } from '../../channel/control.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { memberUser } from '../../commands/acl/access.ts';
@@ -13,11 +12,6 @@ import { CommandFlag } from '../../commands/table/row-facts.ts';
 import { flagsOf, fullNames } from '../../commands/table/table.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { DoorAudit } from '../../door/door-audit.ts';
-import { canCompress } from '../../eviction/compression-shift.ts';
-import { canFree } from '../../eviction/freeing.ts';
-import { wholeNode } from '../../eviction/ranking.ts';
-import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { countedBytes } from '../../keyspace/unlinked.ts';
 import type { Message } from '../../messages/message.ts';
 import { NewsDesk } from '../../messages/news-desk.ts';
 import { defaultRequestLimits, type RequestLimits } from '../../protocol/request-limits.ts';
@@ -221,7 +215,7 @@ export abstract class DoorDuties {
   }
 
   isOutOfMemory(): boolean {
-    return isOutOfMemory(this.#node.pool, this.#node.clock);
+    return this.#node.door.links.isOutOfMemory;
   }
 
   /** A door may track as many keys as the others leave it, and its equal share in any case. */
@@ -240,17 +234,6 @@ export abstract class DoorDuties {
       args: args.map((arg) => copyOf(arg, 0, Math.min(arg.length, bytesMax))), lengths: args.map(({ length }) => length),
     };
   }
-}
-
-/** Whether more memory is in use than maxmemory allows, and none can be freed. */
-export function isOutOfMemory({ control, keyspaces }: { control: Control; keyspaces: readonly Keyspace[] }, clock: Clock): boolean {
-  const { settings, ceilings } = control;
-  const limitBytes = settings[Setting.maxmemory]!;
-  if (limitBytes === 0 || ceilings.areWithin(limitBytes)) return false;
-  if (keyspaces.reduce((sum, { arena }) => sum + countedBytes(arena), 0) <= limitBytes) return false;
-  if (keyspaces.some((keyspace) => canFree(control, keyspace))) return false;
-  return ceilings.debts.isOverrun(limitBytes) ||
-    !keyspaces.some((keyspace) => canCompress(control, keyspace, wholeNode, clock.now()) || keyspace.cold?.takesMore(clock.now()));
 }
 
 /** Logs that a defect of ours has ended a command with an error. The command has changed nothing. */

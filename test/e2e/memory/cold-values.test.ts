@@ -110,9 +110,8 @@ test.runIf(isLong)('when the disk is full as well writes are refused, or keys go
 
   await client.call('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru');
   expect(await fill(client)).toEqual([]);
-  // A pipeline is half of this limit, and its shard does not wait for the other's evictions.
-  await until('memory is within its limit', async () => (await figures(client))['used_memory']! <= memory);
-  const { evicted_keys: evicted, cold_file_bytes: fileBytes } = await figures(client);
+  const { evicted_keys: evicted, cold_file_bytes: fileBytes, used_memory: used } = await figures(client);
+  expect(used).toBeLessThan(memory * 1.05);
   expect(evicted).toBeGreaterThan(1000);
   expect(fileBytes).toBeLessThanOrEqual(2 * mib);
   expect(await client.call('DBSIZE')).toBeGreaterThan(1500);

@@ -65,6 +65,44 @@ test.each([1, ...longOnly(4)])('a full cache that has had nothing to evict goes 
   await server.stop();
 });
 
+test('a pipeline of short commands that take much memory stays within the margin, and a replica follows', async () => {
+  const config = { maxmemory: '8mb', 'maxmemory-policy': 'allkeys-lru' };
+  const [primary, replica] = await Promise.all([startTessera({ shards: 4, config }), startTessera({ shards: 2 })]);
+  const [client, follower] = [await connect(primary), await connect(replica)];
+  await follower.call('REPLICAOF', '127.0.0.1', primary.address.port);
+  await client.pipeline(sets('idle:', 1000));
+  await client.call('WAIT', 1, 0);
+  await client.pipeline(Array.from({ length: 400 }, (_, i) => ['SETRANGE', `{burst}${i}`, '100000', 'x']));
+  expect(await infoNumber(client, 'used_memory')).toBeLessThan(9.2 * mib);
+  await until('memory is under its limit', async () => await infoNumber(client, 'used_memory') <= 8 * mib);
+  await until('both have the same keys', async () => String(await keysOf(follower)) === String(await keysOf(client)));
+
+  await follower.call('CONFIG', 'SET', 'maxmemory', '3mb', 'maxmemory-policy', 'allkeys-lru');
+  await client.pipeline([...sets('more:', 100), ['WAIT', '1', '0']]);
+  expect(await infoNumber(follower, 'evicted_keys')).toBe(0);
+  await follower.call('CONFIG', 'SET', 'replica-ignore-maxmemory', 'no');
+  await until('the replica has evicted', async () => await infoNumber(follower, 'used_memory') <= 3 * mib);
+  await follower.call('CONFIG', 'SET', 'maxmemory', 1, 'maxmemory-policy', 'noeviction');
+  await client.pipeline([['MSET', 'a', '1', 'b', '2'], ['WAIT', '1', '0']]);
+  expect(await follower.call('MGET', 'a', 'b')).toEqual(['1', '2']);
+  for (const each of [client, follower]) each.close();
+  await Promise.all([primary.stop(), replica.stop()]);
+});
+
+test('a script that reads many cold values stays within the margin', async () => {
+  const server = await startTessera({ shards: 2, config: { maxmemory: '3mb', 'cold-directory': 'cold' } });
+  const client = await connect(server);
+  await client.pipeline(sets('key:', 2000));
+  const script = `local bytes = 0
+    for i = 0, 1999 do redis.call('STRLEN', 'key:' .. i) end
+    for i = 0, 1999 do bytes = bytes + redis.call('MEMORY', 'USAGE', 'key:' .. i) end
+    return bytes`;
+  expect(await client.call('EVAL', script, 0)).toBeLessThan(4 * mib);
+  expect(await client.call('DBSIZE')).toBe(2000);
+  client.close();
+  await server.stop();
+});
+
 type Limit = [name: string, config: Record<string, string>];
 
 test.each<Limit>([
@@ -138,8 +176,7 @@ test.runIf(isLong)('blessed keys outlive any number of others, also on a restart
   expect(await infoNumber(reader, 'blessed_keys')).toBe(names.length);
   const others = (await keysOf(reader)).filter((name) => !name.startsWith('blessed:'));
   await reader.pipelineRaw(others.map((name) => ['DEL', name]));
-  // A random policy samples one key at a time, and may take a minute to meet the only one that can go.
-  await reader.call('CONFIG', 'SET', 'maxmemory', 1000, 'maxmemory-policy', 'allkeys-lru');
+  await reader.call('CONFIG', 'SET', 'maxmemory', 1000);
   expect(await reader.call('SET', 'more', value)).toMatchObject({ text: expect.stringMatching(/^OOM /) });
   expect(await reader.call('BLESS', 'CLEAR', names[0]!, 'NO-EVICT')).toBe(1);
   await until('the key that may go is gone', async () => await reader.call('EXISTS', ...names) === names.length - 1);

@@ -10,7 +10,6 @@
  *   --faults none                             the routine phase alone (routine.ts)
  *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors,
  *                                             forwarding, or a feature, uneven data or a policy (configuration.ts)
- *   --strict-memory                           also checks what the server does not keep yet (memory-limit.ts)
  *   --jobs 2                                  plays in so many processes at a time
  *   --memory 3000                             replaces a process that has more MB after a seed; not with --bug or --coverage
  *   --minutes 30                              stops after that time
@@ -78,7 +77,6 @@ const { values } = toolOptions(import.meta.filename, {
     traces: { type: 'string' },
     twice: { type: 'boolean', default: false },
     coverage: { type: 'boolean', default: false },
-    'strict-memory': { type: 'boolean', default: false },
     bug: { type: 'string' },
     rounds: { type: 'string', default: '30' },
     rest: { type: 'string', default: '0' },
@@ -117,7 +115,7 @@ async function run(): Promise<void> {
     playedCount++;
     const options = {
       topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults,
-      restMs, roundCount, isMemoryStrict: values['strict-memory'],
+      restMs, roundCount,
     };
     const outcome = await simulator.play(seed, options);
     const differs = values.twice && (await simulator.play(seed, options)).digest !== outcome.digest;
@@ -191,8 +189,7 @@ function explain(seed: number, outcome: Outcome): void {
   console.log(`seed ${seed} (${outcome.topology}): ${textOf(outcome.failure)}`);
   const options = (['topology', 'faults', 'bug'] as const).map((name) => (values[name] === undefined ? '' : ` --${name} '${values[name]}'`)).join('');
   const length = outcome.topology === 'steady' ? ` --rounds ${roundCount}` : restMs > 0 ? ` --rest ${values.rest}` : '';
-  const strictness = values['strict-memory'] ? ' --strict-memory' : '';
-  const words = `--seed ${seed} --runs 1 --trace${options}${length}${strictness}`;
+  const words = `--seed ${seed} --runs 1 --trace${options}${length}`;
   if (!values['keep-going']) console.log(`the whole trace: npm run sim -- ${words}`);
 }
 

@@ -1,4 +1,4 @@
-/** The memory limit of the routine phase, `maxmemory` or that of database 0, and what docs/operations.md says of it. */
+/** The memory limit of the routine phase, `maxmemory` or that of database 0, and what docs/eviction.md says of it. */
 import { fail } from '../violation.ts';
 import type { Node } from './node.ts';
 import type { Task, World } from './world.ts';
@@ -53,16 +53,15 @@ export class MemoryLimit {
 
   /** For the time in which all values that clients write can be compressed or go to disk, and their keys fit. */
   *checkOtherWays(): Task {
-    if (!this.#movesValues || !this.#world.isMemoryStrict) return;
+    if (!this.#movesValues) return;
     const { evictedCount, refusedCount } = yield* this.#usage();
     if (evictedCount + refusedCount === 0 || this.#world.isDisturbed) return;
     const harm = `evicted ${evictedCount} keys and refused ${refusedCount} writes`;
     fail('memory', `${this.#node.name} has ${harm}, although values could be compressed or go to disk`);
   }
 
-  /** `writeBytes` is the most that all clients write at one time. Writes may outrun plain eviction, as in Redis. */
+  /** `writeBytes` is the most that all clients write at one time. */
   *checkUnderLoad(writeBytes: number): Task {
-    if (!this.#movesValues && this.#policy !== 'noeviction') return;
     const excess = yield* this.#excessOver(this.#marginBytes(writeBytes));
     if (excess !== undefined) fail('memory', excess);
   }
@@ -74,7 +73,8 @@ export class MemoryLimit {
   }
 
   #marginBytes(writeBytes: number): number {
-    return Math.round(withOverhead(writeBytes) + (this.#movesValues ? this.#limitBytes / 8 : 0));
+    const canFree = this.#movesValues || this.#policy !== 'noeviction';
+    return Math.round(withOverhead(writeBytes) + (canFree ? Math.max(2 ** 20, this.#limitBytes * 0.02) : 0));
   }
 
   *#excessOver(marginBytes: number): Task<string | undefined> {

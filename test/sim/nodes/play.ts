@@ -47,7 +47,6 @@ export interface PlayOptions {
   readonly restMs?: number;
   /** The number of rounds of a steady seed. */
   readonly roundCount?: number;
-  readonly isMemoryStrict?: boolean;
 }
 
 const seedMsMax = 20 * patienceMs;
@@ -55,9 +54,8 @@ const seedMsMax = 20 * patienceMs;
 const archivedEvery = 10;
 
 export function play(seed: number, realms: Realms, options: PlayOptions = {}): Outcome {
-  const { topology, faults: wanted, restMs = 0, roundCount = 1, isMemoryStrict = false } = options;
+  const { topology, faults: wanted, restMs = 0, roundCount = 1 } = options;
   const world = new World(seed, realms, topology);
-  world.isMemoryStrict = isMemoryStrict;
   const { scheduler, plan } = world;
   const lots = drawLots(world, wanted);
   if (wanted?.includes(outageName) ?? (!plan.isSteady && seed % archivedEvery === archivedEvery - 1)) world.archive = new Archive(world);

@@ -59,8 +59,6 @@ export class World implements Site {
   readonly used = new Set<string>();
   /** The primaries when the nodes were last found well. */
   primaries: readonly Node[] = [];
-  /** Whether to check the promises about memory that the server does not keep yet (memory-limit.ts). */
-  isMemoryStrict = false;
   readonly #allNodes: Node[] = [];
   #isRepairing = false;
   #rushUntilMs = 0;

@@ -3,8 +3,7 @@
  * value may be away is found out, and so are views of memory that are kept while a value comes back.
  */
 import { expect, test } from 'vitest';
-import { ColdShift } from '../../../src/eviction/cold-shift.ts';
-import { Random } from '../../../src/base/random.ts';
+import { ColdUpkeep } from '../../../src/eviction/cold-upkeep.ts';
 import { lookup, Place, placeOf } from '../../../src/commands/table/table.ts';
 import { describeCommand, makeEpisode } from '../../generator/episode.ts';
 import { families } from '../../generator/grammar.ts';
@@ -25,7 +24,7 @@ test.each(Object.keys(families))(`commands of the family %s do not notice that v
     new CommandBench({ shards: 2 }),
     new CommandBench({ shards: 2, makeArena: (size) => new StrictArena(size), coldFilesOf: (shard) => fixtures[shard]!.files }),
   ];
-  const shifts = cold.keyspaces.map((keyspace) => new ColdShift(keyspace, keyspace.cold!, cold.control, new Random(1)));
+  const shifts = cold.keyspaces.map((keyspace) => new ColdUpkeep(keyspace));
   const commands = makeEpisode(seed, commandCount, family).filter(([name]) => {
     const word = Buffer.from(name!);
     const id = lookup(word, 0, word.length);

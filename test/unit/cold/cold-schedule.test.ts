@@ -8,7 +8,7 @@ import { Setting } from '../../../src/channel/control.ts';
 import { noRun, type ReadRequest, toClose } from '../../../src/cold/read-queue.ts';
 import { Wait } from '../../../src/door/clients/wait.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
-import { ColdShift } from '../../../src/eviction/cold-shift.ts';
+import { ColdUpkeep } from '../../../src/eviction/cold-upkeep.ts';
 import { DoorRig, type RigClient } from '../door/door-rig.ts';
 import { type ColdFixture, makeColdFiles } from './cold-fixture.ts';
 
@@ -21,14 +21,14 @@ const text = 'x'.repeat(200);
 class Schedule {
   readonly fixtures: readonly ColdFixture[];
   readonly rig: DoorRig;
-  readonly #shifts: readonly ColdShift[];
+  readonly #shifts: readonly ColdUpkeep[];
   readonly #request: ReadRequest = { file: 0, offset: 0, length: 0, number: 0 };
 
   constructor(shardCount = 1) {
     this.fixtures = Array.from({ length: shardCount }, () => makeColdFiles());
     this.rig = new DoorRig(shardCount, { cold: this.fixtures.map(({ files }) => files) });
     const { keyspaces, control } = this.rig.node;
-    this.#shifts = this.fixtures.map(({ files }, shard) => new ColdShift(keyspaces[shard]!, files, control, new Random(1)));
+    this.#shifts = keyspaces.map((keyspace) => new ColdUpkeep(keyspace));
     // Whatever is on disk has to be read there.
     control.settings[Setting.allCold] = 1;
   }

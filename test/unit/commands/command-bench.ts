@@ -187,6 +187,7 @@ export class CommandBench {
     for (const keyspace of this.keyspaces) {
       keyspace.arena.check();
       if (!this.#hasFalseTypes) keyspace.accounts.check();
+      if (!this.#hasFalseTypes) keyspace.candidates.check();
       for (let db = 0; db < keyspace.databaseCount; db++) checkCounts(keyspace, db);
     }
   }
@@ -292,7 +293,7 @@ function* entriesOf(keyspace: Keyspace, db: number): Iterable<{ slot: number; en
 function checkCounts(keyspace: Keyspace, db: number): void {
   const { arena } = keyspace;
   const perSlot = new Map<number, { keys: number; volatile: number; expiring: number; expiringFields: number }>();
-  const blessed = { all: 0, expiring: 0 };
+  let blessedCount = 0;
   for (const { slot, entry } of entriesOf(keyspace, db)) {
     const counts = perSlot.get(slot) ?? { keys: 0, volatile: 0, expiring: 0, expiringFields: 0 };
     perSlot.set(slot, counts);
@@ -301,10 +302,7 @@ function checkCounts(keyspace: Keyspace, db: number): void {
     if ((head & (expiryFlag | fieldExpiryFlag)) !== 0) counts.volatile++;
     if ((head & expiryFlag) !== 0) counts.expiring++;
     if ((head & fieldExpiryFlag) !== 0) counts.expiringFields++;
-    if (isBlessed(arena, entry)) {
-      blessed.all++;
-      if ((head & expiryFlag) !== 0) blessed.expiring++;
-    }
+    if (isBlessed(arena, entry)) blessedCount++;
     assert(keySlot(arena.u8, keyOffset(arena, entry), keyLength(arena, entry)) === slot, 'a key is kept in its slot');
     assert(keyspace.dueTimes.covers(db, slot, entry), 'active expiry comes to a key in time');
   }
@@ -318,8 +316,7 @@ function checkCounts(keyspace: Keyspace, db: number): void {
   assert(
     keyspace.expiringFieldsCount(db) === counts.reduce((sum, { expiringFields }) => sum + expiringFields, 0),
     'a database counts its hashes with fields that expire');
-  assert(keyspace.blessings.count(db) === blessed.all, 'a database counts its blessed keys');
-  assert(keyspace.blessings.count(db, true) === blessed.expiring, 'a database counts its blessed keys with an expiry');
+  assert(keyspace.blessings.count(db) === blessedCount, 'a database counts its blessed keys');
 }
 
 function datasetEntry(keyspace: Keyspace, db: number, entry: number, describe: (keyspace: Keyspace, entry: number) => string): DatasetEntry {

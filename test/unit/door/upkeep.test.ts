@@ -1,9 +1,11 @@
-/** A door that executes commands also expires and evicts the keys of other shards. No worker runs in these tests. */
+/** A door that executes commands also expires and evicts the keys of other shards. No worker helps with that. */
 import { expect, it, vi } from 'vitest';
 import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Setting } from '../../../src/channel/control.ts';
+import { Wait } from '../../../src/door/clients/wait.ts';
 import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { type SnapshotHandle, SnapshotReader } from '../../../src/effects/snapshot-logs.ts';
+import { applyLimits } from '../../../src/eviction/limits.ts';
 import { DoorRig } from './door-rig.ts';
 
 /** Shard 1 has ten keys that were written 10 s ago, to live for 5 s. */
@@ -21,13 +23,16 @@ async function open(valueBytes = 5000) {
   rig.nowMs += 10_000;
   const write = (): Promise<void> => send(`INCR ${rig.keyOf(0)}`);
   await write();
+  const wake = vi.spyOn(rig.control, 'wakeShard');
   const limit = (): void => {
     settings[Setting.evictionPolicy] = evictionPolicies.findIndex(({ name }) => name === 'allkeys-lru');
     settings[Setting.evictionSamples] = 5;
     settings[Setting.evictionTenacity] = 10;
     settings[Setting.maxmemory] = keyspaces[0]!.arena.usedBytes + keyspaces[1]!.arena.usedBytes - 6000;
+    applyLimits({ control: rig.control, keyspaces, clock: rig.door.links.clock });
+    wake.mockClear();
   };
-  return { rig, send, write, limit, wake: vi.spyOn(rig.control, 'wakeShard'), counts: () => keyspaces.map((keyspace) => keyspace.keyCount(0)) };
+  return { rig, send, write, limit, wake, counts: () => keyspaces.map((keyspace) => keyspace.keyCount(0)) };
 }
 
 /** Opens a snapshot on shard 1. */
@@ -57,27 +62,52 @@ it('evicts idle keys of another shard than the one that is written', async () =>
   expect([counts(), wake.mock.calls]).toEqual([[1, 8], []]);
 });
 
-it('leaves a shard that is locked to its worker', async () => {
+it('leaves a busy shard to a worker, and goes on with writes within the margin', async () => {
   const { rig, write, limit, wake, counts } = await open();
   limit();
-  rig.control.locks.tryLock(1);
   await write();
-  expect([counts(), wake.mock.calls]).toEqual([[1, 10], [[1]]]);
+  limit();
+  rig.control.locks.tryLockOwn(1);
+  await write();
+  expect([counts(), rig.door.waiting.for(Wait.memory).size]).toEqual([[1, 8], 0]);
+  expect(wake).toHaveBeenCalled();
 });
 
-it('leaves keys to the worker while a snapshot may have to save them', async () => {
-  const { rig, write, limit, wake, counts } = await open();
+it('beyond the margin has writes wait for a busy shard, while reads and deletions go on', async () => {
+  const { rig, send, write, limit, counts } = await open();
+  for (let i = 0; i < 10; i++) {
+    await send(`SETRANGE ${rig.keyOf(1, i)} 200000 x`);
+    rig.node.work(1);
+    await rig.settle();
+  }
+  await send(`BLESS SET ${rig.keyOf(0)} NO-EVICT`);
+  limit();
+  await write();
+  rig.control.locks.tryLockOwn(1);
+  await send(`SETRANGE ${rig.keyOf(0)} 1200000 x`);
+  rig.node.work(0);
+  const [writer, reader] = [rig.connect(), rig.connect()];
+  writer.send(`INCR ${rig.keyOf(0, 2)}`);
+  for (const line of [`DEL ${rig.keyOf(0, 1)}`, 'MULTI', `STRLEN ${rig.keyOf(0)}`, 'EXEC']) reader.send(line);
+  await rig.settle();
+  expect([writer.received, reader.received]).toEqual(['', ':0\r\n+OK\r\n+QUEUED\r\n*1\r\n:1200001\r\n']);
+  rig.control.locks.unlock(1);
+  await expect.poll(() => writer.received).toBe(':1\r\n');
+  expect(counts()[1]).toBeLessThan(5);
+});
+
+it('leaves expiry to the worker while a snapshot may have to save the keys', async () => {
+  const { rig, write, counts } = await open();
   openSnapshot(rig);
   rig.control.settings[Setting.activeExpire] = 1;
-  limit();
   await write();
-  expect([counts(), wake.mock.calls]).toEqual([[1, 10], [[1]]]);
+  expect(counts()).toEqual([1, 10]);
 });
 
-it.each([[5000, 7, []], [40_000, 10, [[1]]]])('during a snapshot, a write beside keys of %i bytes leaves %i of them', async (bytes, left, woken) => {
-  const { rig, send, limit, wake, counts } = await open(bytes);
+it.each([[5000, 7], [40_000, 10]])('during a snapshot, of ten keys of %i bytes it leaves %i', async (bytes, left) => {
+  const { rig, write, limit, wake, counts } = await open(bytes);
   openSnapshot(rig);
   limit();
-  await send(`DEL ${rig.keyOf(1, 10)}`);
-  expect([counts(), wake.mock.calls]).toEqual([[1, left], woken]);
+  await write();
+  expect([counts(), wake.mock.calls.length > 0]).toEqual([[1, left], left === 10]);
 });

@@ -22,7 +22,7 @@ function play(policy: string): { hitRate: number; keptCount: number } {
     bench.nowMs += 10;
     const isHit = bench.run(['GET', key]) !== '$-1\r\n';
     if (!isHit) {
-      rig.evictions[0]!.free();
+      rig.free();
       bench.run(['SET', key, value]);
     }
     if (use >= useCount / 2 && isHit) hits++;

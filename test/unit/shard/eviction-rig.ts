@@ -5,35 +5,48 @@ import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { Counter, ShardStats } from '../../../src/channel/shard-stats.ts';
+import { End } from '../../../src/eviction/freeing.ts';
+import type { Limit } from '../../../src/eviction/limit.ts';
+import { applyLimits } from '../../../src/eviction/limits.ts';
+import { MemoryGuard } from '../../../src/eviction/memory-guard.ts';
+import type { FreeingParts, ShardAccess } from '../../../src/eviction/shard-access.ts';
+import { allDatabases } from '../../../src/keyspace/candidates.ts';
 import { setAccessClock } from '../../../src/keyspace/entry.ts';
-import { Eviction } from '../../../src/eviction/eviction.ts';
-import { type BenchOptions, CommandBench } from '../commands/command-bench.ts';
+import { type BenchOptions, CommandBench, type CommandLine } from '../commands/command-bench.ts';
 import { effectText, RecordedEffects } from '../commands/recorded-effects.ts';
 
 export class EvictionRig {
   readonly bench: CommandBench;
   readonly stats = ShardStats.create(1);
-  readonly evictions: readonly Eviction[];
   /** The milliseconds that pass with each reading of the clock. */
   readingMs = 0;
-  /** The shards that have been asked to free memory, and have not yet. */
-  readonly asked = new Set<number>();
+  /** The shards that cannot be locked. */
+  readonly busy = new Set<number>();
+  lockCount = 0;
+  readonly #parts: FreeingParts;
+  readonly #guard: MemoryGuard;
   readonly #effects = new RecordedEffects();
 
+  /** The limit is far away at first. */
   constructor(policy: string, shards = 1, options: BenchOptions = {}) {
-    this.bench = new CommandBench({ ...options, shards });
-    const { bench, stats } = this;
+    const bench = (this.bench = new CommandBench({ ...options, shards }));
     const { keyspaces, control } = bench;
-    control.settings[Setting.evictionPolicy] = evictionPolicies.findIndex(({ name }) => name === policy);
     control.settings[Setting.evictionSamples] = 5;
     control.settings[Setting.evictionTenacity] = 10;
     control.settings[Setting.lfuLogFactor] = 10;
     control.settings[Setting.lfuDecayMinutes] = 1;
+    control.settings[Setting.maxmemory] = 2 ** 40;
     const clock = new Clock();
     clock.now = () => (bench.nowMs += this.readingMs);
-    const host = { control, stats, random: new Random(7), effects: this.#effects };
-    const peers = { keyspaces, askToFree: (shard: number) => void this.asked.add(shard) };
-    this.evictions = keyspaces.map((own) => new Eviction(host, peers, own, clock));
+    const access: ShardAccess = {
+      call: undefined,
+      lock: (shard) => !this.busy.has(shard),
+      sinkFor: () => ({ stats: this.stats, effects: this.#effects }),
+      unlock: () => void this.lockCount++,
+    };
+    this.#parts = { control, keyspaces, clock, access, random: new Random(7) };
+    this.#guard = new MemoryGuard(this.#parts);
+    this.policy = policy;
   }
 
   get usedBytes(): number {
@@ -42,31 +55,58 @@ export class EvictionRig {
 
   set limitBytes(bytes: number) {
     this.bench.control.settings[Setting.maxmemory] = bytes;
+    this.applySettings();
+  }
+
+  set policy(policy: string) {
+    this.bench.control.settings[Setting.evictionPolicy] = evictionPolicies.findIndex(({ name }) => name === policy);
+    this.applySettings();
+  }
+
+  /** The first limit of a database, or else maxmemory. */
+  get limit(): Limit {
+    this.#report();
+    return this.#guard.limits.of(allDatabases)[0]!;
+  }
+
+  get hasRoom(): boolean {
+    return !this.limit.isFull();
   }
 
   get evictedCount(): number {
     return this.stats.get(Counter.evictedKeys);
   }
 
-  /** Frees until nothing is left to do. */
-  settle(): void {
-    for (const shard of this.evictions.keys()) this.free(shard);
+  applySettings(): void {
+    applyLimits(this.#parts);
+    this.#report();
   }
 
-  /** Frees as a write to a shard does, and then on the shards that are asked. Returns whether any were. */
-  free(shard: number): boolean {
-    this.evictions[shard]!.free();
-    const hasAsked = this.asked.size > 0;
-    for (const other of this.asked) {
-      this.asked.delete(other);
-      this.evictions[other]!.free();
-    }
-    return hasAsked;
+  /** Frees memory for a moment. */
+  free(): End {
+    this.#report();
+    return this.#guard.free();
+  }
+
+  /** Frees until nothing is left to do. */
+  settle(): void {
+    while (this.free() === End.timedOut);
+  }
+
+  /** Admits and executes a write as a door does. Returns false if it is refused. */
+  write(line: CommandLine): boolean {
+    const limits = this.#guard.limits.of(allDatabases);
+    do this.free();
+    while (limits.some((limit) => limit.delaysWrites()));
+    if (limits.some((limit) => limit.isFull())) return false;
+    this.bench.run(line);
+    this.bench.takeEffects();
+    return true;
   }
 
   /** The keys that evictions have left, by their effects. */
   takeEvicted(): string[] {
-    return this.#effects.take().map(effectText).map((text) => /^DEL (.*)$/.exec(text)![1]!);
+    return this.#effects.take().map((effect) => /DEL (.*)$/.exec(effectText(effect))![1]!);
   }
 
   setClock(key: string, clock: number): void {
@@ -74,5 +114,9 @@ export class EvictionRig {
     const slot = keySlot(name, 0, name.length);
     const keyspace = this.bench.keyspaces[slot % this.bench.keyspaces.length]!;
     setAccessClock(keyspace.arena, keyspace.find(0, slot, name, 0, name.length), clock);
+  }
+
+  #report(): void {
+    for (const keyspace of this.bench.keyspaces) this.#guard.limits.report(keyspace);
   }
 }

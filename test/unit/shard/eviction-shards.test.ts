@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Random } from '../../../src/base/random.ts';
+import { ColdUpkeep } from '../../../src/eviction/cold-upkeep.ts';
 import { isLong } from '../../support/long-run.ts';
 import { zipf } from '../../support/zipf.ts';
 import { makeColdShards } from '../cold/cold-fixture.ts';
@@ -28,19 +29,20 @@ function hitRate([policy, spread, limit]: Case, shards: number): number {
   for (let i = 0; i < 200; i++) for (const line of [`SET ${i} v`, `DEL ${i}`]) bench.run(line);
   if (limit === 'maxmemory') rig.limitBytes = rig.usedBytes + cacheBytes;
   else bench.control.databaseLimits.replace([{ db: 0, limitBytes: cacheBytes, policy }]);
+  rig.applySettings();
   let hits = 0;
   for (let use = -useCount / 5; use < useCount; use++) {
     const [key, value] = spreads[spread](next());
     bench.nowMs += 2;
     if (bench.run(['TOUCH', key]) === ':0\r\n') {
       bench.run(['SET', key, value, 'EX', '1000']);
-      rig.free(keySlot(Buffer.from(key), 0, key.length) % shards);
+      rig.free();
       bench.takeEffects();
     } else if (use >= 0) {
       hits++;
     }
   }
-  expect(rig.evictions[0]!.isNeeded()).toBe(false);
+  expect(rig.limit.isExceeded()).toBe(false);
   return hits / useCount;
 }
 
@@ -80,8 +82,8 @@ function coldHitRates(spread: keyof typeof spreads, shards: number): [found: num
       found++;
       if (files.valueCount === valueCount) inMemory++;
     }
-    rig.free(shard);
-    while (rig.evictions[use % shards]!.tidy());
+    rig.free();
+    while (new ColdUpkeep(bench.keyspaces[use % shards]!).tidy());
     expect(fixtures[use % shards]!.open.size).toBeLessThan(200);
   }
   for (const { files } of fixtures) files.close();

@@ -1,7 +1,8 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Setting, SlotMark } from '../../../src/channel/control.ts';
+import { End } from '../../../src/eviction/freeing.ts';
 import { clockOfFrequency, clockOfSecond } from '../../../src/keyspace/access-clock.ts';
 import { makeColdFiles, makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from './eviction-rig.ts';
@@ -13,7 +14,7 @@ function openWithKeys(policy: string): EvictionRig {
   const rig = new EvictionRig(policy);
   const { bench } = rig;
   for (const [i, name] of keyNames.entries()) {
-    bench.run(`SET ${name} v PX ${1_000_000 - i * 1000}`);
+    bench.run(`SET ${name} ${'x'.repeat(2000)} PX ${1_000_000 - i * 1000}`);
     if (i % 2 === 1) bench.run(`PERSIST ${name}`);
     rig.setClock(name, policy.endsWith('lfu') ? clockOfFrequency(200 - i * 10, bench.nowMs) : clockOfSecond(bench.nowMs - i * 100_000));
   }
@@ -40,7 +41,7 @@ describe('eviction', () => {
     rig.limitBytes = 1;
     rig.settle();
     expect(rig.takeEvicted()).toEqual(keyNames.toReversed());
-    expect([rig.evictedCount, rig.evictions[0]!.hasRoom]).toEqual([20, false]);
+    expect([rig.evictedCount, rig.hasRoom]).toEqual([20, false]);
   });
 
   it.each(['volatile-lru', 'volatile-lfu', 'volatile-lrm', 'volatile-ttl'])('%s takes keys with an expiry alone, in order', (policy) => {
@@ -49,7 +50,7 @@ describe('eviction', () => {
     rig.limitBytes = 1;
     rig.settle();
     expect(rig.takeEvicted()).toEqual(keyNames.filter((_, i) => i % 2 === 0).toReversed());
-    expect(rig.evictions[0]!.hasRoom).toBe(false);
+    expect(rig.hasRoom).toBe(false);
   });
 
   it('takes any keys with the random policies, and none with noeviction', () => {
@@ -68,13 +69,13 @@ describe('eviction', () => {
     const blessed = ['key:0', 'key:1', 'key:18', 'key:19'];
     for (const name of blessed) rig.bench.run(`BLESS SET ${name} NO-EVICT`);
     rig.limitBytes = 1;
-    expect(rig.evictions[0]!.hasRoom).toBe(true);
+    expect(rig.hasRoom).toBe(true);
     rig.settle();
     const left = keyNames.filter((_, i) => policy.startsWith('volatile') && i % 2 === 1);
     expect(rig.takeEvicted().toSorted()).toEqual(keyNames.filter((name) => !blessed.includes(name) && !left.includes(name)).toSorted());
-    expect(rig.evictions[0]!.hasRoom).toBe(false);
+    expect(rig.hasRoom).toBe(false);
     rig.bench.run('BLESS CLEAR key:0 NO-EVICT');
-    expect(rig.evictions[0]!.hasRoom).toBe(true);
+    expect(rig.hasRoom).toBe(true);
   });
 
   it('finds the few keys that may go among thousands of blessed ones', () => {
@@ -84,7 +85,7 @@ describe('eviction', () => {
       if (i % 2000 !== 0) rig.bench.run(`BLESS SET key:${i} NO-EVICT`);
     }
     rig.limitBytes = 1;
-    for (let step = 0; rig.evictions[0]!.hasRoom && step < 10_000; step++) rig.settle();
+    rig.settle();
     expect(rig.takeEvicted().toSorted()).toEqual([0, 2000, 4000, 6000, 8000, 10_000].map((i) => `key:${i}`).toSorted());
   });
 
@@ -93,53 +94,49 @@ describe('eviction', () => {
     rig.limitBytes = rig.usedBytes - 1;
     rig.settle();
     expect(rig.evictedCount).toBe(1);
-    expect(rig.evictions[0]!.hasRoom).toBe(true);
+    expect(rig.hasRoom).toBe(true);
   });
 
-  it('keeps the limit, and seldom adds up what the shards use', () => {
-    const [rig, limitBytes, writeCount] = [new EvictionRig('allkeys-lru', 2), 8 << 20, 3000];
+  it('keeps the limit closely, and locks a shard for several keys at a time', () => {
+    const [rig, limitBytes] = [new EvictionRig('allkeys-lru', 2), 8 << 20];
     for (let i = 0; rig.usedBytes < limitBytes - 100_000; i++) rig.bench.run(`SETRANGE old:${i} 1000 x`);
     rig.limitBytes = limitBytes;
-    const { arena } = rig.bench.keyspaces[1]!;
-    const reads = vi.spyOn(arena, 'usedBytes', 'get');
-    let [mostBytes, foreignReadCount] = [0, 0];
-    for (let i = 0; i < writeCount; i++) {
-      const shard = slotOf(`key:${i}`) % 2;
-      reads.mockClear();
-      rig.free(shard);
-      if (rig.evictions[shard]!.hasRoom && shard === 0 && reads.mock.calls.length > 0) foreignReadCount++;
-      mostBytes = Math.max(mostBytes, rig.usedBytes);
+    for (let i = 0; i < 3000; i++) {
       rig.bench.run(`SET key:${i} ${'x'.repeat(400)}`);
-      rig.evictions[shard]!.noteUse();
+      rig.free();
+      expect(rig.usedBytes).toBeLessThanOrEqual(limitBytes);
     }
-    expect(rig.evictedCount).toBeGreaterThan(writeCount / 8);
-    expect(mostBytes).toBeLessThanOrEqual(limitBytes);
     expect(rig.usedBytes).toBeGreaterThan(limitBytes - 40_000);
-    expect(foreignReadCount).toBeLessThan(writeCount / 30);
+    expect(rig.lockCount).toBeLessThan(rig.evictedCount / 8);
   });
 
-  it('refuses by the exact sum, also after another shard has grown or a limit has been lifted for a while', () => {
+  it('refuses by the exact sum, also after a limit has been lifted for a while', () => {
     const rig = openUneven('noeviction');
-    const noteAll = (): void => { for (const eviction of rig.evictions) eviction.noteUse(); };
     const limitBytes = rig.limitBytes = rig.usedBytes;
-    noteAll();
-    expect(rig.evictions[1]!.hasRoom).toBe(true);
+    expect(rig.hasRoom).toBe(true);
     rig.limitBytes = 0;
     for (let i = 0; i < 10; i++) rig.bench.run(`SET more:${i} ${'x'.repeat(5000)}`);
-    noteAll();
     rig.limitBytes = limitBytes + 40_000;
-    expect(rig.evictions.map(({ hasRoom }) => hasRoom)).toEqual([false, false, false]);
+    expect(rig.hasRoom).toBe(false);
   });
 
-  it('passes over a key that was used after it had been sampled', () => {
-    const rig = openWithKeys('allkeys-lru');
-    rig.bench.control.settings[Setting.evictionSamples] = 20;
-    rig.limitBytes = rig.usedBytes - 1;
-    rig.settle();
-    rig.bench.run('GET key:18');
-    rig.limitBytes = rig.usedBytes - 1;
-    rig.settle();
-    expect(rig.takeEvicted()).toEqual(['key:19', 'key:17']);
+  it('passes over keys that were used after they had been chosen', () => {
+    const rig = new EvictionRig('allkeys-lru');
+    const each = (line: string): void => {
+      for (let i = 0; i < 1000; i++) rig.bench.run(line.replace('#', String(i)));
+    };
+    each('SETRANGE first:# 2000 x');
+    rig.bench.nowMs += 5000;
+    each('SETRANGE second:# 2000 x');
+    const prefixes = [0, 1].map(() => {
+      rig.bench.run(`SETRANGE large ${rig.evictedCount * 4000} x`);
+      if (rig.evictedCount === 0) rig.limitBytes = rig.usedBytes - 1;
+      rig.settle();
+      rig.bench.nowMs += 5000;
+      each('TOUCH first:#');
+      return [...new Set(rig.takeEvicted().map((key) => key.split(':')[0]))];
+    });
+    expect(prefixes).toEqual([['first'], ['second']]);
   });
 
   it('ends after a moment, which grows with maxmemory-eviction-tenacity', () => {
@@ -147,9 +144,9 @@ describe('eviction', () => {
       const rig = openWithKeys('allkeys-random');
       rig.bench.control.settings[Setting.evictionTenacity] = tenacity;
       rig.limitBytes = 1;
-      rig.readingMs = 0.125;
-      rig.evictions[0]!.free();
-      expect(rig.evictions[0]!.hasRoom).toBe(rig.evictedCount < 20);
+      rig.readingMs = 0.03125;
+      rig.free();
+      expect(rig.hasRoom).toBe(rig.evictedCount < 20);
       return rig.evictedCount;
     });
     expect(counts).toEqual([1, 4, 20, 20]);
@@ -166,7 +163,7 @@ describe('eviction', () => {
     rig.limitBytes = (beforeBytes + rig.usedBytes) / 2;
     rig.readingMs = 0.2;
     let steps = 0;
-    for (; rig.evictions[0]!.free(); steps++) expect(rig.evictions[0]!.hasRoom).toBe(true);
+    for (; rig.free() === End.timedOut; steps++) expect(rig.hasRoom).toBe(true);
     expect(rig.takeEvicted()).toEqual(['alone']);
     expect(steps).toBeGreaterThan(3);
     expect(unlinked.hasAny).toBe(true);
@@ -177,7 +174,7 @@ describe('eviction', () => {
     rig.limitBytes = 1;
     rig.bench.control.settings[Setting.pausedUntilMs] = rig.bench.nowMs + 10;
     rig.settle();
-    expect([rig.evictedCount, rig.evictions[0]!.hasRoom]).toEqual([0, true]);
+    expect([rig.evictedCount, rig.hasRoom]).toEqual([0, true]);
     rig.bench.nowMs += 10;
     rig.settle();
     expect(rig.evictedCount).toBe(20);
@@ -193,6 +190,21 @@ describe('eviction', () => {
     const evicted = rig.takeEvicted();
     expect(evicted).toHaveLength(19);
     expect(evicted.slice(-2).toSorted()).toEqual(['key:1', 'key:2']);
+    expect(rig.hasRoom).toBe(false);
+    slotMarks.fill(0);
+    rig.settle();
+    expect(rig.takeEvicted()).toEqual(['key:0']);
+  });
+
+  it.each([[0, 0], [1, 20]])('on a replica with replicaEvicts %i takes %i keys', (evicts, count) => {
+    const rig = openWithKeys('allkeys-lru');
+    const { settings } = rig.bench.control;
+    settings[Setting.followsPrimary] = 1;
+    settings[Setting.pausedUntilMs] = Infinity;
+    settings[Setting.replicaEvicts] = evicts;
+    rig.limitBytes = 1;
+    rig.settle();
+    expect(rig.evictedCount).toBe(count);
   });
 });
 
@@ -208,49 +220,40 @@ describe('eviction from several shards', () => {
     expect(left[1]).toBeGreaterThan(0);
   });
 
-  it('seldom asks other shards where writes are spread evenly', () => {
-    const rig = new EvictionRig('allkeys-lru', 4);
-    let askCount = 0;
-    for (let i = 0; i < 6000; i++) {
-      if (i === 3000) rig.limitBytes = rig.usedBytes;
-      rig.bench.run(`SET key:${i} ${'x'.repeat(200)}`);
-      if (rig.free(slotOf(`key:${i}`) % 4)) askCount++;
-    }
-    expect(rig.evictedCount).toBeGreaterThan(2500);
-    expect(askCount).toBeLessThan(100);
+  it('does not wait for a busy shard with few of the keys', () => {
+    const rig = openUneven('allkeys-lru');
+    rig.limitBytes = rig.usedBytes - 10_000;
+    rig.busy.add(1);
+    expect(rig.free()).toBe(End.done);
   });
 
-  it('does not wait for a shard that is in a slow command', () => {
+  it('waits for busy shards with most of the keys, until memory is beyond the margin', () => {
     const rig = openUneven('allkeys-lru');
-    const { locks } = rig.bench.control;
     rig.limitBytes = rig.usedBytes - 10_000;
-    locks.tryLock(2);
-    locks.setBusySince(2, rig.bench.nowMs);
-    expect([rig.evictions[0]!.free(), rig.asked.has(2)]).toEqual([false, true]);
-    rig.bench.nowMs += 200;
-    expect(rig.evictions[0]!.free()).toBe(true);
+    rig.busy.add(0).add(2);
+    expect([rig.free(), rig.evictedCount, rig.limit.delaysWrites()]).toEqual([End.blocked, 0, false]);
+    rig.bench.run(`SETRANGE ${keyNames.find((key) => slotOf(key) % 3 === 0)} 1200000 x`);
+    expect([rig.free(), rig.bench.keyspaces[1]!.keyCount(0), rig.limit.delaysWrites()]).toEqual([End.blocked, 0, true]);
   });
 
   it('takes no key while a slow shard has values that could go to disk', () => {
     const rig = new EvictionRig('allkeys-lru', 2, { coldFilesOf: () => makeColdFiles().files });
-    const { locks } = rig.bench.control;
     for (let i = 0; i < 200; i++) rig.bench.run(`SET key:${i} ${'x'.repeat(slotOf(`key:${i}`) % 2 === 0 ? 1 : 1000)}`);
     rig.limitBytes = rig.usedBytes - 5000;
-    locks.tryLock(1);
-    locks.setBusySince(1, rig.bench.nowMs - 200);
-    rig.free(0);
-    expect([rig.evictedCount, rig.evictions[0]!.isNeeded()]).toEqual([0, false]);
+    rig.busy.add(1);
+    expect([rig.free(), rig.hasRoom]).toEqual([End.blocked, true]);
+    rig.busy.clear();
+    rig.free();
+    expect([rig.evictedCount, rig.limit.isExceeded()]).toEqual([0, false]);
   });
 
   it('does not wait for a slow shard once the disk of all is full', () => {
-    const fixtures = makeColdShards(1000, 2);
-    const rig = new EvictionRig('allkeys-lru', 2, { coldFilesOf: (shard) => fixtures[shard]!.files });
-    const { locks } = rig.bench.control;
+    const fixtures = makeColdShards(1000, 3);
+    const rig = new EvictionRig('allkeys-lru', 3, { coldFilesOf: (shard) => fixtures[shard]!.files });
     for (let i = 0; i < 200; i++) rig.bench.run(`SET key:${i} ${'x'.repeat(1000)}`);
     rig.limitBytes = rig.usedBytes - 5000;
-    locks.tryLock(1);
-    locks.setBusySince(1, rig.bench.nowMs - 200);
-    rig.evictions[0]!.free();
+    rig.busy.add(1);
+    rig.free();
     expect(rig.evictedCount).toBeGreaterThan(0);
   });
 
@@ -259,23 +262,22 @@ describe('eviction from several shards', () => {
     rig.limitBytes = rig.usedBytes + 100_000;
     rig.bench.run(['SADD', 'large', ...Array.from({ length: 20_000 }, (_, i) => `member:${i}`)]);
     rig.bench.run('UNLINK large');
-    rig.free((slotOf('large') + 1) % 3);
-    expect([rig.evictedCount, rig.evictions[0]!.isNeeded()]).toEqual([0, false]);
+    rig.free();
+    expect([rig.evictedCount, rig.limit.isExceeded()]).toEqual([0, false]);
   });
 
   it('goes on where there is something to evict when other shards have nothing', () => {
     const rig = openUneven('volatile-lru');
     for (let i = 0; i < 60; i++) if (slotOf(`key:${i}`) % 3 === 1) rig.bench.run(`EXPIRE key:${i} 100`);
     rig.limitBytes = rig.usedBytes - 1000;
-    expect(rig.evictions[0]!.free()).toBe(false);
-    expect(rig.evictions[0]!.hasRoom).toBe(true);
+    expect(rig.hasRoom).toBe(true);
     rig.settle();
     expect(rig.evictedCount).toBeGreaterThan(2);
-    // Eviction goes on until the ceilings are within the limit, a little below it.
+    // Eviction goes on until memory is a little below the limit.
     expect(rig.evictedCount).toBeLessThan(20);
     rig.limitBytes = 1;
     rig.settle();
-    expect(rig.evictions.map(({ hasRoom }) => hasRoom)).toEqual([false, false, false]);
+    expect(rig.hasRoom).toBe(false);
   });
 });
 

@@ -22,7 +22,8 @@ import { Runner } from '../../../src/shard/runner.ts';
 import type { ShardParts } from '../../../src/shard/shard-parts.ts';
 import { attachLanes } from '../../../src/shard/shard-queue.ts';
 import { scriptsOf } from '../../../src/shard/shard-scripts.ts';
-import { Shard } from '../../../src/shard/shard.ts';
+import { workerShards } from '../../../src/shard/shard-visits.ts';
+import type { Shard } from '../../../src/shard/shard.ts';
 import { type StreamHandle, StreamOutput } from '../../../src/shard/stream-output.ts';
 import { Taps } from '../../../src/shard/taps.ts';
 import { ThreadTaps } from '../../../src/shard/thread-taps.ts';
@@ -102,7 +103,9 @@ export class RigNode {
       const partsOf = this.#thread(threadTaps);
       const taps = new Taps(threadTaps, own, control, new StreamOutput(this.keyspaces, own, this.logs[own]!, control));
       const worker = { takeBig: (door: number) => bigs[own]![door]!.shift()!, skipBig: () => undefined, executeOrder: () => { throw new Error('no orders here'); } };
-      return new RigWorker(own, control, taps, shards.map((index) => new Shard({ ...partsOf(index), worker, onFullReplies: () => this.onFullReplies() })));
+      const onFullReplies = (): void => this.onFullReplies();
+      const shardAt = workerShards((index) => ({ ...partsOf(index), worker, onFullReplies }));
+      return new RigWorker(own, control, taps, shards.map(shardAt));
     });
   }
 

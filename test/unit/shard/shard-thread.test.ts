@@ -1,6 +1,5 @@
 import { MessageChannel } from 'node:worker_threads';
 import { expect, onTestFinished, test } from 'vitest';
-import { Setting } from '../../../src/channel/control.ts';
 import { noOwner } from '../../../src/channel/shard-owners.ts';
 import { ShardPool } from '../../../src/door/shards/shard-pool.ts';
 import { EffectLog } from '../../../src/effects/effect-log.ts';
@@ -23,12 +22,12 @@ function open() {
 }
 
 test('a worker asks for the lock only if it has something to do', () => {
-  const { control: { locks, settings }, work } = open();
+  const { control: { locks, memory }, work } = open();
   expect(locks.tryLock(0)).toBe(true);
   locks.owners.call(0);
   work[0]!();
   expect(locks.isWanted(0)).toBe(false);
-  settings[Setting.maxmemory] = 1;
+  memory.beginGeneration(false);
   locks.owners.call(0);
   work[0]!();
   expect(locks.isWanted(0)).toBe(true);

@@ -3,6 +3,7 @@ import { Setting } from '../../../src/channel/control.ts';
 import { RequestFlag } from '../../../src/channel/records.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { rows } from '../../../src/commands/table/table.ts';
+import { applyLimits } from '../../../src/eviction/limits.ts';
 import { ShardRig } from './shard-rig.ts';
 
 const idOf = (name: string): number => rows.findIndex((row) => row.name === name);
@@ -87,6 +88,7 @@ describe('Shard', () => {
     rig.request(['SET a 1']);
     rig.drain();
     rig.control.settings[Setting.maxmemory] = 1;
+    applyLimits({ control: rig.control, keyspaces: [rig.keyspace], clock: Date });
     rig.request(['SET b 1', 'GET a', 'DEL a']);
     rig.drain();
     const [, { text }] = rig.take() as [unknown, { text: string }];

@@ -13,7 +13,8 @@ import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { SnapshotReader } from '../../../src/effects/snapshot-logs.ts';
 import { isWalkOver, PartWord } from '../../../src/effects/tap.ts';
-import { ColdShift } from '../../../src/eviction/cold-shift.ts';
+import { applyLimits } from '../../../src/eviction/limits.ts';
+import { ColdUpkeep } from '../../../src/eviction/cold-upkeep.ts';
 import { keyLength, keyOffset } from '../../../src/keyspace/entry.ts';
 import { KeyMover } from '../../../src/keyspace/key-mover.ts';
 import { Keyspace } from '../../../src/keyspace/keyspace.ts';
@@ -327,7 +328,7 @@ describe('a snapshot', () => {
   it('has flushed values that are on disk, whose files are compacted meanwhile', () => {
     const { files } = makeColdFiles(4 * 2 ** 20);
     const rig = new ShardRig(false, files);
-    const shift = new ColdShift(rig.keyspace, files, rig.control, new Random(1));
+    const shift = new ColdUpkeep(rig.keyspace);
     const keys = Array.from({ length: 200 }, (_, i) => `key:${i}`);
     execute(rig, keys.map((key) => `SETRANGE ${key} 10000 ${key}`));
     const reading = new Reading(rig, 'cold');
@@ -346,6 +347,7 @@ describe('a snapshot', () => {
     const fill = Array.from({ length: 100 }, (_, i) => `SETRANGE key:${i} 49999 x`);
     execute(rig, [...fill, `SADD removed ${Array.from({ length: 1000 }, (_, i) => `member${i}`).join(' ')}`]);
     const limitBytes = rig.control.settings[Setting.maxmemory] = arena.usedBytes * 1.2;
+    applyLimits({ control: rig.control, keyspaces: [rig.keyspace], clock: Date });
     const reading = new Reading(rig, 'limit');
     expect(execute(rig, ['UNLINK removed', 'FLUSHALL', ...fill])).toBe(`:1\r\n+OK\r\n${':50000\r\n'.repeat(100)}`);
     expect(arena.usedBytes).toBeGreaterThan(limitBytes);

@@ -8,7 +8,8 @@ const checkWord = wordBytes('check');
 export const arena = shardPart('arena', [2, 3], (call) => {
   if (call.argc === 3 && !call.is(2, checkWord)) return call.fail(errors.syntax);
   const keyspaces = [...call.heldKeyspaces()].toSorted((a, b) => a.shard - b.shard);
-  if (call.argc === 3) for (const part of keyspaces.flatMap((keyspace) => [keyspace.arena, keyspace.accounts])) part.check();
+  const parts = keyspaces.flatMap((each) => [each.arena, each.accounts, each.candidates]);
+  if (call.argc === 3) for (const part of parts) part.check();
   call.reply.map(keyspaces.length);
   for (const keyspace of keyspaces) {
     const purposes = Object.entries(keyspace.arena.usedByPurpose());

@@ -1,13 +1,14 @@
-/** A limit holds although clients write faster than values are compressed or go to disk, and no worker gets to free memory between commands. */
+/** The margin holds although clients write faster than values are compressed or go to disk, and no worker helps. */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { slotOfKey } from '../../../src/base/slot-of-key.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { webValue } from '../../support/web-values.ts';
 import { makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from './eviction-rig.ts';
 
 const limitBytes = 2 * 2 ** 20;
+/** The limit with its margin and one write, as a share of the limit. */
+const peakMax = (limitBytes + 2 ** 20 + 100_000) / limitBytes;
 const value = webValue(new Random(1), 4000);
 
 function open(policy: string, shards: number, way: 'compression' | 'disk', diskBytes = 2 ** 30): EvictionRig {
@@ -15,22 +16,18 @@ function open(policy: string, shards: number, way: 'compression' | 'disk', diskB
   const rig = new EvictionRig(policy, shards, fixtures && { coldFilesOf: (shard) => fixtures[shard]!.files });
   rig.bench.control.settings[Setting.valueCompression] = Number(way === 'compression');
   rig.limitBytes = limitBytes;
-  // This leaves a write the time for three steps.
-  rig.readingMs = 0.2;
+  // This leaves a write the time for one step.
+  rig.readingMs = 0.5;
   rig.settle();
   return rig;
 }
 
-/** Executes `count` MSETs, each with `size` keys of one slot. Returns how many were refused, and the most memory in use as a share of the limit. */
+/** Executes `count` MSETs of `size` keys each. Returns the refusals, and the peak memory as a share of the limit. */
 function write(rig: EvictionRig, count: number, size: number, name = ''): { refused: number; peak: number } {
   const result = { refused: 0, peak: 0 };
   for (let n = 0; n < count; n++) {
-    const eviction = rig.evictions[slotOfKey(String(n)) % rig.evictions.length]!;
-    eviction.free(true);
-    if (eviction.hasRoom) rig.bench.run(['MSET', ...Array.from({ length: size }, (_, i) => [`{${n}}${name}${i}`, value]).flat()]);
-    else result.refused++;
-    eviction.noteUse();
-    rig.bench.takeEffects();
+    const pairs = Array.from({ length: size }, (_, i) => [`{${n}}${name}${i}`, value]);
+    if (!rig.write(['MSET', ...pairs.flat()])) result.refused++;
     rig.takeEvicted();
     result.peak = Math.max(result.peak, rig.usedBytes / limitBytes);
   }
@@ -39,7 +36,7 @@ function write(rig: EvictionRig, count: number, size: number, name = ''): { refu
 
 it('large writes do not outrun eviction, which leaves a full disk full', () => {
   const rig = open('allkeys-lru', 1, 'disk', 4 * limitBytes);
-  expect(write(rig, 200, 20).peak).toBeLessThan(1.2);
+  expect(write(rig, 200, 20).peak).toBeLessThan(peakMax);
   rig.settle();
   expect(rig.bench.keyspaces[0]!.keyCount(0) * value.length).toBeGreaterThan(3 * limitBytes);
 });
@@ -47,45 +44,52 @@ it('large writes do not outrun eviction, which leaves a full disk full', () => {
 it('what has come in while keys were kept is evicted in steps', () => {
   const rig = open('allkeys-lru', 1, 'compression');
   rig.bench.control.settings[Setting.keepsAllKeys] = 1;
-  expect(write(rig, 250, 10).peak).toBeGreaterThan(1.5);
+  expect(write(rig, 300, 10).peak).toBeGreaterThan(peakMax);
+  rig.settle();
   rig.bench.control.settings[Setting.keepsAllKeys] = 0;
-  rig.evictions[0]!.free();
+  expect(write(rig, 1, 1, 'late').refused).toBe(0);
   expect(rig.evictedCount).toBeLessThan(10);
   rig.settle();
   expect(rig.usedBytes).toBeLessThanOrEqual(limitBytes);
 });
 
 describe.each([1, 4])('with %i shards', (shards) => {
-  it.each([['compression', 70], ['disk', 200]] as const)('writes wait for %s, and lose nothing', (way, count) => {
+  it.each([
+    ['compression', 70],
+    ['disk', 200],
+  ] as const)('writes wait for %s, and lose nothing', (way, count) => {
     const rig = open('allkeys-lru', shards, way);
-    expect(write(rig, count, 10).peak).toBeLessThan(1.12);
+    expect(write(rig, count, 10).peak).toBeLessThan(peakMax);
     expect(rig.evictedCount).toBe(0);
   });
 
   it.each([1, 10])('writes of %i values are refused although each would bring more to compress', (size) => {
     const { refused, peak } = write(open('noeviction', shards, 'compression'), 3000 / size, size);
-    expect(peak).toBeLessThan(1.2);
+    expect(peak).toBeLessThan(peakMax);
     expect(refused * size).toBeGreaterThan(1000);
   });
 
   it('keys are evicted although each write brings more to compress', () => {
     const { refused, peak } = write(open('allkeys-lru', shards, 'compression'), 1500, 2);
-    expect(peak).toBeLessThan(1.2);
+    expect(peak).toBeLessThan(peakMax);
     expect(refused).toBe(0);
   });
 
   it('writes are refused once their keys fill the memory, although their values could go to disk', () => {
     const { refused, peak } = write(open('noeviction', shards, 'disk'), 400, 5, 'k'.repeat(2000));
-    expect(peak).toBeLessThan(1.2);
+    expect(peak).toBeLessThan(peakMax);
     expect(refused).toBeGreaterThan(100);
   });
 
-  it.each([0, 4 * limitBytes])('after a limit of %i is lowered, a write neither waits for all of the excess nor is refused', (formerBytes) => {
-    const rig = open('noeviction', shards, 'compression');
-    rig.limitBytes = formerBytes;
-    write(rig, 80, 10);
-    rig.limitBytes = limitBytes;
-    expect(write(rig, 20, 1, 'late').refused).toBe(0);
-    expect(rig.usedBytes).toBeGreaterThan(limitBytes * 1.3);
-  });
+  it.each([0, 4 * limitBytes])(
+    'after a limit of %i is lowered, a write neither waits for all of the excess nor is refused',
+    (formerBytes) => {
+      const rig = open('noeviction', shards, 'compression');
+      rig.limitBytes = formerBytes;
+      write(rig, 80, 10);
+      rig.limitBytes = limitBytes;
+      expect(write(rig, 20, 1, 'late').refused).toBe(0);
+      expect(rig.usedBytes).toBeGreaterThan(limitBytes * 1.3);
+    },
+  );
 });

@@ -1,0 +1,42 @@
+/** The shared state of maxmemory and of the databases' limits. eviction/limit.ts gives it meaning. */
+import { limitedDatabasesMax } from '../base/eviction-policy.ts';
+import type { Layout } from './layout.ts';
+
+export interface LimitState {
+  /** A word for each shard, with its memory and its ways to free some. */
+  readonly reports: Int32Array;
+  /** Holds the memory in use that the limit has found when it took effect. */
+  readonly inheritedBytes: Float64Array;
+}
+
+export class MemoryReports {
+  /** The generation, above a bit that says whether there is any limit. */
+  readonly #word: Int32Array;
+  readonly #stateAt: (index: number) => LimitState;
+
+  constructor(layout: Layout, shardCount: number) {
+    this.#word = layout.words(1);
+    this.#stateAt = layout.each(1 + limitedDatabasesMax, (ofLimit) => ({
+      reports: ofLimit.words(shardCount),
+      inheritedBytes: ofLimit.floats(1),
+    }));
+  }
+
+  get isLimited(): boolean {
+    return (this.#word[0]! & 1) !== 0;
+  }
+
+  /** Changes after each change of a limit, a policy or value-compression. */
+  get generation(): number {
+    return this.#word[0]! >> 1;
+  }
+
+  /** Returns the state of a database's limit, or with -1 that of maxmemory. */
+  stateOf(db: number): LimitState {
+    return this.#stateAt(1 + db);
+  }
+
+  beginGeneration(isLimited: boolean): void {
+    Atomics.store(this.#word, 0, ((this.generation + 1) << 1) | Number(isLimited));
+  }
+}

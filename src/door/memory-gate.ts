@@ -1,0 +1,70 @@
+/** Frees memory before a client's write, and makes the write wait while memory is beyond the margin of a limit. */
+import { CommandFlag } from '../commands/table/command.ts';
+import { flagsOf } from '../commands/table/table.ts';
+import type { Limit } from '../eviction/limit.ts';
+import { databaseOf } from '../eviction/memory-guard.ts';
+import type { Request } from '../protocol/request.ts';
+import type { Session } from './clients/session.ts';
+import { Wait } from './clients/wait.ts';
+import type { CommonParts } from './common-parts.ts';
+import { Outcome } from './judge/outcome.ts';
+import { flagsOfCall } from './requests.ts';
+
+const pollMs = 1;
+
+export class MemoryGate {
+  readonly #parts: CommonParts;
+  /** The limits for which clients wait, and the generation of the settings when the first began to. */
+  readonly #awaited = new Set<Limit>();
+  #generation = 0;
+
+  constructor(parts: CommonParts) {
+    this.#parts = parts;
+  }
+
+  /** Returns whether a validated command has to wait. The door holds no lock. */
+  holds(session: Session, request: Request, outcome: Outcome): boolean {
+    const { links } = this.#parts;
+    const goesToShard = outcome <= Outcome.shardsDecide || outcome === Outcome.transaction;
+    if ((flagsOf[request.id]! & CommandFlag.readonly) !== 0 || !goesToShard || links.memory === undefined) return false;
+    if (session.who.isInternal || session.wait.isAlone) return false;
+    const db = databaseOf(request.id, session.modes.db);
+    // While clients wait, the timer frees memory once for them all.
+    if (this.#awaited.size === 0 && links.freeMemory(db)) return false;
+    const limit = links.memory.limits.of(db).find(delaysWrites);
+    if (limit === undefined || !this.#needsMemory(session, request)) return false;
+    // Rare: a write waits until memory is freed.
+    if (this.#awaited.size === 0) this.#pollSoon();
+    this.#awaited.add(limit);
+    return true;
+  }
+
+  /** A script without declared flags may need memory. */
+  #needsMemory({ transaction }: Session, request: Request): boolean {
+    const flags = transaction?.whole().flags ?? flagsOfCall(request, this.#parts.control.scripts);
+    const ofScript = CommandFlag.no_mandatory_keys | CommandFlag.may_replicate;
+    return (flags & CommandFlag.denyoom) !== 0 || (flags & ofScript) === ofScript;
+  }
+
+  #pollSoon(): void {
+    this.#generation = this.#parts.control.memory.generation;
+    setTimeout(this.#poll, pollMs).unref();
+  }
+
+  readonly #poll = (): void => {
+    const { control, links, waiting } = this.#parts;
+    links.freeMemory();
+    // A turn writes the evictions to the AOF.
+    control.wakeDoor(links.door);
+    if (control.memory.generation === this.#generation && this.#awaited.values().every(delaysWrites)) {
+      this.#pollSoon();
+    } else {
+      this.#awaited.clear();
+      waiting.over(Wait.memory);
+    }
+  };
+}
+
+function delaysWrites(limit: Limit): boolean {
+  return limit.delaysWrites();
+}

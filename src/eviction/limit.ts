@@ -1,0 +1,223 @@
+/**
+ * One memory limit as a thread sees it: maxmemory, or that of a database.
+ *
+ * Between commands, the holder of a shard's lock reports the shard's memory and its ways to free some. Both are in one
+ * word, so no other thread sees a new value's bytes without seeing that the value could go to disk.
+ *
+ *   bits 0-4 Way bits    bits 5-31 the memory, in units of 128 bytes
+ *
+ * A report is a little above the truth, and stands while it stays so. Small writes thus seldom touch the shared line.
+ */
+import { type Control, Setting } from '../channel/control.ts';
+import { allDatabases, List, Rule } from '../keyspace/candidates.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { countedBytes } from '../keyspace/unlinked.ts';
+
+/** The ways to free memory, in the order in which they are taken. */
+export const Way = {
+  none: 0,
+  /** Free values that have been deleted. */
+  unlinked: 1,
+  /** Complete the lists of candidates, which may show further ways. */
+  walk: 2,
+  compress: 4,
+  move: 8,
+  evict: 16,
+} as const;
+export type Way = (typeof Way)[keyof typeof Way];
+
+const firstListBit = 2;
+const wayBits = 5;
+const wayMask = (1 << wayBits) - 1;
+const unitBytes = 128;
+const unitsMax = 2 ** (32 - wayBits) - 1;
+/** The reports of all shards overstate the memory by at most this share of the limit, and each by at most 64 KB. */
+const overstatedShare = 1 / 1024;
+const overstatedUnitsMax = 512;
+const marginShare = 0.02;
+const marginBytesMin = 2 ** 20;
+/** An incomplete list of this length offers enough choice. */
+const ampleCount = 16_384;
+/** The hottest values stay uncompressed: up to these shares of the limit, and of the compressed values' memory. */
+const hotShareOfLimit = 1 / 16;
+const hotShareOfCompressed = 1 / 8;
+
+export interface NodeMemory {
+  readonly control: Control;
+  readonly keyspaces: readonly Keyspace[];
+  readonly clock: { now(): number };
+}
+
+export function listOf(way: number): List {
+  return (31 - Math.clz32(way) - firstListBit) as List;
+}
+
+/** Whether no key may be evicted: the node loads data, clients are paused, or a primary decides. */
+export function keepsKeys({ control: { settings }, clock }: NodeMemory): boolean {
+  if (settings[Setting.keepsAllKeys] === 1) return true;
+  if (settings[Setting.followsPrimary] === 1) return settings[Setting.replicaEvicts] !== 1;
+  return settings[Setting.pausedUntilMs] !== 0 && settings[Setting.pausedUntilMs]! > clock.now();
+}
+
+export class Limit {
+  /** A database, or `allDatabases`. */
+  readonly db: number = 0;
+  readonly bytes: number = 0;
+  /** The sum of the reports at the last call of `isExceeded`. */
+  usedBytes = 0;
+  /** By how much the command in hand has raised the sum, less what has been freed for it. */
+  grownBytes = 0;
+  readonly #node: NodeMemory;
+  readonly #reports: Int32Array;
+  readonly #inheritedBytes: Float64Array;
+  readonly #overstatedUnits: number = 0;
+  /** The ways by lists that the settings allow. */
+  readonly #listWays: number = 0;
+  /** The ways in any report at the last call of `isExceeded`. */
+  #ways = 0;
+
+  /** `rule` has the lists that serve this limit. */
+  constructor(node: NodeMemory, db: number, bytes: number, rule: number) {
+    const { reports, inheritedBytes } = node.control.memory.stateOf(db);
+    this.db = db;
+    this.bytes = bytes;
+    this.#node = node;
+    this.#reports = reports;
+    this.#inheritedBytes = inheritedBytes;
+    this.#overstatedUnits = Math.min(overstatedUnitsMax, (bytes * overstatedShare) / reports.length / unitBytes) | 0;
+    this.#listWays = (rule & ~Rule.onlyVolatile) << firstListBit;
+  }
+
+  /** The memory beyond which writers wait. Under a lowered limit it follows the memory in use downwards. */
+  get ceilingBytes(): number {
+    return Math.max(this.bytes, this.#inheritedBytes[0]!) + Math.max(marginBytesMin, this.bytes * marginShare);
+  }
+
+  bytesIn(keyspace: Keyspace): number {
+    return this.db === allDatabases ? countedBytes(keyspace.arena) : keyspace.accounts.usedBytes(this.db);
+  }
+
+  /** Reports a shard whose lock this thread holds. */
+  report(keyspace: Keyspace): void {
+    const former = this.#reports[keyspace.shard]!;
+    const report = this.#reportOf(keyspace, former, keyspace.candidates.isIncomplete);
+    if (report === former) return;
+    this.#reports[keyspace.shard] = report;
+    this.grownBytes = Math.max(0, this.grownBytes + ((report >>> wayBits) - (former >>> wayBits)) * unitBytes);
+  }
+
+  /** Whether the report of a locked shard has all of its memory. */
+  covers(keyspace: Keyspace): boolean {
+    return (this.#reports[keyspace.shard]! >>> wayBits) * unitBytes >= this.bytesIn(keyspace);
+  }
+
+  /** Reports all shards for new settings, without their locks. A holder's report that comes between prevails. */
+  reportAll(rules: Uint8Array): void {
+    for (const keyspace of this.#node.keyspaces) {
+      const { shard, candidates } = keyspace;
+      const former = Atomics.load(this.#reports, shard);
+      const report = this.#reportOf(keyspace, former, candidates.isIncomplete || candidates.differsFrom(rules));
+      Atomics.compareExchange(this.#reports, shard, former, report);
+    }
+    this.inherit();
+  }
+
+  /** Accepts the memory in use as the base of the margin, so that writers need not wait until all excess is freed. */
+  inherit(): void {
+    this.#inheritedBytes[0] = this.isExceeded() ? this.usedBytes : 0;
+  }
+
+  /** Reads the reports, for `usedBytes` and `nextWay`. */
+  isExceeded(): boolean {
+    const reports = this.#reports;
+    let units = 0;
+    let ways = 0;
+    for (let shard = 0; shard < reports.length; shard++) {
+      const report = reports[shard]!;
+      units += report >>> wayBits;
+      ways |= report;
+    }
+    this.#ways = ways & wayMask;
+    this.usedBytes = units * unitBytes;
+    const isExceeded = this.usedBytes > this.bytes;
+    if (this.usedBytes < this.#inheritedBytes[0]!) this.#inheritedBytes[0] = isExceeded ? this.usedBytes : 0;
+    return isExceeded;
+  }
+
+  isBeyondMargin(): boolean {
+    return this.isExceeded() && this.usedBytes > this.ceilingBytes;
+  }
+
+  /** Whether commands that need memory are refused: the exact sum is above the limit, and nothing can be freed. */
+  isFull(): boolean {
+    if (!this.isExceeded() || this.nextWay() !== Way.none || keepsKeys(this.#node)) return false;
+    let bytes = 0;
+    for (const keyspace of this.#node.keyspaces) bytes += this.bytesIn(keyspace);
+    return bytes > this.bytes;
+  }
+
+  /** Whether they have to wait: memory is beyond the margin and can be freed, or it is not known yet whether it can. */
+  delaysWrites(): boolean {
+    const way = this.isExceeded() ? this.nextWay() : Way.none;
+    return way === Way.walk || (way !== Way.none && this.usedBytes > this.ceilingBytes);
+  }
+
+  /** Returns the first way that any shard has. */
+  nextWay(): Way {
+    let ways = this.#ways;
+    if ((ways & Way.evict) !== 0 && keepsKeys(this.#node)) ways -= Way.evict;
+    if ((ways & Way.move) !== 0 && !this.#diskHasRoom()) ways -= Way.move;
+    if ((ways & Way.compress) !== 0 && ways >= Way.move && this.#areOnlyHotValuesLeft()) ways -= Way.compress;
+    if ((ways & Way.walk) !== 0 && ways >= Way.compress && this.#isFirstListAmple()) ways -= Way.walk;
+    return (ways & -ways) as Way;
+  }
+
+  offers({ shard, cold }: Keyspace, way: Way): boolean {
+    return (this.#reports[shard]! & way) !== 0 && (way !== Way.move || cold!.takesMore(this.#node.clock.now()));
+  }
+
+  /** The shards share maxmemory-cold, so it is full once a value of any shard does not fit. */
+  #diskHasRoom(): boolean {
+    let isOffered = false;
+    for (const keyspace of this.#node.keyspaces) {
+      if ((this.#reports[keyspace.shard]! & Way.move) === 0) continue;
+      if (keyspace.cold!.isFull) return false;
+      isOffered ||= this.offers(keyspace, Way.move);
+    }
+    return isOffered;
+  }
+
+  /** If a full cache compressed its last value, each read would cost a decompression and a compression. */
+  #areOnlyHotValuesLeft(): boolean {
+    let plainBytes = 0;
+    let compressedBytes = 0;
+    for (const { candidates, compressed } of this.#node.keyspaces) {
+      plainBytes += candidates.compressibleBytes(this.db);
+      compressedBytes += compressed.figure('bytes');
+    }
+    return plainBytes < Math.min(this.bytes * hotShareOfLimit, compressedBytes * hotShareOfCompressed);
+  }
+
+  #isFirstListAmple(): boolean {
+    const list = listOf(this.#listWays & -this.#listWays);
+    let count = 0;
+    for (const { candidates } of this.#node.keyspaces) count += candidates.count(this.db, list);
+    return count >= ampleCount;
+  }
+
+  #reportOf(keyspace: Keyspace, former: number, isIncomplete: boolean): number {
+    const { db } = this;
+    const { candidates, unlinked } = keyspace;
+    let ways = candidates.count(db, List.compress) > 0 ? Way.compress : 0;
+    if (candidates.count(db, List.move) > 0) ways |= Way.move;
+    if (candidates.count(db, List.evict) > 0) ways |= Way.evict;
+    ways &= this.#listWays;
+    if (isIncomplete && this.#listWays !== 0) ways |= Way.walk;
+    if (db === allDatabases ? unlinked.hasAny : unlinked.hasAnyOf(db)) ways |= Way.unlinked;
+
+    const units = Math.ceil(this.bytesIn(keyspace) / unitBytes);
+    const overstated = (former >>> wayBits) - units;
+    const stands = overstated >= 0 && overstated <= this.#overstatedUnits;
+    return (Math.min(unitsMax, units + (stands ? overstated : this.#overstatedUnits >> 1)) << wayBits) | ways;
+  }
+}

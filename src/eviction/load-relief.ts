@@ -1,0 +1,33 @@
+/** Keeps a shard within its share of maxmemory while it loads files, by compression and the disk. */
+import { Setting } from '../channel/control.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { Freeing } from './freeing.ts';
+import { Way } from './limit.ts';
+import type { FreeingParts, ShardAccess } from './shard-access.ts';
+
+const losslessWays = [Way.unlinked, Way.walk, Way.compress, Way.move];
+
+/** Returns the function to call after each key. It leaves other shards alone, which are locked for their own loads. */
+export function loadRelief(keyspace: Keyspace, parts: Omit<FreeingParts, 'access'>): () => void {
+  const { settings, memory, shardCount } = parts.control;
+  const access: ShardAccess = {
+    call: undefined,
+    lock: (shard) => shard === keyspace.shard,
+    sinkFor: () => undefined,
+    unlock: () => undefined,
+  };
+  const freeing = new Freeing({ ...parts, access });
+  return () => {
+    if (!memory.isLimited) return;
+    freeing.limits.updateRules(keyspace);
+    const limit = freeing.limits.maxmemory;
+    if (limit === undefined || settings[Setting.mayHaveCold] === 0) return;
+    for (;;) {
+      const excessBytes = limit.bytesIn(keyspace) - limit.bytes / shardCount;
+      if (excessBytes <= 0) return;
+      limit.report(keyspace);
+      const way = losslessWays.find((each) => limit.offers(keyspace, each));
+      if (way === undefined || !freeing.step(limit, way, excessBytes, true)) return;
+    }
+  };
+}

@@ -1,0 +1,163 @@
+/** When a thread frees memory (freeing.ts), and which commands it refuses. Each door and each worker has one. */
+import { assert, assertsAll } from '../base/assert.ts';
+import { Setting } from '../channel/control.ts';
+import type { Call } from '../commands/call/call.ts';
+import { select } from '../commands/connection/connection-state.ts';
+import { CommandFlag, type ShardCommand } from '../commands/table/command.ts';
+import { execId, flagsOf, Place, placeOf, rows } from '../commands/table/table.ts';
+import { allDatabases } from '../keyspace/candidates.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { ColdUpkeep } from './cold-upkeep.ts';
+import { End, Freeing } from './freeing.ts';
+import { IdleCompression } from './idle-compression.ts';
+import { type Limit, Way } from './limit.ts';
+import type { Limits } from './limits.ts';
+import type { FreeingParts } from './shard-access.ts';
+
+/** Holds 1 for the commands that put a key into a database which an argument names. */
+const namesTarget = Uint8Array.from(rows, (row) => Number((row as ShardCommand).changesOtherDatabases === true));
+/** Holds 1 for the commands that use no other database than their client's, as scripts and transactions may. */
+const staysInDatabase = Uint8Array.from(flagsOf, (flags, id) => {
+  const isPlain =
+    (flags & (CommandFlag.write | CommandFlag.readonly)) !== 0 && (flags & CommandFlag.no_mandatory_keys) === 0;
+  return Number(isPlain && namesTarget[id] === 0 && placeOf[id] !== Place.everyShard);
+});
+const selectId = rows.indexOf(select);
+
+/** Returns the database whose memory a client's command may change, or `allDatabases`. */
+export function databaseOf(id: number, db: number): number {
+  return staysInDatabase[id] === 1 ? db : allDatabases;
+}
+
+export class MemoryGuard {
+  readonly limits: Limits;
+  readonly #parts: FreeingParts;
+  readonly #settings: Float64Array;
+  readonly #freeing: Freeing;
+  #selectedDb = -1;
+  #fullDb = -1;
+
+  constructor(parts: FreeingParts) {
+    this.#parts = parts;
+    this.#settings = parts.control.settings;
+    this.#freeing = new Freeing(parts);
+    this.limits = this.#freeing.limits;
+  }
+
+  // With no lock held.
+
+  /** Frees memory for a moment, for each exceeded limit of a database. Returns the highest End among them. */
+  free(db: number = allDatabases): End {
+    const limits = this.limits.of(db);
+    let highest: End = End.done;
+    for (let i = 0; i < limits.length; i++) {
+      if (!limits[i]!.isExceeded()) continue;
+      const end = this.#freeing.toLimit(limits[i]!, budgetMsOf(this.#settings[Setting.evictionTenacity]!));
+      if (end > highest) highest = end;
+    }
+    return highest;
+  }
+
+  /** Whether `free` would find work. */
+  hasWork(): boolean {
+    return this.limits.of(allDatabases).some((limit) => limit.isExceeded() && limit.nextWay() !== Way.none);
+  }
+
+  // With the locks of a command.
+
+  /** Whether maxmemory refuses a command that needs memory. A primary's commands are never refused. */
+  refuses(call: Call): boolean {
+    return this.limits.maxmemory?.isFull() === true && !this.#isFromPrimary(call);
+  }
+
+  /** Returns the database that a command would add to although it is full, or -1. */
+  fullDatabase(call: Call): number {
+    if (call.control.databaseLimits.end === 0 || this.#isFromPrimary(call)) return -1;
+    if (call.id === execId) return this.#fullDatabaseOfParts(call);
+    const needsMemory = (flagsOf[call.id]! & CommandFlag.denyoom) !== 0;
+    const db = namesTarget[call.id] === 1 ? targetOf(call) : needsMemory ? call.db : -1;
+    return db >= 0 && this.limits.isDatabaseFull(db) ? db : -1;
+  }
+
+  /**
+   * Reports a command's shards. If it has taken memory beyond the margin, frees as much. `id` and `db` are the
+   * command's, since the call may have served blocked clients after it.
+   */
+  afterCommand(call: Call, id: number, db: number): void {
+    const mayGrow = (flagsOf[id]! & CommandFlag.readonly) === 0 || this.#settings[Setting.mayHaveCold] === 1;
+    if (mayGrow) this.#keepMargin(call, databaseOf(id, db), Way.evict);
+  }
+
+  /** The same between the commands of a script or a transaction, where values may go cold but no key may go. */
+  afterInnerCommand(call: Call): void {
+    if (this.#settings[Setting.mayHaveCold] === 1) this.#keepMargin(call, databaseOf(call.id, call.db), Way.move);
+  }
+
+  /** Under DEBUG SET-ALL-COLD, compresses all values of a locked shard or moves them to disk. */
+  makeAllCold(keyspace: Keyspace): void {
+    const { control, clock } = this.#parts;
+    if (this.#settings[Setting.allCold] !== 1) return;
+    if (this.#settings[Setting.valueCompression] === 1) new IdleCompression(keyspace, control, clock).walkAll();
+    if (keyspace.cold !== undefined) new ColdUpkeep(keyspace).moveAll();
+  }
+
+  #keepMargin(call: Call, db: number, lastWay: Way): void {
+    const { keyspaces } = this.#parts;
+    const { participants } = call;
+    const limits = this.limits.of(db);
+    for (let i = 0; i < participants.length; i++) this.limits.report(keyspaces[participants[i]!]!, db);
+    for (let i = 0; i < limits.length; i++) {
+      const limit = limits[i]!;
+      if (limit.grownBytes > 0 && limit.isBeyondMargin()) this.#giveBack(call, limit, lastWay);
+      if (lastWay === Way.evict) limit.grownBytes = 0;
+    }
+  }
+
+  #giveBack(call: Call, limit: Limit, lastWay: Way): void {
+    const { access } = this.#parts;
+    // Rare: a command takes memory beyond the margin.
+    access.call = call;
+    const end = this.#freeing.toMargin(limit, lastWay);
+    access.call = undefined;
+    assert(end !== End.timedOut, 'a command stays beyond the margin only if nothing can be freed now');
+    if (assertsAll)
+      assert(
+        call.heldKeyspaces().every((held) => limit.covers(held)),
+        'a shard reports all its memory',
+      );
+  }
+
+  #isFromPrimary(call: Call): boolean {
+    return call.nowMs === 0 && this.#settings[Setting.followsPrimary] === 1;
+  }
+
+  /** A transaction is checked before the door has executed its SELECTs, so they are followed here. */
+  #fullDatabaseOfParts(exec: Call): number {
+    this.#selectedDb = this.#fullDb = -1;
+    exec.sumOverParts(this.#checkPart);
+    return this.#fullDb;
+  }
+
+  readonly #checkPart = (call: Call): number => {
+    const { databaseCount } = this.#parts.keyspaces[0]!;
+    if (call.id === selectId && call.int(1) >= 0 && call.int(1) < databaseCount) this.#selectedDb = call.int(1);
+    if (this.#selectedDb >= 0) call.db = this.#selectedDb;
+    this.#fullDb = Math.max(this.#fullDb, this.fullDatabase(call));
+    return 0;
+  };
+}
+
+/** Translates maxmemory-eviction-tenacity as Redis does: half a millisecond at 10, two minutes at 99. */
+function budgetMsOf(tenacity: number): number {
+  if (tenacity <= 10) return tenacity * 0.05;
+  return tenacity < 100 ? 0.5 * 1.15 ** (tenacity - 10) : Infinity;
+}
+
+/** Returns the database into which COPY or MOVE puts its key; NaN if the argument is no number. */
+function targetOf(call: Call): number {
+  const { databases } = rows[call.id] as ShardCommand;
+  if (Array.isArray(databases)) return call.int(databases[0] as number);
+  const { option } = databases as { readonly option: string };
+  for (let i = call.argc - 2; i > 2; i--) if (call.latin1(i).toLowerCase() === option) return call.int(i + 1);
+  return call.db;
+}

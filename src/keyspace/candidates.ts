@@ -1,0 +1,378 @@
+/**
+ * The keys of a shard that could be compressed, moved to disk or evicted. Each database has a hash table for each of
+ * the three, so their numbers are known, and rare candidates are found as quickly as common ones.
+ *
+ * A database's rule says which of these lists it keeps; without a memory limit it keeps none. After a change of the
+ * rule a walk updates the keys, in steps. Bits in word 2 of an entry say in which lists it is.
+ *
+ * Measuring a collection takes too long for a write. So a value is listed if its entry does not rule it out. Whoever
+ * finds it unfit calls `reject`, which holds until its next write. An empty list thus proves that nothing is left.
+ *
+ * Each database has a row of words in the arena (RowWord). A further row has the sums of the shard.
+ */
+import { assert } from '../base/assert.ts';
+import { type Arena, ArenaFullError, Purpose } from '../memory/arena.ts';
+import type { BlockMover } from '../memory/block-mover.ts';
+import { chargeTo, nobody } from '../memory/payer.ts';
+import { AddressList } from '../structures/address-list.ts';
+import { scanEnd } from '../structures/scan-end.ts';
+import { COUNT, SEGMENT_WORDS } from '../structures/segments.ts';
+import { moveSegment } from '../structures/table-moving.ts';
+import type { Table } from '../structures/table.ts';
+import {
+  coldFlag,
+  expiryFlag,
+  fieldExpiryFlag,
+  immovableFlag,
+  incompressibleFlag,
+  isBlessed,
+  keyLength,
+  keyOffset,
+  listedFlags,
+  listedShift,
+  outsideFlag,
+  rejectedFlags,
+  typeOf,
+  ValueType,
+} from './entry.ts';
+import type { ValueKind } from './value-kind.ts';
+
+export const List = { compress: 0, move: 1, evict: 2 } as const;
+export type List = (typeof List)[keyof typeof List];
+const listCount = 3;
+
+/** The bits of a rule: one for each list that is kept, and one that limits eviction to keys with an expiry. */
+export const Rule = { compress: 1, move: 2, evict: 4, onlyVolatile: 8 } as const;
+
+/** Stands for all databases in the place of one. */
+export const allDatabases = -1;
+/** A smaller value frees too little memory by compression or on disk. */
+export const coldBytesMin = 128;
+
+/** A row begins with the lists' table roots, whose spare word is the position of the next sample. */
+const RowWord = { stringGranules: 12, hashCount: 13, documentCount: 14, rule: 15 } as const;
+const positionWord = 3;
+export const candidateRowWords = 16;
+
+/** The arena's root words. `databaseEnd` lies above all databases that have had candidates. */
+const Word = {
+  hasRules: 128,
+  generation: 129,
+  databaseEnd: 130,
+  walkDb: 131,
+  walkSlot: 132,
+  walkPosition: 133,
+  asideSlot: 134,
+} as const;
+const sumsRow = 144;
+const keysPerStep = 512;
+/** Generous sizes of a hash in a listpack, and of a JSON document that may be compressed. */
+const hashBytes = 64 * 1024;
+const documentBytes = 2 * 2 ** 20;
+
+/** The parts of a Keyspace that the lists need. */
+interface Keys {
+  readonly arena: Arena;
+  readonly table: Table;
+  readonly databaseCount: number;
+  keyCount(db: number): number;
+  hashOfEntry(entry: number): number;
+  entryBytes(entry: number): number;
+  kindOf(entry: number): ValueKind;
+  nextUsedSlot(db: number, slot: number): number;
+  scanSlot(db: number, slot: number, position: number, out: AddressList): number;
+}
+
+const found = new AddressList();
+
+export class Candidates {
+  readonly #keys: Keys;
+  readonly #arena: Arena;
+  readonly #roots: { candidateRow(db: number): number };
+  /** The root words, which all views of the arena cover. */
+  readonly #words: Int32Array;
+
+  constructor(keys: Keys, roots: { candidateRow(db: number): number }) {
+    this.#keys = keys;
+    this.#arena = keys.arena;
+    this.#roots = roots;
+    this.#words = keys.arena.i32.subarray(keys.arena.rootIndex);
+  }
+
+  // Figures, which can be read without the lock.
+
+  /** `db` may be `allDatabases`. */
+  count(db: number, list: List): number {
+    return this.#arena.i32[this.#row(db) + list * SEGMENT_WORDS + COUNT]!;
+  }
+
+  /** Returns the memory of the values that could be compressed: exact for strings, and rather more for collections. */
+  compressibleBytes(db: number): number {
+    const arena = this.#arena;
+    const { i32 } = arena;
+    const row = this.#row(db);
+    const byCount = i32[row + RowWord.hashCount]! * hashBytes + i32[row + RowWord.documentCount]! * documentBytes;
+    const ofAllCollections = arena.usedBytesOf(Purpose.value) + arena.usedBytesOf(Purpose.structure);
+    return i32[row + RowWord.stringGranules]! * 8 + Math.min(byCount, ofAllCollections);
+  }
+
+  get databaseEnd(): number {
+    return this.#words[Word.databaseEnd]!;
+  }
+
+  /** Whether the walk has yet to update some keys. */
+  get isIncomplete(): boolean {
+    return this.#words[Word.walkDb] !== 0;
+  }
+
+  /** The version of the settings from which the rules were made. */
+  get generation(): number {
+    return this.#words[Word.generation]!;
+  }
+
+  /** The slot of the key that was set aside last; -1 if the walk has begun anew since. */
+  get asideSlot(): number {
+    return this.#words[Word.asideSlot]! - 1;
+  }
+
+  /** Whether these rules, one for each database, would need a walk. */
+  differsFrom(rules: Uint8Array): boolean {
+    return rules.some((rule, db) => rule !== this.#ruleOf(db) && this.#keys.keyCount(db) > 0);
+  }
+
+  // The keyspace reports its changes. These methods may allocate, and never fail.
+
+  /** Has to be called for a new entry, and for one whose expiry or blessing has changed. */
+  update(db: number, entry: number): void {
+    if (this.#words[Word.hasRules] !== 0) this.#setLists(db, entry, this.#listsFor(db, entry));
+  }
+
+  /** Has to be called for an entry whose value may change. */
+  noteWrite(db: number, entry: number): void {
+    if ((this.#arena.i32[entry * 2 + 2]! & rejectedFlags) === 0) return;
+    this.#arena.i32[entry * 2 + 2]! &= ~rejectedFlags;
+    this.update(db, entry);
+  }
+
+  /** Has to be called before an entry leaves its database or is replaced. */
+  remove(db: number, entry: number): void {
+    if (this.#listsOf(entry) !== 0) this.#setLists(db, entry, 0);
+  }
+
+  /** Follows an entry into another database. */
+  transfer(from: number, to: number, entry: number): void {
+    this.remove(from, entry);
+    this.update(to, entry);
+  }
+
+  /** Follows an entry that compaction may have moved, and offers the lists' buckets around it. */
+  relocate(db: number, hash: number, old: number, entry: number, mover: BlockMover): void {
+    for (let list = 0; list < listCount; list++) {
+      if ((this.#listsOf(entry) & (1 << list)) === 0) continue;
+      if (entry !== old) this.#keys.table.replace(this.#root(db, list), hash, old, entry);
+      moveSegment(this.#arena, this.#root(db, list), mover, hash >>> 0);
+    }
+  }
+
+  /** Empties the lists of a database that is unlinked. */
+  clear(db: number): void {
+    const former = chargeTo(nobody);
+    for (const list of Object.values(List)) {
+      this.#words[sumsRow + list * SEGMENT_WORDS + COUNT]! -= this.count(db, list);
+      this.#keys.table.clear(this.#root(db, list));
+    }
+    for (let word: number = RowWord.stringGranules; word < RowWord.rule; word++) {
+      this.#add(db, word, -this.#arena.i32[this.#row(db) + word]!);
+    }
+    chargeTo(former);
+  }
+
+  /** Exchanges the lists of two databases. The rules stay with the numbers. */
+  swap(a: number, b: number): void {
+    if (this.#words[Word.hasRules] === 0) return;
+    const { i32 } = this.#arena;
+    const ofA = i32.slice(this.#row(a), this.#row(a) + RowWord.rule);
+    i32.copyWithin(this.#row(a), this.#row(b), this.#row(b) + RowWord.rule);
+    i32.set(ofA, this.#row(b));
+    this.#words[Word.databaseEnd] = Math.max(this.databaseEnd, a + 1, b + 1);
+    if (this.isIncomplete || this.#ruleOf(a) !== this.#ruleOf(b)) this.beginWalk();
+  }
+
+  // Freeing memory.
+
+  setRules(rules: Uint8Array, generation: number): void {
+    if (this.differsFrom(rules)) this.beginWalk();
+    this.#words[Word.generation] = generation;
+    for (const [db, rule] of rules.entries()) {
+      this.#arena.i32[this.#row(db) + RowWord.rule] = rule;
+      if (rule !== 0) this.#words[Word.hasRules] = 1;
+    }
+  }
+
+  /** The walk goes from the last database to the first. `walkDb` is 1 more than the database in hand. */
+  beginWalk(): void {
+    const words = this.#words;
+    words[Word.walkDb] = 2 * this.#keys.databaseCount;
+    words[Word.walkSlot] = words[Word.walkPosition] = words[Word.asideSlot] = 0;
+  }
+
+  /** Updates some hundred keys. */
+  walkOn(): void {
+    const words = this.#words;
+    for (let left = keysPerStep; left > 0 && this.isIncomplete; left--) {
+      const db = words[Word.walkDb]! - 1;
+      const slot = this.#keys.nextUsedSlot(db, words[Word.walkSlot]!);
+      const position = slot === words[Word.walkSlot] ? words[Word.walkPosition]! >>> 0 : 0;
+      found.clear();
+      const next = slot < 0 ? scanEnd : this.#keys.scanSlot(db, slot, position, found);
+      for (let i = 0; i < found.length; i++) this.update(db, found.at(i));
+      left -= found.length;
+      if (slot < 0) words[Word.walkDb] = db;
+      words[Word.walkSlot] = next === scanEnd ? slot + 1 : slot;
+      words[Word.walkPosition] = next;
+    }
+  }
+
+  /** Fills `out` with the next `count` entries of a list, or a few more. Their order is that of their hashes. */
+  sample(db: number, list: List, count: number, out: AddressList): void {
+    const { i32 } = this.#arena;
+    const root = this.#root(db, list);
+    const wanted = Math.min(count, this.count(db, list));
+    out.clear();
+    while (out.length < wanted) {
+      i32[root + positionWord] = this.#keys.table.scan(root, i32[root + positionWord]! >>> 0, out);
+    }
+  }
+
+  /** Whether a list still has the entry at an address, which may have been freed since it was sampled. */
+  has(db: number, list: List, hash: number, entry: number): boolean {
+    return this.#keys.table.has(this.#root(db, list), hash, entry);
+  }
+
+  /** Whether a listed entry belongs there under the present rule. If not, it leaves the list. */
+  confirm(db: number, list: List, entry: number): boolean {
+    if (this.isIncomplete) this.update(db, entry);
+    return (this.#listsOf(entry) & (1 << list)) !== 0;
+  }
+
+  /** Notes that a value cannot be compressed, or cannot go to disk, until it is written again. */
+  reject(db: number, list: List, entry: number): void {
+    this.#arena.i32[entry * 2 + 2]! |= list === List.compress ? incompressibleFlag : immovableFlag;
+    this.update(db, entry);
+  }
+
+  /** Takes a key of a hidden slot off the list for eviction. A walk has to follow once `asideSlot` is visible. */
+  setAside(db: number, slot: number, entry: number): void {
+    this.#words[Word.asideSlot] = slot + 1;
+    this.#setLists(db, entry, this.#listsOf(entry) & ~Rule.evict);
+  }
+
+  /** Asserts that the lists have exactly the keys that belong there, and that the sums are right. */
+  check(): void {
+    if (this.#words[Word.hasRules] === 0) return;
+    for (const list of Object.values(List)) {
+      let sum = 0;
+      for (let db = 0; db < 2 * this.#keys.databaseCount; db++) sum += this.#checkList(db, list);
+      assert(sum === this.count(allDatabases, list), 'a shard counts its candidates');
+    }
+    const hasAny = this.count(allDatabases, List.compress) > 0;
+    assert(hasAny || this.compressibleBytes(allDatabases) === 0, 'an empty list has no bytes');
+  }
+
+  #checkList(db: number, list: List): number {
+    const keys = this.#keys;
+    const isSettled = !this.isIncomplete && this.asideSlot < 0;
+    let count = 0;
+    for (let slot = keys.nextUsedSlot(db, 0); slot >= 0; slot = keys.nextUsedSlot(db, slot + 1)) {
+      const entries = new AddressList();
+      for (let position = 0; position < scanEnd;) position = keys.scanSlot(db, slot, position, entries);
+      for (let i = 0; i < entries.length; i++) {
+        const entry = entries.at(i);
+        const isListed = this.has(db, list, keys.hashOfEntry(entry), entry);
+        assert(isListed === ((this.#listsOf(entry) & (1 << list)) !== 0), 'an entry knows its lists');
+        assert(!isSettled || this.#listsOf(entry) === this.#listsFor(db, entry), 'a key is listed as its rule says');
+        count += Number(isListed);
+      }
+    }
+    assert(count === this.count(db, list), 'a list has only keys of its database');
+    return count;
+  }
+
+  #listsOf(entry: number): number {
+    return (this.#arena.i32[entry * 2 + 2]! & listedFlags) >>> listedShift;
+  }
+
+  #listsFor(db: number, entry: number): number {
+    const rule = this.#ruleOf(db);
+    if (isBlessed(this.#arena, entry)) return 0;
+    const mayEvict = (rule & Rule.onlyVolatile) === 0 || (this.#arena.i32[entry * 2]! & expiryFlag) !== 0;
+    const ofValue = (rule & (Rule.compress | Rule.move)) === 0 ? 0 : this.#listsForValue(entry);
+    return rule & (ofValue | (mayEvict ? Rule.evict : 0));
+  }
+
+  #listsForValue(entry: number): number {
+    const arena = this.#arena;
+    const head = arena.i32[entry * 2]!;
+    const marks = arena.i32[entry * 2 + 2]!;
+    if ((head & fieldExpiryFlag) !== 0 || (marks & immovableFlag) !== 0) return 0;
+    if ((head & coldFlag) !== 0) return (head & outsideFlag) === 0 ? 0 : Rule.move;
+    // A string grows within its entry without notice, so the room counts and not the length.
+    const roomBytes = entry * 8 + arena.capacityBytes(entry) - keyOffset(arena, entry) - keyLength(arena, entry);
+    if ((head & outsideFlag) === 0 && roomBytes < coldBytesMin) return 0;
+    const type = typeOf(arena, entry);
+    const compresses = type === ValueType.string || type === ValueType.hash || this.#keys.kindOf(entry).isCompressible;
+    return compresses === true && (marks & incompressibleFlag) === 0 ? Rule.compress | Rule.move : Rule.move;
+  }
+
+  #setLists(db: number, entry: number, lists: number): void {
+    const changed = lists ^ this.#listsOf(entry);
+    if (changed === 0) return;
+    const hash = this.#keys.hashOfEntry(entry);
+    const former = chargeTo(nobody);
+    for (let list = 0; list < listCount; list++) {
+      if ((changed & (1 << list)) === 0) continue;
+      const sign = (lists & (1 << list)) === 0 ? -1 : 1;
+      if (sign < 0) this.#keys.table.remove(this.#root(db, list), hash, entry);
+      else if (!this.#tryInsert(this.#root(db, list), hash, entry)) continue;
+      this.#arena.i32[entry * 2 + 2]! ^= 1 << (listedShift + list);
+      this.#words[sumsRow + list * SEGMENT_WORDS + COUNT]! += sign;
+      if (list === List.compress) this.#countCompressible(db, entry, sign);
+    }
+    chargeTo(former);
+    if (db >= this.databaseEnd) this.#words[Word.databaseEnd] = db + 1;
+  }
+
+  /** In an arena that cannot grow, a key stays unlisted until its next update. */
+  #tryInsert(root: number, hash: number, entry: number): boolean {
+    try {
+      this.#keys.table.insert(root, hash, entry);
+      return true;
+    } catch (error) {
+      if (!(error instanceof ArenaFullError)) throw error;
+      return false;
+    }
+  }
+
+  #countCompressible(db: number, entry: number, sign: number): void {
+    const type = typeOf(this.#arena, entry);
+    if (type === ValueType.string) this.#add(db, RowWord.stringGranules, (sign * this.#keys.entryBytes(entry)) / 8);
+    else this.#add(db, type === ValueType.hash ? RowWord.hashCount : RowWord.documentCount, sign);
+  }
+
+  #add(db: number, word: number, change: number): void {
+    this.#arena.i32[this.#row(db) + word]! += change;
+    this.#words[sumsRow + word]! += change;
+  }
+
+  #ruleOf(db: number): number {
+    return this.#arena.i32[this.#row(db) + RowWord.rule]!;
+  }
+
+  #root(db: number, list: number): number {
+    return this.#row(db) + list * SEGMENT_WORDS;
+  }
+
+  #row(db: number): number {
+    return db === allDatabases ? this.#arena.rootIndex + sumsRow : this.#roots.candidateRow(db);
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * Locks shards for the loop that frees memory, and gives each eviction its place in the order of effects.
+ *
+ * In a shard of the command in hand, an eviction follows that command's effects. In any other it is background work,
+ * as active expiry is: it stands behind the shard's last part, and is committed before the lock is released.
+ *
+ * Only a door that holds no lock waits for one, so visits cannot deadlock.
+ */
+import { LockMode } from '../channel/shard-locks.ts';
+import type { Call } from '../commands/call/call.ts';
+import { MemoryGuard } from '../eviction/memory-guard.ts';
+import type { EvictionSink, ShardAccess } from '../eviction/shard-access.ts';
+import type { ShardParts } from './shard-parts.ts';
+import { Shard } from './shard.ts';
+
+/** What sets a door's visits apart from a worker's. */
+export interface DoorVisits {
+  /** The free bytes that each log needs. */
+  readonly effectBytesMin: number;
+  /** Has the door execute a shard's queue later in its turn. */
+  readonly attend: (shard: number) => void;
+}
+
+/** Returns a worker's objects for the shards, which are made as they are needed and share one MemoryGuard. */
+export function workerShards(partsOf: (index: number) => ShardParts): (index: number) => Shard {
+  const first = partsOf(0);
+  const made = first.keyspaces.map((): Shard | undefined => undefined);
+  const shardAt = (index: number): Shard => (made[index] ??= new Shard(index === 0 ? first : partsOf(index), memory));
+  const memory = memoryGuardOf(first, shardAt);
+  return shardAt;
+}
+
+/** `shardAt` returns objects that the thread uses only while it holds the lock of their shard. */
+export function memoryGuardOf(parts: ShardParts, shardAt: (index: number) => Shard, door?: DoorVisits): MemoryGuard {
+  const { control, keyspaces, clock, random } = parts;
+  return new MemoryGuard({ control, keyspaces, clock, random, access: new ShardVisits(parts, shardAt, door) });
+}
+
+class ShardVisits implements ShardAccess {
+  call: Call | undefined;
+  readonly #parts: ShardParts;
+  readonly #shardAt: (index: number) => Shard;
+  readonly #door: DoorVisits | undefined;
+  /** The visited shard, once it has effects to commit. */
+  #changed: Shard | undefined;
+
+  constructor(parts: ShardParts, shardAt: (index: number) => Shard, door?: DoorVisits) {
+    this.#parts = parts;
+    this.#shardAt = shardAt;
+    this.#door = door;
+  }
+
+  lock(index: number): boolean {
+    const { control, keyspaces } = this.#parts;
+    const { locks } = control;
+    const mayWait = this.#door !== undefined && this.call === undefined;
+    const isLocked = this.#isHeld(index) || locks.tryLock(index) || (mayWait && locks.lock(index, LockMode.exclusive));
+    if (isLocked) keyspaces[index]!.arena.refresh();
+    return isLocked;
+  }
+
+  sinkFor(index: number, slot: number, entry: number): EvictionSink | undefined {
+    const { keyspaces, taps } = this.#parts;
+    const shard = this.#shardAt(index);
+    // A snapshot saves a key before it goes, and the main thread reads a migration's changes.
+    const isTapped = this.#door !== undefined && shard.isTapped(index);
+    if (isTapped && (taps.feeds(slot) || !shard.saveWork.admitsEviction(keyspaces[index]!, entry))) return undefined;
+    if (this.#isHeld(index)) return this.call;
+    if (this.#changed === undefined) {
+      if (!(this.#door === undefined ? shard.knowsStream() : shard.hasRoomForEffects(this.#door.effectBytesMin)))
+        return undefined;
+      // Rare: a key is evicted for the writes to another shard.
+      shard.takeOver();
+      this.#changed = shard;
+    }
+    return shard.call;
+  }
+
+  unlock(index: number): void {
+    const { control, keyspaces } = this.#parts;
+    const { waits, unlinked } = keyspaces[index]!;
+    // The worker answers clients that are blocked on an evicted stream, and frees the rest of a large value.
+    const needsWorker = waits.hasReady || (this.#changed !== undefined && unlinked.hasAny);
+    if (!this.#isHeld(index)) this.#release(index);
+    if (needsWorker) control.wakeShard(index);
+  }
+
+  #release(index: number): void {
+    const { control } = this.#parts;
+    this.#changed?.publishEffects();
+    this.#changed = undefined;
+    control.locks.unlock(index);
+    if (control.sequence.isEmpty(index)) return;
+    if (this.#door === undefined) control.wakeShard(index);
+    else this.#door.attend(index);
+  }
+
+  #isHeld(index: number): boolean {
+    return this.call?.participants.includes(index) === true;
+  }
+}

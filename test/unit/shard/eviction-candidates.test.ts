@@ -1,0 +1,140 @@
+/** The lists of candidates follow every change of keys and settings, and rare candidates cost no more than others. */
+import { expect, it } from 'vitest';
+import { Random } from '../../../src/base/random.ts';
+import { slotOfKey } from '../../../src/base/slot-of-key.ts';
+import { Setting } from '../../../src/channel/control.ts';
+import { allDatabases, List } from '../../../src/keyspace/candidates.ts';
+import { moveEagerly } from '../../../src/keyspace/key-mover.ts';
+import { makeColdShards } from '../cold/cold-fixture.ts';
+import { EvictionRig } from './eviction-rig.ts';
+
+const changes = [
+  'SET K V',
+  'SET K V EX 5',
+  'SET K V KEEPTTL',
+  'APPEND K V',
+  'GET K',
+  'DEL K',
+  'EXPIRE K 5',
+  'PERSIST K',
+  'RENAME K K',
+  'COPY K K DB D REPLACE',
+  'MOVE K D',
+  'HSET K f V',
+  'HEXPIRE K 5 FIELDS 1 f',
+  'HPERSIST K FIELDS 1 f',
+  'RPUSH K V',
+  'LPOP K',
+  'BLESS SET K NO-EVICT',
+  'BLESS CLEAR K NO-EVICT',
+  'SWAPDB D D',
+];
+const policies = ['noeviction', 'allkeys-lru', 'volatile-ttl'];
+
+function openTiered(policy: string, shards: number, ways: readonly string[]): EvictionRig {
+  const fixtures = ways.includes('disk') ? makeColdShards(2 ** 30, shards) : undefined;
+  const rig = new EvictionRig(policy, shards, fixtures && { coldFilesOf: (shard) => fixtures[shard]!.files });
+  rig.bench.control.settings[Setting.valueCompression] = Number(ways.includes('compression'));
+  rig.applySettings();
+  return rig;
+}
+
+it('random commands, settings and evictions keep the lists exact, and leak nothing', () => {
+  const rig = openTiered('allkeys-lru', 2, ['disk', 'compression']);
+  const { bench } = rig;
+  const random = new Random(5);
+  const pick = <T>(all: readonly T[]): T => all[random.below(all.length)]!;
+  const key = (): string => `key:${random.below(30)}`;
+  const fillers: Record<string, () => string> = {
+    K: key,
+    V: () => 'x'.repeat(pick([1, 120, 130, 3000])),
+    D: () => String(random.below(2)),
+  };
+  const events = [
+    () => (rig.policy = pick(policies)),
+    () => bench.control.databaseLimits.replace([{ db: 1, limitBytes: 0, policy: pick(policies) }]),
+    () => (bench.control.settings[Setting.valueCompression] = random.below(2)),
+    () => bench.run(pick(['FLUSHDB SYNC', 'FLUSHDB ASYNC', 'DBSIZE'])),
+    (slot = slotOfKey(key())) => bench.keyspaces[slot % 2]!.swapSlot(0, 1, slot),
+  ];
+  for (let round = 0; round < 150; round++) {
+    pick(events)();
+    rig.limitBytes = rig.usedBytes - pick([1, 2000, 50_000]);
+    if (round % 2 === 0) rig.settle();
+    for (let i = 0; i < 40; i++) {
+      bench.db = random.below(2);
+      bench.nowMs += 20;
+      bench.run(
+        pick(changes)
+          .split(' ')
+          .map((word) => fillers[word]?.() ?? word),
+      );
+    }
+    moveEagerly(pick(bench.keyspaces));
+    bench.check();
+  }
+  expect(rig.evictedCount).toBeGreaterThan(20);
+  bench.checkAndFlush();
+});
+
+it.each(['disk', 'compression'])('a few large values among many small ones are found for %s', (way) => {
+  const rig = openTiered('allkeys-lru', 4, [way]);
+  for (let i = 0; i < 10_000; i++) rig.bench.run(i % 10 === 0 ? `HSET small:${i} f v` : `SET small:${i} v`);
+  rig.limitBytes = rig.usedBytes + 500_000;
+  for (let i = 0; i < 30; i++) expect(rig.write(`SETRANGE large:${i} 200000 x`)).toBe(true);
+  rig.settle();
+  expect([rig.evictedCount, rig.limit.isExceeded()]).toEqual([0, false]);
+});
+
+it('a collection that was too small for the disk goes there once it has grown', () => {
+  const rig = openTiered('noeviction', 1, ['disk']);
+  const { cold } = rig.bench.keyspaces[0]!;
+  rig.limitBytes = 1;
+  const counts = ['v', 'x'.repeat(1000)].map((value) => {
+    rig.bench.run(`HSET hash f ${value}`);
+    rig.settle();
+    return [cold!.valueCount, rig.hasRoom];
+  });
+  expect(counts).toEqual([
+    [0, false],
+    [1, false],
+  ]);
+});
+
+it('finds the few keys with an expiry in one slot, beside hashes whose fields expire, with one sample each', () => {
+  const rig = new EvictionRig('volatile-random');
+  for (let i = 0; i < 5000; i++) rig.bench.run(`HSETEX {one}${i} EX 100 FIELDS 1 f v`);
+  for (let i = 0; i < 10; i++) rig.bench.run(`EXPIRE {one}${i * 100} 100`);
+  expect(rig.bench.keyspaces[0]!.candidates.count(allDatabases, List.evict)).toBe(10);
+  rig.limitBytes = 1;
+  rig.settle();
+  expect([rig.evictedCount, rig.lockCount, rig.hasRoom]).toEqual([10, 20, false]);
+});
+
+it('evicts keys of crowded and of lonely slots, and of several databases, alike', () => {
+  const rig = new EvictionRig('allkeys-random', 4);
+  const groups = [
+    [0, '{one}', 3000],
+    [0, 'key:', 2000],
+    [5, 'other:', 1000],
+  ] as const;
+  for (const [db, prefix, count] of groups) {
+    rig.bench.db = db;
+    for (let i = 0; i < count; i++) rig.bench.run(`SETRANGE ${prefix}${i} 900 x`);
+  }
+  rig.limitBytes = rig.usedBytes - 3_000_000;
+  rig.settle();
+  const evicted = rig.takeEvicted();
+  for (const [, prefix, count] of groups) {
+    expect(evicted.filter((key) => key.startsWith(prefix)).length / count).toBeCloseTo(evicted.length / 6000, 1);
+  }
+});
+
+it('writes wait until the keys are listed for a new policy, and the old one evicts no more', () => {
+  const rig = new EvictionRig('allkeys-lru');
+  for (let i = 0; i < 2000; i++) rig.bench.run(`SET key:${i} v${i === 7 ? ' EX 100' : ''}`);
+  rig.limitBytes = 1;
+  rig.policy = 'volatile-lru';
+  expect(rig.limit.delaysWrites()).toBe(true);
+  expect([rig.write('SET more v'), rig.takeEvicted()]).toEqual([false, ['key:7']]);
+});
