@@ -48,8 +48,8 @@ export class DatabaseView {
 
   /** Like `Keyspace.scanSlot`, for a database of the view. */
   scanSlot(db: number, slot: number, position: number, out: AddressList): number {
-    const directory = this.#directories[db]!;
-    return directory === 0 ? scanEnd : this.#keyspace.table.scan(this.#roots.rootIn(directory, slot), position, out);
+    const root = this.#roots.directories.rootOf(this.#directories[db]!, slot);
+    return root === 0 ? scanEnd : this.#keyspace.table.scan(root, position, out);
   }
 
   /** Like `Keyspace.nextUsedSlot`, for a database of the view. */

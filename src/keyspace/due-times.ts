@@ -6,7 +6,7 @@
  * The times are lower bounds. A write lowers them; to delete a key or to extend its life costs nothing. Only active
  * expiry raises a time, once it has looked at the keys. No entry's address is kept.
  *
- * Behind a database's slot directory (slot-roots.ts) stand:
+ * In a database's slot directory (slot-directories.ts) stand:
  *
  *   word 0   the address of an array with the address of each slot's tree, or 0 while no slot has one
  *   word 1   the number of those trees
@@ -46,15 +46,6 @@ export class DueRange {
   }
 }
 
-export function dueTimesBytes(slotsHere: number): number {
-  return (1 + treeFloats(slotsHere)) * 8;
-}
-
-/** Lays out zeroed memory at the address `head`. */
-export function formatDueTimes({ f64 }: Arena, head: number, slotsHere: number): void {
-  formatTree(f64, head + 1, slotsHere, Infinity);
-}
-
 export class DueTimes {
   readonly #keyspace: Keyspace;
   readonly #arena: Arena;
@@ -89,7 +80,7 @@ export class DueTimes {
     const head = this.#roots.dueTimes(db);
     const tree = this.#treeOf(head, slot);
     const atMs = this.timeOf(entry);
-    lowerLeaf(f64, head + 1, this.#indexOf(slot), atMs);
+    lowerLeaf(f64, head + 1, this.#leafOf(db, slot), atMs);
     if (tree !== 0) lowerLeaf(f64, tree, rangeOf(this.#keyspace.hashOfEntry(entry), leafCountOf(f64, tree)), atMs);
   }
 
@@ -111,11 +102,10 @@ export class DueTimes {
   /** Notes that two databases have exchanged the keys of a slot. */
   swapSlot(a: number, b: number, slot: number): void {
     const { f64 } = this.#arena;
-    const heads = [this.#roots.dueTimes(a), this.#roots.dueTimes(b)];
-    const times = heads.map((head) => leafValue(f64, head + 1, this.#indexOf(slot)));
-    for (const [i, head] of heads.entries()) {
-      this.#dropTree(head, slot);
-      setLeaf(f64, head + 1, this.#indexOf(slot), times[1 - i]!);
+    const times = [a, b].map((db) => leafValue(f64, this.#roots.dueTimes(db) + 1, this.#leafOf(db, slot)));
+    for (const [i, db] of [a, b].entries()) {
+      this.#dropTree(this.#roots.dueTimes(db), slot);
+      this.putOff(db, slot, times[1 - i]!);
     }
   }
 
@@ -131,19 +121,21 @@ export class DueTimes {
     const head = this.#roots.dueTimes(db);
     const tree = this.#treeOf(head, slot);
     const rangeMs = tree === 0 ? -Infinity : leafValue(f64, tree, rangeOf(this.#keyspace.hashOfEntry(entry), leafCountOf(f64, tree)));
-    return Math.max(rangeMs, leafValue(f64, head + 1, this.#indexOf(slot)), this.earliestMs(db)) <= this.timeOf(entry);
+    const slotMs = leafValue(f64, head + 1, this.#leafOf(db, slot));
+    return Math.max(rangeMs, slotMs, this.earliestMs(db)) <= this.timeOf(entry);
   }
 
   // Active expiry.
 
   /** Returns the slot that has the time of `earliestMs`. */
   firstSlot(db: number): number {
-    return lowestLeaf(this.#arena.f64, this.#roots.dueTimes(db) + 1) * this.#keyspace.shardCount + this.#keyspace.shard;
+    const leaf = lowestLeaf(this.#arena.f64, this.#roots.dueTimes(db) + 1);
+    return this.#roots.directories.slotAt(this.#roots.directory(db), leaf);
   }
 
   /** Sets the time at which a slot is looked at again. */
   putOff(db: number, slot: number, untilMs: number): void {
-    setLeaf(this.#arena.f64, this.#roots.dueTimes(db) + 1, this.#indexOf(slot), untilMs);
+    setLeaf(this.#arena.f64, this.#roots.dueTimes(db) + 1, this.#leafOf(db, slot), untilMs);
   }
 
   /** Fills in the range with the earliest time of the first slot. That is the whole slot if it is small, or if there is no memory for a tree. */
@@ -166,6 +158,10 @@ export class DueTimes {
     this.putOff(db, slot, lowestOf(f64, tree));
   }
 
+  #leafOf(db: number, slot: number): number {
+    return this.#roots.directories.numberOf(this.#roots.directory(db), slot);
+  }
+
   #indexOf(slot: number): number {
     return (slot / this.#keyspace.shardCount) | 0;
   }
@@ -184,11 +180,13 @@ export class DueTimes {
   #divide(db: number, slot: number): void {
     const head = this.#roots.dueTimes(db);
     const keyCount = this.#keyspace.slotKeyCount(db, slot);
-    if (keyCount > this.#rangeCount(head, slot) * rangeKeysMax) this.#makeTree(head, slot, Math.ceil(keyCount / rangeKeys));
+    if (keyCount <= this.#rangeCount(head, slot) * rangeKeysMax) return;
+    this.#makeTree(db, slot, Math.ceil(keyCount / rangeKeys));
   }
 
   /** All ranges begin with the time of the slot. */
-  #makeTree(head: number, slot: number, rangeCount: number): void {
+  #makeTree(db: number, slot: number, rangeCount: number): void {
+    const head = this.#roots.dueTimes(db);
     const arena = this.#arena;
     const tree = arena.tryAlloc(treeFloats(rangeCount) * 8, Purpose.index);
     if (tree === 0) return;
@@ -202,7 +200,7 @@ export class DueTimes {
     i32[head * 2] = trees;
     i32[head * 2 + 1]! += 1;
     i32[trees * 2 + this.#indexOf(slot)] = tree;
-    formatTree(f64, tree, rangeCount, leafValue(f64, head + 1, this.#indexOf(slot)));
+    formatTree(f64, tree, rangeCount, leafValue(f64, head + 1, this.#leafOf(db, slot)));
   }
 
   #tryTreeArray(): number {

@@ -29,7 +29,7 @@ export class LookAhead {
     this.#table = table;
   }
 
-  /** Notes a key, and returns its place, or -1 in an empty database. At most `lookAheadMax` keys may be noted before `run`. */
+  /** Notes a key, and returns its place, or -1 if its slot has no root. At most `lookAheadMax` keys precede `run`. */
   add(db: number, slot: number, key: Uint8Array, offset: number, length: number): number {
     const root = this.#roots.of(db, slot);
     if (root === 0) return -1;
@@ -43,7 +43,7 @@ export class LookAhead {
     this.#found.run(this.#arena.i32);
   }
 
-  /** Returns the Int32 index of a slot's table root, or 0 in an empty database. */
+  /** Returns the Int32 index of a slot's table root, or 0 if it has none. */
   rootOf(db: number, slot: number): number {
     return this.#roots.of(db, slot);
   }

@@ -1,28 +1,27 @@
 /**
  * The places of all slots' tables, and what databases and slots count. Layout from the arena's root area:
  *
- *   root word 0        address of the database array; per database 8 words:
+ *   root word 0        address of the database array; per database 9 words:
  *                        slot directory address (0 until the first key), keys, keys with expiry,
  *                        hashes with fields that expire, keys whose expiry is a replica's own affair,
- *                        blessed keys, granules in use (accounts.ts), its first value that waits to be freed
+ *                        blessed keys, granules in use (accounts.ts), its first value that waits to be freed,
+ *                        the address of its roots if the directory is dense
  *                      behind the array stand the databases' rows of candidates.ts
  *        words 1 to 4  what waits to be freed (unlinked.ts)
  *                      behind those that clients see come as many hidden ones, for data that is to take their place
- *   slot directory     per slot of this shard a table root of 4 words; word 3 counts what active expiry
- *                        has to visit: keys with expiry and hashes with fields that expire. Behind the roots stand the times of due-times.ts
- *                      and then the trailer (TrailerWord)
+ *   a slot's root      4 words in the directory (slot-directories.ts); word 3 counts what active expiry has to visit:
+ *                      keys with expiry and hashes with fields that expire
  */
 import { assert } from '../base/assert.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
 import { COUNT } from '../structures/segments.ts';
 import { candidateRowWords } from './candidates.ts';
-import { dueTimesBytes, formatDueTimes } from './due-times.ts';
 import { blessedFlag, expiryFlag, fieldExpiryFlag, isBlessed, ownExpiryFlag } from './entry.ts';
+import { rootWords, SlotDirectories } from './slot-directories.ts';
 
 export const slotCount = 16384;
-export const rootWords = 4;
 const volatileWord = 3;
-const databaseWords = 8;
+const databaseWords = 9;
 const keysWord = 1;
 const expiringWord = 2;
 const expiringFieldsWord = 3;
@@ -30,43 +29,27 @@ const ownExpiringWord = 4;
 const blessedWord = 5;
 const granulesWord = 6;
 const unlinkedWord = 7;
+const denseWord = 8;
 const volatileFlags = expiryFlag | fieldExpiryFlag;
 const countedFlags = volatileFlags | ownExpiryFlag;
-
-/** The words at the end of a slot directory, with which unlinked.ts takes a database over without allocating. */
-export const TrailerWord = {
-  /** The number of snapshots that have yet to read the database. */
-  pins: 0,
-  /** The next directory in the list of unlinked or of retained databases. */
-  next: 1,
-  /** The slot index and hash position up to which the keys are freed. */
-  slot: 2,
-  position: 3,
-  /** While the database is retained: its granules, and the first of its removed values that were not freed yet. */
-  granules: 4,
-  values: 5,
-} as const;
-const trailerBytes = Object.keys(TrailerWord).length * 4;
 
 /** What a database counts, in the order of its words. */
 export type SlotCounts = [keys: number, expiring: number, expiringFields: number, ownExpiring: number, blessed: number];
 
 export class SlotRoots {
+  readonly directories: SlotDirectories;
   readonly #arena: Arena;
-  readonly #shard: number = 0;
   readonly #shardCount: number = 0;
-  readonly #trailerOffsetBytes: number = 0;
   /** Those that clients see, and the hidden ones. */
   readonly databaseCount: number = 0;
   readonly slotsHere: number = 0;
 
   constructor(arena: Arena, shard: number, shardCount: number, databaseCount: number) {
     this.#arena = arena;
-    this.#shard = shard;
     this.#shardCount = shardCount;
     this.databaseCount = 2 * databaseCount;
     this.slotsHere = slotsOfShard(shard, shardCount);
-    this.#trailerOffsetBytes = this.slotsHere * rootWords * 4 + dueTimesBytes(this.slotsHere);
+    this.directories = new SlotDirectories(arena, shard, shardCount, this.slotsHere);
   }
 
   /** Lays out a fresh arena. Threads that attach to it later must not. */
@@ -77,29 +60,32 @@ export class SlotRoots {
     this.#arena.openAccounts(this.#database(0) + granulesWord, databaseWords);
   }
 
-  /** Returns the Int32 index of a slot's table root, or 0 while the database is empty. */
+  /** Returns the Int32 index of a slot's table root, which is valid until a key is added. An empty slot may have 0. */
   of(db: number, slot: number): number {
     const { i32, rootIndex } = this.#arena;
-    const directory = i32[i32[rootIndex]! * 2 + db * databaseWords]!;
-    return directory === 0 ? 0 : this.rootIn(directory, slot);
+    const database = i32[rootIndex]! * 2 + db * databaseWords;
+    const dense = i32[database + denseWord]!;
+    if (dense === 0) return i32[database] === 0 ? 0 : this.directories.rootOf(i32[database]!, slot);
+    return dense * 2 + (this.#shardCount === 1 ? slot : (slot / this.#shardCount) | 0) * rootWords;
   }
 
-  /** Returns the Int32 index of a slot's table root in a directory. */
-  rootIn(directory: number, slot: number): number {
-    return directory * 2 + (this.#shardCount === 1 ? slot : (slot / this.#shardCount) | 0) * rootWords;
-  }
-
-  /** Returns what `of` does, and makes the database's directory if need be. Throws ArenaFullError. */
+  /** Returns what `of` does, and makes the root if need be. Throws ArenaFullError. */
   forWrite(db: number, slot: number): number {
-    if (this.directory(db) === 0) {
-      const directory = this.#allocateZeroed(this.#trailerOffsetBytes + trailerBytes);
-      this.#arena.i32[this.#database(db)] = directory;
-      formatDueTimes(this.#arena, this.dueTimes(db), this.slotsHere);
-    }
+    return this.of(db, slot) || this.#addRoot(db, slot);
+  }
+
+  /** Database 0, which most applications use, is dense from the start. So is the hidden one that takes its place. */
+  #addRoot(db: number, slot: number): number {
+    const { directories } = this;
+    const at = this.#database(db);
+    const directory = this.directory(db) || directories.create(db % (this.databaseCount / 2) === 0);
+    this.#arena.i32[at] = directory;
+    directories.add(directory, slot);
+    if (directories.isDense(directory)) this.#arena.i32[at + denseWord] = directories.rootAt(directory, 0) / 2;
     return this.of(db, slot);
   }
 
-  /** Returns the address of the slots' table roots, or 0. */
+  /** Returns the address of the slot directory, or 0. */
   directory(db: number): number {
     return this.#arena.i32[this.#database(db)]!;
   }
@@ -107,12 +93,7 @@ export class SlotRoots {
   /** Returns the address of the times behind the table roots, or 0. */
   dueTimes(db: number): number {
     const directory = this.directory(db);
-    return directory === 0 ? 0 : directory + this.slotsHere * (rootWords / 2);
-  }
-
-  /** Returns the Int32 index of a directory's trailer. */
-  trailer(directory: number): number {
-    return directory * 2 + this.#trailerOffsetBytes / 4;
+    return directory === 0 ? 0 : this.directories.dueTimes(directory);
   }
 
   keyCount(db: number): number {
@@ -149,7 +130,7 @@ export class SlotRoots {
 
   /** Returns the first slot at or after `slot` that active expiry has to visit, or -1. */
   nextVolatileSlot(db: number, slot: number): number {
-    return this.#nextSlotWith(volatileWord, this.directory(db), slot);
+    return this.directories.nextSlotWith(volatileWord, this.directory(db), slot);
   }
 
   nextUsedSlot(db: number, slot: number): number {
@@ -157,27 +138,16 @@ export class SlotRoots {
   }
 
   nextUsedSlotIn(directory: number, slot: number): number {
-    return this.#nextSlotWith(COUNT, directory, slot);
-  }
-
-  #nextSlotWith(word: number, address: number, slot: number): number {
-    const { i32 } = this.#arena;
-    const directory = address * 2;
-    if (directory === 0) return -1;
-    const end = directory + this.slotsHere * rootWords;
-    const first = Math.max(0, Math.ceil((slot - this.#shard) / this.#shardCount));
-    for (let root = directory + first * rootWords; root < end; root += rootWords) {
-      if (i32[root + word] !== 0) return ((root - directory) / rootWords) * this.#shardCount + this.#shard;
-    }
-    return -1;
+    return this.directories.nextSlotWith(COUNT, directory, slot);
   }
 
   /** Returns the table root of the slot that has the key with `rank` others before it, or 0. */
   rootOfRank(db: number, rank: number): number {
     const { i32 } = this.#arena;
-    const directory = this.directory(db) * 2;
+    const directory = this.directory(db);
     if (directory === 0) return 0;
-    for (let root = directory, left = rank; root < directory + this.slotsHere * rootWords; root += rootWords) {
+    const end = this.directories.rootAt(directory, this.directories.rootCount(directory));
+    for (let root = this.directories.rootAt(directory, 0), left = rank; root < end; root += rootWords) {
       left -= i32[root + COUNT]!;
       if (left < 0) return root;
     }
@@ -221,7 +191,7 @@ export class SlotRoots {
   drop(db: number): void {
     const { i32 } = this.#arena;
     const at = this.#database(db);
-    if (i32[at] !== 0) this.#arena.free(i32[at]!, Purpose.index);
+    if (i32[at] !== 0) this.directories.free(i32[at]!);
     i32.fill(0, at, at + databaseWords);
   }
 

@@ -8,7 +8,7 @@
  * gone. Like the pages of a forked Redis it does not count towards maxmemory, so no key is evicted because of it.
  *
  *   root word 1   the first entry of that list; its word 2, the access clock before, is the next one
- *        word 2   the slot directory of the first database to free; its trailer (slot-roots.ts) has the next one
+ *        word 2   the slot directory of the first database to free; its head has the next one
  *        word 3   objects that wait: values, and keys of databases
  *        word 4   objects that were freed so since the start
  *        word 18  the slot directory of the first retained database
@@ -25,7 +25,8 @@ import { scanEnd } from '../structures/scan-end.ts';
 import type { CompressedValues } from './compressed-values.ts';
 import { coldFlag, isCompressed, outsideFlag, readColdPlace, setFreeingPosition, typeOf, valueAddress, ValueType } from './entry.ts';
 import type { Kinds } from './kinds.ts';
-import { rootWords, type SlotRoots, TrailerWord } from './slot-roots.ts';
+import { DirectoryWord } from './slot-directories.ts';
+import type { SlotRoots } from './slot-roots.ts';
 
 const entriesWord = 1;
 const databasesWord = 2;
@@ -128,28 +129,28 @@ export class Unlinked {
   addDatabase(db: number): void {
     const { i32, rootIndex } = this.#arena;
     const directory = this.#roots.directory(db);
-    const trailer = this.#roots.trailer(directory);
+    const head = directory * 2;
     i32[rootIndex + pendingWord]! += this.#roots.keyCount(db);
     // The values stay linked to each other as they leave the database's list.
-    i32[trailer + TrailerWord.values] = i32[this.#listOf(db)]!;
+    i32[head + DirectoryWord.values] = i32[this.#listOf(db)]!;
     while (this.hasAnyOf(db)) this.#pop(db);
     if (!this.isPinned(directory)) return this.#beginFreeing(directory);
-    i32[trailer + TrailerWord.granules] = this.#roots.usedBytes(db) / 8;
-    i32[rootIndex + uncountedWord]! += i32[trailer + TrailerWord.granules]!;
+    i32[head + DirectoryWord.granules] = this.#roots.usedBytes(db) / 8;
+    i32[rootIndex + uncountedWord]! += i32[head + DirectoryWord.granules]!;
     this.#link(retainedWord, directory);
   }
 
   isPinned(directory: number): boolean {
-    return directory !== 0 && this.#arena.i32[this.#roots.trailer(directory) + TrailerWord.pins] !== 0;
+    return directory !== 0 && this.#arena.i32[directory * 2 + DirectoryWord.pins] !== 0;
   }
 
   pin(directory: number): void {
-    this.#arena.i32[this.#roots.trailer(directory) + TrailerWord.pins]! += 1;
+    this.#arena.i32[directory * 2 + DirectoryWord.pins]! += 1;
   }
 
   unpin(directory: number): void {
     const { i32, rootIndex } = this.#arena;
-    i32[this.#roots.trailer(directory) + TrailerWord.pins]! -= 1;
+    i32[directory * 2 + DirectoryWord.pins]! -= 1;
     if (this.isPinned(directory)) return;
     let link = rootIndex + retainedWord;
     while (i32[link] !== 0 && i32[link] !== directory) link = this.#linkOf(i32[link]!);
@@ -162,7 +163,8 @@ export class Unlinked {
   scanRetained(slot: number, position: number, out: AddressList): void {
     const { i32, rootIndex } = this.#arena;
     for (let directory = i32[rootIndex + retainedWord]!; directory !== 0; directory = i32[this.#linkOf(directory)]!) {
-      this.#table.scan(this.#roots.rootIn(directory, slot), position, out);
+      const root = this.#roots.directories.rootOf(directory, slot);
+      if (root !== 0) this.#table.scan(root, position, out);
     }
   }
 
@@ -195,7 +197,7 @@ export class Unlinked {
 
   #beginFreeing(directory: number): void {
     const { i32 } = this.#arena;
-    for (let entry = i32[this.#roots.trailer(directory) + TrailerWord.values]!; entry !== 0;) {
+    for (let entry = i32[directory * 2 + DirectoryWord.values]!; entry !== 0;) {
       const next = i32[entry * 2 + 2]!;
       this.#push(nobody, entry);
       entry = next;
@@ -208,7 +210,7 @@ export class Unlinked {
     const { i32, rootIndex } = this.#arena;
     let retainedGranules = 0;
     for (let directory = i32[rootIndex + retainedWord]!; directory !== 0; directory = i32[this.#linkOf(directory)]!) {
-      retainedGranules += i32[this.#roots.trailer(directory) + TrailerWord.granules]!;
+      retainedGranules += i32[directory * 2 + DirectoryWord.granules]!;
     }
     const leftGranules = this.hasAny ? i32[rootIndex + uncountedWord]! - freedGranules : 0;
     i32[rootIndex + uncountedWord] = Math.max(retainedGranules, leftGranules);
@@ -223,7 +225,7 @@ export class Unlinked {
 
   /** Returns the Int32 index of the word with the next directory of a list. */
   #linkOf(directory: number): number {
-    return this.#roots.trailer(directory) + TrailerWord.next;
+    return directory * 2 + DirectoryWord.next;
   }
 
   #listOf(db: number): number {
@@ -257,25 +259,26 @@ export class Unlinked {
   /** Frees some of the list's first database, and its directory with the last slot. Returns about how many blocks. */
   #freeDatabase(directory: number, budget: number): number {
     const { i32, rootIndex } = this.#arena;
-    const trailer = this.#roots.trailer(directory);
+    const head = directory * 2;
     let freed = 0;
-    for (let slot = i32[trailer + TrailerWord.slot]!; slot < this.#roots.slotsHere; slot++) {
-      const root = directory * 2 + slot * rootWords;
-      i32[trailer + TrailerWord.slot] = slot;
+    const { directories } = this.#roots;
+    for (let number = i32[head + DirectoryWord.freedRoot]!; number < directories.rootCount(directory); number++) {
+      const root = directories.rootAt(directory, number);
+      i32[head + DirectoryWord.freedRoot] = number;
       if (freed >= budget) return freed;
-      freed += this.#freeSlot(root, trailer, budget - freed);
+      freed += this.#freeSlot(root, head, budget - freed);
       if (this.#table.count(root) > 0) return freed;
     }
-    i32[rootIndex + databasesWord] = i32[trailer + TrailerWord.next]!;
-    this.#arena.free(directory, Purpose.index);
+    i32[rootIndex + databasesWord] = i32[head + DirectoryWord.next]!;
+    directories.free(directory);
     return freed + 1;
   }
 
-  /** Frees entries of a slot's table, from the position in the trailer on, and the table with the last entry. */
-  #freeSlot(root: number, trailer: number, budget: number): number {
+  /** Frees entries of a slot's table, from the directory's position on, and the table with the last entry. */
+  #freeSlot(root: number, head: number, budget: number): number {
     if (this.#table.count(root) === 0) return 1;
     const { i32 } = this.#arena;
-    let position = i32[trailer + TrailerWord.position]! >>> 0;
+    let position = i32[head + DirectoryWord.position]! >>> 0;
     let freed = 1;
     while (position < scanEnd && freed < budget) {
       this.#found.clear();
@@ -283,7 +286,7 @@ export class Unlinked {
       for (let i = 0; i < this.#found.length; i++) this.#freeKey(this.#found.at(i));
       freed += this.#found.length + 1;
     }
-    i32[trailer + TrailerWord.position] = position;
+    i32[head + DirectoryWord.position] = position;
     if (position >= scanEnd) this.#table.clear(root);
     return freed;
   }
