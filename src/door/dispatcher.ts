@@ -235,7 +235,7 @@ export class Dispatcher {
 
   /** Keeps back the reply to a command that has just been sent, if shards will free in steps what it removes. */
   #answerWhenFreed(session: Session, request: Request): void {
-    const freed = this.#parts.services.whenFreed(request);
+    const freed = this.#parts.services.whenFreed(request, session.modes.db);
     if (freed === undefined) return;
     const { replies } = session;
     replies.heldBack++;

@@ -41,7 +41,7 @@ export interface DoorServices {
   /** Resolves with how many of the keys, in database 0, are here. */
   countPresent(keys: readonly Uint8Array[]): Promise<number>;
   /** Resolves when the reply may leave of a request that is about to be sent, whose row has `awaitsFreeing`; undefined if it need not wait. */
-  whenFreed(request: Request): Promise<void> | undefined;
+  whenFreed(request: Request, db: number): Promise<void> | undefined;
   /** Whether more memory is in use than maxmemory allows, so that no transaction may grow. */
   isOutOfMemory(): boolean;
   /** Called before anything that has come from a client is looked at, so it has to be quick. Returns the time. */

@@ -90,6 +90,11 @@ export class Unlinked {
     return this.#arena.i32[this.#arena.rootIndex + uncountedWord]! * 8;
   }
 
+  /** Returns about the most that a flush of one database or of all frees, which includes all that waits. */
+  flushedBytes(db?: number): number {
+    return db === undefined || this.hasAny ? this.#arena.usedBytes : this.#roots.usedBytes(db);
+  }
+
   get freedCount(): number {
     return this.#arena.i32[this.#arena.rootIndex + freedWord]! >>> 0;
   }

@@ -9,8 +9,9 @@ const lookMs = 2;
  * Resolves when the commands that are being sent have been executed, and what they have removed is freed. Returns undefined if there is so
  * little data that they free it at once, even if some more comes before them.
  */
-export function whenFreed(host: Pick<Host, 'pool' | 'order'>): Promise<void> | undefined {
-  return host.pool.usedBytes <= emptiedAtOnceBytesMax / 2 ? undefined : awaitFreeing(host);
+export function whenFreed(host: Pick<Host, 'pool' | 'order'>, db?: number): Promise<void> | undefined {
+  const bytes = host.pool.keyspaces.reduce((sum, { unlinked }) => sum + unlinked.flushedBytes(db), 0);
+  return bytes <= emptiedAtOnceBytesMax / 2 ? undefined : awaitFreeing(host);
 }
 
 async function awaitFreeing(host: Pick<Host, 'pool' | 'order'>): Promise<void> {

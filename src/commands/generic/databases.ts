@@ -35,7 +35,7 @@ export const flushdb = shardRow('flushdb', {
   complexity: 'O(N) with N keys',
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'], place: 'every-shard', awaitsFreeing,
   execute(call) {
-    const isLazy = readMode(call);
+    const isLazy = readMode(call, call.db);
     if (isLazy === undefined) return;
     for (const keyspace of call.heldKeyspaces()) empty(keyspace, call.db, isLazy);
     if (call.db === 0) call.control.definitions.replace([]);
@@ -172,8 +172,9 @@ function awaitsFreeing(request: RequestArguments, isLazyByDefault: boolean): boo
 }
 
 /** Reads whether the memory comes back in steps, as it does with SYNC too where there is much of it. Returns undefined after an error reply. */
-function readMode(call: Call): boolean | undefined {
-  const isMuch = call.heldKeyspaces().reduce((sum, { arena }) => sum + arena.usedBytes, 0) > emptiedAtOnceBytesMax;
+function readMode(call: Call, db?: number): boolean | undefined {
+  const bytes = call.heldKeyspaces().reduce((sum, { unlinked }) => sum + unlinked.flushedBytes(db), 0);
+  const isMuch = bytes > emptiedAtOnceBytesMax;
   if (call.argc === 1) return isMuch || call.control.settings[Setting.lazyUserFlush] === 1;
   if (call.argc === 2 && call.is(1, asyncWord)) return true;
   if (call.argc === 2 && call.is(1, syncWord)) return isMuch;

@@ -53,9 +53,11 @@ export class Services extends DoorDuties implements DoorServices {
     return this.wholeNode.cluster!.redirectEndpoint(answer === SlotAnswer.ask ? 'ask' : 'moved', slot, kind === 'tls', isIpv6);
   }
 
-  whenFreed(request: Request): Promise<void> | undefined {
+  whenFreed(request: Request, db: number): Promise<void> | undefined {
     const isLazyByDefault = this.wholeNode.config.values['lazyfree-lazy-user-flush'];
-    return (rows[request.id] as ShardCommand).awaitsFreeing!(request, isLazyByDefault) ? whenFreed(this.wholeNode) : undefined;
+    const { awaitsFreeing, databases } = rows[request.id] as ShardCommand;
+    if (!awaitsFreeing!(request, isLazyByDefault)) return undefined;
+    return whenFreed(this.wholeNode, databases === 'all' ? undefined : db);
   }
 
   noteArrival(): number {
