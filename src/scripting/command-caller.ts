@@ -219,7 +219,11 @@ export class CommandCaller {
 
   /** Judges whether the command may be executed now, and by the script's caller. */
   #judge(flags: number, run: ScriptRun): void {
-    if (this.#isAuthorized) return void (this.#isAuthorized = false);
+    if (this.#isAuthorized) {
+      this.#isAuthorized = false;
+      // The ACL must hold even if the replay has come to another command.
+      if (this.#rights.allows(this.#request)) return;
+    }
     countCopied(this.#request.next);
     if (run.isStale && (flags & CommandFlag.stale) === 0) throw new CallRefusal(errors.staleData);
     const refusal = this.#rights.refusalOf(this.#request);
