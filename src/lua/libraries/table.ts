@@ -54,6 +54,7 @@ const remove: LuaFunction = function remove(list, from) {
 const sort: LuaFunction = function sort(list, order) {
   const table = tableArgument(list, 1, 'sort', arguments.length);
   const count = table.length;
+  countSteps(count);
   const isLess = order === undefined ? lessItem : byFunction(functionArgument(order, 2, 'sort', arguments.length));
   const values = order === undefined ? Array.from({ length: count }, (_, i) => table.get(i + 1)) : undefined;
   if (values?.every(isPlainNumber) !== true) {
@@ -83,6 +84,7 @@ const foreach: LuaFunction = function foreach(list, visit) {
   const table = tableArgument(list, 1, 'foreach', arguments.length);
   const call = functionArgument(visit, 2, 'foreach', arguments.length);
   for (let key = table.next(undefined); key !== undefined && key !== null; key = table.next(key)) {
+    countSteps(1);
     const result = first(call(key, table.get(key)));
     if (result !== undefined) return result;
   }
@@ -93,6 +95,7 @@ const foreachi: LuaFunction = function foreachi(list, visit) {
   const table = tableArgument(list, 1, 'foreachi', arguments.length);
   const call = functionArgument(visit, 2, 'foreachi', arguments.length);
   for (let i = 1, count = table.length; i <= count; i++) {
+    countSteps(1);
     const result = first(call(i, table.get(i)));
     if (result !== undefined) return result;
   }
@@ -101,6 +104,7 @@ const foreachi: LuaFunction = function foreachi(list, visit) {
 
 const maxn: LuaFunction = function maxn(list) {
   const table = tableArgument(list, 1, 'maxn', arguments.length);
+  countSteps(table.hash?.size ?? 0);
   let greatest = table.array.findLastIndex((value) => value !== undefined) + 1;
   for (const [key, value] of table.hash ?? []) if (typeof key === 'number' && key > greatest && value !== undefined) greatest = key;
   return greatest;
