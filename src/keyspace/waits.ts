@@ -42,8 +42,8 @@ const LineWord = {
 } as const;
 const queueEnd = -1;
 
-/** The number of lines that this thread has put into queues. */
-let readyCount = 0;
+/** Numbers the lines that this thread puts into queues. A suspended script takes the count along to its worker. */
+export const readyLines = { count: 0 };
 
 export const WaitWord = {
   line: 0,
@@ -170,7 +170,7 @@ export class Waits {
     const { i32, rootIndex } = this.#arena;
     if (i32[line * 2 + LineWord.nextReady] !== 0) return;
     i32[line * 2 + LineWord.nextReady] = queueEnd;
-    i32[line * 2 + LineWord.readyNumber] = readyCount = (readyCount + 1) | 0;
+    i32[line * 2 + LineWord.readyNumber] = readyLines.count = (readyLines.count + 1) | 0;
     const last = i32[rootIndex + lastReadyWord]!;
     i32[last === 0 ? rootIndex + firstReadyWord : last * 2 + LineWord.nextReady] = line;
     i32[rootIndex + lastReadyWord] = line;

@@ -11,6 +11,7 @@
 import type { SuspendedNews } from '../channel/news.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { Handover } from '../commands/call/command-host.ts';
+import { readyLines } from '../keyspace/waits.ts';
 import type { Request } from '../protocol/request.ts';
 import type { Accounting } from './accounting.ts';
 import type { SuspendedMarks } from './held-marks.ts';
@@ -22,6 +23,7 @@ import { isPlain, plainArgcOf, WorkBound } from './work-bound.ts';
 export interface SuspendedCall {
   readonly script: unknown;
   readonly nowMs: number;
+  readonly readyCount: number;
   readonly news: SuspendedNews;
   readonly marks: SuspendedMarks | undefined;
   /** The shards in whose AOFs a marked batch has begun. */
@@ -75,6 +77,7 @@ export class ScriptHandover implements Handover {
     this.suspended = {
       script,
       nowMs: call.nowMs,
+      readyCount: readyLines.count,
       news: call.news!.suspend(),
       marks: stream?.effects.marks.suspend(),
       begunParts: jointEffects.suspend(),
@@ -85,6 +88,7 @@ export class ScriptHandover implements Handover {
   resume(suspended: SuspendedCall, execute: () => void): void {
     const { call, jointEffects } = this.#shard;
     call.setTime(suspended);
+    readyLines.count = suspended.readyCount;
     call.news!.resume(suspended.news);
     if (suspended.marks !== undefined) this.#parts.stream!.effects.marks.resume(suspended.marks);
     jointEffects.resume(suspended.begunParts);

@@ -150,6 +150,16 @@ describe('with an AOF and a replica', () => {
     expect(await client.call(...(await shortScript(client, body)), 'go')).toEqual(['k']);
   });
 
+  test('blocked clients are served in the order of the writes', async () => {
+    const body = "redis.call('RPUSH', 'a', 1) redis.call('RPUSH', 'b', 2) spin() redis.call('RPUSH', 'c', 3)";
+    const call = await shortScript(client, body);
+    const moves = ['a', 'b', 'c'].map(async (key) => (await open(server)).call('BLMOVE', key, 'k', 'LEFT', 'RIGHT', 0));
+    await until('all block', async () => String(await client.call('INFO', 'clients')).includes('blocked_clients:3'));
+    await client.call(...call, 'go');
+    await Promise.all(moves);
+    expect(await client.call('LRANGE', 'k', 0, -1)).toEqual(['1', '2', '3']);
+  });
+
   test('no key expires in the middle', async () => {
     const body = `redis.call('SET', KEYS[1], 1, 'PX', 1) spin() return redis.call('PTTL', KEYS[1])`;
     expect(await client.call(...(await shortScript(client, body)), 'go')).toBe(1);
