@@ -12,7 +12,7 @@ import { burden, type Finding, type Measurement, recentSeconds, type Resource } 
 const [costlyUs, costlyShare] = [1000, 0.05];
 /** Shorter calls have to take a larger share. */
 const [heavyUs, heavyShare] = [200, 0.25];
-/** A call of this length is long on any host. */
+/** Repeated calls of this length are long on any host. A single one may have waited for a core. */
 const surelyLongUs = 500_000;
 /** KEYS, large requests and large replies are reported from so many calls on, whatever they have cost so far. */
 const repeatsMin = 3;
@@ -123,7 +123,8 @@ function isCostly({ name, calls, us }: CommandUse, slow: readonly LoggedCommand[
   if (ranUs / calls >= heavyUs && ranUs >= heavyShare * watchedUs && !scripts.test(name)) return true;
   // A few long calls may hide among many short ones, above all with scripts, which share their command.
   const loggedUsMin = (scripts.test(name) ? 10 : 30) * costlyUs;
-  const logged = slow.map(({ figure }) => (figure >= surelyLongUs ? figure : figure * coreShare));
+  const repeats = slow.filter(({ figure }) => figure >= surelyLongUs).length > 1;
+  const logged = slow.map(({ figure }) => (repeats && figure >= surelyLongUs ? figure : figure * coreShare));
   return sum(logged.filter((each) => each >= loggedUsMin)) >= costlyShare * watchedUs;
 }
 
