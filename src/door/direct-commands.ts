@@ -32,12 +32,13 @@ export class DirectCommands {
     this.#reply = new DirectReply(execution.reply);
   }
 
-  /** Returns whether the command was executed. */
+  /** Returns whether the command was executed. INFO counts it only if it is the client's own. */
   execute(
     session: Session,
     request: Request,
     shards: readonly number[],
     { connection, context, number }: Sender,
+    isClients = true,
   ): boolean {
     if (!session.replies.takesDirect || !isPlainClient(session, context)) return false;
     const { batches } = this.#links;
@@ -60,6 +61,7 @@ export class DirectCommands {
     }
 
     this.#links.noteDirect(command);
+    if (isClients) this.#links.countDirect();
     if (session.replies.batch !== undefined || !this.#links.gate.letsLeave(command, shards)) {
       this.#joinBatch(session, shards[0]!);
     }

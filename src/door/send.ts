@@ -207,7 +207,7 @@ export class Send {
     if (this.links.control.rounds.isOn) return false;
     this.begin(session, session.context | (RequestFlag.silent << 20));
     this.#oneShard[0] = shard;
-    return this.#direct.execute(session, settlement!, this.#oneShard, this.#senderOf(session, this.#context));
+    return this.#direct.execute(session, settlement!, this.#oneShard, this.#senderOf(session, this.#context), false);
   }
 
   /**

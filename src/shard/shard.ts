@@ -70,7 +70,7 @@ export class Shard {
   #part = new Part();
   /** The place of background work. */
   readonly #between = { place: 0.5 };
-  #beganMs = 0;
+  #beganMs = NaN;
   /** The shards that the part in hand lists. */
   readonly #listedShards: number[] = [];
 

@@ -207,11 +207,14 @@ export class ShardLinks {
 
   /** Notes what a command that was executed directly has left for the end of the turn. */
   noteDirect({ isStreamed, isMarked, place, tookUs }: DirectCommand): void {
-    this.#stats!.f64[Counter.directCommands]! += 1;
     this.directUs += tookUs;
     this.#hasExecuted = true;
     this.#hasStreamed ||= isStreamed;
     if (isMarked) this.gate.openPlace = Math.min(this.gate.openPlace, place);
+  }
+
+  countDirect(): void {
+    this.#stats!.f64[Counter.directCommands]! += 1;
   }
 
   noteQueued(): void {

@@ -32,6 +32,17 @@ describe('a command of idle shards', () => {
     expect([0, 1, 2].map((shard) => rig.control.locks.tryLock(shard))).toEqual([true, true, true]);
   });
 
+  it('leaves no wait behind when it times out, and takes no part for that', async () => {
+    const { rig, send, parts, a, b } = open();
+    const waits = () => rig.node.keyspaces.map((keyspace) => keyspace.waits.count);
+    const client = send(`BRPOP ${a} ${b} 0`);
+    await rig.settle();
+    expect(waits()).toEqual([1, 1, 0]);
+    rig.door.keyWaits.stop(client.session);
+    await rig.settle();
+    expect([client.received, waits(), parts()]).toEqual(['*-1\r\n', [0, 0, 0], [0, 0, 0]]);
+  });
+
   it('leaves nothing in the output if its large reply is not wanted', async () => {
     const { rig, send, a } = open();
     send(`SETRANGE ${a} 3000000 x`);
