@@ -31,6 +31,7 @@ function start(...words: string[]) {
   const child = execFile('sh', [launcher, 'benchmark', '--cores', '1', ...words], options, (_, stdout, stderr) =>
     resolve({ code: child.exitCode, stdout, stderr }),
   );
+  onTestFinished(() => void child.kill());
   return { dir, child, ended };
 }
 
@@ -80,7 +81,7 @@ describe.runIf(linuxFfi())('tessera benchmark', () => {
   });
 
   test('pins its servers, and Ctrl-C leaves nothing', async () => {
-    const { dir, child, ended } = start('--like', url);
+    const { dir, child, ended } = start('--like', url, '--seconds', '600');
     const pids = await serversOf(child.pid!);
     for (const pid of pids) expect(readText(`/proc/${pid}/status`)).toMatch(/^Cpus_allowed_list:\s+\d+$/m);
     child.kill('SIGINT');
@@ -89,7 +90,7 @@ describe.runIf(linuxFfi())('tessera benchmark', () => {
   });
 
   test.runIf(isLong)('SIGKILL leaves nothing either', async () => {
-    const { dir, child } = start('--like', url);
+    const { dir, child } = start('--like', url, '--seconds', '600');
     const pids = await serversOf(child.pid!);
     child.kill('SIGKILL');
     await until('the directories are removed', () => readdirSync(dir).length === 0);
@@ -97,7 +98,7 @@ describe.runIf(linuxFfi())('tessera benchmark', () => {
   });
 
   test.runIf(isLong)('names a server that ends', async () => {
-    const { dir, child, ended } = start('--like', url);
+    const { dir, child, ended } = start('--like', url, '--seconds', '600');
     process.kill((await serversOf(child.pid!))[0]!, 'SIGKILL');
     expect(await ended).toMatchObject({ code: 1, stderr: expect.stringContaining('1 core" has ended') });
     expect(readdirSync(dir)).toEqual([]);
