@@ -23,7 +23,7 @@ export const Figure = {
   /** What counts for maxmemory-clients. */
   clientBytes: 13,
   busyPercent: 14,
-  /** The CPU time of all threads that the door has had. */
+  /** The CPU time of all threads that the door has had, less their waits for locks. */
   busyMs: 15,
   /** 1 while the door has a thread. */
   isRunning: 16,

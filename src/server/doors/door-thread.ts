@@ -10,7 +10,7 @@ import { freeStartGarbage } from '../../base/thread-start.ts';
 import { collectYoungGarbage } from '../../base/young-garbage.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { watchGarbageCollection } from '../../channel/gc-watch.ts';
-import { ShardStats } from '../../channel/shard-stats.ts';
+import { Counter, ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { Session } from '../../door/clients/session.ts';
@@ -81,7 +81,9 @@ export class DoorThread {
   readonly #busyShare = new BusyShare(this.#clock.uptimeMs());
   readonly #message = new Message();
   readonly #stopped = Promise.withResolvers<void>();
+  readonly #stats: ShardStats;
   #usedUs = 0;
+  #lockWaitUs = 0;
 
   constructor(task: DoorTask) {
     const clock = this.#clock;
@@ -89,7 +91,7 @@ export class DoorThread {
     const { control, keyspaces, effectLogs } = shards;
     const logControl = effectLogs[0]!.control;
     const logger = threadLogger(task.loggerPort);
-    const stats = new ShardStats(task.stats, rows.length, task.shards.databaseCount);
+    const stats = this.#stats = new ShardStats(task.stats, rows.length, task.shards.databaseCount);
     const wire = this.#wire = task.driver && openDoorWire(task.driver, task.values, task.bell, logger);
     const toWorkers: BroadcastChannel[] = [];
     const portOf = (worker: number): BroadcastChannel => toWorkers[worker] ??= channelBetween(task.shards, task.door, worker);
@@ -247,7 +249,10 @@ export class DoorThread {
     lookAtAlarms();
     const beforeUs = this.#usedUs;
     this.#usedUs = usedUs();
-    services.figures.figures[Figure.busyMs]! += (this.#usedUs - beforeUs) / 1000;
+    // Spinning for a lock is no work: further doors would only spin too. CONFIG RESETSTAT sets the counter back.
+    const waitedUs = Math.max(0, this.#stats.get(Counter.lockWaitUs) - this.#lockWaitUs);
+    this.#lockWaitUs = this.#stats.get(Counter.lockWaitUs);
+    services.figures.figures[Figure.busyMs]! += Math.max(0, this.#usedUs - beforeUs - waitedUs) / 1000;
     if (!services.hasView) return;
     services.tick();
     services.main.pump();
