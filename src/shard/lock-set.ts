@@ -67,7 +67,8 @@ export class LockSet {
   /** Also executes the parts that were queued meanwhile: their doors found the shard locked, and rely on this one. */
   unlockAll(): void {
     const { held } = this;
-    for (let i = 0; i < held.length; i++) this.#locks.unlock(held[i]!, this.#mode);
+    // A door that waits for the first lock then finds the others free.
+    for (let i = held.length - 1; i >= 0; i--) this.#locks.unlock(held[i]!, this.#mode);
     while (held.length > 0) {
       const shard = held.pop()!;
       // Rare: a part is queued while a direct command holds its shard.
