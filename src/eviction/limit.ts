@@ -34,8 +34,6 @@ const unitsMax = 2 ** (32 - wayBits) - 1;
 /** The reports of all shards overstate the memory by at most this share of the limit, and each by at most 64 KB. */
 const overstatedShare = 1 / 1024;
 const overstatedUnitsMax = 512;
-const marginShare = 0.02;
-const marginBytesMin = 2 ** 20;
 /** An incomplete list of this length offers enough choice. */
 const ampleCount = 16_384;
 /** The hottest values stay uncompressed: up to these shares of the limit, and of the compressed values' memory. */
@@ -46,6 +44,11 @@ export interface NodeMemory {
   readonly control: Control;
   readonly keyspaces: readonly Keyspace[];
   readonly clock: { now(): number };
+}
+
+/** Returns 2% or 1 MB, whichever is more, but at most a 32nd of a small limit. */
+function marginOf(limitBytes: number): number {
+  return Math.floor(Math.max(limitBytes / 50, Math.min(2 ** 20, limitBytes / 32)));
 }
 
 export function listOf(way: number): List {
@@ -90,7 +93,7 @@ export class Limit {
 
   /** The memory beyond which writers wait. Under a lowered limit it follows the memory in use downwards. */
   get ceilingBytes(): number {
-    return Math.max(this.bytes, this.#inheritedBytes[0]!) + Math.max(marginBytesMin, this.bytes * marginShare);
+    return Math.max(this.bytes, this.#inheritedBytes[0]!) + marginOf(this.bytes);
   }
 
   bytesIn(keyspace: Keyspace): number {

@@ -74,7 +74,7 @@ export class MemoryLimit {
 
   #marginBytes(writeBytes: number): number {
     const canFree = this.#movesValues || this.#policy !== 'noeviction';
-    return Math.round(withOverhead(writeBytes) + (canFree ? Math.max(2 ** 20, this.#limitBytes * 0.02) : 0));
+    return Math.round(withOverhead(writeBytes) + (canFree ? this.#limitBytes / 32 : 0));
   }
 
   *#excessOver(marginBytes: number): Task<string | undefined> {

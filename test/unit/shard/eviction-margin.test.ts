@@ -8,7 +8,7 @@ import { EvictionRig } from './eviction-rig.ts';
 
 const limitBytes = 2 * 2 ** 20;
 /** The limit with its margin and one write, as a share of the limit. */
-const peakMax = (limitBytes + 2 ** 20 + 100_000) / limitBytes;
+const peakMax = (limitBytes + limitBytes / 32 + 100_000) / limitBytes;
 const value = webValue(new Random(1), 4000);
 
 function open(policy: string, shards: number, way: 'compression' | 'disk', diskBytes = 2 ** 30): EvictionRig {
