@@ -14,9 +14,8 @@ const pollMs = 1;
 
 export class MemoryGate {
   readonly #parts: CommonParts;
-  /** The limits for which clients wait, and the generation of the settings when the first began to. */
+  /** The limits for which clients wait. */
   readonly #awaited = new Set<Limit>();
-  #generation = 0;
 
   constructor(parts: CommonParts) {
     this.#parts = parts;
@@ -47,7 +46,6 @@ export class MemoryGate {
   }
 
   #pollSoon(): void {
-    this.#generation = this.#parts.control.memory.generation;
     setTimeout(this.#poll, pollMs).unref();
   }
 
@@ -56,7 +54,7 @@ export class MemoryGate {
     links.freeMemory();
     // A turn writes the evictions to the AOF.
     control.wakeDoor(links.door);
-    if (control.memory.generation === this.#generation && this.#awaited.values().every(delaysWrites)) {
+    if (this.#awaited.values().every((limit) => links.memory!.limits.isCurrent(limit) && limit.delaysWrites())) {
       this.#pollSoon();
     } else {
       this.#awaited.clear();

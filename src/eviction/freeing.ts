@@ -18,7 +18,7 @@ import { Limits } from './limits.ts';
 import type { FreeingParts } from './shard-access.ts';
 import { Victims } from './victims.ts';
 
-/** Why the loop has ended: at its goal, with nothing left to free, at busy shards, or at its deadline. */
+/** Why the loop has ended: at its goal, with nothing left to free, at a passing obstacle, or at its deadline. */
 export const End = { done: 0, exhausted: 1, blocked: 2, timedOut: 3 } as const;
 export type End = (typeof End)[keyof typeof End];
 
@@ -54,6 +54,7 @@ export class Freeing {
 
   #run(limit: Limit, stopsAtMargin: boolean, lastWay: Way, deadlineMs: number): End {
     for (let steps = 0; limit.isExceeded(); steps++) {
+      if (!this.limits.isCurrent(limit)) return End.blocked;
       const beyondBytes = limit.usedBytes - limit.ceilingBytes;
       const wantedBytes = stopsAtMargin ? Math.min(beyondBytes, limit.grownBytes) : limit.usedBytes - limit.bytes;
       if (wantedBytes <= 0) break;

@@ -46,6 +46,11 @@ export class Limits {
     return db === allDatabases ? all : db < byDatabase.length ? byDatabase[db]! : ofNode;
   }
 
+  /** Whether a limit is that of the present settings. Shards report to no other. */
+  isCurrent(limit: Limit): boolean {
+    return this.of(limit.db).includes(limit);
+  }
+
   /** Whether a database's own limit refuses commands that need memory. */
   isDatabaseFull(db: number): boolean {
     const limit = this.of(db).at(0);

@@ -53,6 +53,20 @@ it('what has come in while keys were kept is evicted in steps', () => {
   expect(rig.usedBytes).toBeLessThanOrEqual(limitBytes);
 });
 
+it.each([0, 2 ** 30])('eviction without a deadline ends when maxmemory becomes %i meanwhile', (bytes) => {
+  const rig = new EvictionRig('allkeys-lru', 4);
+  rig.bench.control.settings[Setting.evictionTenacity] = 100;
+  write(rig, 1000, 1);
+  rig.limitBytes = limitBytes;
+  rig.onUnlock = () => {
+    if (rig.lockCount === 1) rig.limitBytes = bytes;
+    if (rig.lockCount > 10_000) throw new Error('the loop does not end');
+  };
+  rig.settle();
+  expect(rig.lockCount).toBeGreaterThan(0);
+  expect(rig.evictedCount).toBe(0);
+});
+
 describe.each([1, 4])('with %i shards', (shards) => {
   it.each([
     ['compression', 70],

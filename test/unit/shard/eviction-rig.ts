@@ -23,6 +23,8 @@ export class EvictionRig {
   /** The shards that cannot be locked. */
   readonly busy = new Set<number>();
   lockCount = 0;
+  /** Stands for what other threads do between two steps. */
+  onUnlock: () => void = () => undefined;
   readonly #parts: FreeingParts;
   readonly #guard: MemoryGuard;
   readonly #effects = new RecordedEffects();
@@ -42,7 +44,10 @@ export class EvictionRig {
       call: undefined,
       lock: (shard) => !this.busy.has(shard),
       sinkFor: () => ({ stats: this.stats, effects: this.#effects }),
-      unlock: () => void this.lockCount++,
+      unlock: () => {
+        this.lockCount++;
+        this.onUnlock();
+      },
     };
     this.#parts = { control, keyspaces, clock, access, random: new Random(7) };
     this.#guard = new MemoryGuard(this.#parts);
