@@ -348,6 +348,7 @@ export class Door {
       this.services.main?.endAlone(session);
       if (isLeft) this.#forget(session);
       else this.resume(session);
+      if (this.links.control.memory.isLimited) this.links.freeMemory();
     } finally {
       this.waiting.over(Wait.door);
       this.keyWaits.lookEverywhere();

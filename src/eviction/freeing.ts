@@ -5,6 +5,7 @@
  * (victims.ts). If that way is only in busy shards, the loop stops: it never takes a later way instead.
  */
 import { assert } from '../base/assert.ts';
+import { Setting } from '../channel/control.ts';
 import { ChangedKey } from '../effects/changed-key.ts';
 import { KeyEvent } from '../effects/key-events.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
@@ -61,6 +62,7 @@ export class Freeing {
       const way = limit.nextWay();
       if (way === Way.none && keepsKeys(this.#parts)) limit.inherit();
       if (way === Way.none || way > lastWay) return End.exhausted;
+      if (way === Way.evict && this.#isMidTransaction()) return End.blocked;
       if (steps >= stepsMin && this.#parts.clock.now() >= deadlineMs) return End.timedOut;
       if (!this.step(limit, way, wantedBytes, beyondBytes > 0)) return End.blocked;
     }
@@ -125,8 +127,9 @@ export class Freeing {
   }
 
   #evict(keyspace: Keyspace, db: number, slot: number, entry: number): boolean {
-    // A pause or a change of role relies on this check under the lock.
-    const sink = keepsKeys(this.#parts) ? undefined : this.#parts.access.sinkFor(keyspace.shard, slot, entry);
+    // A pause, a change of role and a transaction in steps rely on this check under the lock.
+    if (keepsKeys(this.#parts) || this.#isMidTransaction()) return false;
+    const sink = this.#parts.access.sinkFor(keyspace.shard, slot, entry);
     if (sink === undefined) return false;
     const { arena } = keyspace;
     const { effects, stats } = sink;
@@ -139,6 +142,11 @@ export class Freeing {
     stats.countEviction(db);
     keyspace.remove(db, slot, entry);
     return true;
+  }
+
+  /** A transaction with commands about the node holds no locks between its steps. */
+  #isMidTransaction(): boolean {
+    return this.#parts.control.settings[Setting.loneTransaction] === 1;
   }
 
   #victimsOf(limit: Limit, way: Way): Victims {

@@ -103,6 +103,22 @@ test('a script that reads many cold values stays within the margin', async () =>
   await server.stop();
 });
 
+test.each(['1', '2'])('no key is evicted in a transaction with a command about the node, doors: %s', async (doors) => {
+  const config = { maxmemory: '2mb', 'maxmemory-policy': 'allkeys-lru', 'io-threads': doors };
+  const server = await startTessera({ shards: 4, config });
+  const clients = [await connect(server), await connect(server)];
+  const transactions = clients.map(async (client, i) => {
+    const writes = sets(`${i}:`, 700);
+    const exists = ['EXISTS', ...writes.map(([, key]) => key!)];
+    const replies = await client.pipeline([['MULTI'], ...writes, ['CONFIG', 'GET', 'port'], exists, ['EXEC']]);
+    return (replies.at(-1) as unknown[]).at(-1);
+  });
+  expect(await Promise.all(transactions)).toEqual([700, 700]);
+  await until('memory is within its limit', async () => await infoNumber(clients[0]!, 'used_memory') <= 2 * mib);
+  for (const client of clients) client.close();
+  await server.stop();
+});
+
 type Limit = [name: string, config: Record<string, string>];
 
 test.each<Limit>([
