@@ -96,6 +96,8 @@ export const Setting = {
   isReplica: 45,
   /** Clients are paused until then, in milliseconds since 1970, and nothing is removed meanwhile because its time is over. */
   pausedUntilMs: 28,
+  /** The same without the endless pause of a node that follows a primary. */
+  clientsPausedUntilMs: 59,
   /** 1 while the node follows a primary, whose keys go when the primary says so. */
   followsPrimary: 40,
   /** The place of maxmemory-policy in evictionPolicies. */

@@ -108,6 +108,7 @@ export class ClientPause {
   }
 
   #tellShards(): void {
+    this.#settings[Setting.clientsPausedUntilMs] = this.#pauses.writesUntilMs;
     this.#settings[Setting.pausedUntilMs] = this.#isFollowing ? Infinity : this.#pauses.writesUntilMs;
   }
 }

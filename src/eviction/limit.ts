@@ -58,8 +58,9 @@ export function listOf(way: number): List {
 /** Whether no key may be evicted: the node loads data, clients are paused, or a primary decides. */
 export function keepsKeys({ control: { settings }, clock }: NodeMemory): boolean {
   if (settings[Setting.keepsAllKeys] === 1) return true;
-  if (settings[Setting.followsPrimary] === 1) return settings[Setting.replicaEvicts] !== 1;
-  return settings[Setting.pausedUntilMs] !== 0 && settings[Setting.pausedUntilMs]! > clock.now();
+  const evictsAsReplica = settings[Setting.isReplica] === 1 && settings[Setting.replicaEvicts] === 1;
+  const untilMs = settings[evictsAsReplica ? Setting.clientsPausedUntilMs : Setting.pausedUntilMs]!;
+  return untilMs !== 0 && untilMs > clock.now();
 }
 
 export class Limit {

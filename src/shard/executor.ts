@@ -52,6 +52,8 @@ export interface ExecutorParts {
 }
 
 export class Executor {
+  /** Whether the next run belongs to the same transaction of a primary. No client is served and no key evicted then. */
+  isMidTransaction = false;
   /** Whether commands of the run in hand may be large enough to be logged before their reply has filled a record. */
   #looksAtSizes = false;
   /** Some of the run's commands may be refused: memory is limited, or effects cannot be saved. */
@@ -105,7 +107,8 @@ export class Executor {
     if ((extras & Extra.reads) !== 0) noteReadKeys(this.#call);
     if ((extras & Extra.waits) !== 0) this.#parts.waiters.serve();
     // This comes last, so that a client which tracks the keys that it has read learns of their eviction.
-    if (this.#isLimited && this.#parts.handover.suspended === undefined) this.#parts.memory.afterCommand(call, id, db);
+    if (!this.#isLimited || this.isMidTransaction || this.#parts.handover.suspended !== undefined) return;
+    this.#parts.memory.afterCommand(call, id, db);
   }
 
   /** Executes the rest of a script that a door has admitted. */

@@ -68,8 +68,6 @@ export class RunLoop {
   #timesEach = false;
   readonly #routedParts: RoutedParts;
   #isRouted = false;
-  /** Whether the next run belongs to the same transaction of a routed part, so that no waiting client may be served yet. */
-  #isMidTransaction = false;
 
   /** The commands since the clock was read: their id, their number, where the first is, and how many reply records were opened before. */
   #stretchId = -1;
@@ -211,7 +209,8 @@ export class RunLoop {
     accounting.counter = (flags & RequestFlag.stream) === 0 ? Counter.commandsProcessed : Counter.replicatedCommands;
     let extras = (flags & (RequestFlag.internal | RequestFlag.replay)) === 0 ? use.begin() : 0;
     if ((flags & RequestFlag.tracked) !== 0) extras |= Extra.reads;
-    if ((readers.hasWaiters && !this.#isMidTransaction) || (flags & RequestFlag.mayWait) !== 0) extras |= Extra.waits;
+    const servesWaiters = readers.hasWaiters && !this.#executor.isMidTransaction;
+    if (servesWaiters || (flags & RequestFlag.mayWait) !== 0) extras |= Extra.waits;
     accounting.extras = extras;
     this.#isPlain = extras === 0 && (flags & unusual) === 0 && !use.takesSamples;
     this.#parts.cold?.expect((flags & RequestFlag.prefetched) !== 0);
@@ -275,7 +274,7 @@ export class RunLoop {
     this.#stream.unanswered = routed.begin(inLane.i32[this.run + runWord.number]!, inLane.door, this.#shard.worker!);
     this.#isRouted = true;
     while (routed.fill()) this.#executeFilled(routed.part);
-    this.#isRouted = this.#isMidTransaction = false;
+    this.#isRouted = this.#executor.isMidTransaction = false;
     this.begin(inLane);
     this.#call.reply.ok();
   }
@@ -288,7 +287,7 @@ export class RunLoop {
       const { run } = this;
       const { opened } = stream;
       const { pos } = reply;
-      this.#isMidTransaction = i32[run + runWord.connection] === 1;
+      this.#executor.isMidTransaction = i32[run + runWord.connection] === 1;
       this.#parts.waiters.runInHand = i32[run + runWord.number]!;
       if (this.#parts.readers.hasWaiters) this.forgetContext();
       this.#beginRun(i32[run + runWord.context]!, i32[run + runWord.shards]!);

@@ -196,12 +196,19 @@ describe('eviction', () => {
     expect(rig.takeEvicted()).toEqual(['key:0']);
   });
 
-  it.each([[0, 0], [1, 20]])('on a replica with replicaEvicts %i takes %i keys', (evicts, count) => {
+  it.each([
+    { isReplica: 1, evicts: 0, pauseMs: 0, count: 0 },
+    { isReplica: 1, evicts: 1, pauseMs: 0, count: 20 },
+    { isReplica: 1, evicts: 1, pauseMs: 1000, count: 0 },
+    { isReplica: 0, evicts: 1, pauseMs: 0, count: 0 },
+  ])('on a node that follows: %j', ({ isReplica, evicts, pauseMs, count }) => {
     const rig = openWithKeys('allkeys-lru');
     const { settings } = rig.bench.control;
     settings[Setting.followsPrimary] = 1;
     settings[Setting.pausedUntilMs] = Infinity;
     settings[Setting.replicaEvicts] = evicts;
+    settings[Setting.isReplica] = isReplica;
+    settings[Setting.clientsPausedUntilMs] = rig.bench.nowMs + pauseMs;
     rig.limitBytes = 1;
     rig.settle();
     expect(rig.evictedCount).toBe(count);
