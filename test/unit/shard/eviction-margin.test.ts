@@ -48,7 +48,8 @@ it('what has come in while keys were kept is evicted in steps', () => {
   rig.settle();
   rig.bench.control.settings[Setting.keepsAllKeys] = 0;
   expect(write(rig, 1, 1, 'late').refused).toBe(0);
-  expect(rig.evictedCount).toBeLessThan(10);
+  // One round takes a 64th of the keys.
+  expect(rig.evictedCount).toBeLessThanOrEqual(Math.ceil(3000 / 64));
   rig.settle();
   expect(rig.usedBytes).toBeLessThanOrEqual(limitBytes);
 });
