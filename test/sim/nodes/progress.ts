@@ -1,4 +1,5 @@
 /** Background work that has begun ends. In the routine phase it has to succeed, and at the first attempt. */
+import { ReplyError } from '../../support/resp-reply.ts';
 import { fail } from '../violation.ts';
 import { Connection, encodeAll, port } from './connection.ts';
 import type { Node } from './node.ts';
@@ -47,7 +48,8 @@ export function* resynchronize(world: World, primary: Node, replica: Node): Task
   if (count > 1 && !world.isDisturbed) fail('progress', `${replica.name} has needed ${count} full syncs`);
 }
 
-export function* migrate(world: World, tag: string, { primary: target }: Pair): Task {
+export function* migrate(world: World, tag: string, source: Node, { primary: target }: Pair): Task {
+  const waiting = world.plan.forwards ? [world.spawn(waitThroughMigration(world, tag, source))] : [];
   const slot = slotOf(tag);
   world.record('slot moved whole', `${slot} to ${target.name}`);
   yield* target.ask(['CLUSTER', 'MIGRATION', 'IMPORT', slot, slot]);
@@ -55,6 +57,18 @@ export function* migrate(world: World, tag: string, { primary: target }: Pair): 
     if (typeof (yield* target.ask(['EXISTS', tag])) === 'number') world.used.add('migration');
     return world.used.has('migration') || world.isDisturbed ? undefined : `slot ${slot} does not move`;
   });
+  yield* world.all(waiting);
+}
+
+/** A node that forwards never redirects a client, not even one that is blocked on the slot that leaves. */
+function* waitThroughMigration(world: World, tag: string, source: Node): Task {
+  const connection = yield* Connection.open(world, source.machine.ip);
+  if (connection === undefined) return;
+  const [reply] = yield* connection.call([['BLPOP', `${tag}empty`, 1]]);
+  connection.close();
+  if (reply instanceof ReplyError && !world.isDisturbed) {
+    fail('refusals', `${source.name} forwards commands, but answers a blocked client with ${reply.text}`);
+  }
 }
 
 /** Returns the status with which it has ended. */

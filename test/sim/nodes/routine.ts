@@ -12,6 +12,7 @@ import { MemoryLimit, roomBytes } from './memory-limit.ts';
 import type { Node } from './node.ts';
 import { ownerOf, type Pair, primariesOf, settle } from './operator.ts';
 import { fetchDataSet, migrate, resynchronize, saveInBackground } from './progress.ts';
+import { checkReplicaRules } from './replica-rules.ts';
 import { type Request, type Requests, unchecked } from './requests.ts';
 import type { Task, World } from './world.ts';
 
@@ -72,6 +73,7 @@ export class Routine {
       yield* checkDefinitions(world, pairs);
     }
     yield* checkCopies(world, pairs);
+    yield* checkReplicaRules(world, pairs);
     // Evicted keys do not come back.
     if (world.plan.topology === 'single' && world.scheduler.chance(0.2)) yield* checkRestart(world, this.#node);
     return pairs;
@@ -83,6 +85,7 @@ export class Routine {
     if (world.plan.isCold) for (const each of world.nodes) yield* each.insist(['DEBUG', 'SET-ALL-COLD', 0]);
     if (world.has('indexes')) yield* node.ask(['FT.DROPINDEX', 'colors']);
     yield* world.all(primariesOf(this.#pairs).map((primary) => primary.ask(['FLUSHALL', 'SYNC'])));
+    if (this.#limit !== undefined && world.plan.topology === 'single') yield* this.#leaveNothingToEvict();
     yield* define(world, this.#pairs, true);
     for (const prefix of this.#prefixes) {
       yield* this.#send(this.#writers[0]!, prefix, this.#data.base(prefix));
@@ -97,6 +100,17 @@ export class Routine {
     if (!world.has('compression') || this.#limit === undefined) return;
     // Only the limit is to compress values.
     yield* node.insist(['CONFIG', 'SET', 'value-compression-idle', 300]);
+  }
+
+  /** Puts the node above a limit for a moment, with no key that its policy may evict. It has to evict again later. */
+  *#leaveNothingToEvict(): Task {
+    const [world, node] = [this.#world, this.#node];
+    const { limitPolicy, directives } = world.plan;
+    yield* node.ask(['MSET', ...'a1b2c3d4']);
+    yield* node.insist(['CONFIG', 'SET', 'maxmemory', 1, 'maxmemory-policy', limitPolicy!]);
+    for (const key of 'abcd') yield* node.ask(['SET', key, 'x']);
+    yield* world.sleep(world.scheduler.spread(1, 200));
+    yield* node.insist(['CONFIG', 'SET', 'maxmemory', directives['maxmemory'] ?? 0, 'maxmemory-policy', 'noeviction']);
   }
 
   /** Writes values that can be compressed or go to disk, and then small ones until the policy applies. */
@@ -122,6 +136,7 @@ export class Routine {
         migrate(
           world,
           this.#prefixes[1]!,
+          node,
           this.#pairs.find(({ primary }) => primary !== node)!,
         ),
       );
@@ -143,8 +158,11 @@ export class Routine {
     const { scheduler } = world;
     while (data.sentBytes < endBytes) {
       const prefix = scheduler.pick(this.#prefixes);
-      yield* writer.send(prefix, [draw(prefix), ...this.#requests.drawFeatureWrites(prefix)]);
-      if (this.#limit !== undefined && scheduler.chance(0.2)) {
+      // A pipeline of all remaining writes leaves the node no idle time in which to free memory.
+      const writes = [draw(prefix)];
+      if (scheduler.chance(0.15)) while (data.sentBytes < endBytes) writes.push(draw(prefix));
+      yield* writer.send(prefix, [...writes, ...this.#requests.drawFeatureWrites(prefix)]);
+      if (this.#limit !== undefined && (writes.length > 1 || scheduler.chance(0.2))) {
         yield* this.#limit.checkUnderLoad(writerCount * data.writeBytesMax);
       }
       yield* world.sleep(scheduler.spread(0.05, 5));
