@@ -15,8 +15,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 10
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 26
       - run: node test/packaging/update-node.ts && git diff --exit-code
@@ -25,7 +25,7 @@ jobs:
     container: { image: 'node:24-bookworm', options: --privileged }
     timeout-minutes: 240
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: .ci/install /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
       - run: npm ci --no-audit --no-fund
       - run: TEST_VARY_THREADS=all npm run test:long
@@ -37,11 +37,11 @@ jobs:
     container: node:24-bookworm
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: npm ci --no-audit --no-fund
       - run: npm run coverage
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: coverage
           path: coverage
@@ -70,12 +70,12 @@ jobs:
           - { name: soak, run: 'soak -- --seed $SEED --seconds 3600' }
           - { name: fuzz, run: 'fuzz -- --seed $SEED --seconds 1800' }
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools iproute2
       - run: npm ci --no-audit --no-fund
       - run: export SEED=$((GITHUB_RUN_NUMBER * 100000)) && npm run ${{ matrix.run }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: traces-${{ strategy.job-index }}
           path: traces
