@@ -297,7 +297,7 @@ describe('add, remove and restart', () => {
 
   test('--json tells of wrong arguments too', async () => {
     const { code, output } = await runProgram(['cluster', 'rebalance', a.name, '--by', 'size', '--json']);
-    expect([code, JSON.parse(output)]).toEqual([2, { isOk: false, error: expect.stringContaining('--by is one of') }]);
+    expect([code, JSON.parse(output)]).toEqual([2, { isOk: false, error: expect.stringContaining('--by is memory,') }]);
   });
 
   test('remove refuses strangers and the last primary', async () => {
