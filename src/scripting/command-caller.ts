@@ -3,6 +3,7 @@
  * execute it, and reads its reply back. All in buffers of its own that serve every call.
  */
 import { assert } from '../base/assert.ts';
+import type { Clock } from '../base/clock.ts';
 import { Interest } from '../channel/audience.ts';
 import { Setting } from '../channel/control.ts';
 import { type Question, Questioner } from '../channel/question.ts';
@@ -63,6 +64,7 @@ const replySink: ReplySink = { makeRoom: growBuffer };
 export class CommandCaller {
   readonly journal = new ScriptJournal();
   #call: Call;
+  readonly #clock: Clock;
   readonly #whole = new WholeEffects();
   /** The command in hand. */
   readonly #made = new MadeCommand();
@@ -81,8 +83,9 @@ export class CommandCaller {
   /** What a command has thrown, after which the shard's data may not be whole. */
   fatal: unknown;
 
-  constructor(call: Call, askDoor: ((question: Question) => void) | undefined) {
+  constructor(call: Call, clock: Clock, askDoor: ((question: Question) => void) | undefined) {
     this.#call = call;
+    this.#clock = clock;
     this.#questioner = askDoor === undefined ? undefined : new Questioner(askDoor);
     this.#rights = new CallerRights(call);
     this.#keys = new KeyJudge(call);
@@ -315,7 +318,7 @@ export class CommandCaller {
     reply.resp = run.resp;
     try {
       if (isInShard) call.executeMade(this.#request);
-      else executeLocally(call, this.#request);
+      else executeLocally(call, this.#request, this.#clock);
       this.#replies.note(reply.bytes, start, reply.pos);
     } catch (thrown) {
       this.fatal = thrown;

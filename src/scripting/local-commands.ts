@@ -1,4 +1,5 @@
 /** Commands that a door executes for clients, and the shard itself for scripts. */
+import type { Clock } from '../base/clock.ts';
 import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -12,9 +13,9 @@ export function isLocal(id: number): boolean {
 }
 
 /** Executes and counts a command. It takes no time worth reading the clock for. */
-export function executeLocally(call: Call, request: Request): void {
+export function executeLocally(call: Call, request: Request, clock: Clock): void {
   const { stats, control } = call;
-  byId[request.id]!(call, request);
+  byId[request.id]!(call, request, clock);
   stats.countCalls(request.id, 1, 0);
   stats.add(Counter.commandsProcessed, 1);
   if (control.settings[Setting.latencyTracking] === 1) stats.countLatency(request.id, 0, 1);

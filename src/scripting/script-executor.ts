@@ -111,7 +111,7 @@ export class ScriptExecutor {
   constructor(parts: ScriptsParts, call: Call) {
     this.#parts = parts;
     this.#call = call;
-    this.#caller = new CommandCaller(call, parts.askDoor);
+    this.#caller = new CommandCaller(call, parts.clock, parts.askDoor);
     const { journal } = this.#caller;
     const random = new RandomNumbers(parts.store.randomState, (draw) => journal.once(draw));
     this.scriptState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.script)) };

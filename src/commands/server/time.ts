@@ -1,4 +1,5 @@
 /** TIME: seconds since 1970, and the microseconds of the current one. */
+import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { anyDoorRow } from './family.ts';
 
 const usPerSecond = 1_000_000;
@@ -7,15 +8,14 @@ export const time = anyDoorRow('time', {
   arity: 1, flags: ['loading', 'stale', 'fast'],
   since: '2.6.0', summary: 'Tells the time.', syntax: 'TIME',
   tips: ['nondeterministic_output'],
-  execute({ server, reply }) {
-    const us = Math.floor(server.clock.now() * 1000);
-    reply.array(2);
-    reply.bulkString(String(Math.floor(us / usPerSecond)));
-    reply.bulkString(String(us % usPerSecond));
-  },
-  executeInScript({ reply, countedFromMs }) {
-    reply.array(2);
-    reply.bulkInteger(Math.floor(countedFromMs / 1000));
-    reply.bulkInteger((countedFromMs % 1000) * 1000);
-  },
+  execute: ({ server, reply }) => writeTime(reply, server.clock.now()),
+  // The time advances within a script, although keys expire by the time of its start.
+  executeInScript: ({ reply }, _, clock) => writeTime(reply, clock.now()),
 });
+
+function writeTime(reply: ReplyWriter, nowMs: number): void {
+  const us = Math.floor(nowMs * 1000);
+  reply.array(2);
+  reply.bulkInteger(Math.floor(us / usPerSecond));
+  reply.bulkInteger(us % usPerSecond);
+}

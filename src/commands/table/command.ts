@@ -111,7 +111,7 @@ export interface DoorCommand extends RowBase {
    * Executes a script's call on the script's shard, without the door. `request` has the arguments; time, database and reply are those
    * of `call`.
    */
-  readonly executeInScript?: (call: Call, request: Request) => void;
+  readonly executeInScript?: (call: Call, request: Request, clock: { now(): number }) => void;
   /** Whether a client of RESP2 may send the command while it is subscribed to something. */
   readonly inSubscription?: true;
   /**
