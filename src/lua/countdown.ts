@@ -8,6 +8,7 @@ import { asLuaError, LuaError, placeAt } from './lua-error.ts';
 const turnsPerLook = 10_000;
 const bytesPerTurn = 8;
 const copiedBytesPerTurn = 64;
+const argumentsPerCall = 32;
 /** An error takes a stack trace. */
 const turnsPerError = 200;
 /**
@@ -24,7 +25,7 @@ const heapShareMax = 0.7;
 
 /**
  * `countdown[0]` is what is left until the next look. `countdown[1]` keeps what nobody needs from being left out, and `countdown[2]`
- * counts the calls of functions that may be called again before they end (recursion.ts).
+ * counts the calls of functions that may be called again before they end (recursion.ts), and long argument lists.
  */
 export const countdown = new Int32Array([turnsPerLook, 0, 0]);
 let looksLeft = looksPerMeasurement;
@@ -73,6 +74,11 @@ export function countBytes(bytes: number): void {
 /** The same for bytes that are only copied. */
 export function countCopied(bytes: number): void {
   countSteps(Math.floor(bytes / copiedBytesPerTurn));
+}
+
+/** Arguments lie on the stack, so many of them count as further calls (scripting/stack.ts). */
+export function countArguments(count: number): void {
+  if (count >= argumentsPerCall) countdown[2]! += Math.floor(count / argumentsPerCall);
 }
 
 /** Returns the error that a script catches, and throws anything else again. */

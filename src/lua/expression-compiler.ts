@@ -226,7 +226,7 @@ export abstract class ExpressionCompiler {
   }
 
   #spread(expression: Expression): void {
-    if (expression.kind === 'vararg') return this.out.write('...V');
+    if (expression.kind === 'vararg') return this.out.write('...spread(V)');
     this.out.write('...spread(');
     this.call(expression as CallExpression);
     this.out.write(')');

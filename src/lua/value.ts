@@ -6,6 +6,7 @@
  * A function gives one value as it is and any other number of values in an array, which no Lua value ever is.
  */
 import type { Coroutine } from './coroutine.ts';
+import { countArguments } from './countdown.ts';
 import { LuaTable } from './table.ts';
 
 export type LuaValue = undefined | boolean | number | string | LuaFunction | LuaTable | Userdata | Coroutine;
@@ -36,6 +37,9 @@ export function first(result: LuaResult): LuaValue {
   return Array.isArray(result) ? (result as readonly LuaValue[])[0] : (result as LuaValue);
 }
 
+/** Returns all values of a result, which may become the arguments of a call. */
 export function spread(result: LuaResult): readonly LuaValue[] {
-  return Array.isArray(result) ? (result as readonly LuaValue[]) : [result as LuaValue];
+  if (!Array.isArray(result)) return [result as LuaValue];
+  countArguments(result.length);
+  return result as readonly LuaValue[];
 }

@@ -80,7 +80,7 @@ function protectedCalls(shown: (value: LuaValue) => LuaValue): { readonly pcall:
   return {
     pcall: function pcall(call, ...args) {
       anyArgument(1, 'pcall', arguments.length);
-      return attempt(() => callable(call, '')(...args), shown);
+      return attempt(() => callable(call, '')(...spread(args)), shown);
     },
     xpcall: function xpcall(call, handler) {
       anyArgument(2, 'xpcall', arguments.length);

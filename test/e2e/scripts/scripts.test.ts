@@ -209,6 +209,21 @@ test('calls that are nested too deeply end the script between two commands', asy
   expect(textOf(await other.call('LINDEX', 'c', '0'))).toBe(String(Number(await other.call('LLEN', 'c')) * 40));
 });
 
+test('long argument lists leave a command its room on the stack', async () => {
+  // Near the end of the stack, a few calls take the rest of it in ever smaller steps.
+  const script = `local count = 0
+    local function push() redis.call('lpush', KEYS[1], 'x') count = count + 1 end
+    local function fill(size)
+      push()
+      while size >= 1 and not pcall(fill, size, unpack({}, 1, size)) do size = math.floor(size / 2) end
+    end
+    fill(7000)
+    return count`;
+  const count = await client.call('EVAL', script, '1', 'wide');
+  expect(count).toBeGreaterThan(3);
+  expect(await other.call('LLEN', 'wide')).toBe(count);
+});
+
 test('in a cluster a script that says what it needs keeps to the slot of its keys', async () => {
   const node = await startTessera({ shards: 2, config: { 'cluster-enabled': 'yes' } });
   const member = await connect(node);
