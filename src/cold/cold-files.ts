@@ -128,10 +128,18 @@ export class ColdFiles {
     this.refusal = 'values';
     this.#words[Word.unfitting] = length;
     if (length > valueBytesMax || !this.#hasRoom(headerBytes + length)) return false;
-    this.#words[Word.unfitting] = 0;
-    const isStored = this.#segments.append(hash, slot, value, false);
-    this.refusal = this.#segments.refusal;
+    const { room, shard } = this.#parts;
+    const refusal = room.reserve(shard, headerBytes + length);
+    if (refusal !== 'values') this.#words[Word.unfitting] = 0;
+    const isStored = refusal === undefined && this.#segments.append(hash, slot, value, false);
+    room.endReservation(shard);
+    this.refusal = refusal ?? this.#segments.refusal;
     return isStored;
+  }
+
+  /** Clears `errno` if the disk takes writes again. */
+  probe(): void {
+    if (this.errno !== 0) this.#segments.probe();
   }
 
   /** Whether a value can be read without waiting for the disk, as far as the system tells. */

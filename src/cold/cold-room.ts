@@ -2,7 +2,7 @@
  * The room that maxmemory-cold gives all shards together. Any shard may take what is free, so hash tags and large values do not change how
  * much fits. Each shard writes only its own figures, and reads those of the others without a lock.
  */
-import { Figure, figuresOf } from './segments.ts';
+import { Figure, figuresOf, Word } from './segments.ts';
 
 /** The part of the room that values may take. The rest is for gaps. */
 const aliveShare = 3 / 4;
@@ -12,11 +12,13 @@ const segmentsWanted = 32;
 
 export class ColdRoom {
   readonly #figures: readonly Float64Array[];
+  readonly #words: readonly Int32Array[];
   readonly #limitBytes: () => number;
 
   /** `buffers` are the shared memory of each shard's files. The limit is Infinity where there is none. */
   constructor(buffers: readonly SharedArrayBuffer[], limitBytes: () => number) {
     this.#figures = buffers.map(figuresOf);
+    this.#words = buffers.map((buffer) => new Int32Array(buffer));
     this.#limitBytes = limitBytes;
   }
 
@@ -24,6 +26,24 @@ export class ColdRoom {
   get freeBytes(): number {
     const limitBytes = this.#limitBytes();
     return limitBytes === Infinity ? Infinity : limitBytes * aliveShare - this.#sumOf(Figure.aliveBytes);
+  }
+
+  /**
+   * Reserves room for a record until `endReservation`, since other shards store theirs at the same time. Returns what
+   * takes the room if the record does not fit.
+   */
+  reserve(shard: number, bytes: number): 'values' | 'gaps' | undefined {
+    if (this.#limitBytes() === Infinity) return undefined;
+    Atomics.store(this.#words[shard]!, Word.reserved, bytes);
+    // A record is in the figures before its reservation ends, so reservations are read first.
+    let reservedBytes = 0;
+    for (let i = 0; i < this.#words.length; i++) reservedBytes += Atomics.load(this.#words[i]!, Word.reserved);
+    if (reservedBytes > this.freeBytes) return 'values';
+    return reservedBytes + this.#sumOf(Figure.fileBytes) > this.#limitBytes() ? 'gaps' : undefined;
+  }
+
+  endReservation(shard: number): void {
+    Atomics.store(this.#words[shard]!, Word.reserved, 0);
   }
 
   /** Segments grow with a shard's values, so that there are never many, and few values never have much room. */

@@ -44,6 +44,10 @@ export const Word = {
   unfitting: 7,
   /** Where the next record goes in a segment that is compacted in place; -1 while its records go to other segments. */
   packedTo: 8,
+  /** The bytes of the record that is being stored (cold-room.ts). */
+  reserved: 9,
+  /** The size of the last write at the end of a file. */
+  attempted: 10,
 } as const;
 
 /** Float64 figures behind the words. */
@@ -178,7 +182,7 @@ export class Segments {
 
   /** Writes over a gap, which needs no room on most file systems; false if the disk refuses it. */
   overwrite(segment: number, source: Buffer, position: number): boolean {
-    return errnoOf(() => this.#write(segment, source, position)) === 0;
+    return errnoOf(() => this.#write(this.fileOf(segment), source, position)) === 0;
   }
 
   /** Gives back the room behind the first `length` bytes of a segment that is not open; false if the disk refuses it. */
@@ -188,6 +192,24 @@ export class Segments {
     this.figures[Figure.fileBytes]! -= this.words[at]! - length;
     this.words[at] = length;
     return true;
+  }
+
+  /** Tries a write as large as the one that has failed, so that the error ends even if no value has to be stored. */
+  probe(): void {
+    const { words, disk } = this;
+    const filler = Buffer.alloc(Math.max(bufferBytes, words[Word.attempted]!));
+    const open = words[Word.open]! - 1;
+    const end = open < 0 ? 0 : words[Word.flushed]!;
+    const { directory, shard } = this.#parts;
+    this.#attempt(() => {
+      const file = open < 0 ? disk.create(directory, `${process.pid}-${shard}-probe`) : this.fileOf(open);
+      try {
+        this.#write(file, filler, end);
+      } finally {
+        if (open < 0) disk.close(file);
+        else disk.truncate(file, end);
+      }
+    });
   }
 
   /** Closes all files, which ends the values in them. */
@@ -267,12 +289,13 @@ export class Segments {
   }
 
   #extend(segment: number, source: Buffer, position: number): boolean {
-    return this.#attempt(() => this.#write(segment, source, position));
+    this.words[Word.attempted] = source.length;
+    return this.#attempt(() => this.#write(this.fileOf(segment), source, position));
   }
 
-  #write(segment: number, source: Buffer, position: number): void {
+  #write(file: number, source: Buffer, position: number): void {
     const { length } = source;
-    for (let done = 0; done < length;) done += this.disk.write(this.fileOf(segment), source, done, length - done, position + done);
+    for (let done = 0; done < length;) done += this.disk.write(file, source, done, length - done, position + done);
     this.figures[Figure.written]! += length;
   }
 

@@ -37,6 +37,8 @@ function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {
       stopsWrites ? `Writes are rejected until one succeeds (stop-writes-on-bgsave-error). ${seeLog}` : seeLog),
     info.get('aof_enabled') === '1' && hasFailed('aof_last_bgrewrite_status')
       && problem('rewrite-failed', 'warning', 'the append-only files could not be rewritten', `They go on growing. ${seeLog}`),
+    hasFailed('cold_last_write_status') && problem('cold-write-failed', 'warning', 'values cannot be moved to disk',
+      'Free space in cold-directory, or repair its disk.'),
     info.get('audit_status') === 'failing' && problem('audit-failing', 'warning', 'the audit log cannot be written',
       `${info.get('audit_error')}. ${info.get('audit_lost_lines')} lines are lost so far.`),
     info.get('audit_status') === 'losing' && problem('audit-losing', 'warning', `the audit log has lost ${info.get('audit_lost_lines')} lines`,

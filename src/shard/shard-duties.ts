@@ -75,6 +75,7 @@ export class ShardDuties {
   readonly #compression: IdleCompression;
   readonly #runner: Runner;
   #mustCompact = false;
+  #mustProbeDisk = false;
   #secondsSinceShrink = 0;
   /** The number of the shard's commands at the last walk, and when that was last seen to have grown. */
   #seenCommands = 0;
@@ -148,6 +149,7 @@ export class ShardDuties {
 
   /** A shard without memory to give back is looked at only when its rings are due. */
   everySecond(): void {
+    if ((this.#keyspace.cold?.errno ?? 0) !== 0) this.mustTend = this.#mustProbeDisk = true;
     const hasSpareMemory = this.#keyspace.arena.heldFreePages > 0 || this.#stats.get(Counter.ringBytes) > usualRingBytes;
     if (++this.#secondsSinceShrink < ringShrinkSeconds && !hasSpareMemory && !this.#control.locks.owners.isSettled) return;
     const rings = this.#shard.queue.lanes.filter(({ replies }) => !replies.isUnused).flatMap(({ requests, replies }) => [requests.memory, replies.memory]);
@@ -197,6 +199,8 @@ export class ShardDuties {
     this.#mustCompact = false;
     const returned = this.#pageReturn.step(fromMs);
     const compressed = this.#compression.step();
+    if (this.#mustProbeDisk) this.#keyspace.cold!.probe();
+    this.#mustProbeDisk = false;
     const tidied = this.#keyspace.cold !== undefined && new ColdUpkeep(this.#keyspace).tidy();
     const hasToFree = this.#keyspace.unlinked.hasAny;
     if (hasToFree) this.#freeUnlinked(fromMs);

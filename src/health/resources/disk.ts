@@ -86,17 +86,11 @@ function waits(watch: Watch): Measurement | [] {
   };
 }
 
-/** Health reports failures of the AOF and of snapshots (node-problems.ts). */
+/** Health reports these failures (node-problems.ts). */
 function failures(watch: Watch): Measurement {
   const failed = watch.fields(/^(aof|rdb|cold)_last_\w+_status$/).filter((field) => watch.info.get(field) === 'err');
   return {
     text: failed.length === 0 ? 'no failed writes' : failed.map((field) => `${field} is err`).join(', '),
-    finding: failed.includes('cold_last_write_status') && {
-      code: 'cold-write-failed',
-      level: 'warning',
-      summary: 'values cannot be moved to disk',
-      remedy: 'Free space in cold-directory, or repair its disk.',
-    },
   };
 }
 

@@ -238,3 +238,38 @@ test('another key\'s value is never taken for the right one', () => {
   const [first, second] = model.stored;
   expect(() => model.fixture.files.read(second!.place, first!.hash)).toThrow(ColdReadError);
 });
+
+test('a shard cannot take the room of a value that another is writing', () => {
+  const [first, second] = makeColdShards(6 * mebibyte, 2);
+  const value = Buffer.alloc(3 * mebibyte);
+  const { write } = first!.disk;
+  first!.disk.write = (...args) => {
+    expect(second!.files.store(2, 2, value)).toBe(false);
+    return write(...args);
+  };
+  expect(first!.files.store(1, 1, value)).toBe(true);
+  first!.files.release(first!.files.place);
+  expect(second!.files.store(2, 2, value)).toBe(true);
+});
+
+test('a large value does not take files with gaps beyond the limit', () => {
+  const model = new Model(8 * mebibyte);
+  while (model.put(10_000));
+  for (let i = 0; i < 450; i++) model.drop();
+  expect([model.put(3 * mebibyte), model.fixture.files.refusal]).toEqual([false, 'gaps']);
+  model.tidy();
+  expect(model.put(3 * mebibyte)).toBe(true);
+});
+
+test.each([1000, 700_000])('a probe clears the error only once the disk takes values of %i bytes again', (length) => {
+  const model = new Model(Infinity);
+  const { files, disk } = model.fixture;
+  const { write } = disk;
+  model.limitDisk(2_000_000);
+  while (model.put(length));
+  files.probe();
+  expect(files.errno).toBe(constants.errno.ENOSPC);
+  disk.write = write;
+  files.probe();
+  expect([files.errno, model.put(length), model.isWhole]).toEqual([0, true, true]);
+});

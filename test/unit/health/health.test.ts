@@ -9,6 +9,7 @@ const found = (health: ReturnType<typeof healthOf>): string[] => health.problems
 test.each([
   [[], []],
   [['loading:1', 'rejecting_commands:LOADING'], ['down loading']],
+  [['cold_last_write_status:err'], ['warning cold-write-failed']],
   [['aof_last_write_status:err', 'rejecting_commands:MISCONF'], ['error aof-failed']],
   [['rdb_last_bgsave_status:err', 'rejecting_commands:MISCONF'], ['error snapshot-failed']],
   [['rdb_last_bgsave_status:err'], ['warning snapshot-failed']],
