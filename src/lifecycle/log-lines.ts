@@ -33,6 +33,7 @@ export function goesOnLine(step: string, pid: number): string {
 
 export const calledOffLine = 'Shutdown manually aborted.';
 
+export const abandonedScriptLine = 'Stopping without waiting for a busy script. Unless it ends, its writes are dropped';
 export const byeLine = 'Tessera is now ready to exit, bye bye...';
 
 /** The line for a defect of ours. The error is logged with it. */

@@ -14,6 +14,7 @@ import { EffectLog } from '../effects/effect-log.ts';
 import { LogControl } from '../effects/log-control.ts';
 import { prepareColdDirectory } from '../cold/cold-disk.ts';
 import type { Config } from '../config/config.ts';
+import { abandonedScriptLine } from '../lifecycle/log-lines.ts';
 import type { ShutdownStep } from '../lifecycle/shutdown.ts';
 import { attempt } from '../lifecycle/start-error.ts';
 import { answerAll, endCommands } from '../door/closing.ts';
@@ -26,6 +27,7 @@ import { samplePeriodMs } from './threads/thread-rule.ts';
 import { followView } from './doors/forwarding.ts';
 import { GroupClients } from './group/group-clients.ts';
 import { HttpPort } from './http-port.ts';
+import { ColdFailures } from './cold-failures.ts';
 import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { ClientEviction } from './doors/client-eviction.ts';
 import { checkClusterDirectives } from './cluster/cluster-directives.ts';
@@ -138,11 +140,13 @@ export async function openServer(
   config.onChange(['bind'], (changed) => logged(listeners.reconfigure({ ...changed }), logger, 'Failed to bind to specified addresses.'));
   config.onChange(['port', 'tls-port', 'tcp-keepalive', 'max-new-connections-per-cycle'], (changed) => logged(listeners.reconfigure({ ...changed }), logger));
   config.onChange(['http-port', 'tls-http', 'bind', 'maxclients'], () => logged(http.open(), logger));
+  const coldFailures = new ColdFailures(pool.keyspaces, logger);
   const everySecond = setInterval(() => {
     const nowMs = clock.now();
     server.keyMigrations.everySecond(nowMs);
     replication.everySecond(nowMs);
     services.everySecond(nowMs);
+    coldFailures.everySecond();
     void tls.everySecond();
     secrets.everySecond().catch(onFault);
   }, 1000);
@@ -156,17 +160,36 @@ export async function openServer(
     doors.delegation?.tick();
     collectYoungGarbage();
   }, samplePeriodMs);
+  const sync = { name: 'sync the append only files', timeoutMs: 60_000, run: () => persistence.sync() };
+  const closeListeners = {
+    name: 'close the listeners',
+    timeoutMs: 5000,
+    run: async () => void (await Promise.all([http.close(), listeners.close()])),
+  };
+  const refuseCommands = { name: 'take up no more commands', timeoutMs: 100, run: () => endCommands(door) };
+  const flushLogs = [
+    { name: 'log the last changes', timeoutMs: 100, run: () => node.changes.flush() },
+    { name: 'write the audit log', timeoutMs: 5000, run: () => node.auditLog.flush() },
+  ];
   return {
     server,
-    stopSteps: (isForced) => [
+    stopSteps: (isForced) => abandonsScript(server) ? [
+      { ...sync, mustSucceed: !isForced },
+      { name: 'log the busy script', timeoutMs: 100, run: () => logger.warning(abandonedScriptLine) },
+      closeListeners,
+      refuseCommands,
+      // Other shards have taken writes meanwhile.
+      sync,
+      ...flushLogs,
+    ] : [
       ...archiver?.stopSteps.first ?? [],
       ...leavingSteps(server, isForced),
       { name: 'pass the last commands on to the primary', timeoutMs: 5000, run: () => groupClients?.drain() },
-      { name: 'sync the append only files', timeoutMs: 60_000, mustSucceed: !isForced, run: () => persistence.sync() },
+      { ...sync, mustSucceed: !isForced },
       { name: 'save the DB on disk', timeoutMs: savingMsMax, mustSucceed: !isForced, run: () => persistence.saves.saveBeforeEnd() },
-      { name: 'close the listeners', timeoutMs: 5000, run: async () => { await Promise.all([http.close(), listeners.close()]); } },
+      closeListeners,
       { name: 'keep the threads as they are', timeoutMs: 10_000, run: () => threads.stop() },
-      { name: 'take up no more commands', timeoutMs: 100, run: () => endCommands(door) },
+      refuseCommands,
       { name: 'end what other servers are waited for', timeoutMs: 100, run: () => server.keyMigrations.stop() },
       { name: 'answer what was asked', timeoutMs: 10_000, run: () => answerAll(() => doors.each('isAnswering').includes(true)) },
       { name: 'end the commands that block on other nodes', timeoutMs: withdrawMsMax + spareMs, run: () => withdrawBlocked(server) },
@@ -185,10 +208,18 @@ export async function openServer(
       { name: 'keep the place in replication', timeoutMs: 5000, run: () => replication.end.keep() },
       { name: 'close the connections', timeoutMs: 5000, run: async () => { await doors.ask('closeAll'); } },
       { name: 'end the front doors', timeoutMs: 5000, run: () => doors.stop() },
-      { name: 'log the last changes', timeoutMs: 100, run: () => node.changes.flush() },
-      { name: 'write the audit log', timeoutMs: 5000, run: () => node.auditLog.flush() },
+      ...flushLogs,
     ],
   };
+}
+
+/**
+ * Whether NOSAVE ends the process in the middle of a busy script, without the steps that would wait for its shards.
+ * The script's transaction never ends, so neither recovery nor a replica applies any of it.
+ */
+function abandonsScript({ node: { pool, cluster }, persistence }: Server): boolean {
+  if (cluster?.atEnd.isSafe === true || cluster?.atEnd.handsOver === true) return false;
+  return persistence.saves.atEnd === false && pool.control.scripts.hasHeldUp;
 }
 
 /** The steps before anything is closed. A member of a cluster sees to its slots, as `safe` and `failover` want it. */

@@ -1,4 +1,6 @@
 /** More data than memory: what does not fit is on disk, through restarts, crashes and full syncs, and nobody notices. */
+import { mkdirSync, rmdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isLong, sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
@@ -174,4 +176,18 @@ test('a rejected command with a value on disk is answered behind a front door wi
   await admin.call('CONFIG', 'SET', 'min-replicas-to-write', 1);
   expect(String(await client.callRaw('APPEND', 'a', 'y'))).toBe('-NOREPLICAS Not enough good replicas to write.\r\n');
   await server.stop();
+});
+
+test('a failing directory is logged, and its recovery is noticed without further writes', async () => {
+  const server = await startTessera({ shards: 4, config });
+  const client = await connect(server);
+  rmdirSync(join(server.dir, 'cold'));
+  await fill(client, 1500);
+  await until('the failure is logged', () => server.log.includes('cannot be written to cold-directory: no such file'));
+  await client.call('FLUSHALL');
+  expect(String(await client.call('INFO', 'memory'))).toContain('cold_last_write_status:err');
+  mkdirSync(join(server.dir, 'cold'));
+  await until('the recovery is logged', () => server.log.includes('can be written to cold-directory again'));
+  expect(String(await client.call('INFO', 'memory'))).toContain('cold_last_write_status:ok');
+  await server.kill();
 });

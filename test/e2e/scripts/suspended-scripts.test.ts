@@ -139,6 +139,14 @@ describe('with an AOF and a replica', () => {
     expect(await client.call(...(await shortScript(client, body)), 'go')).toBe(1);
   });
 
+  test('TIME advances within a script, and no key expires', async () => {
+    const body = `local function now() local time = redis.call('TIME') return time[1] * 1e6 + time[2] end
+      redis.call('SET', KEYS[1], 'kept', 'PX', 1)
+      local start = now()
+      for _ = 1, 1e6 do if now() > start + 10000 then return redis.call('GET', KEYS[1]) end end`;
+    expect(await client.call(...(await shortScript(client, body)), 'go')).toBe('kept');
+  });
+
   test('a caught stack overflow leads no command past the ACL', async () => {
     const body = `local depth = 0
       local function deep(...) depth = depth + 1 return 1 + deep(...) end
@@ -231,4 +239,20 @@ describe.runIf(isLong)('a long script', () => {
       for (const { client } of cluster.members) expect(await client.call('CLUSTER', 'NODES')).not.toContain('fail');
     });
   });
+});
+
+test('SHUTDOWN NOSAVE does not wait for a busy script, and none of its writes stay', async () => {
+  const options = { shards: 2, config: { ...soonBusy, appendonly: 'yes', 'aof-load-truncated': 'no' } };
+  const server = await startTessera(options);
+  const [caller, other] = await Promise.all([open(server), open(server)]);
+  await caller.call('MSET', 'a', 1, 'b', 1);
+  const body = "redis.call('INCR', 'a') spin() redis.call('SET', 'b', ('x'):rep(2e6)) while true do end";
+  caller.callRaw(...(await shortScript(caller, body)), 'go').catch(() => undefined);
+  const info = async () => String(await other.call('INFO', 'everything'));
+  await until('the script is busy', async () => /rejecting_commands:.*BUSY/.test(await info()));
+  other.callRaw('SHUTDOWN', 'NOSAVE').catch(() => undefined);
+  expect(await server.exited).toBe(0);
+  const restarted = await startTessera({ ...options, dir: server.dir });
+  expect(await ask(restarted, 'MGET', 'a', 'b')).toEqual(['1', '1']);
+  await restarted.kill();
 });
