@@ -38,7 +38,7 @@ describe('the packed package', () => {
     const files = readdirSync(join(application, 'node_modules/tessera-server'), { recursive: true, encoding: 'utf8' });
     expect(files).toEqual(expect.arrayContaining([
       'package.json', 'LICENSE', 'README.md', 'docs/architecture.md', 'cluster.conf', 'src/launch.sh', 'src/find-node.sh', 'src/fetch-node.sh',
-      'runtime/package.json', 'runtime/package-lock.json', main.slice(2), types.slice(2),
+      'runtime/package.json', 'runtime/package-lock.json', main.slice(2), types.slice(2), 'CHANGELOG.md',
       'dist/src/main.js', 'dist/workers/shard.js', 'dist/workers/log.js', 'dist/testing/library.js', 'dist/testing/library.cjs', 'dist/types/testing/library.d.ts',
     ]));
     const strangers = files.filter((file) => /(?<!\.d)\.ts$|\.tgz$|^(test|bench)\b/.test(file));
