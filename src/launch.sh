@@ -54,7 +54,6 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_T
 # Old objects are collected when they have grown by half: V8 would let each thread's heap grow to four times what is in use.
 # V8's compilation cache would keep every Lua script through six such collections, long after the server has dropped it.
 # A thread frees the garbage of its start and of bursts itself, for which it needs gc().
-# And room for inlining: a request passes through many small functions, which as calls took a fifth of its time.
 # And fewer threads for V8's own work than there are processors (0 means one less): Node's default of four can take all of them
 # from the threads that execute commands. They compile a function for good only after ten thousand calls: before, much of it would
 # soon be compiled again, since long scripts come to new paths for a while.
