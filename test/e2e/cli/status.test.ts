@@ -22,7 +22,9 @@ test('status tells a server from its replica, and doctor mentions their failover
   const { code, output } = await runProgram(['status', name, '--json']);
   expect([code, JSON.parse(output)]).toMatchObject([1, { kind: 'replica', primary: nameOf(primary), problems: { length: 1 } }]);
 
-  const notes = async () => (await examine({ name, address: replica.address, access: {} }, 0)).notes;
+  // Other tests may well starve the server.
+  const notes = async () => (await examine({ name, address: replica.address, access: {} }, 0)).notes
+    .filter((note) => !note.includes('too little CPU time'));
   expect(await notes()).toEqual([]);
   await ask(replica, 'REPLICAOF', 'NO', 'ONE');
   expect(await notes()).toEqual([expect.stringMatching(`failover \\d+ seconds? ago, in which ${name} became`)]);
