@@ -59,6 +59,8 @@ export class ReplyGate {
     // Rare: a door sees only some parts of a joint batch answered, with an AOF.
     if (batch.isJoint && writes && batch.unanswered > 0 && this.isLogging()) return Verdict.later;
     if (this.#arePartsKept(batch) && this.#isBeforeHorizon(batch.place)) return Verdict.leaves;
+    // BUSY tells nothing of the data, and the script that it is about may hold the horizon.
+    if (this.#control.scripts.hasHeldUp && !hasBegunAnywhere(batch)) return Verdict.leaves;
     if (this.#logControl!.error === 0) return Verdict.waits;
     if (!writes) return this.#logControl!.areFilesTrusted ? Verdict.waits : Verdict.leaves;
     // Rare: replies depend on writes that the disk has refused.
@@ -183,6 +185,10 @@ export class ReplyGate {
     for (let shard = 0; shard < this.#links.length; shard++) if (this.#links[shard]!.effects?.words[LogWord.enabled] === 1) return true;
     return false;
   }
+}
+
+function hasBegunAnywhere({ hasDirect, shards, replies }: Batch): boolean {
+  return hasDirect || shards.some((shard) => replies[shard]!.hasBegun);
 }
 
 /** Whether a shard is in the middle of its part. */

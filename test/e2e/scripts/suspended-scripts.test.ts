@@ -256,3 +256,13 @@ test('SHUTDOWN NOSAVE does not wait for a busy script, and none of its writes st
   expect(await ask(restarted, 'MGET', 'a', 'b')).toEqual(['1', '1']);
   await restarted.kill();
 });
+
+test('with an AOF, a command that is queued behind a script over all shards gets BUSY', async () => {
+  const server = await startTessera({ shards: 2, config: { appendonly: 'yes', 'busy-reply-threshold': '500' } });
+  const [caller, other] = await Promise.all([open(server), open(server)]);
+  const killed = caller.callRaw(...(await shortScript(caller, "while true do redis.call('GET', 'a') end")), 'go');
+  await until('the script runs', async () => (await say(other, 'GET b'))[0]!.startsWith('-BUSY'));
+  expect(await other.call('SCRIPT', 'KILL')).toBe('OK');
+  expect(String(await killed)).toMatch(/killed by user/);
+  await server.stop();
+});
