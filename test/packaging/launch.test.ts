@@ -54,7 +54,7 @@ const loaderError = 'echo libatomic.so.1 is missing >&2; exit 127';
 const nodeOptions = [
   '--disable-sigusr1', '--disable-warning=ExperimentalWarning', '--min-semi-space-size=1', '--max-semi-space-size=8', '--heap-growing-percent=50',
   '--no-compilation-cache', '--expose-gc', '--v8-pool-size=0',
-  '--max-inlined-bytecode-size=900', '--max-inlined-bytecode-size-cumulative=4500', '--invocation-count-for-turbofan=10000',
+  '--invocation-count-for-turbofan=10000',
 ];
 
 function makeTree(main: 'src/main.ts' | 'dist/src/main.js', root = realpathSync(makeTempDir('tree'))): string {
