@@ -3,7 +3,7 @@
  * from it. Related rows are in the `rows.ts` beside their code, which a row imports only when it runs.
  */
 import { archiveCommands } from './archive/rows.ts';
-import { benchmarkCommand } from './benchmark/benchmark-arguments.ts';
+import { benchmarkCommand } from './benchmark/rows.ts';
 import { clusterCommands } from './cluster/rows.ts';
 import { dataCommands } from './data/rows.ts';
 import { groupCommands } from './group/rows.ts';

@@ -2,7 +2,7 @@
 import { memoryText } from '../../config/kinds.ts';
 import { type Option, OptionError } from '../../config/option.ts';
 import { findOption, isSensitive } from '../../config/options.ts';
-import type { DatabaseMap } from './move-arguments.ts';
+import type { DatabaseMap } from './requests.ts';
 import type { Side } from './side.ts';
 
 /** Sentences for people. */

@@ -9,7 +9,7 @@ import { paintParts } from '../table.ts';
 import type { Terminal } from '../terminal.ts';
 import { configurationOf, type Findings, judgeSettings } from './check-settings.ts';
 import { sampleDatabase, type Sample } from './key-sample.ts';
-import type { CheckRequest } from './move-arguments.ts';
+import type { CheckRequest } from './requests.ts';
 import { pairsIn, type Value } from './resp-reader.ts';
 import { Side } from './side.ts';
 

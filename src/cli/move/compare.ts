@@ -4,7 +4,7 @@ import { paintParts } from '../table.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
 import { DatabasePair, type Finding } from './database-pair.ts';
-import type { CompareRequest } from './move-arguments.ts';
+import type { CompareRequest } from './requests.ts';
 import { durationText, keyText, Progress } from './progress.ts';
 import { Side } from './side.ts';
 import { digestingSink } from './value-difference.ts';

@@ -11,7 +11,7 @@ import { EventFeed } from './event-feed.ts';
 import { Evictions } from './evictions.ts';
 import { KeyCopier } from './key-copier.ts';
 import type { KeySets } from './key-sets.ts';
-import type { ImportRequest } from './move-arguments.ts';
+import type { ImportRequest } from './requests.ts';
 import { Pace } from './pace.ts';
 import type { Progress } from './progress.ts';
 import { ReplicaFeed } from './replica-feed.ts';

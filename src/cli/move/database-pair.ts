@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError } from '../usage.ts';
-import type { Rate } from './move-arguments.ts';
+import type { Rate } from './requests.ts';
 import { Pace } from './pace.ts';
 import type { Progress } from './progress.ts';
 import { ErrorReply, keepingSink, type LongString, type Value } from './resp-reader.ts';

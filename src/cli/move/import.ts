@@ -7,7 +7,7 @@ import { CopyRun } from './copy-run.ts';
 import { type Copied, Definitions } from './definitions.ts';
 import { Following, roundMs } from './following.ts';
 import { KeySets } from './key-sets.ts';
-import type { ImportRequest } from './move-arguments.ts';
+import type { ImportRequest } from './requests.ts';
 import { durationText, Progress } from './progress.ts';
 import { type KeyCounts, keyCountsOf, Side, StartOver, watched } from './side.ts';
 import { spoolingSink } from './spool.ts';

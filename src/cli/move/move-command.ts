@@ -4,7 +4,7 @@ import { CommandError } from '../usage.ts';
 import { check } from './check.ts';
 import { compare } from './compare.ts';
 import { Import } from './import.ts';
-import type { MoveRequest } from './move-arguments.ts';
+import type { MoveRequest } from './requests.ts';
 import { StartOver } from './side.ts';
 
 /** Resolves with whether all is well. */

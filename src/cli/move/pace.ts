@@ -1,6 +1,6 @@
 /** Keeps work within a rate, and batches of keys within a size. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Rate } from './move-arguments.ts';
+import type { Rate } from './requests.ts';
 
 /** So much may be done ahead of the rate, or made up for after a pause. */
 const slackMs = 50;

@@ -14,7 +14,7 @@ import type {
   MoveRequest,
   PairRequest,
   Rate,
-} from './move-arguments.ts';
+} from './requests.ts';
 
 const databaseMax = 999_999;
 const db = text('FROM:TO', "a database of the source, and the target's for it")

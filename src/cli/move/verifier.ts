@@ -5,7 +5,7 @@
 import { CommandError } from '../usage.ts';
 import { DatabasePair, type Finding } from './database-pair.ts';
 import { KeySets } from './key-sets.ts';
-import type { ImportRequest } from './move-arguments.ts';
+import type { ImportRequest } from './requests.ts';
 import { keyText, type Progress } from './progress.ts';
 import type { Side } from './side.ts';
 import { digestingSink } from './value-difference.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CompareRequest } from '../../../../src/cli/move/move-arguments.ts';
+import type { CompareRequest } from '../../../../src/cli/move/requests.ts';
 import { keyText } from '../../../../src/cli/move/progress.ts';
 import { ErrorReply, longBytes, ProtocolError, RespReader, type Value } from '../../../../src/cli/move/resp-reader.ts';
 import { requestOf } from '../../../support/command-line.ts';
