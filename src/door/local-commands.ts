@@ -157,10 +157,11 @@ export class LocalCommands {
   }
 
   async #finishLater(outcome: Promise<void>, call: AnyDoorCall, fromMs: number, take: (call: AnyDoorCall) => void): Promise<void> {
-    const { waiting, resume, attempt, inOrder } = this.#parts;
+    const { waiting, resume, attempt, inOrder, clock } = this.#parts;
     const session = call.session as Session;
     call.keepArguments();
     waiting.begin(session, Wait.command);
+    const waitFromMs = clock.now();
     try {
       await outcome;
     } catch (error) {
@@ -168,7 +169,9 @@ export class LocalCommands {
     } finally {
       const finish = (): void => attempt(session, () => {
         waiting.end(session);
-        this.#finish(call, fromMs, take);
+        // As in Redis, the time for which WAIT or WAITAOF blocks is no execution time.
+        const blockedMs = (flagsOf[call.id]! & CommandFlag.blocking) === 0 ? 0 : clock.now() - waitFromMs;
+        this.#finish(call, fromMs + blockedMs, take);
         resume(session);
       });
       if (session.listens && !session.wait.isAlone) inOrder(finish);

@@ -97,6 +97,14 @@ describe('INFO', () => {
 });
 
 describe('SLOWLOG', () => {
+  it.each(['wait 1 500', 'waitaof 0 1 500', 'blpop none 0.5'])('leaves out the blocked time of %s', async (line) => {
+    const words = line.split(' ');
+    await client.pipeline([['CONFIG', 'SET', 'slowlog-log-slower-than', 400_000], ['SLOWLOG', 'RESET'], words]);
+    expect(await client.call('SLOWLOG', 'GET')).toEqual([]);
+    const stats = (await info('commandstats'))[`cmdstat_${words[0]}`]!;
+    expect(Number(/^calls=1,usec=(\d+)/.exec(stats)![1])).toBeLessThan(400_000);
+  });
+
   it('shows commands of shards and of the door with their client, and no passwords', async () => {
     const guest = await connect(server);
     await guest.call('CLIENT', 'SETNAME', 'guest');
