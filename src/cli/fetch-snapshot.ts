@@ -1,9 +1,8 @@
 /** Fetches a snapshot of a node over its client port, as a replica would, and writes it to a file or a stream. */
 import { createHash } from 'node:crypto';
-import { open, rename, rm, stat } from 'node:fs/promises';
+import { open, rm, stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';
-import { dirname } from 'node:path';
-import { syncDirectory } from '../base/sync-directory.ts';
+import { renameFile } from '../base/durable-file.ts';
 import { withheldFact } from '../persistence/rdb/saved-settings.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { Payload } from '../protocol/payload.ts';
@@ -56,8 +55,7 @@ export async function fetchSnapshot(request: SnapshotRequest): Promise<{ readonl
       onBytes?.(piece.length);
     }
     await file.sync().catch(cannotWrite);
-    await rename(temporary, path);
-    syncDirectory(dirname(path));
+    await renameFile(temporary, path);
     return { bytes, sha256: hash.digest('hex') };
   } catch (error) {
     await rm(temporary, { force: true });

@@ -1,7 +1,6 @@
 /** Writes a restore as an RDB file, which has its name only once it is whole and on the disk. */
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { syncDirectory } from '../../base/sync-directory.ts';
+import { closeSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { renameFile, syncFile } from '../../base/durable-file.ts';
 import { Crc64 } from '../../persistence/rdb/crc64.ts';
 import { writeDefinitions } from '../../persistence/rdb/index-definitions.ts';
 import { blessedFact, Opcode, type RdbFile, type RdbKey } from '../../persistence/rdb/rdb-file.ts';
@@ -74,17 +73,18 @@ export class FileSink implements Sink {
     if (payload.length >= blockBytes) this.#write(payload.subarray(1, -footerBytes));
   }
 
-  commit(): void {
+  async commit(): Promise<void> {
     this.#out.byte(Opcode.end);
     this.#flush();
     const { low, high } = this.#checksum;
     this.#out.int64((BigInt(high) << 32n) | BigInt(low >>> 0));
     this.#flush();
-    this.#attempt(() => {
-      fsyncSync(this.#descriptor);
-      renameSync(this.#temporary, this.#path);
-      syncDirectory(dirname(this.#path));
-    });
+    try {
+      await syncFile(this.#temporary);
+      await renameFile(this.#temporary, this.#path);
+    } catch (error) {
+      throw new CommandError(`cannot write ${this.#path}: ${reasonOf(error)}`, { cause: error });
+    }
   }
 
   close(): void {

@@ -3,13 +3,13 @@
  * without it is no backup. Only keys in the slots that the manifest gives a file belong to the backup, since a snapshot may also have keys
  * that were on their way to or from the node.
  */
-import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
 import { SLOT_COUNT } from '../../base/crc16.ts';
+import { replaceFile } from '../../base/durable-file.ts';
 import { slotOfKey } from '../../base/slot-of-key.ts';
-import { syncDirectory } from '../../base/sync-directory.ts';
 import { FileWindow } from '../../persistence/file-window.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
@@ -54,11 +54,9 @@ export const manifestName = 'manifest.json';
 /** The number of keys that are read before signals get their turn. */
 const keysPerTurn = 10_000;
 
-export function writeManifest(directory: string, manifest: Manifest): void {
+export function writeManifest(directory: string, manifest: Manifest): Promise<void> {
   const path = join(directory, manifestName);
-  writeFileSync(`${path}.part`, `${JSON.stringify(manifest, undefined, 2)}\n`, { mode: 0o600, flush: true });
-  renameSync(`${path}.part`, path);
-  syncDirectory(directory);
+  return replaceFile(path, `${JSON.stringify(manifest, undefined, 2)}\n`, { temporary: `${path}.part`, mode: 0o600 });
 }
 
 /** Returns the parts of the backup at `path`, which is a directory, its manifest, a single RDB file, or `-`. Throws CommandError. */

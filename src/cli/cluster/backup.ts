@@ -42,7 +42,7 @@ export async function planBackup(fleet: Fleet, { path, replaces }: BackupTask): 
         refuseChanges(primaries, await fleet.look());
         return await verifyAll(fleet, path, fetched);
       });
-      writeManifest(path, { format, createdAt, parts });
+      await writeManifest(path, { format, createdAt, parts });
       removeSnapshots(path, (name) => !parts.some(({ file }) => file === name));
       const [keys, bytes] = [parts.reduce((sum, part) => sum + part.keys, 0), parts.reduce((sum, part) => sum + part.bytes, 0)];
       return { text: `Saved ${plural(keys, 'key')} (${formatAmount(bytes)}) into ${path}. Checked: the files read back whole and have all slots.`, keys, bytes, parts };
