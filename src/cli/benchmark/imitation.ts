@@ -20,7 +20,7 @@ type Calls = readonly (readonly [name: string, count: number])[];
 /** Monitoring, replication and administration are no part of an application's load. */
 const administration = new Set(
   'acl bgrewriteaof bgsave client cluster command config dbsize debug info lastsave latency memory module object'
-    .concat(' psync replconf role save slowlog')
+    .concat(' psync replconf role save slowlog sync activity backup commandlog group hotkeys monitor sentinel')
     .split(' '),
 );
 const [pushes, blockingPops] = [
