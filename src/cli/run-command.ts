@@ -13,7 +13,7 @@ export async function runCommand(argv: readonly string[], terminal = processTerm
   if (invocation === undefined) return explain(argv, terminal);
   const { command, words } = invocation;
   // Elsewhere `help` could be the name of a host or a directory.
-  if (asksForHelp(words) || ('ARCHIVE' in command.arguments && words[0] === 'help')) {
+  if (asksForHelp(words, command) || ('ARCHIVE' in command.arguments && words[0] === 'help')) {
     terminal.say(commandHelp(command));
     return 0;
   }
@@ -41,7 +41,7 @@ function explain(argv: readonly string[], terminal: Terminal): number | undefine
     reportFailure(first, new UsageError(reason), argv, terminal);
     return 2;
   }
-  if (first.startsWith('-') && (asksForHelp(argv) || (first === '-h' && argv.length === 2))) {
+  if (first.startsWith('-') && asksForHelp(argv)) {
     terminal.say(programHelp(sections));
     return 0;
   }

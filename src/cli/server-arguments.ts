@@ -1,7 +1,7 @@
 /** The arguments that name a server and its login: an address or a URL, and redis-cli's options. */
 import { isIP } from 'node:net';
 import type { Access, Address, Endpoint } from './connect.ts';
-import { flag, integer, parsed, path, text } from './line/argument.ts';
+import { flag, integer, parsed, pathOrEmpty, text } from './line/argument.ts';
 import type { Environment, Values } from './line/command.ts';
 import { type AccessValues, isUrl, parseServerUrl, type ServerUrl } from './server-url.ts';
 import { UsageError } from './usage.ts';
@@ -33,7 +33,10 @@ export const addressOptionNames = ['host', 'port', 'socket'] as const;
 export const connectionOptions = {
   host: parsed('HOST', parseHost, 'in place of the address: its host').with({ short: 'h', fallback: '127.0.0.1' }),
   port: integer('PORT', 1, 65_535, 'in place of the address: its port').with({ short: 'p', fallback: '6379' }),
-  socket: path('PATH', 'in place of the address: a unix socket').with({ short: 's', excludes: ['host', 'port'] }),
+  socket: pathOrEmpty('PATH', 'in place of the address: a unix socket').with({
+    short: 's',
+    excludes: ['host', 'port'],
+  }),
   ...accessOptions,
 };
 
@@ -51,7 +54,7 @@ export const sourceArguments = {
     help: 'HOST:PORT of any member, or --dir DIR',
     replacedBy: ['dir', ...addressOptionNames],
   }),
-  dir: path('DIR', 'in place of SERVER: the directory that create has made').with({
+  dir: pathOrEmpty('DIR', 'in place of SERVER: the directory that create has made').with({
     short: 'd',
     excludes: addressOptionNames,
   }),
@@ -126,7 +129,11 @@ function accessOf(
   };
 }
 
+export function isHost(word: string): boolean {
+  return /^[^\s:/@?,]+$/.test(word) || isIP(word.replace(/^\[(.*)\]$/, '$1')) !== 0;
+}
+
 function parseHost(word: string): string {
-  if (/^[^\s:/@?,]+$/.test(word) || isIP(word.replace(/^\[(.*)\]$/, '$1')) !== 0) return word;
+  if (isHost(word)) return word;
   throw new UsageError('-h takes a host name or an IP address; give HOST:PORT or a URL without -h');
 }

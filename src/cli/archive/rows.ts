@@ -14,6 +14,7 @@ import type { ArchiveRequest, Place, RestoreRequest } from './requests.ts';
 
 const timeForms = '2026-12-27T09:14:03Z or as PostgreSQL and date print it, "10 minutes ago", or seconds since 1970';
 const json = flag('print the result as JSON');
+const historyOptions = ['db', 'since', 'limit'];
 
 const placeArguments = {
   ARCHIVE: text('ARCHIVE', "a server's archive-url, s3://BUCKET/PATH or file:///PATH").required(),
@@ -30,6 +31,7 @@ export const archiveCommands: readonly Command[] = [
     name: 'archive list',
     summary: 'shows which moments can be restored, gaps, and the size',
     arguments: { json, ...placeArguments },
+    ignoredIfEmpty: historyOptions,
     read: (values) => ({ action: 'list', place: placeOf(values), asJson: values.json }),
     run,
   }),
@@ -37,6 +39,7 @@ export const archiveCommands: readonly Command[] = [
     name: 'archive verify',
     summary: 'checks every object, and loads the latest moment',
     arguments: placeArguments,
+    ignoredIfEmpty: historyOptions,
     read: (values) => ({ action: 'verify', place: placeOf(values), asJson: false }),
     run,
   }),
@@ -64,6 +67,7 @@ export const archiveCommands: readonly Command[] = [
     summary: 'lets a server with other data continue the archive',
     details: 'Earlier moments stay.',
     arguments: placeArguments,
+    ignoredIfEmpty: historyOptions,
     read: (values) => ({ action: 'release', place: placeOf(values), asJson: false }),
     run,
   }),
@@ -75,7 +79,10 @@ export const archiveCommands: readonly Command[] = [
     arguments: {
       at: moment(timeForms).with({ fallback: 'latest' }),
       match: parsed('PATTERN', parseKeyPattern, 'only these keys, and no functions or indexes; \\xNN is a byte'),
-      output: path('FILE', 'write an RDB file; - is standard output').with({ ignoresEmpty: true }),
+      output: path('FILE', 'write an RDB file; - is standard output').with({
+        ignoresEmpty: true,
+        excludes: addressOptionNames,
+      }),
       into: text('SERVER', 'send the keys to a server, a group, or a cluster of any size').with({
         ignoresEmpty: true,
         excludes: addressOptionNames,

@@ -86,6 +86,15 @@ export function oneOf<const T extends string>(choices: readonly T[], help: strin
 
 /** A file or directory. A URL is refused, since the system would take it for a relative path. */
 export function path(value: string, help: string): Argument<string | undefined> {
+  const parse = (word: string, name: string): string => {
+    if (word === '') throw new UsageError(`${name} is empty`);
+    return parsePath(word);
+  };
+  return parsed(value, parse, help);
+}
+
+/** The same, but it may be empty. An empty directory name is the working directory. */
+export function pathOrEmpty(value: string, help: string): Argument<string | undefined> {
   return parsed(value, parsePath, help);
 }
 
@@ -95,8 +104,7 @@ export function parseInteger(name: string, word: string, min: number, max: numbe
   throw new UsageError(`${name} is a number from ${min} to ${max}, not '${word}'`);
 }
 
-function parsePath(word: string, name: string): string {
-  if (word === '') throw new UsageError(`${name} is empty`);
+function parsePath(word: string): string {
   if (/^\w+:\/\//.test(word)) throw new UsageError(`'${word}' is a URL, where a path on this machine is needed`);
   return word;
 }

@@ -17,6 +17,8 @@ export interface Command<A extends Arguments = Arguments, Request = unknown> {
   /** Follows the summary in the command's own help, which wraps it anew. */
   readonly details?: string;
   readonly arguments: A;
+  /** Options of related commands that this one ignores if they are empty, so that a script can pass them to all. */
+  readonly ignoredIfEmpty?: readonly string[];
   /** The exit code if `run` throws, unless that is 1. */
   readonly failureCode?: number;
   /** Combines the arguments. Throws UsageError. */

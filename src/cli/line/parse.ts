@@ -1,6 +1,7 @@
 /** Finds the row that a command line names, and parses the other words by that row. */
 import { parseArgs } from 'node:util';
 import { suggestion } from '../../config/nearest-name.ts';
+import { isHost } from '../server-arguments.ts';
 import { UsageError } from '../usage.ts';
 import { type Command, type Environment, listArguments, type NamedArgument } from './command.ts';
 
@@ -28,10 +29,19 @@ export function findCommand(commands: readonly Command[], argv: readonly string[
   return matches[0];
 }
 
-/** `-h` asks for help unless a host follows, or `-p` where the host is missing. */
-export function asksForHelp(words: readonly string[]): boolean {
+/**
+ * `-h` asks for help unless it names the server. Beside `-p`, or before an empty word, it is always meant to: a health
+ * check with a wrong or unset host must not exit with 0.
+ */
+export function asksForHelp(words: readonly string[], command?: Command): boolean {
   const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;
-  return own.some((word, at) => word === '--help' || (word === '-h' && /^-(?!p)/.test(own[at + 1] ?? '-')));
+  if (own.includes('--help')) return true;
+  if (!own.includes('-h')) return false;
+  if (command !== undefined && !('host' in command.arguments)) return true;
+  const next = own[own.lastIndexOf('-h') + 1];
+  if (next === undefined) return true;
+  if (next === '' || own.some((word) => /^(-p|--port\b)/.test(word))) return false;
+  return command === undefined || next.startsWith('-') || !isHost(next) || excludesHost({ command, words });
 }
 
 /** Returns the request for the command's `run`. Throws UsageError. */
@@ -53,6 +63,20 @@ export function parseRequest(invocation: Invocation, environment: Environment): 
   return command.read(Object.fromEntries(values), environment);
 }
 
+/** Whether the line leaves no room for a host, as when an operand or another option names the server. */
+function excludesHost({ command, words }: Invocation): boolean {
+  const tokens = tokenize(command, words);
+  const operands = listArguments(command.arguments, 'operand').filter(
+    ({ replacedBy }) => !replacedBy?.includes('host'),
+  );
+  const countMax = operands.some(({ isRepeated }) => isRepeated) ? Infinity : operands.length;
+  if (tokens.filter(({ kind }) => kind === 'positional').length > countMax) return true;
+  const rivals = listArguments(command.arguments, 'option').filter(({ excludes }) => excludes?.includes('host'));
+  return tokens.some(
+    (token) => token.kind === 'option' && token.value && rivals.some(({ name }) => name === token.name),
+  );
+}
+
 function assignWords({ command, words }: Invocation): Given {
   const given: Given = new Map();
   const operands: string[] = [];
@@ -61,6 +85,7 @@ function assignWords({ command, words }: Invocation): Given {
     if (token.kind === 'positional') {
       operands.push(token.value);
     } else if (token.kind === 'option') {
+      if (token.value === '' && command.ignoredIfEmpty?.includes(token.name)) continue;
       const { name, ignoresEmpty } = checkOption(token, options);
       if (ignoresEmpty && token.value === '') given.delete(name);
       else given.set(name, [...(given.get(name) ?? []), token.value ?? '']);
@@ -98,5 +123,7 @@ function tokenize(command: Command, words: readonly string[]): Token[] {
   const options = listArguments(command.arguments, 'option').map(({ name, value, short }) => {
     return [name, { type: value === undefined ? 'boolean' : 'string', ...(short && { short }) }] as const;
   });
-  return parseArgs({ args: [...words], options: Object.fromEntries(options), strict: false, tokens: true }).tokens;
+  const ignored = (command.ignoredIfEmpty ?? []).map((name) => [name, { type: 'string' }] as const);
+  const all = Object.fromEntries([...options, ...ignored]);
+  return parseArgs({ args: [...words], options: all, strict: false, tokens: true }).tokens;
 }

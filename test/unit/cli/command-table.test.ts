@@ -5,6 +5,7 @@ import { commands } from '../../../src/cli/commands.ts';
 import { coreTypeNames } from '../../../src/cli/data/requests.ts';
 import { listArguments } from '../../../src/cli/line/command.ts';
 import { complete, scripts } from '../../../src/cli/line/completion.ts';
+import { asksForHelp, findCommand } from '../../../src/cli/line/parse.ts';
 import { ValueType } from '../../../src/keyspace/entry.ts';
 import { requestOf, runLine } from '../../support/command-line.ts';
 
@@ -30,6 +31,14 @@ test.each([
   ['archive --help', 'archive list'],
   ['restore help', 'restore ARCHIVE'],
   ['keys :1 -h --delete', 'keys SERVER'],
+  ['-h me please', '[/path'],
+  ['group -h status', 'group create'],
+  ['group create -h -p 7000', 'group create'],
+  ['compare :1 -h 127.0.0.1', 'compare'],
+  ['status -h 127.0.0.1:1', 'status'],
+  ['status :1 -h me', 'status'],
+  ['group status --dir d -h me', 'group status'],
+  ['restore file:///a --output f -h me', 'restore'],
   ['group add --wrong --help', 'group add SERVER MEMBER'],
 ])('%s prints help', async (line, usage) => {
   expect(await runLine(line)).toEqual({
@@ -48,11 +57,13 @@ test.each([
   ['keys :1 --match a --delete=no', '--delete takes no value'],
   ['keys :1 --constructor', 'unknown option'],
   ['status -h -p 1', '-h needs a value'],
-  ['status -h 127.0.0.1:1', '-h takes a host name'],
+  ['status -h 127.0.0.1:1 -p 1', '-h takes a host name'],
+  ['status -h ', '-h takes a host name'],
+  ['status -h 127.0.0.1 --jsno', 'unknown option'],
+  ['archive list file:///a --db 1', "unknown option '--db'"],
   ['status 127.0.0.1 -p 1', 'since --port stands for SERVER'],
   ['group status --dir d -p 1', '--dir and --port exclude each other'],
-  ['compare :1 -h 127.0.0.1', "unknown option '-h'"],
-  ['restore file:///a --output f -p 1', 'where to?'],
+  ['restore file:///a --output f -p 1', '--output and --port exclude each other'],
   ['-h 127.0.0.1 -p 1', '-h needs a command'],
 ])('%s is refused', async (line, reason) => {
   expect(await runLine(line)).toEqual({ code: 2, output: '', errors: expect.stringContaining(reason) });
@@ -80,6 +91,8 @@ test.each([
     ['-h keys', 'keys'],
     ['-h ::1 -p 7', '[::1]:7'],
   ]) {
+    const { command, words } = findCommand(commands, line.replace('%', options!).split(' '))!;
+    expect(asksForHelp(words, command)).toBe(false);
     const usual = line.replace(/^% ((?:group )?\w+)/, '$1 %').replace('%', `${address} --tls`);
     expect(requestOf(line.replace('%', `${options} --tls`).split(' '))).toEqual(requestOf(usual.split(' ')));
   }
