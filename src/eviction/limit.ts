@@ -196,7 +196,7 @@ export class Limit {
     let plainBytes = 0;
     let compressedBytes = 0;
     for (const { candidates, compressed } of this.#node.keyspaces) {
-      plainBytes += candidates.compressibleBytes(this.db);
+      plainBytes += candidates.bytes(this.db, List.compress);
       compressedBytes += compressed.figure('bytes');
     }
     return plainBytes < Math.min(this.bytes * hotShareOfLimit, compressedBytes * hotShareOfCompressed);

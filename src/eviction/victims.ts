@@ -113,7 +113,7 @@ export class Victims {
       const entry = chosen.entries[at]!;
       const db = (this.db = chosen.databases[at]!);
       this.slot = chosen.slots[at]!;
-      if (!keyspace.candidates.has(db, this.#list, chosen.hashes[at]!, entry)) continue;
+      if (!keyspace.candidates.has(db, this.slot, this.#list, chosen.hashes[at]!, entry)) continue;
       // The table compares only a part of the hash, so another key may have the address by now.
       if (slotOf(keyspace, entry) !== this.slot || !this.#isFit(keyspace, db, this.slot, entry)) continue;
       if (this.#ranking.of(keyspace, db, entry) <= chosen.ranks[at]!) return entry;
@@ -158,7 +158,7 @@ export class Victims {
 
   /**
    * Ranks of different policies cannot be compared. So for maxmemory a round evicts by one policy: that of a database
-   * which is drawn by its memory. Returns the most victims of the round.
+   * which is drawn by the memory of its candidates. Returns the most victims of the round.
    */
   #chooseDatabases(): number {
     const { keyspaces, control, random } = this.#parts;
@@ -167,11 +167,11 @@ export class Victims {
     this.#skipsOwnPolicies = false;
     if (this.#limit.db !== allDatabases || this.#list !== List.evict || databaseLimits.end === 0) return victimsMax;
     let sumBytes = 0;
-    for (const { candidates, accounts } of keyspaces) {
+    for (const { candidates } of keyspaces) {
       for (let db = 0; db < candidates.databaseEnd; db++) {
-        if (candidates.count(db, List.evict) === 0) continue;
-        sumBytes += accounts.usedBytes(db);
-        if (random.float() * sumBytes > accounts.usedBytes(db)) continue;
+        const bytes = candidates.bytes(db, List.evict);
+        sumBytes += bytes;
+        if (bytes === 0 || random.float() * sumBytes > bytes) continue;
         this.#skipsOwnPolicies = databaseLimits.policy(db) === undefined;
         this.#sampledDb = this.#skipsOwnPolicies ? allDatabases : db;
       }
@@ -201,10 +201,11 @@ export class Victims {
       if (candidates.count(db, this.#list) === 0 || this.#skips(db)) continue;
       const quota = Math.floor(candidates.count(db, this.#list) * share + this.#fraction());
       const count = Math.min(quota, sampled.ranks.length - sampled.length);
-      candidates.sample(db, this.#list, count, found);
+      candidates.sample(db, this.#list, count, this.#parts.random, found);
       touchRecords(arena.i32, found);
       const first = Math.floor(this.#fraction() * found.length);
-      for (let i = 0; i < count; i++) this.#rank(keyspace, db, found.at((first + i) % found.length));
+      const foundCount = Math.min(count, found.length);
+      for (let i = 0; i < foundCount; i++) this.#rank(keyspace, db, found.at((first + i) % found.length));
     }
   }
 

@@ -2,6 +2,9 @@
  * The keys of a shard that could be compressed, moved to disk or evicted. Each database has a hash table for each of
  * the three, so their numbers are known, and rare candidates are found as quickly as common ones.
  *
+ * Where most keys of a large database may be evicted, the slots' own tables find them as well. These candidates are
+ * only marked and counted, which takes no memory (Density).
+ *
  * A database's rule says which of these lists it keeps; without a memory limit it keeps none. After a change of the
  * rule a walk updates the keys, in steps. Bits in word 2 of an entry say in which lists it is.
  *
@@ -11,6 +14,7 @@
  * Each database has a row of words in the arena (RowWord). A further row has the sums of the shard.
  */
 import { assert } from '../base/assert.ts';
+import type { Random } from '../base/random.ts';
 import { type Arena, ArenaFullError, Purpose } from '../memory/arena.ts';
 import type { BlockMover } from '../memory/block-mover.ts';
 import { chargeTo, nobody } from '../memory/payer.ts';
@@ -19,6 +23,7 @@ import { scanEnd } from '../structures/scan-end.ts';
 import { COUNT, SEGMENT_WORDS } from '../structures/segments.ts';
 import { moveSegment } from '../structures/table-moving.ts';
 import type { Table } from '../structures/table.ts';
+import { touchRecords } from '../structures/touch-records.ts';
 import {
   coldFlag,
   expiryFlag,
@@ -26,6 +31,7 @@ import {
   immovableFlag,
   incompressibleFlag,
   isBlessed,
+  isCold,
   keyLength,
   keyOffset,
   listedFlags,
@@ -35,6 +41,7 @@ import {
   typeOf,
   ValueType,
 } from './entry.ts';
+import type { SlotRoots } from './slot-roots.ts';
 import type { ValueKind } from './value-kind.ts';
 
 export const List = { compress: 0, move: 1, evict: 2 } as const;
@@ -49,10 +56,20 @@ export const allDatabases = -1;
 /** A smaller value frees too little memory by compression or on disk. */
 export const coldBytesMin = 128;
 
-/** A row begins with the lists' table roots, whose spare word is the position of the next sample. */
-const RowWord = { stringGranules: 12, hashCount: 13, documentCount: 14, rule: 15 } as const;
+/** An entry has this bit in the place of `Rule.evict` if it is a candidate outside the list's table. */
+const markedOnly = 1 << listCount;
+/** Candidates for eviction are only marked while they are `common`. Once `rare`, a large database keeps its table. */
+const Density = { undecided: 0, common: 1, rare: 2 } as const;
+/** They are rare if there are more keys than this for each. */
+const keysPerCommonMax = 8;
+
+/**
+ * A row begins with the lists' table roots, whose spare word is the position of the next sample. Each list has a word
+ * of `granules`, for its strings and cold values, and one of `collections`, which counts its other keys.
+ */
+const RowWord = { granules: 12, collections: 15, documentCount: 18, markedCount: 19, density: 20, rule: 21 } as const;
 const positionWord = 3;
-export const candidateRowWords = 16;
+export const candidateRowWords = 22;
 
 /** The arena's root words. `databaseEnd` lies above all databases that have had candidates. */
 const Word = {
@@ -84,15 +101,16 @@ interface Keys {
 }
 
 const found = new AddressList();
+const drawnRoots = new AddressList();
 
 export class Candidates {
   readonly #keys: Keys;
   readonly #arena: Arena;
-  readonly #roots: { candidateRow(db: number): number };
+  readonly #roots: SlotRoots;
   /** The root words, which all views of the arena cover. */
   readonly #words: Int32Array;
 
-  constructor(keys: Keys, roots: { candidateRow(db: number): number }) {
+  constructor(keys: Keys, roots: SlotRoots) {
     this.#keys = keys;
     this.#arena = keys.arena;
     this.#roots = roots;
@@ -103,17 +121,20 @@ export class Candidates {
 
   /** `db` may be `allDatabases`. */
   count(db: number, list: List): number {
-    return this.#arena.i32[this.#row(db) + list * SEGMENT_WORDS + COUNT]!;
+    const { i32 } = this.#arena;
+    const row = this.#row(db);
+    return i32[row + list * SEGMENT_WORDS + COUNT]! + (list === List.evict ? i32[row + RowWord.markedCount]! : 0);
   }
 
-  /** Returns the memory of the values that could be compressed: exact for strings, and rather more for collections. */
-  compressibleBytes(db: number): number {
+  /** Returns the memory of a list's keys and values. It is an upper bound if collections are among them. */
+  bytes(db: number, list: List): number {
     const arena = this.#arena;
-    const { i32 } = arena;
-    const row = this.#row(db);
-    const byCount = i32[row + RowWord.hashCount]! * hashBytes + i32[row + RowWord.documentCount]! * documentBytes;
-    const ofAllCollections = arena.usedBytesOf(Purpose.value) + arena.usedBytesOf(Purpose.structure);
-    return i32[row + RowWord.stringGranules]! * 8 + Math.min(byCount, ofAllCollections);
+    const bytes = this.#word(db, RowWord.granules + list) * 8;
+    const collectionCount = this.#word(db, RowWord.collections + list);
+    if (collectionCount === 0) return bytes;
+    if (list !== List.compress) return db === allDatabases ? arena.usedBytes : this.#roots.usedBytes(db);
+    const byCount = collectionCount * hashBytes + this.#word(db, RowWord.documentCount) * documentBytes;
+    return bytes + Math.min(byCount, arena.usedBytesOf(Purpose.value) + arena.usedBytesOf(Purpose.structure));
   }
 
   get databaseEnd(): number {
@@ -144,7 +165,10 @@ export class Candidates {
 
   /** Has to be called for a new entry, and for one whose expiry or blessing has changed. */
   update(db: number, entry: number): void {
-    if (this.#words[Word.hasRules] !== 0) this.#setLists(db, entry, this.#listsFor(db, entry));
+    if (this.#words[Word.hasRules] === 0) return;
+    const lists = this.#listsFor(db, entry);
+    const isMarked = this.#updateDensity(db) === Density.common && (lists & Rule.evict) !== 0;
+    this.#setLists(db, entry, isMarked ? lists - Rule.evict + markedOnly : lists);
   }
 
   /** Has to be called for an entry whose value may change. */
@@ -168,7 +192,7 @@ export class Candidates {
   /** Follows an entry that compaction may have moved, and offers the lists' buckets around it. */
   relocate(db: number, hash: number, old: number, entry: number, mover: BlockMover): void {
     for (let list = 0; list < listCount; list++) {
-      if ((this.#listsOf(entry) & (1 << list)) === 0) continue;
+      if ((this.#bitsOf(entry) & (1 << list)) === 0) continue;
       if (entry !== old) this.#keys.table.replace(this.#root(db, list), hash, old, entry);
       moveSegment(this.#arena, this.#root(db, list), mover, hash >>> 0);
     }
@@ -178,10 +202,10 @@ export class Candidates {
   clear(db: number): void {
     const former = chargeTo(nobody);
     for (const list of Object.values(List)) {
-      this.#words[sumsRow + list * SEGMENT_WORDS + COUNT]! -= this.count(db, list);
+      this.#words[sumsRow + list * SEGMENT_WORDS + COUNT]! -= this.#keys.table.count(this.#root(db, list));
       this.#keys.table.clear(this.#root(db, list));
     }
-    for (let word: number = RowWord.stringGranules; word < RowWord.rule; word++) {
+    for (let word: number = RowWord.granules; word < RowWord.density; word++) {
       this.#add(db, word, -this.#arena.i32[this.#row(db) + word]!);
     }
     chargeTo(former);
@@ -204,6 +228,7 @@ export class Candidates {
     if (this.differsFrom(rules)) this.beginWalk();
     this.#words[Word.generation] = generation;
     for (const [db, rule] of rules.entries()) {
+      if (rule !== this.#ruleOf(db)) this.#setDensity(db, Density.undecided);
       this.#arena.i32[this.#row(db) + RowWord.rule] = rule;
       if (rule !== 0) this.#words[Word.hasRules] = 1;
     }
@@ -233,26 +258,43 @@ export class Candidates {
     }
   }
 
-  /** Fills `out` with the next `count` entries of a list, or a few more. Their order is that of their hashes. */
-  sample(db: number, list: List, count: number, out: AddressList): void {
+  /** Fills `out` with about `count` entries of a list. From its table, they are the next in the order of hashes. */
+  sample(db: number, list: List, count: number, random: Random, out: AddressList): void {
+    out.clear();
+    if (count === 0) return;
+    if (list === List.evict && this.#word(db, RowWord.markedCount) > 0) return this.#sampleKeys(db, count, random, out);
     const { i32 } = this.#arena;
     const root = this.#root(db, list);
     const wanted = Math.min(count, this.count(db, list));
-    out.clear();
     while (out.length < wanted) {
       i32[root + positionWord] = this.#keys.table.scan(root, i32[root + positionWord]! >>> 0, out);
     }
   }
 
+  /** Each key has the same chance, however many its slot has. */
+  #sampleKeys(db: number, count: number, random: Random, out: AddressList): void {
+    const keyCount = this.#keys.keyCount(db);
+    const step = Math.max(1, Math.floor(Math.max(this.count(db, List.evict), keyCount / keysPerCommonMax) / count));
+    drawnRoots.clear();
+    found.clear();
+    this.#roots.rootsOfRanks(db, random.below(step), step, drawnRoots);
+    for (let i = 0; i < drawnRoots.length; i++) found.push(this.#keys.table.random(drawnRoots.at(i), random));
+    touchRecords(this.#arena.i32, found);
+    for (let i = 0; i < found.length; i++) if (this.#isIn(List.evict, found.at(i))) out.push(found.at(i));
+    this.#updateDensity(db);
+    if (out.length === 0) this.walkOn();
+  }
+
   /** Whether a list still has the entry at an address, which may have been freed since it was sampled. */
-  has(db: number, list: List, hash: number, entry: number): boolean {
-    return this.#keys.table.has(this.#root(db, list), hash, entry);
+  has(db: number, slot: number, list: List, hash: number, entry: number): boolean {
+    const root = this.#roots.of(db, slot);
+    return root !== 0 && this.#keys.table.has(root, hash, entry) && this.#isIn(list, entry);
   }
 
   /** Whether a listed entry belongs there under the present rule. If not, it leaves the list. */
   confirm(db: number, list: List, entry: number): boolean {
     if (this.isIncomplete) this.update(db, entry);
-    return (this.#listsOf(entry) & (1 << list)) !== 0;
+    return this.#isIn(list, entry);
   }
 
   /** Notes that a value cannot be compressed, or cannot go to disk, until it is written again. */
@@ -275,30 +317,68 @@ export class Candidates {
       for (let db = 0; db < 2 * this.#keys.databaseCount; db++) sum += this.#checkList(db, list);
       assert(sum === this.count(allDatabases, list), 'a shard counts its candidates');
     }
-    const hasAny = this.count(allDatabases, List.compress) > 0;
-    assert(hasAny || this.compressibleBytes(allDatabases) === 0, 'an empty list has no bytes');
+    for (let word: number = RowWord.granules; word < RowWord.density; word++) {
+      let sum = 0;
+      for (let db = 0; db < 2 * this.#keys.databaseCount; db++) sum += this.#word(db, word);
+      assert(sum === this.#word(allDatabases, word), 'a shard sums up the bytes of its candidates');
+    }
   }
 
   #checkList(db: number, list: List): number {
     const keys = this.#keys;
     const isSettled = !this.isIncomplete && this.asideSlot < 0;
-    let count = 0;
+    let [count, bytes, collectionCount] = [0, 0, 0];
     for (let slot = keys.nextUsedSlot(db, 0); slot >= 0; slot = keys.nextUsedSlot(db, slot + 1)) {
       const entries = new AddressList();
       for (let position = 0; position < scanEnd;) position = keys.scanSlot(db, slot, position, entries);
       for (let i = 0; i < entries.length; i++) {
         const entry = entries.at(i);
-        const isListed = this.has(db, list, keys.hashOfEntry(entry), entry);
-        assert(isListed === ((this.#listsOf(entry) & (1 << list)) !== 0), 'an entry knows its lists');
+        const isInTable = keys.table.has(this.#root(db, list), keys.hashOfEntry(entry), entry);
+        assert(isInTable === ((this.#bitsOf(entry) & (1 << list)) !== 0), 'an entry knows its lists');
         assert(!isSettled || this.#listsOf(entry) === this.#listsFor(db, entry), 'a key is listed as its rule says');
-        count += Number(isListed);
+        if (!this.#isIn(list, entry)) continue;
+        count++;
+        if (this.#isCollection(entry)) collectionCount++;
+        else bytes += keys.entryBytes(entry);
       }
     }
     assert(count === this.count(db, list), 'a list has only keys of its database');
+    assert(bytes === this.#word(db, RowWord.granules + list) * 8, 'a list counts its bytes');
+    assert(collectionCount === this.#word(db, RowWord.collections + list), 'a list counts its collections');
     return count;
   }
 
+  /** A sample of marked keys reads the roots of all slots, so a database needs as many keys for that. */
+  #updateDensity(db: number): number {
+    const roots = this.#roots;
+    const keyCount = roots.keyCount(db);
+    const hasMarked = this.#word(db, RowWord.markedCount) > 0;
+    if (keyCount < roots.slotsHere && !hasMarked) return this.#setDensity(db, Density.undecided);
+    const density = this.#word(db, RowWord.density);
+    if (density === Density.undecided) {
+      const allowedCount = (this.#ruleOf(db) & Rule.onlyVolatile) === 0 ? keyCount : roots.expiringCount(db);
+      return 2 * (allowedCount - roots.blessedCount(db)) > keyCount ? this.#setDensity(db, Density.common) : density;
+    }
+    if (density === Density.rare || this.isIncomplete) return density;
+    if ((this.count(db, List.evict) + 1) * keysPerCommonMax >= keyCount) return density;
+    if (hasMarked) this.beginWalk();
+    return this.#setDensity(db, Density.rare);
+  }
+
+  #setDensity(db: number, density: number): number {
+    return (this.#arena.i32[this.#row(db) + RowWord.density] = density);
+  }
+
+  #isIn(list: List, entry: number): boolean {
+    return (this.#listsOf(entry) & (1 << list)) !== 0;
+  }
+
   #listsOf(entry: number): number {
+    const bits = this.#bitsOf(entry);
+    return bits < markedOnly ? bits : bits - markedOnly + Rule.evict;
+  }
+
+  #bitsOf(entry: number): number {
     return (this.#arena.i32[entry * 2 + 2]! & listedFlags) >>> listedShift;
   }
 
@@ -325,8 +405,16 @@ export class Candidates {
   }
 
   #setLists(db: number, entry: number, lists: number): void {
-    const changed = lists ^ this.#listsOf(entry);
+    const changed = lists ^ this.#bitsOf(entry);
     if (changed === 0) return;
+    if (db >= this.databaseEnd) this.#words[Word.databaseEnd] = db + 1;
+    if (changed >= markedOnly) {
+      const sign = lists < markedOnly ? -1 : 1;
+      this.#arena.i32[entry * 2 + 2]! ^= markedOnly << listedShift;
+      this.#add(db, RowWord.markedCount, sign);
+      this.#countBytes(db, List.evict, entry, sign);
+      if (changed === markedOnly) return;
+    }
     const hash = this.#keys.hashOfEntry(entry);
     const former = chargeTo(nobody);
     for (let list = 0; list < listCount; list++) {
@@ -336,10 +424,9 @@ export class Candidates {
       else if (!this.#tryInsert(this.#root(db, list), hash, entry)) continue;
       this.#arena.i32[entry * 2 + 2]! ^= 1 << (listedShift + list);
       this.#words[sumsRow + list * SEGMENT_WORDS + COUNT]! += sign;
-      if (list === List.compress) this.#countCompressible(db, entry, sign);
+      this.#countBytes(db, list, entry, sign);
     }
     chargeTo(former);
-    if (db >= this.databaseEnd) this.#words[Word.databaseEnd] = db + 1;
   }
 
   /** In an arena that cannot grow, a key stays unlisted until its next update. */
@@ -353,10 +440,21 @@ export class Candidates {
     }
   }
 
-  #countCompressible(db: number, entry: number, sign: number): void {
-    const type = typeOf(this.#arena, entry);
-    if (type === ValueType.string) this.#add(db, RowWord.stringGranules, (sign * this.#keys.entryBytes(entry)) / 8);
-    else this.#add(db, type === ValueType.hash ? RowWord.hashCount : RowWord.documentCount, sign);
+  #countBytes(db: number, list: number, entry: number, sign: number): void {
+    const isCollection = this.#isCollection(entry);
+    if (isCollection) this.#add(db, RowWord.collections + list, sign);
+    else this.#add(db, RowWord.granules + list, (sign * this.#keys.entryBytes(entry)) / 8);
+    const isDocument = isCollection && list === List.compress && typeOf(this.#arena, entry) !== ValueType.hash;
+    if (isDocument) this.#add(db, RowWord.documentCount, sign);
+  }
+
+  /** Whether a value can change its size while its entry stays. */
+  #isCollection(entry: number): boolean {
+    return typeOf(this.#arena, entry) !== ValueType.string && !isCold(this.#arena, entry);
+  }
+
+  #word(db: number, word: number): number {
+    return this.#arena.i32[this.#row(db) + word]!;
   }
 
   #add(db: number, word: number, change: number): void {

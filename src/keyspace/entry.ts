@@ -6,7 +6,7 @@
  *            30 fields that expire (hashes), 31 the expiry is this node's own affair (ownExpiryFlag)
  *   word 1   length of the inline value in bytes, the address of the value, or the first half of its place on disk
  *   word 2   bits 0-23 access clock (seconds, or LFU minutes and counter), 24 the key is blessed (blessings.ts),
- *            25-26 rejectedFlags, 27-29 listedFlags, 30-31 free
+ *            25-26 rejectedFlags, 27-30 listedFlags, 31 free
  *  [word 3,4 expiry, low and high 32 bits of milliseconds since 1970]
  *  [last     key length, when long]
  *   key bytes, then the inline value bytes
@@ -64,7 +64,7 @@ export const immovableFlag = 1 << 26;
 export const rejectedFlags: number = incompressibleFlag | immovableFlag;
 /** The bits of word 2 that say in which lists of candidates.ts the entry is. */
 export const listedShift = 27;
-export const listedFlags: number = 7 << listedShift;
+export const listedFlags: number = 15 << listedShift;
 /** The flag that a key gets with an expiry: `ownExpiryFlag` while a thread executes what a client of a replica has sent, otherwise 0. */
 export const expiryOwner = { flag: 0 };
 export const valueHeaderBytes = 8;

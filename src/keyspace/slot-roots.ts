@@ -14,6 +14,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
+import type { AddressList } from '../structures/address-list.ts';
 import { COUNT } from '../structures/segments.ts';
 import { candidateRowWords } from './candidates.ts';
 import { blessedFlag, expiryFlag, fieldExpiryFlag, isBlessed, ownExpiryFlag } from './entry.ts';
@@ -152,6 +153,16 @@ export class SlotRoots {
       if (left < 0) return root;
     }
     return 0;
+  }
+
+  /** Appends the table roots of the keys with the ranks `first`, `first + step` and so on. */
+  rootsOfRanks(db: number, first: number, step: number, out: AddressList): void {
+    const { i32 } = this.#arena;
+    const directory = this.directory(db);
+    const end = this.directories.rootAt(directory, this.directories.rootCount(directory));
+    for (let root = this.directories.rootAt(directory, 0), left = first; root < end; root += rootWords) {
+      for (left -= i32[root + COUNT]!; left < 0; left += step) out.push(root);
+    }
   }
 
   usedBytes(db: number): number {

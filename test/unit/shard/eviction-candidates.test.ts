@@ -111,8 +111,8 @@ it('finds the few keys with an expiry in one slot, beside hashes whose fields ex
   expect([rig.evictedCount, rig.lockCount, rig.hasRoom]).toEqual([10, 20, false]);
 });
 
-it('evicts keys of crowded and of lonely slots, and of several databases, alike', () => {
-  const rig = new EvictionRig('allkeys-random', 4);
+it.each([4, 16])('evicts keys of crowded and lonely slots, and of several databases, alike (%i shards)', (shards) => {
+  const rig = new EvictionRig('allkeys-random', shards);
   const groups = [
     [0, '{one}', 3000],
     [0, 'key:', 2000],
@@ -137,4 +137,61 @@ it('writes wait until the keys are listed for a new policy, and the old one evic
   rig.policy = 'volatile-lru';
   expect(rig.limit.delaysWrites()).toBe(true);
   expect([rig.write('SET more v'), rig.takeEvicted()]).toEqual([false, ['key:7']]);
+});
+
+/** Returns a node with so many keys in one shard that it needs no table of candidates. */
+function openCrowded(policy: string): EvictionRig {
+  const rig = new EvictionRig(policy, 16);
+  for (let i = 0; i < 6000; i++) rig.bench.run(`SET {one}${i} v EX 100`);
+  return rig;
+}
+
+it.each(['allkeys-lru', 'volatile-lru'])('common candidates take no memory under %s', (policy) => {
+  const rig = openCrowded('noeviction');
+  const { usedBytes } = rig;
+  expect(openCrowded(policy).usedBytes - usedBytes).toBeLessThan(12_000);
+  rig.policy = policy;
+  for (const { candidates } of rig.bench.keyspaces) while (candidates.isIncomplete) candidates.walkOn();
+  expect(rig.usedBytes).toBe(usedBytes);
+  for (const keyspace of rig.bench.keyspaces) moveEagerly(keyspace);
+  rig.bench.run('SWAPDB 0 1');
+  rig.bench.check();
+  rig.limitBytes = 1;
+  rig.settle();
+  expect(rig.evictedCount).toBe(6000);
+  rig.bench.checkAndFlush();
+});
+
+it.each(['PERSIST K', 'BLESS SET K NO-EVICT'])('candidates that %s has made rare are found at once', (line) => {
+  const rig = openCrowded('volatile-lru');
+  for (let i = 0; i < 5995; i++) rig.bench.run(line.replace('K', `{one}${i}`));
+  rig.bench.check();
+  rig.limitBytes = 1;
+  rig.settle();
+  expect([rig.evictedCount, rig.hasRoom]).toEqual([5, false]);
+  expect(rig.lockCount).toBeLessThan(30);
+  rig.bench.checkAndFlush();
+});
+
+it('a node whose many keys are all hidden is full', () => {
+  const rig = openCrowded('allkeys-lru');
+  rig.bench.control.isHidden = () => true;
+  rig.limitBytes = 1;
+  rig.settle();
+  expect([rig.evictedCount, rig.hasRoom]).toEqual([0, false]);
+});
+
+it('each list knows its bytes while values are compressed and go to disk', () => {
+  const rig = openTiered('volatile-lru', 1, ['disk', 'compression']);
+  const { bench } = rig;
+  const bytes = (): number[] => Object.values(List).map((list) => bench.keyspaces[0]!.candidates.bytes(0, list));
+  bench.run('SETRANGE large 5000 x');
+  bench.run('SET small v EX 100');
+  const [large, small] = ['large', 'small'].map((key) => bench.read(`MEMORY USAGE ${key}`));
+  expect(bytes()).toEqual([large, large, small]);
+  rig.limitBytes = 1;
+  rig.settle();
+  expect(bytes()).toEqual([0, 0, 0]);
+  bench.run('EXPIRE large 100');
+  expect(bytes()[List.evict]).toBe(bench.read('MEMORY USAGE large'));
 });
