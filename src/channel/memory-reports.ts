@@ -10,11 +10,14 @@ export interface LimitState {
 }
 
 export class MemoryReports {
+  /** Holds the memory that all doors have reserved (eviction/queued-writes.ts). */
+  readonly queuedUnits: Int32Array;
   /** The generation, above a bit that says whether there is any limit. */
   readonly #word: Int32Array;
   readonly #stateAt: (index: number) => LimitState;
 
   constructor(layout: Layout, shardCount: number) {
+    this.queuedUnits = layout.words(1);
     this.#word = layout.words(1);
     this.#stateAt = layout.each(1 + limitedDatabasesMax, (ofLimit) => ({
       reports: ofLimit.words(shardCount),

@@ -122,7 +122,9 @@ export class Door {
       whenOver(Wait.locks)();
     }, onStricter);
     const waiting = this.waiting = new Waiting({
-      admits: (shards) => links.batches.admits(shards), isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
+      admits: (shards, bytesMax = Infinity) =>
+        links.batches.admits(shards) && links.batches.writes.admits(shards[0]!, bytesMax),
+      isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
     }, attempt, this.#goOn);
     const common: CommonParts = {
       clock, control, stats, services, refusals: this.refusals, links, send, sessions, waiting, agenda: this.#agenda, attempt,

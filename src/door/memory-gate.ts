@@ -1,8 +1,9 @@
-/** Frees memory before a client's write, and makes the write wait while memory is beyond the margin of a limit. */
+/** Frees memory before a client's write, and makes the write wait while memory is above the ceiling of a limit. */
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { Limit } from '../eviction/limit.ts';
 import { databaseOf } from '../eviction/memory-guard.ts';
+import { needsMemory } from '../eviction/queued-writes.ts';
 import type { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
@@ -38,11 +39,8 @@ export class MemoryGate {
     return true;
   }
 
-  /** A script without declared flags may need memory. */
   #needsMemory({ transaction }: Session, request: Request): boolean {
-    const flags = transaction?.whole().flags ?? flagsOfCall(request, this.#parts.control.scripts);
-    const ofScript = CommandFlag.no_mandatory_keys | CommandFlag.may_replicate;
-    return (flags & CommandFlag.denyoom) !== 0 || (flags & ofScript) === ofScript;
+    return needsMemory(transaction?.whole().flags ?? flagsOfCall(request, this.#parts.control.scripts));
   }
 
   #pollSoon(): void {

@@ -20,11 +20,14 @@ import { isShortScript } from '../commands/call/extent.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { execId, extentOf, flagsOf, quickArgcOf } from '../commands/table/table.ts';
 import { nextPart, partWord, PlanMode, planWord, replyId } from '../commands/transactions/plan.ts';
+import { databaseOf } from '../eviction/memory-guard.ts';
+import { expectedGrowthBytes, needsMemory } from '../eviction/queued-writes.ts';
 import { Request } from '../protocol/request.ts';
 import { isScript, sharesBatchOf } from '../shard/work-bound.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import { DirectCommands, isPlainClient } from './direct-commands.ts';
+import { flagsOfCall } from './requests.ts';
 import { anyShard, type Batch, noShard } from './shards/batch.ts';
 import type { Batches } from './shards/batches.ts';
 import { toBigRequest } from './shards/big-request.ts';
@@ -71,6 +74,8 @@ export class Send {
   #part: PartBuilder | undefined;
   #shard = -1;
   #traits = 0;
+  /** The memory to reserve for the command that is being queued. */
+  #growthBytes = 0;
 
   constructor(links: ShardLinks, scripts: ScriptStore) {
     this.links = links;
@@ -150,13 +155,14 @@ export class Send {
   /** Sends a command to a shard. Returns what its client has to wait for instead, or `Wait.nothing`. */
   toShard(request: Request, shard: number): Wait {
     const traits = this.#traitsOf(request);
-    if (isLarge(request)) return this.#counted(this.#large(request, [shard], this.#context));
+    if (this.#lacksMemory(request, shard)) return this.#waitForWrites();
+    if (isLarge(request)) return this.#counted(this.#large(request, [shard], this.#context), shard);
     const isTaken = shard === this.#shard && this.#part!.continues(request) && ((traits & Trait.slow) === 0 || this.#batch!.isPrivate);
     const wait = isTaken ? Wait.nothing : this.#openRun(request, shard, undefined, traits, this.#context);
     if (wait !== Wait.nothing) return wait;
     this.#part!.add(request);
     this.#traits |= traits;
-    return this.#counted(wait);
+    return this.#counted(wait, shard);
   }
 
   /**
@@ -166,7 +172,8 @@ export class Send {
   apart(request: Request, shards: readonly number[], flags: number): Wait {
     let traits = request.id === execId ? traitsOfExec(request) : this.#traitsOf(request);
     if ((flags & RequestFlag.long) !== 0 && shards.length === 1) traits |= Trait.long | Trait.slow;
-    return this.#counted(this.#alone(request, shards, traits, this.#context | (flags << 20)));
+    if (this.#lacksMemory(request, shards[0]!)) return this.#waitForWrites();
+    return this.#counted(this.#alone(request, shards, traits, this.#context | (flags << 20)), shards[0]!);
   }
 
   /** Sends a command of the door's own among those of the client, who gets no reply to it. */
@@ -263,9 +270,37 @@ export class Send {
     return writesOf[id]! | (isWeighed ? Trait.weighed : Trait.slow);
   }
 
-  /** Counts a client's command as queued, unless it has to wait. */
-  #counted(wait: Wait): Wait {
-    if (wait === Wait.nothing && !this.#session!.who.isInternal) this.links.noteQueued();
+  /** Whether a write has to wait, since the queued ones could take memory beyond the margin of a limit. */
+  #lacksMemory(request: Request, shard: number): boolean {
+    const { control, memory } = this.links;
+    this.#growthBytes = 0;
+    if (!control.memory.isLimited || memory === undefined) return false;
+    const { who, wait, modes } = this.#session!;
+    if (who.isInternal || wait.isAlone || !needsMemory(flagsOfCall(request, this.#scripts))) return false;
+    const bytesMax = memory.limits.queuedBytesMax(databaseOf(request.id, modes.db));
+    if (bytesMax === Infinity) return false;
+    this.#growthBytes = expectedGrowthBytes(request.next - request.at, request.argc);
+    if (this.#batches.writes.admits(shard, bytesMax - this.#growthBytes)) return false;
+    wait.room = [shard];
+    wait.othersBytesMax = bytesMax - this.#growthBytes;
+    return true;
+  }
+
+  /** The client's next commands are executed directly if they can be, which needs no reservation. */
+  #waitForWrites(): Wait {
+    const { replies } = this.#session!;
+    this.closeRun();
+    replies.ungroupedCount = ungroupedMax;
+    return replies.batch === undefined ? Wait.room : Wait.replies;
+  }
+
+  /** Counts a client's command as queued, and reserves its memory, unless it has to wait. */
+  #counted(wait: Wait, shard: number): Wait {
+    if (wait !== Wait.nothing || this.#session!.who.isInternal) return wait;
+    this.links.noteQueued();
+    if (this.#growthBytes === 0) return wait;
+    this.#batch!.replies[shard]!.reservedBytes += this.#growthBytes;
+    this.#batches.writes.reserve(shard, this.#growthBytes);
     return wait;
   }
 
@@ -315,6 +350,7 @@ export class Send {
     if (shards !== undefined && awaited !== anyShard) return this.#waitFor(awaited);
     if (!(shards === undefined ? this.#batches.hasRoom(shard) : this.#batches.admits(shards))) {
       session.wait.room = shards === undefined ? [shard] : [...shards];
+      session.wait.othersBytesMax = undefined;
       return Wait.room;
     }
     if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits, awaited), shard);

@@ -2,7 +2,7 @@
  * The one loop that frees memory, for maxmemory and for the limits of databases (docs/eviction.md).
  *
  * Each step takes the first way that any shard reports (limit.ts), in the shard that has the best victims
- * (victims.ts). If that way is only in busy shards, the loop stops: it never takes a later way instead.
+ * (victims.ts). If that way is only in busy shards, the loop never evicts instead.
  */
 import { assert } from '../base/assert.ts';
 import { Setting } from '../channel/control.ts';
@@ -14,7 +14,7 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { compressValue } from '../persistence/compress-value.ts';
 import { ColdUpkeep } from './cold-upkeep.ts';
 import { compressionModeOf } from './idle-compression.ts';
-import { keepsKeys, type Limit, listOf, Way } from './limit.ts';
+import { keepsKeys, type Limit, listOf, losslessWays, Way } from './limit.ts';
 import { Limits } from './limits.ts';
 import type { FreeingParts } from './shard-access.ts';
 import { Victims } from './victims.ts';
@@ -48,25 +48,33 @@ export class Freeing {
     return this.#run(limit, false, Way.evict, this.#parts.clock.now() + budgetMs);
   }
 
-  /** Frees memory down to the margin, but no more than this thread has added. It takes no way behind `lastWay`. */
-  toMargin(limit: Limit, lastWay: Way): End {
+  /** Frees memory down to the ceiling, but no more than this thread has added. It takes no way behind `lastWay`. */
+  toCeiling(limit: Limit, lastWay: Way): End {
     return this.#run(limit, true, lastWay, Infinity);
   }
 
-  #run(limit: Limit, stopsAtMargin: boolean, lastWay: Way, deadlineMs: number): End {
+  #run(limit: Limit, stopsAtCeiling: boolean, lastWay: Way, deadlineMs: number): End {
     for (let steps = 0; limit.isExceeded(); steps++) {
       if (!this.limits.isCurrent(limit)) return End.blocked;
       const beyondBytes = limit.usedBytes - limit.ceilingBytes;
-      const wantedBytes = stopsAtMargin ? Math.min(beyondBytes, limit.grownBytes) : limit.usedBytes - limit.bytes;
+      const wantedBytes = stopsAtCeiling ? Math.min(beyondBytes, limit.grownBytes) : limit.usedBytes - limit.bytes;
       if (wantedBytes <= 0) break;
       const way = limit.nextWay();
       if (way === Way.none && keepsKeys(this.#parts)) limit.inherit();
       if (way === Way.none || way > lastWay) return End.exhausted;
       if (way === Way.evict && this.#isMidTransaction()) return End.blocked;
       if (steps >= stepsMin && this.#parts.clock.now() >= deadlineMs) return End.timedOut;
-      if (!this.step(limit, way, wantedBytes, beyondBytes > 0)) return End.blocked;
+      if (this.step(limit, way, wantedBytes, beyondBytes > 0)) continue;
+      if (!stopsAtCeiling || !this.#stepAside(limit, way, wantedBytes)) return End.blocked;
     }
     return End.done;
+  }
+
+  /** Reads cannot wait or be refused, so the cold values that they bring back have to go again by any open way. */
+  #stepAside(limit: Limit, blockedWay: Way, wantedBytes: number): boolean {
+    const isOpen = (way: Way): boolean => this.#parts.keyspaces.some((keyspace) => limit.offers(keyspace, way));
+    const ways = losslessWays.filter((way) => way !== blockedWay && way !== Way.walk && isOpen(way));
+    return ways.some((way) => this.step(limit, way, wantedBytes, true));
   }
 
   /** Does a bounded amount of work. Returns false at busy shards. If it `insists`, it takes victims from the others. */

@@ -26,6 +26,8 @@ export const Way = {
 } as const;
 export type Way = (typeof Way)[keyof typeof Way];
 
+export const losslessWays: readonly Way[] = [Way.unlinked, Way.walk, Way.compress, Way.move];
+
 const firstListBit = 2;
 const wayBits = 5;
 const wayMask = (1 << wayBits) - 1;
@@ -39,6 +41,8 @@ const ampleCount = 16_384;
 /** The hottest values stay uncompressed: up to these shares of the limit, and of the compressed values' memory. */
 const hotShareOfLimit = 1 / 16;
 const hotShareOfCompressed = 1 / 8;
+/** Tables and collections grow in steps, which may exceed a write's reservation by this much. */
+const growthStepBytes = 64 * 1024;
 
 export interface NodeMemory {
   readonly control: Control;
@@ -67,10 +71,18 @@ export class Limit {
   /** A database, or `allDatabases`. */
   readonly db: number = 0;
   readonly bytes: number = 0;
+  /** Writes wait once memory is so far above the limit. As much again is kept for those that are queued by then. */
+  readonly halfMarginBytes: number = 0;
   /** The sum of the reports at the last call of `isExceeded`. */
   usedBytes = 0;
   /** By how much the command in hand has raised the sum, less what has been freed for it. */
   grownBytes = 0;
+  /** The memory that this thread's commands have taken above the ceiling, without a reservation, and not freed. */
+  overdraftBytes = 0;
+  /** Whether that has taken memory beyond the margin. It becomes true only between commands. */
+  isOverdrawn = false;
+  /** The largest share of one command in the overdraft. */
+  #largestBytes = 0;
   readonly #node: NodeMemory;
   readonly #reports: Int32Array;
   readonly #inheritedBytes: Float64Array;
@@ -85,6 +97,7 @@ export class Limit {
     const { reports, inheritedBytes } = node.control.memory.stateOf(db);
     this.db = db;
     this.bytes = bytes;
+    this.halfMarginBytes = Math.floor(marginOf(bytes) / 2);
     this.#node = node;
     this.#reports = reports;
     this.#inheritedBytes = inheritedBytes;
@@ -94,7 +107,7 @@ export class Limit {
 
   /** The memory beyond which writers wait. Under a lowered limit it follows the memory in use downwards. */
   get ceilingBytes(): number {
-    return Math.max(this.bytes, this.#inheritedBytes[0]!) + marginOf(this.bytes);
+    return Math.max(this.bytes, this.#inheritedBytes[0]!) + this.halfMarginBytes;
   }
 
   bytesIn(keyspace: Keyspace): number {
@@ -145,14 +158,31 @@ export class Limit {
     this.usedBytes = units * unitBytes;
     const isExceeded = this.usedBytes > this.bytes;
     if (this.usedBytes < this.#inheritedBytes[0]!) this.#inheritedBytes[0] = isExceeded ? this.usedBytes : 0;
+    if (this.overdraftBytes > 0) {
+      this.isOverdrawn &&= this.#isBeyondMargin();
+      if (this.usedBytes <= this.ceilingBytes) this.setOverdraft(0);
+    }
     return isExceeded;
   }
 
-  isBeyondMargin(): boolean {
+  isAboveCeiling(): boolean {
     return this.isExceeded() && this.usedBytes > this.ceilingBytes;
   }
 
-  /** Whether commands that need memory are refused: the exact sum is above the limit, and nothing can be freed. */
+  /** Has to be called after a command. One command of any size counts as in execution, and has no other refused. */
+  setOverdraft(bytes: number): void {
+    this.#largestBytes = Math.min(bytes, Math.max(this.#largestBytes, bytes - this.overdraftBytes));
+    this.overdraftBytes = bytes;
+    const toleratedBytes = this.#largestBytes + growthStepBytes + this.bytes * overstatedShare;
+    this.isOverdrawn = bytes > toleratedBytes && this.#isBeyondMargin();
+  }
+
+  /** Whether a shard refuses commands that need memory. */
+  refusesWrites(): boolean {
+    return this.isFull() || this.isOverdrawn;
+  }
+
+  /** Whether the exact sum is above the limit, and nothing can be freed. */
   isFull(): boolean {
     if (!this.isExceeded() || this.nextWay() !== Way.none || keepsKeys(this.#node)) return false;
     let bytes = 0;
@@ -160,7 +190,7 @@ export class Limit {
     return bytes > this.bytes;
   }
 
-  /** Whether they have to wait: memory is beyond the margin and can be freed, or it is not known yet whether it can. */
+  /** Whether writes have to wait: memory is above the ceiling and can be freed, or it is not known yet whether it can. */
   delaysWrites(): boolean {
     const way = this.isExceeded() ? this.nextWay() : Way.none;
     return way === Way.walk || (way !== Way.none && this.usedBytes > this.ceilingBytes);
@@ -178,6 +208,10 @@ export class Limit {
 
   offers({ shard, cold }: Keyspace, way: Way): boolean {
     return (this.#reports[shard]! & way) !== 0 && (way !== Way.move || cold!.takesMore(this.#node.clock.now()));
+  }
+
+  #isBeyondMargin(): boolean {
+    return this.usedBytes > this.ceilingBytes + this.halfMarginBytes;
   }
 
   /** The shards share maxmemory-cold, so it is full once a value of any shard does not fit. */

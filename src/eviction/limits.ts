@@ -54,7 +54,15 @@ export class Limits {
   /** Whether a database's own limit refuses commands that need memory. */
   isDatabaseFull(db: number): boolean {
     const limit = this.of(db).at(0);
-    return limit?.db === db && limit.isFull();
+    return limit?.db === db && limit.refusesWrites();
+  }
+
+  /** Returns the memory that all queued writes may take, if one is for a database or for `allDatabases`. */
+  queuedBytesMax(db: number): number {
+    const limits = this.of(db);
+    let bytes = Infinity;
+    for (let i = 0; i < limits.length; i++) bytes = Math.min(bytes, limits[i]!.halfMarginBytes);
+    return bytes;
   }
 
   /** Whether a shard's lists of candidates need work. This needs no lock. */

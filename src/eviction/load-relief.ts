@@ -2,10 +2,8 @@
 import { Setting } from '../channel/control.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Freeing } from './freeing.ts';
-import { Way } from './limit.ts';
+import { losslessWays } from './limit.ts';
 import type { FreeingParts, ShardAccess } from './shard-access.ts';
-
-const losslessWays = [Way.unlinked, Way.walk, Way.compress, Way.move];
 
 /** Returns the function to call after each key. It leaves other shards alone, which are locked for their own loads. */
 export function loadRelief(keyspace: Keyspace, parts: Omit<FreeingParts, 'access'>): () => void {

@@ -23,6 +23,7 @@ const staysInDatabase = Uint8Array.from(flagsOf, (flags, id) => {
   return Number(isPlain && namesTarget[id] === 0 && placeOf[id] !== Place.everyShard);
 });
 const selectId = rows.indexOf(select);
+const growingWrite = CommandFlag.write | CommandFlag.denyoom;
 
 /** Returns the database whose memory a client's command may change, or `allDatabases`. */
 export function databaseOf(id: number, db: number): number {
@@ -67,7 +68,7 @@ export class MemoryGuard {
 
   /** Whether maxmemory refuses a command that needs memory. A primary's commands are never refused. */
   refuses(call: Call): boolean {
-    return this.limits.maxmemory?.isFull() === true && !this.#isFromPrimary(call);
+    return this.limits.maxmemory?.refusesWrites() === true && !this.#isFromPrimary(call);
   }
 
   /** Returns the database that a command would add to although it is full, or -1. */
@@ -79,18 +80,40 @@ export class MemoryGuard {
     return db >= 0 && this.limits.isDatabaseFull(db) ? db : -1;
   }
 
+  /** Asserts that the command just executed has not added to memory which this thread had left beyond the margin. */
+  assertMargin(call: Call): void {
+    const { id } = call;
+    if ((flagsOf[id]! & growingWrite) !== growingWrite || call.failed || call.nowMs === 0) return;
+    for (const limit of this.limits.of(namesTarget[id] === 1 ? targetOf(call) : call.db)) {
+      assert(!limit.isOverdrawn, 'beyond the margin, writes wait or are refused');
+    }
+  }
+
   /**
-   * Reports a command's shards. If it has taken memory beyond the margin, frees as much. `id` and `db` are the
-   * command's, since the call may have served blocked clients after it.
+   * Reports a command's shards. If it has taken memory above the ceiling, frees as much. `id`, `db` and
+   * `reservedBytes` are the command's, since the call may have served blocked clients after it.
    */
-  afterCommand(call: Call, id: number, db: number): void {
-    const mayGrow = (flagsOf[id]! & CommandFlag.readonly) === 0 || this.#settings[Setting.mayHaveCold] === 1;
-    if (mayGrow) this.#keepMargin(call, databaseOf(id, db), Way.evict);
+  afterCommand(call: Call, id: number, db: number, reservedBytes: number): void {
+    if ((flagsOf[id]! & CommandFlag.readonly) !== 0 && this.#settings[Setting.mayHaveCold] === 0) return;
+    const limits = this.#report(call, databaseOf(id, db));
+    for (let i = 0; i < limits.length; i++) {
+      const limit = limits[i]!;
+      limit.grownBytes += limit.overdraftBytes;
+      if (limit.grownBytes > 0 && limit.isAboveCeiling()) {
+        const isOwed = this.#giveBack(call, limit, Way.evict) === End.blocked && this.#isSingleCommand(call);
+        limit.setOverdraft(isOwed ? Math.max(0, limit.grownBytes - reservedBytes) : 0);
+      }
+      limit.grownBytes = 0;
+    }
   }
 
   /** The same between the commands of a script or a transaction, where values may go cold but no key may go. */
   afterInnerCommand(call: Call): void {
-    if (this.#settings[Setting.mayHaveCold] === 1) this.#keepMargin(call, databaseOf(call.id, call.db), Way.move);
+    if (this.#settings[Setting.mayHaveCold] === 0) return;
+    const limits = this.#report(call, databaseOf(call.id, call.db));
+    for (let i = 0; i < limits.length; i++) {
+      if (limits[i]!.grownBytes > 0 && limits[i]!.isAboveCeiling()) this.#giveBack(call, limits[i]!, Way.move);
+    }
   }
 
   /** Under DEBUG SET-ALL-COLD, compresses all values of a locked shard or moves them to disk. */
@@ -101,30 +124,32 @@ export class MemoryGuard {
     if (keyspace.cold !== undefined) new ColdUpkeep(keyspace).moveAll();
   }
 
-  #keepMargin(call: Call, db: number, lastWay: Way): void {
+  /** Returns the limits to which it has reported. */
+  #report({ participants }: Call, db: number): readonly Limit[] {
     const { keyspaces } = this.#parts;
-    const { participants } = call;
     const limits = this.limits.of(db);
     for (let i = 0; i < participants.length; i++) this.limits.report(keyspaces[participants[i]!]!, db);
-    for (let i = 0; i < limits.length; i++) {
-      const limit = limits[i]!;
-      if (limit.grownBytes > 0 && limit.isBeyondMargin()) this.#giveBack(call, limit, lastWay);
-      if (lastWay === Way.evict) limit.grownBytes = 0;
-    }
+    return limits;
   }
 
-  #giveBack(call: Call, limit: Limit, lastWay: Way): void {
+  #giveBack(call: Call, limit: Limit, lastWay: Way): End {
     const { access } = this.#parts;
     // Rare: a command takes memory beyond the margin.
     access.call = call;
-    const end = this.#freeing.toMargin(limit, lastWay);
+    access.isUrgent = limit.overdraftBytes > 0;
+    const end = this.#freeing.toCeiling(limit, lastWay);
     access.call = undefined;
-    assert(end !== End.timedOut, 'a command stays beyond the margin only if nothing can be freed now');
-    if (assertsAll)
-      assert(
-        call.heldKeyspaces().every((held) => limit.covers(held)),
-        'a shard reports all its memory',
-      );
+    assert(end !== End.timedOut, 'a command stays above the ceiling only if nothing can be freed now');
+    if (assertsAll) {
+      const isReported = call.heldKeyspaces().every((held) => limit.covers(held));
+      assert(isReported || !this.limits.isCurrent(limit), 'a shard reports all its memory');
+    }
+    return end;
+  }
+
+  /** Whether the command is neither replayed nor a step of a transaction, whose next ones must not be refused. */
+  #isSingleCommand(call: Call): boolean {
+    return call.nowMs !== 0 && this.#settings[Setting.loneTransaction] === 0;
   }
 
   #isFromPrimary(call: Call): boolean {

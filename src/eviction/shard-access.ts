@@ -10,6 +10,8 @@ export type EvictionSink = Pick<Call, 'effects' | 'stats'>;
 export interface ShardAccess {
   /** The command whose locks this thread holds, while memory is freed on its behalf. */
   call: Call | undefined;
+  /** Whether `lock` waits for a short holder even then, since writes are about to be refused. */
+  isUrgent?: boolean;
   /** Returns false if the shard cannot be had soon. */
   lock(shard: number): boolean;
   /** Returns undefined if this thread must not evict that key of a locked shard, since it could have to wait. */

@@ -23,6 +23,7 @@ import { type CommandUse, countsTime, countsTraffic } from './command-use.ts';
 import { defectOf, isDataWhole } from './defects.ts';
 import type { EffectReaders } from './effect-readers.ts';
 import type { MemoryGuard } from '../eviction/memory-guard.ts';
+import { reservedBytesOf } from '../eviction/queued-writes.ts';
 import { logsOrdinarySizes, reportIfLarge } from './large-commands.ts';
 import { freeAllUnlinked } from './memory-limit.ts';
 import { redirectMoving } from './moving-slot.ts';
@@ -100,15 +101,18 @@ export class Executor {
     const { id, db } = call;
     const before = this.#stream.written(this.#reply);
     const isRedirected = call.presencePolicy !== 0 && redirectMoving(call);
+    let reservedBytes = this.#isLimited && !isRedirected ? reservedBytesOf(call) : 0;
     if (isRedirected || (this.#isLimited && !this.#isAllowed(flagsOf[id]!))) this.#countRejected();
     else this.executeAllowed();
+    if (assertsAll && this.#isLimited && this.#mayRefuse && !isRedirected) this.#parts.memory.assertMargin(call);
+    if (call.failed) reservedBytes = 0;
     const { extras } = this.#accounting;
     if ((extras & countsTraffic) !== 0) this.#parts.use.countTraffic(this.#stream.written(this.#reply) - before);
     if ((extras & Extra.reads) !== 0) noteReadKeys(this.#call);
     if ((extras & Extra.waits) !== 0) this.#parts.waiters.serve();
     // This comes last, so that a client which tracks the keys that it has read learns of their eviction.
     if (!this.#isLimited || this.isMidTransaction || this.#parts.handover.suspended !== undefined) return;
-    this.#parts.memory.afterCommand(call, id, db);
+    this.#parts.memory.afterCommand(call, id, db, reservedBytes);
   }
 
   /** Executes the rest of a script that a door has admitted. */

@@ -4,7 +4,8 @@
  * In a shard of the command in hand, an eviction follows that command's effects. In any other it is background work,
  * as active expiry is: it stands behind the shard's last part, and is committed before the lock is released.
  *
- * Only a door that holds no lock waits for one, so visits cannot deadlock.
+ * A door that holds no lock waits for one. Others do only to avoid refusing writes. Each wait ends after some
+ * milliseconds (channel/shard-locks.ts), so visits cannot deadlock.
  */
 import { LockMode } from '../channel/shard-locks.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -38,6 +39,7 @@ export function memoryGuardOf(parts: ShardParts, shardAt: (index: number) => Sha
 
 class ShardVisits implements ShardAccess {
   call: Call | undefined;
+  isUrgent = false;
   readonly #parts: ShardParts;
   readonly #shardAt: (index: number) => Shard;
   readonly #door: DoorVisits | undefined;
@@ -53,7 +55,7 @@ class ShardVisits implements ShardAccess {
   lock(index: number): boolean {
     const { control, keyspaces } = this.#parts;
     const { locks } = control;
-    const mayWait = this.#door !== undefined && this.call === undefined;
+    const mayWait = this.call === undefined ? this.#door !== undefined : this.isUrgent;
     const isLocked = this.#isHeld(index) || locks.tryLock(index) || (mayWait && locks.lock(index, LockMode.exclusive));
     if (isLocked) keyspaces[index]!.arena.refresh();
     return isLocked;

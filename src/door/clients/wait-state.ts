@@ -10,6 +10,8 @@ export class WaitState {
   held: Request | undefined;
   /** The shards of the command in hand, if there was no room for it. */
   room: readonly number[] | undefined;
+  /** If that was for lack of memory: the most that other queued writes may have reserved. */
+  othersBytesMax: number | undefined;
   /** The number of the client's next commands whose values have been asked for. */
   prefetched = 0;
   /** Whether that holds for the command in hand. */

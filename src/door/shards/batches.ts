@@ -10,6 +10,7 @@ import type { Control } from '../../channel/control.ts';
 import { placeBehind } from '../../channel/position.ts';
 import { maxLaneParts, PartState, requestWord, Trait } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
+import { QueuedWrites } from '../../eviction/queued-writes.ts';
 import { giveSharedMemoryBack } from '../../socket/input-memory.ts';
 import { Batch } from './batch.ts';
 import { PartBuilder } from './part-builder.ts';
@@ -26,6 +27,7 @@ export class Batches {
   hasUnattended = false;
   /** The bytes from which on a part takes no further run. */
   readonly partBytesMax: number = 0;
+  readonly writes: QueuedWrites;
 
   readonly #door: number = 0;
   readonly #control: Control;
@@ -49,6 +51,7 @@ export class Batches {
     this.#door = door;
     this.#control = control;
     this.#rings = rings;
+    this.writes = new QueuedWrites(control.memory, rings.length);
     this.#takenBytes = new Int32Array(rings.length);
     this.#hasOpenRuns = new Uint8Array(rings.length);
     this.unattended = new Uint8Array(rings.length);
@@ -189,6 +192,7 @@ export class Batches {
     assert(!part.isAnswered, 'a part is answered once');
     part.isAnswered = true;
     this.#takenBytes[shard]! -= part.roomBytes;
+    if (part.reservedBytes > 0) this.writes.reserve(shard, -part.reservedBytes);
     batch.unanswered--;
     if (part.isMarked) batch.unansweredMarked--;
     if (part.isSlow) this.#control.locks.countSlow(shard, -1);

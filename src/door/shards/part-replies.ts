@@ -49,6 +49,8 @@ export class PartReplies {
   /** The index of the part's request record, and the room that it takes in the lane. */
   record = 0;
   roomBytes = 0;
+  /** The memory that is reserved for its writes. */
+  reservedBytes = 0;
   isMarked = false;
   /** Whether the part has a slow command, behind which a command over several shards would hold up the others. */
   isSlow = false;
@@ -128,7 +130,7 @@ export class PartReplies {
   }
 
   clear(): void {
-    this.roomBytes = this.endCount = this.#newest.end = this.#newest.left = 0;
+    this.roomBytes = this.reservedBytes = this.endCount = this.#newest.end = this.#newest.left = 0;
     this.isAnswered = this.awaitsNews = this.hasBegun = this.isInspected = false;
     this.#newest.isInRing = false;
     this.#newest.bytes = noBytes;

@@ -54,6 +54,23 @@ it('what has come in while keys were kept is evicted in steps', () => {
   expect(rig.usedBytes).toBeLessThanOrEqual(limitBytes);
 });
 
+it('a value that is read goes back to disk while only a busy shard could compress', () => {
+  const rig = open('allkeys-lru', 2, 'disk');
+  const { control, keyspaces } = rig.bench;
+  const random = new Random(2);
+  const noise = Uint8Array.from({ length: 100_000 }, () => random.below(256));
+  for (let i = 0; i < 60; i++) rig.write(['SET', `{b}${i}`, noise]);
+  control.settings[Setting.valueCompression] = 1;
+  rig.applySettings();
+  rig.settle();
+  rig.bench.run(['SET', '{a}', value]);
+  expect(keyspaces.map((keyspace) => keyspace.keyCount(0))).toEqual([60, 1]);
+  rig.busy.add(1);
+  for (let i = 0; i < 60; i++) rig.runQueued(`GETRANGE {b}${i} 0 0`);
+  expect(rig.usedBytes / limitBytes).toBeLessThan(peakMax);
+  expect(rig.evictedCount).toBe(0);
+});
+
 it.each([0, 2 ** 30])('eviction without a deadline ends when maxmemory becomes %i meanwhile', (bytes) => {
   const rig = new EvictionRig('allkeys-lru', 4);
   rig.bench.control.settings[Setting.evictionTenacity] = 100;

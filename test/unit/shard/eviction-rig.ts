@@ -5,8 +5,8 @@ import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { Counter, ShardStats } from '../../../src/channel/shard-stats.ts';
-import { End } from '../../../src/eviction/freeing.ts';
-import type { Limit } from '../../../src/eviction/limit.ts';
+import { End, Freeing } from '../../../src/eviction/freeing.ts';
+import { type Limit, Way } from '../../../src/eviction/limit.ts';
 import { applyLimits } from '../../../src/eviction/limits.ts';
 import { MemoryGuard } from '../../../src/eviction/memory-guard.ts';
 import type { FreeingParts, ShardAccess } from '../../../src/eviction/shard-access.ts';
@@ -107,6 +107,14 @@ export class EvictionRig {
     this.bench.run(line);
     this.bench.takeEffects();
     return true;
+  }
+
+  /** Executes a command that cannot wait, and frees what it has added above the ceiling. */
+  runQueued(line: CommandLine): void {
+    const freeing = new Freeing(this.#parts);
+    this.bench.run(line);
+    for (const keyspace of this.bench.keyspaces) freeing.limits.report(keyspace);
+    freeing.toCeiling(freeing.limits.maxmemory!, Way.evict);
   }
 
   /** The keys that evictions have left, by their effects. */
