@@ -42,22 +42,28 @@ const sleepMs = 2;
 /** A waiter that is woken this often without getting the lock gives up. */
 const sleepsMax = 8;
 
-/** The words in each shard's cache line. */
-const Word = { lock: 0, longCommands: 1, longWrites: 2 } as const;
+/** Each lock has a cache line to itself. */
 const lineWords = 16;
 
 export class ShardLocks {
   readonly owners: ShardOwners;
+  /** The number of one more lock, which guards no data (`LockSet.beginBurst`). */
+  readonly burstLock: number = 0;
   readonly #words: Int32Array;
   readonly #parkedCount: Int32Array;
+  readonly #longCommands: Int32Array;
+  readonly #longWrites: Int32Array;
   /** Hints by shard, which doors read in each turn. See the methods of the same names. */
   readonly #busySinceMs: Float64Array;
   readonly #mayBeSlow: Int32Array;
   readonly #slowCounts: Int32Array;
 
   constructor(layout: Layout, shardCount: number) {
-    this.#words = layout.words(shardCount * lineWords);
+    this.burstLock = shardCount;
+    this.#words = layout.words((shardCount + 1) * lineWords);
     this.#parkedCount = layout.words(1);
+    this.#longCommands = layout.words(shardCount);
+    this.#longWrites = layout.words(shardCount);
     this.#busySinceMs = layout.floats(shardCount);
     this.#mayBeSlow = layout.words(shardCount);
     this.#slowCounts = layout.words(shardCount);
@@ -76,10 +82,10 @@ export class ShardLocks {
   }
 
   /** Waits for the lock. Returns false if its holder is slow. Doors that hold other locks wait in ascending order. */
-  lock(shard: number, mode: LockMode, spinFactor = 1): boolean {
+  lock(shard: number, mode: LockMode): boolean {
     const at = shard * lineWords;
     let reservation = 0;
-    for (let spinsLeft = spinsMax * spinFactor, sleepsLeft = sleepsMax; ;) {
+    for (let spinsLeft = spinsMax, sleepsLeft = sleepsMax; ;) {
       const state = this.#state(shard);
       if ((state & (conflictsOf(mode) | wanted | (reserved - reservation))) === 0) {
         if (this.#replace(shard, state, state - reservation + mode)) return true;
@@ -222,12 +228,12 @@ export class ShardLocks {
 
   /** Returns the number of long commands that the worker has suspended, or of the writes among them. */
   longCount(shard: number, onlyWrites: boolean): number {
-    return this.#words[shard * lineWords + (onlyWrites ? Word.longWrites : Word.longCommands)]!;
+    return (onlyWrites ? this.#longWrites : this.#longCommands)[shard]!;
   }
 
   countLong(shard: number, writes: boolean, change: number): void {
-    this.#words[shard * lineWords + Word.longCommands]! += change;
-    if (writes) this.#words[shard * lineWords + Word.longWrites]! += change;
+    this.#longCommands[shard]! += change;
+    if (writes) this.#longWrites[shard]! += change;
   }
 
   #state(shard: number): number {

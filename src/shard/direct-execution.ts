@@ -79,6 +79,8 @@ export class DirectExecution {
       if (!needed.includes(unsaved[i]!)) needed.push(unsaved[i]!);
     }
     this.#logCount = needed.length;
+    if (shards.length > 1 && shards.length === this.#parts.length && isScript(request.id)) this.locks.beginBurst();
+    else this.locks.endBurst();
     try {
       return this.#lockAndExecute(request, shards);
     } catch (error) {

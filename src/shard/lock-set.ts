@@ -13,12 +13,6 @@ import { LockMode, type ShardLocks } from '../channel/shard-locks.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import type { Runner } from './runner.ts';
 
-/**
- * Scripts that hold all shards take turns, each for longer than the usual spin. If the next one slept, the whole node
- * would stand still until it woke.
- */
-const spinFactorForAll = 5;
-
 export class LockSet {
   readonly held: number[] = [];
   /** The time spent waiting, since the timer of requests last set it to 0. */
@@ -29,15 +23,14 @@ export class LockSet {
   readonly #clock: Clock;
   readonly #stats: ShardStats;
   readonly #ascending: number[] = [];
-  readonly #shardCount: number = 0;
   #mode: LockMode = LockMode.exclusive;
+  #isInBurst = false;
 
   /** `stats` are the door's. */
-  constructor({ locks, sequence, shardCount }: Control, runner: Runner, clock: Clock, stats: ShardStats) {
+  constructor({ locks, sequence }: Control, runner: Runner, clock: Clock, stats: ShardStats) {
     this.#locks = locks;
     this.#sequence = sequence;
     this.#runner = runner;
-    this.#shardCount = shardCount;
     this.#clock = clock;
     this.#stats = stats;
   }
@@ -47,6 +40,21 @@ export class LockSet {
     this.#mode = mode;
     for (let i = 0; i < shards.length; i++) if (!this.tryLock(shards[i]!)) return this.#waitForAll(shards);
     return true;
+  }
+
+  /**
+   * Has a door run its scripts over all shards in a row, while the next door with such a script sleeps. If doors took
+   * turns call by call, each would spin for half of its time, and fetch all shards' cache lines from another core.
+   * It is only for speed: a door that has waited too long goes on without.
+   */
+  beginBurst(): void {
+    this.#isInBurst ||= this.#wait(this.#locks.burstLock, LockMode.exclusive);
+  }
+
+  /** Called before any other direct command, and at the end of the turn. */
+  endBurst(): void {
+    if (this.#isInBurst) this.#locks.unlock(this.#locks.burstLock);
+    this.#isInBurst = false;
   }
 
   /** Takes one exclusive lock, with no other held. Returns false if its holder is slow. */
@@ -98,23 +106,22 @@ export class LockSet {
   #waitForAll(shards: readonly number[]): boolean {
     const ascending = this.#ascending;
     this.unlockAll();
-    const spinFactor = shards.length > 1 && shards.length === this.#shardCount ? spinFactorForAll : 1;
     empty(ascending);
     for (let i = 0; i < shards.length; i++) insertSorted(ascending, shards[i]!);
     for (let i = 0; i < ascending.length; i++) {
       const shard = ascending[i]!;
       // A queued joint batch keeps its shards locked until it has them all, and may need one that this door holds.
-      if ((i > 0 && !this.#sequence.isEmpty(shard)) || !this.#wait(shard, this.#mode, spinFactor)) return false;
+      if ((i > 0 && !this.#sequence.isEmpty(shard)) || !this.#wait(shard, this.#mode)) return false;
       this.held.push(shard);
     }
     return true;
   }
 
-  #wait(shard: number, mode: LockMode, spinFactor = 1): boolean {
+  #wait(shard: number, mode: LockMode): boolean {
     if (this.#locks.tryLock(shard, mode)) return true;
     if (this.#locks.isSlow(shard)) return false;
     const fromMs = this.#clock.uptimeMs();
-    const isLocked = this.#locks.lock(shard, mode, spinFactor);
+    const isLocked = this.#locks.lock(shard, mode);
     const us = (this.#clock.uptimeMs() - fromMs) * 1000;
     this.waitedUs += us | 0;
     this.#stats.f64[Counter.lockWaits]! += 1;

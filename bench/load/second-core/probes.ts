@@ -16,16 +16,16 @@ let refusesDirect = false;
 export function probeShardLocks(locks: ShardLocks): void {
   const { tryLock, lock, tryLockOwn, unlock } = locks;
   locks.tryLock = function (shard, mode) {
-    return tryLock.call(this, shard, mode) && recordLock(shard, mode);
+    return tryLock.call(this, shard, mode) && (shard === this.burstLock || recordLock(shard, mode));
   };
   locks.lock = function (shard, mode) {
-    return lock.call(this, shard, mode) && recordLock(shard, mode);
+    return lock.call(this, shard, mode) && (shard === this.burstLock || recordLock(shard, mode));
   };
   locks.tryLockOwn = function (shard) {
     return tryLockOwn.call(this, shard) && recordLock(shard);
   };
   locks.unlock = function (shard, mode) {
-    refusesDirect = record(EventKind.unlock, shard) === 1;
+    if (shard !== this.burstLock) refusesDirect = record(EventKind.unlock, shard) === 1;
     calibrateSometimes();
     unlock.call(this, shard, mode);
   };
