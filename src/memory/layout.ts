@@ -18,7 +18,6 @@ export const PAGE_GRANULES = 8192;
 
 /** The Int32 indexes into the header. */
 export const MAGIC = 0;
-export const CAPACITY_PAGES = 1;
 export const MAX_PAGES = 2;
 /** The page from which on all pages are free: they were never handed out, or have been freed again. */
 export const TOP_PAGE = 3;
@@ -42,6 +41,8 @@ export const VALUE_RUN_BITS = 20;
 /** The index of the first database's count of granules, or 0 where there are no databases, and the distance from one to the next. */
 export const ACCOUNTS = 21;
 export const ACCOUNT_STRIDE = 22;
+/** Each command reads this, so it shares no cache line with the counts that each allocation changes. */
+export const CAPACITY_PAGES = 23;
 /** The first slab with room, for each size class. A slab is named by its first page. */
 export const CLASS_PAGES = 384;
 /** The first free run that holds memory, and the first that holds none, for each bin. */
