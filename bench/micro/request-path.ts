@@ -31,6 +31,7 @@ import { defaultRequestLimits } from '../../src/protocol/request-limits.ts';
 import { Door } from '../../src/door/door.ts';
 import type { ShardLink } from '../../src/door/shards/shard-link.ts';
 import { ShardLinks } from '../../src/door/shards/shard-links.ts';
+import { DeferredCalls } from '../../src/shard/deferred-calls.ts';
 import { Runner } from '../../src/shard/runner.ts';
 import type { ShardParts } from '../../src/shard/shard-parts.ts';
 import { attachLanes } from '../../src/shard/shard-queue.ts';
@@ -210,6 +211,7 @@ function openDoor(): { door: Door; work: () => boolean } {
     control, clock, keyspaces, effectWriters: links.map(({ effects }) => new EffectWriter(effects!)), scripts: scriptsOf({ clock, control }), random: new Random(1),
     taps: new ThreadTaps({ control, keyspaces, effectLogs: links.map(({ effects }) => effects!) }),
     onSlow: () => undefined,
+    deferred: new DeferredCalls(control),
   };
   const partsOf = (index: number): ShardParts => ({
     ...shared, index, stats: ShardStats.create(rows.length),
@@ -228,6 +230,7 @@ function openDoor(): { door: Door; work: () => boolean } {
     for (let shard = 0; shard < shardCount; shard++) {
       if (!control.locks.isWorkersTurn(shard, false) || !runner.acquire(shard)) continue;
       runner.release(shard);
+      shared.deferred.flush();
       hasWorked = true;
     }
     return hasWorked;

@@ -34,7 +34,8 @@
  *   7  payload bytes
  *   8  number of runs whose replies end in the payload
  *   9  ticket,  10  float64: rank (sequence.ts). Of replies only a last record has them, if its part has messages or a listener
- *  12  microseconds that the part took to execute,  13  and to write to the AOF. Only a last record of replies has them
+ *  12  microseconds that the part took to execute. Only a last record of replies has them
+ *  13  1 if a worker has written the record
  *  14… the payload; then, from a whole word on, for each of those runs: where it ends << 3 | RunEnd bits
  */
 
@@ -174,7 +175,7 @@ export const replyWord = {
   ticket: 9,
   rank: 10,
   executedUs: 12,
-  savedUs: 13,
+  isFromWorker: 13,
   body: 14,
 } as const;
 

@@ -23,8 +23,6 @@ export class DirectCommand {
   /** RunEnd bits. */
   end = 0;
   hasMessages = false;
-  /** Whether the main thread has to be woken for the replication stream. */
-  isStreamed = false;
   tookUs = 0;
 
   /** Takes the shards out of `logged` whose files have all effects so far. Their locks are held. */

@@ -28,7 +28,7 @@ const [workerWaitMs, doorWaitMs] = [100, 1];
 export const replyAbandoned = new Error('the client has gone');
 
 export interface ReplyStreamParts {
-  readonly shard: Pick<ShardParts, 'index' | 'lanes'>;
+  readonly shard: Pick<ShardParts, 'index' | 'lanes' | 'deferred' | 'worker'>;
   readonly control: Control;
   readonly effects: EffectWriter;
   /** Whether the command in hand can be left at any time. */
@@ -58,9 +58,8 @@ export class ReplyStream implements ReplySink {
   unanswered: Int32Array | undefined;
   /** What a reply may acknowledge. */
   effects: EffectWriter;
-  /** The whole microseconds that the part in hand took to execute, and to write to the AOF. */
+  /** The whole microseconds that the part in hand took to execute. */
   executedUs = 0;
-  savedUs = 0;
   readonly #parts: ReplyStreamParts;
   #ring: Ring;
   #door = 0;
@@ -188,7 +187,7 @@ export class ReplyStream implements ReplySink {
     this.#close(writer, ReplyFlag.last);
     assert(this.#runsLeft === 0, 'each run of a part is answered once');
     this.#endMessages(takesRank);
-    if (this.unanswered === undefined || Atomics.sub(this.unanswered, 0, 1) === 1) this.#parts.control.wakeDoor(door);
+    if (this.unanswered === undefined || Atomics.sub(this.unanswered, 0, 1) === 1) this.#parts.shard.deferred.wake(door);
     this.unanswered = undefined;
   }
 
@@ -198,7 +197,6 @@ export class ReplyStream implements ReplySink {
 
   /** Sends the messages that have come about between two parts. */
   sendMessages(place: number): void {
-    if (!this.#parts.hasMessages()) return;
     this.#place = place;
     this.#takeRank();
     this.#parts.writeMessages();
@@ -248,7 +246,7 @@ export class ReplyStream implements ReplySink {
       if (writer.end - writer.pos >= minRecordBytes) return;
     }
     // Commands before this one may be acknowledged here. Those of a joint batch are acknowledged at its end.
-    if ((this.#traits & Trait.joint) === 0) this.effects.publish();
+    if ((this.#traits & Trait.joint) === 0) this.#parts.shard.deferred.seal(this.effects.log);
     this.#close(writer, hasMessages() ? ReplyFlag.beforeNews : 0);
     control.wakeDoor(this.#door);
     this.#open(writer, Math.max(minRecordBytes, Math.min(neededBytes, maxRecordBytes)));
@@ -264,9 +262,9 @@ export class ReplyStream implements ReplySink {
     const { control, shard } = this.#parts;
     if (hasTakenRank) {
       control.sequence.endMessages(shard.index);
-      control.wakeGatedDoors();
+      shard.deferred.wakeGated();
     }
-    while (this.#toldDoors.length > 0) control.wakeDoor(this.#toldDoors.pop()!);
+    while (this.#toldDoors.length > 0) shard.deferred.wake(this.#toldDoors.pop()!);
   }
 
   #tellNewsTo(door: number, news: NewsWriter, lastEnd: number): void {
@@ -334,7 +332,6 @@ export class ReplyStream implements ReplySink {
     i32[at + replyWord.flags] = flags;
     i32[at + replyWord.ends] = count;
     i32[at + replyWord.executedUs] = this.executedUs;
-    i32[at + replyWord.savedUs] = this.savedUs;
     this.#sentBytes += payloadBytes;
     this.#runsLeft -= count;
     this.#endCount = 0;
@@ -349,6 +346,7 @@ export class ReplyStream implements ReplySink {
     ring.i32[at + replyWord.ticket] = this.#ticket;
     ring.i32[at + replyWord.effectPosition] = this.effects.position;
     ring.i32[at + replyWord.payloadBytes] = payloadBytes;
+    ring.i32[at + replyWord.isFromWorker] = Number(this.#parts.shard.worker !== undefined);
     ring.commit(at, bytes);
     this.#publish();
   }

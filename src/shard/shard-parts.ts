@@ -6,10 +6,10 @@ import type { BigRequest } from '../channel/records.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
-import type { PendingWrites } from '../effects/pending-writes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { LargeCommand } from './command-reports.ts';
 import type { Defect } from './defects.ts';
+import type { DeferredCalls } from './deferred-calls.ts';
 import type { Lane } from './shard-queue.ts';
 import type { ThreadScripts } from './shard-scripts.ts';
 import type { StreamOutput } from './stream-output.ts';
@@ -45,8 +45,7 @@ export interface ShardParts {
   readonly random: Random;
   /** Absent in doors. */
   readonly worker?: WorkerParts;
-  /** The logs that a door writes to their files once it holds no lock. Absent in workers. */
-  readonly pendingWrites?: PendingWrites;
+  readonly deferred: DeferredCalls;
   /** Called in a door when a reply ring of a shard is full. */
   readonly onFullReplies?: () => void;
   /** What the shards of one thread share, so that it compiles each script once. Without it the shard has scripts of its own. */

@@ -140,6 +140,7 @@ export class ShardThread implements Loop {
     for (let other = 0; other < this.#dueMs.length; other++) if (owners.isCalling(other) && owners.ownerOf(other) === noOwner) owners.call(other);
     this.#mail.read(0);
     const restMs = duties.step();
+    this.#parts.shards.deferred.flush();
     const nowMs = this.#clock.uptimeMs();
     this.#dueMs[shard] = Math.min(this.#dueMs[shard]!, nowMs + restMs);
     owners.endStep(this.#index, shard, nowMs);

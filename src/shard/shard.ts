@@ -23,6 +23,7 @@ import type { Request } from '../protocol/request.ts';
 import { Accounting } from './accounting.ts';
 import { ColdKeys } from './cold-keys.ts';
 import { CommandUse } from './command-use.ts';
+import { Commit, Work } from './commit.ts';
 import type { DirectCommand } from './direct-command.ts';
 import { EffectReaders } from './effect-readers.ts';
 import type { MemoryGuard } from '../eviction/memory-guard.ts';
@@ -63,10 +64,9 @@ export class Shard {
   readonly #readers: EffectReaders;
   readonly #waiters: Waiters;
   readonly #loop: RunLoop;
+  readonly #commit: Commit;
   /** The effects of commands end here, whoever reads them on the way. */
   #chosenEffects: Effects;
-  /** The position up to which the log has been given to its file. */
-  #savedPosition = 0;
   #part = new Part();
   /** The place of background work. */
   readonly #between = { place: 0.5 };
@@ -84,7 +84,6 @@ export class Shard {
     this.#keyspace = keyspaces[index]!;
     this.#effects = this.#chosenEffects = effects;
     this.jointEffects = new JointEffects(parts.effectWriters);
-    this.#savedPosition = effects.position;
     this.queue = new ShardQueue(parts, control);
     this.saveWork = new SaveWork(parts.taps);
     this.waitOrder = new WaitOrder(parts);
@@ -116,6 +115,7 @@ export class Shard {
     this.#readers = readers;
     this.#waiters = waiters;
     this.#accounting = accounting;
+    this.#commit = new Commit(parts, call, stream, memory);
     this.long = new LongRuns(parts, accounting, (part) => this.#executeLong(part));
     this.#loop = new RunLoop(parts, {
       call, stream, news, accounting, use, executor, readers, waiters, cold, handover,
@@ -161,7 +161,6 @@ export class Shard {
   /** Takes the shard over from the thread that had it last. */
   takeOver(): void {
     this.#keyspace.arena.refresh();
-    this.#savedPosition = this.#effects.log.written;
     this.#effects.log.startOver();
     this.#parts.stream?.takeOver();
     this.#chooseEffects(this.#effects);
@@ -288,28 +287,17 @@ export class Shard {
     if (count > 0) stats.f64[Counter.leases]! += 1;
   }
 
-  /** Ends the part in hand: its effects go to the file and to replicas, and then its replies leave. */
+  /** Ends the part in hand. */
   end(): void {
-    const { control, stats, stream } = this.#parts;
+    const { stats, clock } = this.#parts;
     const part = this.#part;
     this.#loop.endStretch();
     this.cold?.expect(false);
     if (isMarkedAlone(part)) this.#effects.endBatch();
-    this.#sealLog();
-    if (control.memory.isLimited) this.memory.limits.report(this.#keyspace);
-    const mayHaveWritten = (part.traits & (Trait.writes | Trait.order)) !== 0;
-    // The main thread reads the stream. Of a crossed batch its door tells it, once that is whole.
-    const hasWritten = this.#commit(part, mayHaveWritten, (part.traits & Trait.joint) !== 0);
-    const hasMarked = hasWritten || ((part.traits & Trait.joint) !== 0 && stream?.isOpen === true);
-    if (hasMarked && (part.traits & Trait.crossed) === 0) control.wakeDoor();
-    stats.f64[Counter.batches]! += 1;
-    const heldUs = Math.max(0, this.#parts.clock.now() - this.#beganMs) * 1000;
-    const executedUs = (this.#accounting.nowMs - this.#beganMs) * 1000;
-    stats.f64[Counter.heldUs]! += heldUs;
-    this.#stream.executedUs = executedUs | 0;
-    this.#stream.savedUs = this.#effects.enabled ? (heldUs - executedUs) | 0 : 0;
+    stats.f64[Counter.heldUs]! += Math.max(0, clock.now() - this.#beganMs) * 1000;
+    this.#stream.executedUs = ((this.#accounting.nowMs - this.#beganMs) * 1000) | 0;
     this.#setBusySince(0);
-    this.#stream.end(this.call.reply);
+    this.#commit.run(Work.part, part, part.traits);
   }
 
   // Commands that a door executes directly (direct-execution.ts).
@@ -325,7 +313,7 @@ export class Shard {
     call.fetchKeys(keyStepOf[call.id]!);
   }
 
-  /** Executes the command at which the call points, and hands on all that it leaves but for the writing of the AOF. */
+  /** Executes the command at which the call points, and commits it. */
   executeDirect(command: DirectCommand): void {
     const { call, jointEffects } = this;
     const { stream } = this.#parts;
@@ -342,12 +330,9 @@ export class Shard {
     if (hasSeveralLogs) jointEffects.end();
     if (command.isMarked && jointEffects.count !== effectCount) command.end |= RunEnd.wrote;
     command.tookUs = Math.max(0, this.#accounting.nowMs - fromMs) * 1000;
-    const hasSeveralShards = call.participants.length > 1;
-    if (hasSeveralShards) this.#parts.stats.f64[Counter.leases]! += 1;
-    command.isStreamed = this.#commit(command, (flagsOf[call.id]! & CommandFlag.readonly) === 0, hasSeveralShards);
-    command.keepUnsaved(this.#parts.effectWriters);
     command.hasMessages = this.#stream.hasMessages;
-    if (command.hasMessages) this.#stream.sendMessages(command.place);
+    this.#commit.run(Work.direct, command, (flagsOf[call.id]! & CommandFlag.readonly) === 0 ? Trait.writes : 0);
+    command.keepUnsaved(this.#parts.effectWriters);
   }
 
   /** Executes a read under shared locks, with nothing to commit. Returns false if it needs exclusive locks. */
@@ -358,7 +343,7 @@ export class Shard {
     if (!this.#loop.executeShared(command)) return false;
     stats.countSharedRead(door, this.call.participants.length > 1);
     command.tookUs = Math.max(0, this.#accounting.nowMs - fromMs) * 1000;
-    command.isStreamed = command.hasMessages = false;
+    command.hasMessages = false;
     command.keepUnsaved(effectWriters);
     return true;
   }
@@ -375,13 +360,8 @@ export class Shard {
 
   /** Hands on the effects and messages that have come about outside of requests. */
   publishEffects(): void {
-    const { control } = this.#parts;
-    const between = this.#between;
-    between.place = control.sequence.placeBetween(this.index);
-    this.#sealLog();
-    if (control.memory.isLimited) this.memory.limits.report(this.#keyspace);
-    if (this.#commit(between, false, false)) control.wakeDoor();
-    this.#stream.sendMessages(between.place);
+    this.#between.place = this.#parts.control.sequence.placeBetween(this.index);
+    this.#commit.run(Work.background, this.#between, 0);
   }
 
   /** What doors execute is short, so the time stays in all their caches until a worker has a part. */
@@ -430,35 +410,6 @@ export class Shard {
     empty(this.#listedShards);
     for (let i = 0; i < part.word(requestWord.shardCount); i++) this.#listedShards.push(part.word(requestWord.shards + i));
     return this.#listedShards;
-  }
-
-  /**
-   * The one commit step, for direct commands, parts and background work: shows their changes to replicas, snapshots
-   * and slot migrations. Returns whether the main thread has to be woken for the replication stream.
-   */
-  #commit(work: { readonly place: number }, mayHaveWritten: boolean, hasSeveralShards: boolean): boolean {
-    const { control, stream, taps } = this.#parts;
-    const { participants } = this.call;
-    const isStreamed = stream?.isOpen === true && stream.mark(work.place, 0);
-    for (let i = 0; i < participants.length; i++) {
-      const shard = participants[i]!;
-      if (mayHaveWritten || isStreamed) control.rounds.noteChange(shard);
-      // Only a shard's own worker frees unlinked values, and it may be asleep.
-      if (hasSeveralShards && this.keyspaces[shard]!.unlinked.hasAny) control.wakeShard(shard);
-    }
-    taps.publish(participants);
-    return isStreamed;
-  }
-
-  /** Ends the new effects with their checksum. A worker writes them to the AOF at once, and a door after unlocking. */
-  #sealLog(): void {
-    const { log, position } = this.#effects;
-    const { pendingWrites } = this.#parts;
-    if (position === this.#savedPosition) return;
-    this.#savedPosition = position;
-    log.announce();
-    if (pendingWrites === undefined) log.save();
-    else pendingWrites.add(log);
   }
 
   /** Has effects go to `effects`, past those who read them on the way. */

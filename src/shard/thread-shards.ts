@@ -6,6 +6,7 @@ import type { ShardStats } from '../channel/shard-stats.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import { type ChangeReport, type LargeCommand, slowCommand, type SlowCommand } from './command-reports.ts';
 import type { Defect } from './defects.ts';
+import { DeferredCalls } from './deferred-calls.ts';
 import type { AttachedShards } from './shard-memory.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { attachLanes } from './shard-queue.ts';
@@ -23,6 +24,8 @@ interface WorkerHooks extends WorkerScripts {
 export class ThreadShards {
   readonly streams: readonly StreamOutput[];
   readonly taps: ThreadTaps;
+  /** A worker's. A door has its own (door/shards/shard-links.ts). */
+  readonly deferred: DeferredCalls;
   readonly random = new Random(systemRandom(4).readInt32LE());
   readonly #shards: AttachedShards;
   readonly #clock: Clock;
@@ -35,6 +38,7 @@ export class ThreadShards {
     this.#shards = shards;
     this.#clock = clock;
     this.#onReport = onReport;
+    this.deferred = new DeferredCalls(control);
     this.#effectWriters = effectLogs.map((log) => new EffectWriter(log));
     this.streams = effectLogs.map((log, index) => new StreamOutput(keyspaces, index, log, control));
     this.taps = new ThreadTaps({ control, keyspaces, effectLogs, readMail: worker?.readMail });
@@ -51,6 +55,7 @@ export class ThreadShards {
       random: this.random,
       scripts: this.#scripts,
       taps: this.taps,
+      deferred: this.deferred,
       lanes: attachLanes(lanes[index]!),
       stream: this.streams[index]!,
       stats: stats[index]!,

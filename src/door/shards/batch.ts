@@ -245,17 +245,9 @@ export class Batch {
 
   // Replies.
 
-  /** Takes the times of a part. Those of a joint batch overlap: all begin together, and wait for the last run before they are written. */
-  addTimes(executedUs: number, savedUs: number): void {
-    if (executedUs < 0 || savedUs < 0) return;
-    if (this.isJoint) {
-      const wholeUs = Math.max(this.executedUs + this.savedUs, executedUs + savedUs);
-      this.executedUs = Math.max(this.executedUs, executedUs);
-      this.savedUs = wholeUs - this.executedUs;
-    } else {
-      this.executedUs += executedUs;
-      this.savedUs += savedUs;
-    }
+  /** Takes the execution time of a part. Those of a joint batch overlap, since all begin together. */
+  addTime(us: number): void {
+    this.executedUs = Math.max(this.executedUs, this.isJoint ? us : this.executedUs + us);
   }
 
   /** Returns the position of a client of the batch; -1 once it has all its replies. */

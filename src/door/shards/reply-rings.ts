@@ -42,6 +42,8 @@ export interface ShardMessage {
 
 export class ReplyRings {
   readonly messages: ShardMessage[] = [];
+  /** Called for each record that a worker has written. It may only take a note. */
+  onWorkerRecord: ((shard: number) => void) | undefined;
 
   readonly #door: number = 0;
   readonly #control: Control;
@@ -103,6 +105,7 @@ export class ReplyRings {
     if (this.#door !== 0 && this.#control.sequence.first(shard) >= 0) this.#batches.attend(shard);
     for (let index = ring.next(); index >= 0; index = ring.next()) {
       ring.advance(index);
+      if (ring.i32[index + replyWord.isFromWorker] === 1) this.onWorkerRecord?.(shard);
       if (ring.i32[index + replyWord.kind] === ReplyKind.replies) this.#takeReplies(shard, ring, index);
       else this.#takeMessage(shard, ring, index);
     }
@@ -122,7 +125,7 @@ export class ReplyRings {
       batch.awaitedNews++;
     } else if (flags === ReplyFlag.last) {
       if (part.awaitsNews) batch.awaitedNews--;
-      batch.addTimes(ring.i32[index + replyWord.executedUs]!, ring.i32[index + replyWord.savedUs]!);
+      batch.addTime(ring.i32[index + replyWord.executedUs]!);
       this.#batches.answered(batch, shard);
       this.#addListeners(batch, shard, ring, index);
     }

@@ -11,9 +11,9 @@ import { type BigRequest, Trait } from '../../channel/records.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
 import { type EffectLog, LogWord } from '../../effects/effect-log.ts';
 import type { LogControl } from '../../effects/log-control.ts';
-import { PendingWrites } from '../../effects/pending-writes.ts';
 import { End } from '../../eviction/freeing.ts';
 import type { MemoryGuard } from '../../eviction/memory-guard.ts';
+import { DeferredCalls } from '../../shard/deferred-calls.ts';
 import type { DirectCommand } from '../../shard/direct-command.ts';
 import { DirectExecution } from '../../shard/direct-execution.ts';
 import { DoorUpkeep } from '../../shard/door-upkeep.ts';
@@ -76,7 +76,7 @@ export class ShardLinks {
   readonly #links: readonly ShardLink[];
   readonly #runner: Runner | undefined;
   readonly #logs: readonly EffectLog[] = [];
-  readonly #pendingWrites: PendingWrites;
+  readonly #deferred: DeferredCalls;
   /** The door's own counters. */
   readonly #stats: ShardStats | undefined;
   readonly #upkeep: DoorUpkeep | undefined;
@@ -86,8 +86,6 @@ export class ShardLinks {
   /** The shared batches that further clients join: for commands of one shard, the joint one, and then one for each shard alone. */
   readonly #newest: (Batch | undefined)[] = [];
   #knowsBusy = false;
-  /** Whether direct commands have added to the replication stream, for which the main thread is woken once a turn. */
-  #hasStreamed = false;
   /** Whether the door has had commands for shards since its last upkeep. */
   #hasExecuted = false;
 
@@ -100,7 +98,7 @@ export class ShardLinks {
     this.replies = new ReplyRings(door, control, links.map(({ replies }) => replies), this.batches);
     this.gate = new ReplyGate(door, links, control, logControl, clock);
     this.loads = new Uint8Array(links.length);
-    const pendingWrites = this.#pendingWrites = new PendingWrites(control, clock);
+    const deferred = this.#deferred = new DeferredCalls(control, door);
     if (partsOf === undefined) return;
     const onFullReplies = (): void => {
       this.replies.take();
@@ -108,7 +106,7 @@ export class ShardLinks {
     };
     const parts = links.map((_, index) => partsOf(index));
     const shards = links.map((): Shard | undefined => undefined);
-    const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies, pendingWrites }, memory);
+    const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies, deferred }, memory);
     const shardAt = (index: number): Shard => shards[index] ??= make(index);
     const attend = (shard: number): void => {
       this.batches.unattended[shard] = 1;
@@ -120,6 +118,7 @@ export class ShardLinks {
     this.#runner = new Runner({ control, shardAt, aloneAt, isShort: isShortPart });
     this.#upkeep = new DoorUpkeep(parts, aloneAt, this.#runner, effectBytesMin);
     this.#logs = parts[0]!.effectWriters.map(({ log }) => log);
+    this.replies.onWorkerRecord = (shard) => deferred.write(this.#logs[shard]!);
     this.#stats = parts[0]!.callStats ?? parts[0]!.stats;
     const locks = new LockSet(control, this.#runner, parts[0]!.clock, this.#stats);
     this.direct = new DirectExecution(door, parts, make(0), locks, effectBytesMin);
@@ -135,8 +134,7 @@ export class ShardLinks {
 
   /** Whether there are commands that no shard knows of. */
   get hasUnpublished(): boolean {
-    if (!this.#pendingWrites.isEmpty) return true;
-    return this.batches.hasUnattended || this.#hasStreamed || this.#shared.length > 0 || this.#private.length > 0;
+    return this.batches.hasUnattended || !this.#deferred.isEmpty || this.#shared.length > 0 || this.#private.length > 0;
   }
 
   /** Whether there is so much that shards should begin before the door reads further clients. */
@@ -206,10 +204,9 @@ export class ShardLinks {
   }
 
   /** Notes what a command that was executed directly has left for the end of the turn. */
-  noteDirect({ isStreamed, isMarked, place, tookUs }: DirectCommand): void {
+  noteDirect({ isMarked, place, tookUs }: DirectCommand): void {
     this.directUs += tookUs;
     this.#hasExecuted = true;
-    this.#hasStreamed ||= isStreamed;
     if (isMarked) this.gate.openPlace = Math.min(this.gate.openPlace, place);
   }
 
@@ -247,14 +244,15 @@ export class ShardLinks {
   publish(): void {
     const { queued } = this.batches;
     const firstNew = queued.length;
+    this.direct?.locks.endBurst();
     this.runQueues();
     while (this.#shared.length > 0 && this.#sealLogs(this.#shared[0]!)) this.batches.complete(this.#shared.shift()!);
     this.enqueue();
-    if (this.#hasStreamed) this.control.wakeDoor();
-    this.#hasStreamed = false;
     this.runQueues();
-    if (this.#pendingWrites.isEmpty) return;
-    const savedUs = this.#pendingWrites.flush();
+    if (!this.#deferred.hasWrites) return this.#deferred.flush();
+    const fromMs = this.clock.uptimeMs();
+    this.#deferred.flush();
+    const savedUs = ((this.clock.uptimeMs() - fromMs) * 1000) | 0;
     for (let i = firstNew; i < queued.length; i++) queued[i]!.savedUs += savedUs;
   }
 
@@ -269,10 +267,9 @@ export class ShardLinks {
       const log = this.#logs[shards[i]!]!;
       // Rare: slow work takes a shard between a direct write and the end of its turn.
       if (!locks.lockOne(shards[i]!)) return false;
-      log.announce();
+      this.#deferred.seal(log);
       replies[shards[i]!]!.effectPosition = log.words[LogWord.head]!;
       locks.unlockAll();
-      this.#pendingWrites.add(log);
     }
     return true;
   }

@@ -137,6 +137,21 @@ describe('with an AOF', () => {
     expect(save.mock.results.map(({ value }) => value)).toEqual([false]);
   });
 
+  it("a worker's write reaches the file through the door if the worker goes on with slow work", async () => {
+    const { rig, send, a } = open({ logged: true });
+    const worker = rig.node.workers[0]!;
+    using save = vi.spyOn(rig.logs[0]!, 'save').mockImplementation(() => undefined);
+    worker.runner.acquire(0);
+    send(`INCR ${a}`);
+    rig.node.links[0]!.publish();
+    worker.runner.release(0);
+    worker.runner.acquire(0);
+    expect([rig.logs[0]!.written > 0, save.mock.calls.length]).toEqual([true, 0]);
+    rig.node.links[0]!.replies.take();
+    rig.node.links[0]!.publish();
+    expect(save).toHaveBeenCalledOnce();
+  });
+
   it('a read takes no place, and does not wait for an unsaved transaction of other shards', async () => {
     const { rig, send, a, b, c } = open({ logged: true });
     const clients = [send(`MSET ${a} 1 ${b} 1`), send(`GET ${c}`)];

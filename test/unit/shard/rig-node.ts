@@ -18,6 +18,7 @@ import { Arena } from '../../../src/memory/arena.ts';
 import { defaultRequestLimits } from '../../../src/protocol/request-limits.ts';
 import type { LargeCommand } from '../../../src/shard/command-reports.ts';
 import type { Defect } from '../../../src/shard/defects.ts';
+import { DeferredCalls } from '../../../src/shard/deferred-calls.ts';
 import { Runner } from '../../../src/shard/runner.ts';
 import type { ShardParts } from '../../../src/shard/shard-parts.ts';
 import { attachLanes } from '../../../src/shard/shard-queue.ts';
@@ -100,12 +101,13 @@ export class RigNode {
     });
     this.workers = shards.map((own) => {
       const threadTaps = this.#taps(() => undefined);
-      const partsOf = this.#thread(threadTaps);
+      const deferred = new DeferredCalls(control);
+      const partsOf = this.#thread(threadTaps, deferred);
       const taps = new Taps(threadTaps, own, control, new StreamOutput(this.keyspaces, own, this.logs[own]!, control));
       const worker = { takeBig: (door: number) => bigs[own]![door]!.shift()!, skipBig: () => undefined, executeOrder: () => { throw new Error('no orders here'); } };
       const onFullReplies = (): void => this.onFullReplies();
       const shardAt = workerShards((index) => ({ ...partsOf(index), worker, onFullReplies }));
-      return new RigWorker(own, control, taps, shards.map(shardAt));
+      return new RigWorker(own, control, taps, shards.map(shardAt), deferred);
     });
   }
 
@@ -135,7 +137,7 @@ export class RigNode {
   }
 
   /** Returns what the shards are made of in one more thread. */
-  #thread(taps: ThreadTaps): (index: number) => ShardParts {
+  #thread(taps: ThreadTaps, deferred = new DeferredCalls(this.control)): (index: number) => ShardParts {
     const { control, keyspaces } = this;
     const clock = this.#clock;
     const shared = { control, keyspaces, clock, effectWriters: this.logs.map((log) => new EffectWriter(log)), scripts: scriptsOf({ clock, control }), random: new Random(1) };
@@ -143,7 +145,7 @@ export class RigNode {
       const stream = new StreamOutput(keyspaces, index, this.logs[index]!, control);
       this.#streams.push(stream);
       return {
-        ...shared, index, stream, taps,
+        ...shared, index, stream, taps, deferred,
         lanes: attachLanes(this.#lanes.map((links) => ({ requests: links[index]!.requests.memory, replies: links[index]!.replies.memory }))),
         stats: this.shardStats[index]!,
         onSlow: ({ id }, us) => this.slow.push({ id, us }),
@@ -159,10 +161,12 @@ export class RigWorker {
   readonly shard: Shard;
   readonly taps: Taps;
   readonly runner: Runner;
+  readonly deferred: DeferredCalls;
   readonly #control: Control;
 
   /** `shards` are all shards as this worker executes on them. */
-  constructor(index: number, control: Control, taps: Taps, shards: readonly Shard[]) {
+  constructor(index: number, control: Control, taps: Taps, shards: readonly Shard[], deferred: DeferredCalls) {
+    this.deferred = deferred;
     this.shard = shards[index]!;
     this.taps = taps;
     this.runner = new Runner({ control, shardAt: (each) => shards[each]!, own: index });
@@ -181,8 +185,10 @@ export class RigWorker {
 
   /** Takes the shard if it can be had, executes its queue, does `tend` and gives the shard up. */
   step(tend = (): unknown => this.shard.serveWaiters()): void {
-    if (!this.runner.acquire(this.shard.index)) return;
-    tend();
-    this.runner.release(this.shard.index);
+    if (this.runner.acquire(this.shard.index)) {
+      tend();
+      this.runner.release(this.shard.index);
+    }
+    this.deferred.flush();
   }
 }

@@ -1,0 +1,71 @@
+/**
+ * The one commit step. All work under exclusive locks ends here, before the locks are released: its effects go to the
+ * AOF, replicas, snapshots and slot migrations, and then its messages to the doors. Messages are what subscribers,
+ * caching clients, monitors and blocked clients get.
+ */
+import { Trait } from '../channel/records.ts';
+import { Counter } from '../channel/shard-stats.ts';
+import type { Call } from '../commands/call/call.ts';
+import type { MemoryGuard } from '../eviction/memory-guard.ts';
+import type { ReplyStream } from './reply-stream.ts';
+import type { ShardParts } from './shard-parts.ts';
+
+/** Background work is expiry, eviction, and the serving of clients that these unblock. */
+export const Work = { direct: 0, part: 1, background: 2 } as const;
+export type Work = (typeof Work)[keyof typeof Work];
+
+/** The main thread reads the replication stream. */
+const mainDoor = 0;
+
+export class Commit {
+  readonly #shard: ShardParts;
+  readonly #call: Call;
+  readonly #replies: ReplyStream;
+  readonly #memory: MemoryGuard;
+
+  constructor(shard: ShardParts, call: Call, replies: ReplyStream, memory: MemoryGuard) {
+    this.#shard = shard;
+    this.#call = call;
+    this.#replies = replies;
+    this.#memory = memory;
+  }
+
+  /** Commits the work of the call's shards. `traits` are bits of Trait. */
+  run(work: Work, position: { readonly place: number }, traits: number): void {
+    const { control, keyspaces, effectWriters, index, stats, taps, deferred } = this.#shard;
+    const { participants, reply } = this.#call;
+    // A door seals the logs of its direct commands once a turn, and each command has reported its own memory.
+    if (work !== Work.direct) {
+      deferred.seal(effectWriters[index]!.log);
+      if (control.memory.isLimited) this.#memory.limits.report(keyspaces[index]!);
+    }
+    this.#replicate(position, traits);
+    taps.publish(participants);
+    if (participants.length > 1 || (traits & Trait.joint) !== 0) this.#callWorkersToFree();
+    if (participants.length > 1) stats.f64[Counter.leases]! += 1;
+    if (work === Work.part) {
+      stats.f64[Counter.batches]! += 1;
+      this.#replies.end(reply);
+    } else if (this.#replies.hasMessages) {
+      this.#replies.sendMessages(position.place);
+    }
+  }
+
+  #replicate(position: { readonly place: number }, traits: number): void {
+    const { control, stream, deferred } = this.#shard;
+    const { participants } = this.#call;
+    const isStreamed = stream?.isOpen === true && stream.mark(position.place, 0);
+    if (control.rounds.isOn && (isStreamed || (traits & (Trait.writes | Trait.order)) !== 0)) {
+      for (let i = 0; i < participants.length; i++) control.rounds.noteChange(participants[i]!);
+    }
+    // The runs of a joint batch have their marks already. The door of a crossed batch wakes once that is whole.
+    const hasMarks = isStreamed || ((traits & Trait.joint) !== 0 && stream?.isOpen === true);
+    if (hasMarks && (traits & Trait.crossed) === 0) deferred.wake(mainDoor);
+  }
+
+  /** Only a shard's own worker frees unlinked values, and it may be asleep. */
+  #callWorkersToFree(): void {
+    const { control, keyspaces } = this.#shard;
+    for (const shard of this.#call.participants) if (keyspaces[shard]!.unlinked.hasAny) control.wakeShard(shard);
+  }
+}
