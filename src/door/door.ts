@@ -354,6 +354,7 @@ export class Door {
     } finally {
       this.waiting.over(Wait.door);
       this.keyWaits.lookEverywhere();
+      this.planTurn();
       this.onChange(false);
     }
   }

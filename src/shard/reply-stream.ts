@@ -187,7 +187,8 @@ export class ReplyStream implements ReplySink {
     this.#close(writer, ReplyFlag.last);
     assert(this.#runsLeft === 0, 'each run of a part is answered once');
     this.#endMessages(takesRank);
-    if (this.unanswered === undefined || Atomics.sub(this.unanswered, 0, 1) === 1) this.#parts.shard.deferred.wake(door);
+    const isLast = this.unanswered === undefined || Atomics.sub(this.unanswered, 0, 1) === 1;
+    if (isLast) this.#parts.shard.deferred.wake(door);
     this.unanswered = undefined;
   }
 
