@@ -145,7 +145,7 @@ describe('backup and restore', () => {
     expect(await node.call('TS.GET', '{t}sums')).toEqual([0, '5']);
   });
 
-  test('keep search indexes with their aliases, and those of the cluster unless told to replace them', async () => {
+  test.runIf(isLong)('keep search indexes with their aliases, and those of the cluster unless told to replace them', async () => {
     const [client, path] = [clientOf(a), makeTempDir('backup')];
     await a.call('FT.CREATE', 'blå', 'PREFIX', '1', 'p:', 'SCHEMA', 'colour', 'TAG');
     await a.call('FT.ALIASADD', 'goods', 'blå');
@@ -185,7 +185,7 @@ describe('backup and restore', () => {
     expect(await missing(a, keys)).toEqual([]);
   });
 
-  test('a backup is replaced only when told, and only by a complete one', async () => {
+  test.runIf(isLong)('a backup is replaced only when told, and only by a complete one', async () => {
     const path = makeTempDir('backup');
     writeFileSync(join(path, 'mine.rdb'), '');
     await succeeds('backup', [a.name, path]);
@@ -250,7 +250,7 @@ describe('rebalance', () => {
     expect(await a.call('CONFIG', 'GET', 'cluster-slot-stats-enabled')).toEqual(['cluster-slot-stats-enabled', 'no']);
   });
 
-  test('evens out load', async () => {
+  test.runIf(isLong)('evens out load', async () => {
     const [client, tags] = [clientOf(a), await tagsOn(a, 6)];
     const state = { isOver: false };
     const load = (async () => {

@@ -28,7 +28,7 @@ test.each(['snapshot', 'archive'])('a new group gets them from the %s', async (s
     .toEqual(['1', ['archive-retention', '90d'], 'OK']);
 });
 
-test.each(isLong ? ['yes', 'no'] : ['yes'])('they outlast a restart before the group has formed, with appendonly %s', async (appendonly) => {
+test.runIf(isLong).each(['yes', 'no'])('they outlast a restart before the group has formed, with appendonly %s', async (appendonly) => {
   const [ports, dir] = [await claimPorts(2), makeTempDir()];
   const kept = join(dir, 'appendonlydir', 'tessera.settings');
   copyFileSync(join(folder, 'dump.rdb'), join(dir, 'dump.rdb'));

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
 import { claimPort } from '../support/free-port.ts';
 import { ask } from '../support/http-request.ts';
+import { longOnly } from '../support/long-run.ts';
 import { CLOSED, encodeCommand, type RespClient } from '../support/resp-client.ts';
 import { until } from '../support/until.ts';
 import { blockedCount, join, type Member, openSlot, password, plainClient, say, startMember, succeed } from './support.ts';
@@ -31,7 +32,12 @@ async function post(path: string, body: unknown): Promise<unknown> {
   return JSON.parse((await ask(httpPort, path, { method: 'POST', headers: { authorization: `Bearer ${password}` }, body: JSON.stringify(body) })).body);
 }
 
-describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s', (_, index, local) => {
+type Entry = [doors: string, index: number, localKey: string];
+
+describe.each<Entry>([
+  ...longOnly<Entry>(['one door', 0, 'b']),
+  ['several doors', 1, 'c'],
+])('a node with %s', (_, index, local) => {
   let entry: Member;
   let client: RespClient;
 

@@ -3,6 +3,7 @@
  * as many as one likes.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import { hasReference } from '../support/redis-binary.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startReference, startSubject } from '../support/start-server.ts';
@@ -17,7 +18,7 @@ const SEED = Number(process.env['TEST_SEED'] ?? 20261);
 
 const commandCount = 30_000;
 
-test.runIf(hasReference()).each([1, 3])(`${commandCount} random commands agree with the reference with %d shards (TEST_SEED=${SEED})`, async (shards) => {
+test.runIf(isLong && hasReference()).each([1, 3])(`${commandCount} random commands agree with the reference with %d shards (TEST_SEED=${SEED})`, async (shards) => {
   const [reference, subject] = await Promise.all([startReference(), startSubject({ environment, shards })]);
   expect(await runCampaign(reference, subject, { seed: SEED + shards, commandCount })).toBeUndefined();
   await Promise.all([reference.stop(), subject.stop()]);
@@ -40,7 +41,7 @@ describe('recorded random commands', () => {
   });
 });
 
-test.runIf(hasReference())('every difference between replies that is allowed, but for rare ones, has come to pass above', () => {
+test.runIf(isLong && hasReference())('every difference between replies that is allowed, but for rare ones, has come to pass above', () => {
   expect(unmet(replies.filter(({ isRare }) => isRare !== true))).toEqual([]);
 });
 

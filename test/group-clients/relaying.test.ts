@@ -5,7 +5,7 @@ import { overtakingCount, say } from '../forward/support.ts';
 import { ask, claimPorts, nameOf, never, startMember } from '../group/members.ts';
 import { claimPort } from '../support/free-port.ts';
 import { ask as askOverHttp } from '../support/http-request.ts';
-import { isLong, sized } from '../support/long-run.ts';
+import { isLong, longOnly, sized } from '../support/long-run.ts';
 import { encodeCommand, type RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
@@ -47,7 +47,7 @@ beforeEach(async () => {
   await direct.call('FLUSHALL');
 });
 
-describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
+describe.each<[string, number]>([['replica', 1], ...longOnly<[string, number]>(['witness', 2])])('a %s', (_, index) => {
   let entry: Server;
   let client: RespClient;
 

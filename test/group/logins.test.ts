@@ -9,7 +9,7 @@ import { notPrimary } from '../../src/protocol/forward-errors.ts';
 import { tessera } from '../archive/support.ts';
 import { say } from '../forward/support.ts';
 import { open } from '../group-clients/support.ts';
-import { isLong } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -32,76 +32,87 @@ beforeAll(async () => {
 afterAll(killMembers);
 
 // A primary that is killed during a change has a revision in its file that its successor gives to another change.
-test.each([
-  ['a lower', 0],
-  ['the same', 1],
-])('a member that has missed a rotation, and has %s revision, closes clients of the old password', async (_, lead) => {
-  await sayAt(primary, 'AUTH new', 'SET k data', 'ACL SETUSER app on >kept ~* +@all', 'CONFIG SET requirepass old');
-  await replica.kill();
-  const path = join(replica.dir, `group-${replica.address.port}.json`);
-  const state = JSON.parse(readFileSync(path, 'utf8'));
-  state.roster.settings.cutoffs.revision = state.roster.settings.revision += lead;
-  writeFileSync(path, JSON.stringify({ ...state, checksum: undefined }));
-  expect(await sayAt(primary, 'AUTH old', 'CONFIG SET requirepass new')).toEqual(['+OK', '+OK']);
-  for (const { pid } of [primary, witness]) process.kill(pid, 'SIGSTOP');
-  const replies: Promise<string>[] = [];
-  try {
-    replica = await restart(replica);
-    for (const [login, mode, command] of [
-      ['old', 'READWRITE', 'GET k'],
-      ['old', 'READONLY', 'GET k'],
-      ['old', 'READWRITE', 'ACL SETUSER late'],
-      ['app kept', 'READWRITE', 'GET k'],
-    ] as const) {
-      const client = await open(replica);
-      expect(await say(client, `AUTH ${login}`, mode)).toEqual(['+OK', '+OK']);
-      replies.push(say(client, command).then(String, () => 'closed'));
+test.each<[string, number]>([...longOnly<[string, number]>(['a lower', 0]), ['the same', 1]])(
+  'a member that has missed a rotation, and has %s revision, closes clients of the old password',
+  async (_, lead) => {
+    await sayAt(primary, 'AUTH new', 'SET k data', 'ACL SETUSER app on >kept ~* +@all', 'CONFIG SET requirepass old');
+    await replica.kill();
+    const path = join(replica.dir, `group-${replica.address.port}.json`);
+    const state = JSON.parse(readFileSync(path, 'utf8'));
+    state.roster.settings.cutoffs.revision = state.roster.settings.revision += lead;
+    writeFileSync(path, JSON.stringify({ ...state, checksum: undefined }));
+    expect(await sayAt(primary, 'AUTH old', 'CONFIG SET requirepass new')).toEqual(['+OK', '+OK']);
+    for (const { pid } of [primary, witness]) process.kill(pid, 'SIGSTOP');
+    const replies: Promise<string>[] = [];
+    try {
+      replica = await restart(replica);
+      for (const [login, mode, command] of [
+        ['old', 'READWRITE', 'GET k'],
+        ['old', 'READONLY', 'GET k'],
+        ['old', 'READWRITE', 'ACL SETUSER late'],
+        ['app kept', 'READWRITE', 'GET k'],
+      ] as const) {
+        const client = await open(replica);
+        expect(await say(client, `AUTH ${login}`, mode)).toEqual(['+OK', '+OK']);
+        replies.push(say(client, command).then(String, () => 'closed'));
+      }
+    } finally {
+      for (const { pid } of [primary, witness]) process.kill(pid, 'SIGCONT');
     }
-  } finally {
-    for (const { pid } of [primary, witness]) process.kill(pid, 'SIGCONT');
-  }
-  expect(await Promise.all(replies)).toEqual(['closed', 'closed', 'closed', '$4 data']);
-  expect(await sayAt(replica, 'AUTH new', 'CONFIG SET timeout 900', 'ACL GETUSER late')).toEqual(['+OK', '+OK', '$-1']);
-});
+    expect(await Promise.all(replies)).toEqual(['closed', 'closed', 'closed', '$4 data']);
+    expect(await sayAt(replica, 'AUTH new', 'CONFIG SET timeout 900', 'ACL GETUSER late')).toEqual([
+      '+OK',
+      '+OK',
+      '$-1',
+    ]);
+  },
+);
 
-test('logins at a suspended member last only if they precede the rotation, or have a valid password', async () => {
-  await sayAt(primary, 'AUTH new', 'ACL SETUSER job on >first >second >third ~* +@all');
-  const [healthy, early] = [await open(replica), await open(replica)];
-  await say(healthy, 'AUTH job first');
-  await say(early, 'AUTH job second');
-  await sayAt(primary, 'AUTH new', 'ACL SETUSER job <first');
-  const late = await Promise.all([0, 1, 2, 3].map(() => open(replica)));
-  const bystander = await open(primary);
-  const [, id] = await bystander.pipeline([
-    ['AUTH', 'new'],
-    ['CLIENT', 'ID'],
-  ]);
-  const runId = /run_id:(\w+)/.exec(String(await early.call('INFO', 'server')))![1];
-  let replies: Promise<string>[];
-  process.kill(replica.pid, 'SIGSTOP');
-  try {
-    expect(
-      await sayAt(primary, 'AUTH new', 'ACL SETUSER job <second', `CLIENT RELAY ${runId} 1 job name 0 2 0 0`),
-    ).toEqual(['+OK', '+OK', `-${notPrimary}`]);
-    replies = [
-      ['second', 'SET k stolen'],
-      ['second', 'ACL SETUSER late'],
-      ['second', `CLIENT KILL ID ${id}`],
-      ['third', 'GET k'],
-    ].map(([password, command], i) => say(late[i]!, `AUTH job ${password}`, command!).then(String, () => 'closed'));
-  } finally {
-    process.kill(replica.pid, 'SIGCONT');
-  }
-  // The member may also hear of the change before it reads the login.
-  const refused = expect.stringMatching(/^closed|^-WRONGPASS/);
-  expect(await Promise.all(replies)).toEqual([refused, refused, refused, '+OK,$4 data']);
-  for (const client of [healthy, early]) {
-    expect(await say(client, 'CONFIG SET timeout 800', 'GET k', 'ACL GETUSER late')).toEqual(['+OK', '$4 data', '$-1']);
-  }
-  expect(await say(early, `CLIENT KILL ID ${id}`)).toEqual([':1']);
-});
+test.runIf(isLong)(
+  'logins at a suspended member last only if they precede the rotation, or have a valid password',
+  async () => {
+    await sayAt(primary, 'AUTH new', 'ACL SETUSER job on >first >second >third ~* +@all');
+    const [healthy, early] = [await open(replica), await open(replica)];
+    await say(healthy, 'AUTH job first');
+    await say(early, 'AUTH job second');
+    await sayAt(primary, 'AUTH new', 'ACL SETUSER job <first');
+    const late = await Promise.all([0, 1, 2, 3].map(() => open(replica)));
+    const bystander = await open(primary);
+    const [, id] = await bystander.pipeline([
+      ['AUTH', 'new'],
+      ['CLIENT', 'ID'],
+    ]);
+    const runId = /run_id:(\w+)/.exec(String(await early.call('INFO', 'server')))![1];
+    let replies: Promise<string>[];
+    process.kill(replica.pid, 'SIGSTOP');
+    try {
+      expect(
+        await sayAt(primary, 'AUTH new', 'ACL SETUSER job <second', `CLIENT RELAY ${runId} 1 job name 0 2 0 0`),
+      ).toEqual(['+OK', '+OK', `-${notPrimary}`]);
+      replies = [
+        ['second', 'SET k stolen'],
+        ['second', 'ACL SETUSER late'],
+        ['second', `CLIENT KILL ID ${id}`],
+        ['third', 'GET k'],
+      ].map(([password, command], i) => say(late[i]!, `AUTH job ${password}`, command!).then(String, () => 'closed'));
+    } finally {
+      process.kill(replica.pid, 'SIGCONT');
+    }
+    // The member may also hear of the change before it reads the login.
+    const refused = expect.stringMatching(/^closed|^-WRONGPASS/);
+    expect(await Promise.all(replies)).toEqual([refused, refused, refused, '+OK,$4 data']);
+    for (const client of [healthy, early]) {
+      expect(await say(client, 'CONFIG SET timeout 800', 'GET k', 'ACL GETUSER late')).toEqual([
+        '+OK',
+        '$4 data',
+        '$-1',
+      ]);
+    }
+    expect(await say(early, `CLIENT KILL ID ${id}`)).toEqual([':1']);
+  },
+);
 
-test('a member that knows it is cut off accepts logins, and serves no READONLY reads', async () => {
+test.runIf(isLong)('a member that knows it is cut off accepts logins, and serves no READONLY reads', async () => {
   const early = await open(replica);
   await say(early, 'AUTH new', 'READONLY');
   const status = async (): Promise<GroupView> => JSON.parse(String(await early.call('GROUP', 'STATUS'))) as GroupView;
@@ -153,7 +164,7 @@ test.runIf(process.platform === 'linux')('at a terminal, apply lets everybody in
   }
 });
 
-test("a survivor without its roster keeps the group's users, also over further restarts", async () => {
+test.runIf(isLong)("a survivor without its roster keeps the group's users, also over further restarts", async () => {
   await sayAt(primary, 'AUTH fresh', 'CONFIG SET requirepass last');
   await killMembers();
   rmSync(join(primary.dir, `group-${primary.address.port}.json`));

@@ -62,7 +62,7 @@ it.runIf(isLong)('stops the start with one sentence where lists or directives do
   for (const [config, sentence] of refusals) expect(await refusalOf({ port: b, config: { ...never, ...config } })).toContain(sentence);
 });
 
-it('has members talk over TLS, and log in as a user of their own; tools notice unusable TLS files', async () => {
+it.runIf(isLong)('has members talk over TLS, and log in as a user of their own; tools notice unusable TLS files', async () => {
   const ports = await claimPorts(3);
   const { certFile, keyFile, caFile, clientCertFile, clientKeyFile } = certificates();
   const members = await Promise.all(ports.map((port) => startTessera({

@@ -108,7 +108,7 @@ test.runIf(isLong)('a server starts with what the chart writes, on IPv4 and IPv6
   await server.stop();
 });
 
-test('words without a program are for the server, which answers other hosts then', async () => {
+test.runIf(isLong)('words without a program are for the server, which answers other hosts then', async () => {
   const [port, data] = [await claimPort(), makeData()];
   const server = await start({ words: [join(commands, 'container-entrypoint'), '--port', String(port), '--bind', '127.0.0.1', '--dir', data], port, data });
   const client = await RespClient.connect({ host: '127.0.0.1', port });
@@ -134,7 +134,7 @@ test('options come from the variables of other images', async () => {
 });
 
 // redis-cli knows the same variable as the client of the image.
-test.runIf(redisCli !== '')("probes log in with the password in Valkey's variable or in that of Redis", async () => {
+test.runIf(isLong && redisCli !== '')("probes log in with the password in Valkey's variable or in that of Redis", async () => {
   const [port, data] = [await claimPort(), makeData()];
   const server = await start({ words: [join(commands, 'valkey-server'), '--port', String(port), '--bind', '127.0.0.1', '--requirepass', 'a b'], port, data });
   mkdirSync(join(root, 'usr/bin'));
@@ -145,7 +145,7 @@ test.runIf(redisCli !== '')("probes log in with the password in Valkey's variabl
   await server.stop();
 });
 
-test.runIf(isRoot && process.platform === 'linux')('root hands over to the owner of the volume, and a volume of its own to the user of the image', async () => {
+test.runIf(isLong && isRoot && process.platform === 'linux')('root hands over to the owner of the volume, and a volume of its own to the user of the image', async () => {
   const [port, data] = [await claimPort(), join(root, 'data')];
   const words = [join(commands, 'container-entrypoint'), '--port', String(port), '--bind', '127.0.0.1', '--appendonly', 'yes'];
   writeFileSync(join(data, 'notes.txt'), '');

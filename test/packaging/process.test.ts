@@ -82,7 +82,7 @@ describe('the process', () => {
     await server.stop();
   });
 
-  it('writes snapshots where the system forbids to set priorities', async () => {
+  it.runIf(isLong)('writes snapshots where the system forbids to set priorities', async () => {
     const forbid = join(makeTempDir('forbid'), 'forbid.cjs');
     writeFileSync(forbid, `require('node:os').setPriority = () => { require('node:fs').writeSync(2, 'forbidden\\n'); throw new Error('EPERM'); };
       require('node:module').syncBuiltinESMExports();`);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { isAlive } from '../../src/base/is-alive.ts';
 import { claimPort } from '../support/free-port.ts';
-import { longOnly } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { listenForNotices } from '../support/notify-socket.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -40,7 +40,7 @@ async function untilReady({ log }: Started): Promise<void> {
 const tessera = ['sh', 'src/launch.sh'];
 
 describe.runIf(process.platform === 'linux')('systemd', () => {
-  it.each(['a path', 'an abstract name'])('hears of loading, readiness and the stop at %s', async (kind) => {
+  it.each(['a path', ...longOnly('an abstract name')])('hears of loading, readiness and the stop at %s', async (kind) => {
     const path = join(makeTempDir('notify'), 'socket');
     const socket = kind === 'a path' ? path : `@${path}`;
     const notices = await listenForNotices(socket);
@@ -53,7 +53,7 @@ describe.runIf(process.platform === 'linux')('systemd', () => {
     expect(server.log()).not.toContain('Warning');
   });
 
-  it('is missed in the log where there is none', async () => {
+  it.runIf(isLong)('is missed in the log where there is none', async () => {
     const server = await start(tessera, ['--supervised', 'systemd'], { NOTIFY_SOCKET: '/nowhere/socket' });
     await untilReady(server);
     expect(server.log()).toContain('systemd supervision error: nobody takes datagrams at /nowhere/socket');
@@ -74,7 +74,7 @@ describe.runIf(process.platform === 'linux')('upstart', () => {
   });
 });
 
-describe('npm start', () => {
+describe.runIf(isLong)('npm start', () => {
   type Stop = [name: string, signal: NodeJS.Signals, sign: number];
 
   it.each<Stop>([

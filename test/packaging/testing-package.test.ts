@@ -88,7 +88,7 @@ it('has every part that a server loads late', async () => {
   expect(await useServerParts(port, httpPort)).toEqual([]);
 });
 
-it.each([...longOnly('ioredis-mock'), 'tessera-testing/ioredis'])('an application has the same tests on %s', (module) => {
+it.runIf(isLong).each(['ioredis-mock', 'tessera-testing/ioredis'])('an application has the same tests on %s', (module) => {
   writeFileSync(join(application, 'vitest.config.js'), `export default { test: { alias: { ioredis: '${module}' } } };`);
   expect(run(['node_modules/vitest/vitest.mjs', 'run', patience], application)).toBe('passed');
 });
@@ -97,7 +97,7 @@ function leftFiles(): string[] {
   return readdirSync(temporary, { recursive: true, encoding: 'utf8' }).filter((path) => path.startsWith('tessera-'));
 }
 
-it.each(['vitest', 'jest'])('each file of %s begins with a clean server, and none is left after the run', async (runner) => {
+it.runIf(isLong).each(['vitest', 'jest'])('each file of %s begins with a clean server, and none is left after the run', async (runner) => {
   const folder = join(application, runner);
   mkdirSync(folder);
   const test = `

@@ -13,7 +13,7 @@ async function flagsOf(other: TestServer, by: TestServer): Promise<string> {
   return lines.find((line) => line.includes(`:${other.port}@`))!.split(' ')[2]!;
 }
 
-test('the others notice when a node dies, hangs, is cut off, and comes back', async () => {
+test.runIf(isLong)('the others notice when a node dies, hangs, is cut off, and comes back', async () => {
   await using cluster = await startCluster({ primaries: 3 });
   const [first, second, third] = cluster.nodes as [TestServer, TestServer, TestServer];
   expect(await info(first)).toContain('cluster_state:ok');

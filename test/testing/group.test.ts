@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startGroup } from '../../src/testing/library.ts';
 import type { TestGroup, TestServer } from '../../src/testing/library.ts';
 import { firstFrame } from '../support/live-frames.ts';
+import { isLong } from '../support/long-run.ts';
 import { until } from '../support/until.ts';
 
 let group: TestGroup;
@@ -37,7 +38,7 @@ test('one address serves through the death of the primary, and the member comes 
   await expect(group.failOver(group.nodes[2])).rejects.toThrow('The primary reaches no replica at port');
 });
 
-test('a primary that hangs is replaced', async () => {
+test.runIf(isLong)('a primary that hangs is replaced', async () => {
   const first = await group.primary();
   await first.pause();
   expect(await group.primary()).not.toBe(first);

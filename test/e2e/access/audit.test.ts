@@ -13,7 +13,7 @@ import { run, times } from '../../move/support.ts';
 import { claimPort } from '../../support/free-port.ts';
 import { ask } from '../../support/http-request.ts';
 import { firstFrame } from '../../support/live-frames.ts';
-import { longOnly } from '../../support/long-run.ts';
+import { isLong, longOnly } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -197,7 +197,7 @@ describe('a server that starts without an audit log', () => {
   });
 });
 
-describe('in a group', () => {
+describe.runIf(isLong)('in a group', () => {
   afterAll(killMembers);
 
   test('the primary names the real client of another member', async () => {

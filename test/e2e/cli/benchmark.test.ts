@@ -80,7 +80,7 @@ describe.runIf(linuxFfi())('tessera benchmark', () => {
     expect(readFileSync(join(dir, 'tessera-benchmark.svg'), 'utf8')).toContain('Tessera, 1 core');
   });
 
-  test('pins its servers, and Ctrl-C leaves nothing', async () => {
+  test.runIf(isLong)('pins its servers, and Ctrl-C leaves nothing', async () => {
     const { dir, child, ended } = start('--like', url, '--seconds', '600');
     const pids = await serversOf(child.pid!);
     for (const pid of pids) expect(readText(`/proc/${pid}/status`)).toMatch(/^Cpus_allowed_list:\s+\d+$/m);

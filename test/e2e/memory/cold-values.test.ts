@@ -77,7 +77,7 @@ async function startFull(): Promise<{ server: Server; client: RespClient; wanted
   return { server, client, wanted };
 }
 
-test('four times the memory is served, and comes back after a crash', async () => {
+test.runIf(isLong)('four times the memory is served, and comes back after a crash', async () => {
   const { server, client, wanted } = await startFull();
   expect(new Set(wanted).size).toBe(keyCount);
   await expectSameData(server, wanted);
@@ -167,7 +167,7 @@ test.runIf(isLong)('consumers of a stream keep the times at which they were acti
   await server.kill();
 }, testMs);
 
-test('a rejected command with a value on disk is answered behind a front door with a thread', async () => {
+test.runIf(isLong)('a rejected command with a value on disk is answered behind a front door with a thread', async () => {
   const server = await startTessera({ shards: 2, config: { ...config, 'io-threads': '2' } });
   const [admin, client] = [await connect(server), await connect(server)];
   await admin.call('DEBUG', 'SET-ALL-COLD', 1);

@@ -6,7 +6,7 @@ import { Random } from '../../../src/base/random.ts';
 import { runProgram } from '../../support/cluster-command.ts';
 import { claimPort } from '../../support/free-port.ts';
 import { ask } from '../../support/http-request.ts';
-import { longOnly } from '../../support/long-run.ts';
+import { isLong, longOnly } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { pass } from '../../support/server-time.ts';
@@ -116,7 +116,7 @@ test.each(['noeviction', 'allkeys-lru'])('MSETs do not outrun compression under 
   expect(Math.max(...usedBytes)).toBeLessThan(memory * 1.2);
 }, testMs);
 
-test('check foresees the compressed size, and data that only just fits so survives a full sync and a restart', async () => {
+test.runIf(isLong)('check foresees the compressed size, and data that only just fits so survives a full sync and a restart', async () => {
   await fill(keyCount);
   await pass(client, 300_000);
   await until('all are compressed', async () => await figure('compressed_keys') === keyCount, patienceMs);
@@ -142,7 +142,7 @@ test('check foresees the compressed size, and data that only just fits so surviv
   await expectWhole(await connect(await startTessera({ shards: 3, config, dir: replica.dir })), digest);
 }, testMs);
 
-test('compressed values go on to disk, while values in use are executed directly and not all workers run', async () => {
+test.runIf(isLong)('compressed values go on to disk, while values in use are executed directly and not all workers run', async () => {
   const config = {
     appendonly: 'no', maxmemory: String(memory / 2), 'cold-directory': 'cold', 'value-compression': 'yes', 'io-threads-always-active': 'no',
   };

@@ -24,7 +24,7 @@ function sets(prefix: string, count: number): string[][] {
   return Array.from({ length: count }, (_, i) => ['SET', `${prefix}${i}`, 'x'.repeat(7000), 'EX', '1000']);
 }
 
-test('a full cache evicts keys while it is written, and at once when its limit is lowered', async () => {
+test.runIf(isLong)('a full cache evicts keys while it is written, and at once when its limit is lowered', async () => {
   const config = { appendonly: 'yes', appendfsync: 'no', maxmemory: '3mb', 'maxmemory-policy': 'allkeys-lru' };
   const server = await startTessera({ shards: 2, config });
   const client = await connect(server);
@@ -91,7 +91,7 @@ test('a pipeline of short commands that take much memory stays within the margin
   await Promise.all([primary.stop(), replica.stop()]);
 });
 
-test('a script that reads many cold values stays within the margin', async () => {
+test.runIf(isLong)('a script that reads many cold values stays within the margin', async () => {
   const server = await startTessera({ shards: 2, config: { maxmemory: '3mb', 'cold-directory': 'cold' } });
   const client = await connect(server);
   await client.pipeline(sets('key:', 2000));
@@ -105,7 +105,7 @@ test('a script that reads many cold values stays within the margin', async () =>
   await server.stop();
 });
 
-test.each(['1', '2'])('no key is evicted in a transaction with a command about the node, doors: %s', async (doors) => {
+test.each(['1', ...longOnly('2')])('no key is evicted in a transaction with a command about the node, doors: %s', async (doors) => {
   const config = { maxmemory: '2mb', 'maxmemory-policy': 'allkeys-lru', 'io-threads': doors };
   const server = await startTessera({ shards: 4, config });
   const clients = [await connect(server), await connect(server)];

@@ -126,7 +126,7 @@ test.runIf(isLong)('survives a FLUSHALL, and is the primary\'s data on a replica
   });
 });
 
-test('tessera backup fetches a snapshot, which takes the place of an earlier one only when it is whole', async () => {
+test.runIf(isLong)('tessera backup fetches a snapshot, which takes the place of an earlier one only when it is whole', async () => {
   const dir = makeTempDir('fetched');
   const path = join(dir, 'dump.rdb');
   const digest = await use({ shards: 2, config: { requirepass: 'open sesame' } }, async (client, { address }) => {

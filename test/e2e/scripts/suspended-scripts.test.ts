@@ -241,7 +241,7 @@ describe.runIf(isLong)('a long script', () => {
   });
 });
 
-test('SHUTDOWN NOSAVE does not wait for a busy script, and none of its writes stay', async () => {
+test.runIf(isLong)('SHUTDOWN NOSAVE does not wait for a busy script, and none of its writes stay', async () => {
   const options = { shards: 2, config: { ...soonBusy, appendonly: 'yes', 'aof-load-truncated': 'no' } };
   const server = await startTessera(options);
   const [caller, other] = await Promise.all([open(server), open(server)]);

@@ -78,7 +78,7 @@ test('half a command is no request that hangs', async () => {
 });
 
 // The count is a random estimate, and a door without a core may miss its tick.
-test('samples stand for all requests, and a stall among them is not missed', { retry: 2 }, async () => {
+test.runIf(isLong)('samples stand for all requests, and a stall among them is not missed', { retry: 2 }, async () => {
   for (let i = 0; i < 3000; i++) await client.call('GET', 'key');
   await client.call('EVAL', longScript, 0, 400);
   const { count } = (await latency()).total;

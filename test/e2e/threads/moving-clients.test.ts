@@ -99,7 +99,7 @@ test('pipelines and messages stay whole and in order while doors and workers com
 
 const wireDrivers = linuxFfi() === undefined ? [] : ['auto', ...longOnly('epoll')];
 
-test.each(wireDrivers)('TLS clients move under load, and outlive their door and its settings, with socket-driver %s', async (driver) => {
+test.runIf(isLong).each(wireDrivers)('TLS clients move under load, and outlive their door and its settings, with socket-driver %s', async (driver) => {
   const server = await startTessera({ shards: 1, tls: true, config: { ...onDemand, 'socket-driver': driver, 'tls-auth-clients-user': 'CN' } });
   const admin = await connect(server);
   await admin.call('ACL', 'SETUSER', 'client', 'on', '~*', '+@all');
@@ -127,7 +127,7 @@ test.each(wireDrivers)('TLS clients move under load, and outlive their door and 
 });
 
 // With one shard no worker starts or ends, which would change the count too.
-test.runIf(process.platform === 'linux')('a door that has ended leaves no descriptor', async () => {
+test.runIf(isLong && process.platform === 'linux')('a door that has ended leaves no descriptor', async () => {
   const server = await startTessera({ shards: 1, config: { ...onDemand, 'io-threads': '2' } });
   const [admin] = await Promise.all(Array.from({ length: 4 }, () => connect(server))) as [RespClient];
   const count = () => readdirSync(`/proc/${server.pid}/fd`).length;
@@ -141,7 +141,7 @@ test.runIf(process.platform === 'linux')('a door that has ended leaves no descri
   await expect.poll(count).toBeLessThanOrEqual(counts[0]!);
 });
 
-test('slow commands on more shards than there are workers leave another shard its scripts', async () => {
+test.runIf(isLong)('slow commands on more shards than there are workers leave another shard its scripts', async () => {
   const server = await startTessera({ shards: 4, config: { 'io-threads-always-active': 'no' } });
   const [admin, ...sleepers] = await Promise.all(Array.from({ length: 4 }, () => connect(server))) as [RespClient, ...RespClient[]];
   expect(await figure(admin, 'running_workers')).toBe(2);

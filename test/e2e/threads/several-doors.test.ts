@@ -1,7 +1,7 @@
 /** Clients of every kind stay in their doors, and see each other there as on one thread. Clients that connect one after the other get different doors. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { sized } from '../../support/long-run.ts';
+import { isLong, sized } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { freeze } from '../../support/server-time.ts';
@@ -92,7 +92,7 @@ test('a caching client reads an invalidation before any later write', async () =
   }
 });
 
-test('a caching client that does not read is closed at its limit, and writers go on', async () => {
+test.runIf(isLong)('a caching client that does not read is closed at its limit, and writers go on', async () => {
   const [slow, writer] = await oneInEachDoor();
   await writer.call('CONFIG', 'SET', 'client-output-buffer-limit', 'normal 4mb 0 0');
   await slow.call('HELLO', 3);
@@ -141,7 +141,7 @@ test("a user's rate limit counts the commands of all doors together", async () =
   expect(replies.flat().filter((reply) => String(reply) === '+PONG\r\n')).toHaveLength(100);
 });
 
-test.runIf(process.platform === 'linux')('the main thread sleeps while doors serve a unix socket, a subscriber and a caching client', async () => {
+test.runIf(isLong && process.platform === 'linux')('the main thread sleeps while doors serve a unix socket, a subscriber and a caching client', async () => {
   const [subscriber, cache, writer] = await oneInEachDoor('unix');
   await subscriber.call('SUBSCRIBE', 'news');
   await cache.pipelineRaw([['HELLO', 3], ['CLIENT', 'TRACKING', 'ON', 'BCAST']]);

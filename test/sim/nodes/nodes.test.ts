@@ -1,7 +1,7 @@
 /** A few seeds of whole nodes, and that the simulator finds bugs. It runs in processes of its own, since it watches for unhandled rejections. */
 import { execFile } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { isLong, longOnly, sized } from '../../support/long-run.ts';
+import { isLong, longOnly } from '../../support/long-run.ts';
 
 const root = new URL('../../../', import.meta.url);
 
@@ -22,11 +22,12 @@ function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: str
 }
 
 test.each<Case>([
-  ['a node with 4 doors and 16 shards serves applications', ['--topology', 'steady', '--runs', '1', '--rounds', sized('1', '4'), '--with', 'subscribers']],
   ['features meet at the memory limit', ['--topology', 'single', '--runs', '1', '--faults', 'none', '--rest', '3',
     '--with', 'users,functions,snapshots,allkeys-lru']],
-  ['no copy with wrong files wins', ['--topology', 'group', '--runs', '1', '--faults', 'older files,cut files']],
   ...longOnly<Case>(
+    ['a node with 4 doors and 16 shards serves applications',
+      ['--topology', 'steady', '--runs', '1', '--rounds', '4', '--with', 'subscribers']],
+    ['no copy with wrong files wins', ['--topology', 'group', '--runs', '1', '--faults', 'older files,cut files']],
     ['a node with all kinds of clients survives its faults, and the same seed gives the same trace',
       ['--topology', 'single', '--runs', '1', '--with', 'doors,subscribers,caches,monitors', '--twice']],
     ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],

@@ -43,7 +43,7 @@ it('has an example of each', () => {
 
 it.each(Object.entries(values))('leaves the memory of a small and a large %s as it is', (_, [writes, reads]) => {
   for (const size of [3, 3000]) {
-    const bench = new CommandBench({ limits: { listMaxListpackSize: 8, listCompressDepth: 1 } });
+    const bench = new CommandBench({ maxBytes: 2 ** 23, limits: { listMaxListpackSize: 8, listCompressDepth: 1 } });
     for (let i = 0; i < size; i++) for (const words of commandsOf(writes.replaceAll('#', `${i}`))) bench.run(words);
     const { arena } = bench.keyspaces[0]!;
     const before = Buffer.from(arena.u8);

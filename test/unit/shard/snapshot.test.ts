@@ -290,7 +290,7 @@ describe('a snapshot', () => {
     },
   );
 
-  it.each(sized([1, 2], [1, 2, 3, 4, 5, 6]))('survives flushes and swaps during its walk (seed %i)', (seed) => {
+  it.each(sized([1], [1, 2, 3, 4, 5, 6]))('survives flushes and swaps during its walk (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new ShardRig();
     const { arena, accounts, unlinked } = rig.keyspace;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Formation } from '../../../../src/cluster/forming/formation.ts';
 import { makePlan, nodeCountOf, type Shape } from '../../../../src/cluster/forming/plan.ts';
 import type { Survey, View } from '../../../../src/cluster/forming/survey.ts';
-import { sized } from '../../../support/long-run.ts';
+import { isLong, sized } from '../../../support/long-run.ts';
 import { Node, silenceMsMax, World } from './world.ts';
 
 const firstSeed = Number(process.env['TEST_SEED'] ?? 1);
@@ -61,7 +61,7 @@ describe('nodes with the same seeds', () => {
     }
   });
 
-  it('would not if a node acted without the agreement of the others', () => {
+  it.runIf(isLong)('would not if a node acted without the agreement of the others', () => {
     class Hasty extends Formation {
       override decide(view: View, survey: Survey, nowMs: number) {
         return super.decide(view, { ...survey, reports: survey.reports.map((report) => ({ ...report, plan: report.plan === undefined ? undefined : this.plan })) }, nowMs);
