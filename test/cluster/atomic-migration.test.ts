@@ -81,7 +81,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
   });
 
   // This test follows "CLUSTER SLOT-STATS reset upon atomic slot migration" in redis's slot-stats.tcl.
-  test('counts the use of a slot from when it is its own, without its arrival', async () => {
+  test.runIf(isLong)('counts the use of a slot from when it is its own, without its arrival', async () => {
     const unused = [[0, ['key-count', keysOfTag, 'cpu-usec', 0, 'network-bytes-in', 0, 'network-bytes-out', 0]]];
     for (const { client: each } of [first, second]) await each.call('CONFIG', 'SET', 'cluster-slot-stats-enabled', 'cpu net');
     await pictureOf(first, 0);
@@ -94,7 +94,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
     for (const { client: each } of [first, second]) await each.call('CONFIG', 'SET', 'cluster-slot-stats-enabled', 'no');
   });
 
-  test('comes back at once, while the former owner has still to delete its keys', async () => {
+  test.runIf(isLong)('comes back at once, while the former owner has still to delete its keys', async () => {
     const before = await pictureOf(first, 0);
     const firstId = await first.id();
     await beginMigration(first, second, 0, 0);
@@ -181,8 +181,9 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
     await first.client.call('SET', '{460}prolonged', 'v', 'PX', 5000);
     await first.client.call('SET', '{460}dying', 'v', 'PX', 700);
     const endMs = performance.now() + 5500;
+    const moved = new AbortController();
     const keeper = (async () => {
-      while (performance.now() < endMs) {
+      while (performance.now() < endMs || !moved.signal.aborted) {
         await client.pexpire('{460}prolonged', 5000);
         await new Promise((resolve) => { setTimeout(resolve, 100); });
       }
@@ -191,6 +192,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
       await migrate(first, second, 5, 5);
       await migrate(second, first, 5, 5);
     }
+    moved.abort();
     await keeper;
     expect(await client.get('{460}prolonged')).toBe('v');
     expect(await client.get('{460}dying')).toBeNull();

@@ -95,8 +95,10 @@ export class WriteLoad {
   /** Reads all keys back from the nodes that own them, and returns what is wrong with them. */
   async wrongs(): Promise<string[]> {
     const wrong: string[] = [];
-    for (const [key, least] of this.acknowledged) {
-      const value = Number(await this.#client.get(key));
+    const entries = [...this.acknowledged];
+    const values = await Promise.all(entries.map(([key]) => this.#client.get(key)));
+    for (const [i, [key, least]] of entries.entries()) {
+      const value = Number(values[i]);
       if (!(value >= least && value <= this.#sent.get(key)!)) wrong.push(`${key} is ${value}, acknowledged ${least}, sent ${this.#sent.get(key)}`);
     }
     return wrong;

@@ -114,7 +114,8 @@ test('CLUSTER FAILOVER and SHUTDOWN FAILOVER hand the shard over', async () => {
   let askedMs = -Infinity;
   await replica.when('it leads', async () => {
     if (performance.now() - askedMs > 6000 && await say(replica, 'CLUSTER', 'FAILOVER') === '+OK\r\n') askedMs = performance.now();
-    return (await say(replica, 'CLUSTER', 'NODES')).includes('myself,master');
+    // The winner of the election steps back if the primary has given up before a majority has stored the result.
+    return (await say(replica, 'CLUSTER', 'NODES')).includes('myself,master') && await countUp() === replica;
   });
   expect(await countUp()).toBe(replica);
   await settled();
