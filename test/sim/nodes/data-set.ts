@@ -10,6 +10,7 @@ const largeValueBytes = 100_000;
 export const smallValueBytes = 110;
 /** More keys than a node handles in one step, and so many that its samples miss a few large values among them. */
 const crowdKeyCount = 30_000;
+const burstLength = 24;
 const ttlSeconds = 1e6;
 
 interface Batch {
@@ -56,6 +57,20 @@ export class DataSet {
 
   small(prefix: string, count: number): Request {
     return this.#write({ keys: this.#newKeys(prefix, count), valueBytes: smallValueBytes, isEvictable: true });
+  }
+
+  /** Returns transactions that take far more memory than bytes on the wire, so the network does not slow them down. */
+  burst(prefix: string): Words[] {
+    const { scheduler } = this.#world;
+    const keyCount = Math.floor(scheduler.spread(1, 9));
+    const valueBytes = Math.floor(scheduler.spread(2000, 40_000));
+    this.writeBytesMax = Math.max(this.writeBytesMax, keyCount * valueBytes);
+    const write = (key: string): Words[] => [
+      ['SETRANGE', key, valueBytes - 1, 'x'],
+      ['EXPIRE', key, ttlSeconds],
+    ];
+    const transaction = (): Words[] => [['MULTI'], ...this.#newKeys(prefix, keyCount).flatMap(write), ['EXEC']];
+    return Array.from({ length: burstLength }, transaction).flat();
   }
 
   /** Each acknowledged key has its value, unless the policy may have evicted it. */

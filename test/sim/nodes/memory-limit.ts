@@ -1,5 +1,6 @@
 /** The memory limit of the routine phase, `maxmemory` or that of database 0, and what docs/eviction.md says of it. */
 import { fail } from '../violation.ts';
+import type { Words } from './connection.ts';
 import type { Node } from './node.ts';
 import type { Task, World } from './world.ts';
 
@@ -60,9 +61,12 @@ export class MemoryLimit {
     fail('memory', `${this.#node.name} has ${harm}, although values could be compressed or go to disk`);
   }
 
-  /** `writeBytes` is the most that all clients write at one time. */
-  *checkUnderLoad(writeBytes: number): Task {
-    const excess = yield* this.#excessOver(this.#marginBytes(writeBytes));
+  /**
+   * `writeBytes` is the most that all clients write at one time. `writes` go in one pipeline with the INFO, since a
+   * simulated node frees any amount of memory within one round trip.
+   */
+  *checkUnderLoad(writeBytes: number, writes: readonly Words[] = []): Task {
+    const excess = yield* this.#excessOver(this.#marginBytes(writeBytes), writes);
     if (excess !== undefined) fail('memory', excess);
   }
 
@@ -77,14 +81,14 @@ export class MemoryLimit {
     return Math.round(withOverhead(writeBytes) + (canFree ? this.#limitBytes / 32 : 0));
   }
 
-  *#excessOver(marginBytes: number): Task<string | undefined> {
-    const { usedBytes } = yield* this.#usage();
+  *#excessOver(marginBytes: number, writes: readonly Words[] = []): Task<string | undefined> {
+    const { usedBytes } = yield* this.#usage(writes);
     if (usedBytes <= this.#limitBytes + marginBytes || this.#world.isDisturbed) return undefined;
     return `${this.#node.name} uses ${usedBytes} bytes, with a limit of ${this.#limitBytes} + ${marginBytes}`;
   }
 
-  *#usage(): Task<Usage> {
-    const info = String(yield* this.#node.insist(['INFO', 'memory', 'stats', 'errorstats', 'databases']));
+  *#usage(writes: readonly Words[] = []): Task<Usage> {
+    const info = String(yield* this.#node.insist(...writes, ['INFO', 'memory', 'stats', 'errorstats', 'databases']));
     const numberAfter = (text: string): number => Number.parseInt(info.split(`\n${text}`)[1] ?? '0');
     return {
       usedBytes: numberAfter(this.#world.has('database-limits') ? 'database_0:used_bytes=' : 'used_memory:'),

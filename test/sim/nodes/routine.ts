@@ -113,7 +113,7 @@ export class Routine {
     yield* node.insist(['CONFIG', 'SET', 'maxmemory', directives['maxmemory'] ?? 0, 'maxmemory-policy', 'noeviction']);
   }
 
-  /** Writes values that can be compressed or go to disk, and then small ones until the policy applies. */
+  /** Writes values that can be compressed or go to disk, small ones until the policy applies, and mostly a burst. */
   *#overfill(): Task {
     const [data, limit] = [this.#data, this.#limit];
     yield* this.#write((limit === undefined ? 1 : 3) * roomBytes, (prefix) => data.movable(prefix));
@@ -122,6 +122,9 @@ export class Routine {
     for (let left = 20; left > 0 && !(yield* limit.hasPolicyApplied()); left--) {
       yield* this.#write(400 * smallValueBytes, (prefix) => data.small(prefix, 100));
     }
+    if (this.#world.scheduler.chance(0.3)) return;
+    const burst = data.burst(this.#prefixes[0]!);
+    yield* limit.checkUnderLoad(data.writeBytesMax, burst);
   }
 
   #operations(): Task[] {
