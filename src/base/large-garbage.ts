@@ -8,6 +8,7 @@
  */
 import { linuxFfi } from './ffi.ts';
 import { v8 } from './lazy-modules.ts';
+import { scavenge } from './young-garbage.ts';
 
 /** A second in which a thread goes through this much memory is part of a burst. It is more than the room for young objects. */
 const burstBytes = 24 * 1024 * 1024;
@@ -73,7 +74,7 @@ const threadHeap: Heap = {
     const heap = v8().getHeapStatistics();
     return heap.used_heap_size + heap.external_memory;
   },
-  collect: (type) => globalThis.gc?.({ type }),
+  collect: (type) => (type === 'minor' ? scavenge() : globalThis.gc?.({ type })),
   trim: trimAllocator,
 };
 

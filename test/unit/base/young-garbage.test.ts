@@ -1,0 +1,21 @@
+import { execFileSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+
+const source = new URL('../../../src/base/young-garbage.ts', import.meta.url).href;
+
+test("a scavenge does not cut V8's incremental marking short, and works again after it", () => {
+  const program = `
+    const { scavenge } = await import('${source}');
+    const { setImmediate: nextTurn } = await import('node:timers/promises');
+    globalThis.kept = Array.from({ length: 300_000 }, (_, i) => ({ i }));
+    gc();
+    scavenge();
+    let isDone = false;
+    (await import('node:vm')).measureMemory({ execution: 'eager' }).then(() => { isDone = true; });
+    for (; !isDone; await nextTurn()) scavenge();
+    scavenge();`;
+  const flags = ['--expose-gc', '--trace-gc', '--no-concurrent-marking', '--no-warnings', '--input-type=module'];
+  const trace = execFileSync(process.execPath, [...flags, '--eval', program], { encoding: 'utf8' });
+  expect(trace).not.toMatch(/testing; Incremental marking forced finalization/);
+  expect(trace).toMatch(/finalize incremental marking[^]*Scavenge.*testing;\s*$/);
+});
