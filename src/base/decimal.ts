@@ -4,16 +4,16 @@ const DIGIT_ZERO = 0x30;
 /** Larger numbers are printed in two parts, each of which is an int32. */
 const LOWER_DIGITS = 8;
 const LOWER_BASE = 10 ** LOWER_DIGITS;
+const POWERS_OF_TEN = Float64Array.from({ length: 21 }, (_, exponent) => 10 ** exponent);
 
 /** Returns how many bytes `writeInteger` prints for the safe integer `n`. */
 export function integerLength(n: number): number {
-  let rest = n < 0 ? -n : n;
-  let digits = n < 0 ? 2 : 1;
-  while (rest >= 10_000) {
-    rest /= 10_000;
-    digits += 4;
-  }
-  return rest >= 1000 ? digits + 3 : rest >= 100 ? digits + 2 : rest >= 10 ? digits + 1 : digits;
+  // A branch for each length would deoptimize all callers whenever a counter gains a digit.
+  const magnitude = Math.abs(n);
+  let digits = 0;
+  do digits++;
+  while (magnitude >= POWERS_OF_TEN[digits]!);
+  return n < 0 ? digits + 1 : digits;
 }
 
 /** Prints the safe integer `n` at `pos` (at most 17 bytes) and returns the position behind it. */

@@ -5,6 +5,9 @@
  * A declared field is undefined at first, so V8 learns neither its class nor that it never changes, and checks it at
  * each use. Only an ordinary property can do without a declaration.
  *
+ * V8 also takes a field for constant until its second store, and then discards all optimized code that reads it. So a
+ * field that may change gets its first value twice. Otherwise the first disconnect would deoptimize the hot path.
+ *
  * Such properties are enumerable, so a clone or a spread of an instance has them too.
  */
 import type { ESTree } from 'rolldown/utils';
@@ -15,9 +18,15 @@ export const hotFolders: readonly string[] =
     ' ',
   );
 
+interface Edit {
+  readonly start: number;
+  readonly end: number;
+  readonly text: string;
+}
+
 /** Returns the changed source of a module. Lines stay where they are, for the source maps. */
 export function withPlainFields(code: string, program: ESTree.Program): string {
-  const edits: { start: number; end: number; text: string }[] = [];
+  const edits: Edit[] = [];
   const visit = (node: ESTree.Node, names: ReadonlyMap<string, string>): void => {
     const { start, end } = node;
     if (node.type === 'PrivateIdentifier') return void edits.push({ start, end, text: names.get(node.name)! });
@@ -35,15 +44,19 @@ export function withPlainFields(code: string, program: ESTree.Program): string {
     const assigned = assignedFields(node);
     for (const member of node.body.body) {
       if (isPlaceholder(member) && assigned.has(nameOf(member.key))) {
-        edits.push({ ...member, text: code.slice(member.start, member.end).replaceAll(/[^\n]/g, '') });
+        edits.push({ ...member, text: '' });
       } else {
+        if (isVariable(member)) edits.push(secondStore(member, inner));
         visit(member, inner);
       }
     }
   };
   visit(program, new Map());
   edits.sort((a, b) => a.start - b.start);
-  const pieces = edits.map(({ start, text }, i) => code.slice(edits[i - 1]?.end ?? 0, start) + text);
+  const pieces = edits.map(({ start, end, text }, i) => {
+    const lineBreaks = code.slice(start, end).replaceAll(/[^\n]/g, '');
+    return code.slice(edits[i - 1]?.end ?? 0, start) + text + lineBreaks;
+  });
   return pieces.join('') + code.slice(edits.at(-1)?.end ?? 0);
 }
 
@@ -59,6 +72,20 @@ function isPlaceholder(member: ESTree.ClassElement): member is ESTree.PropertyDe
   if (member.type !== 'PropertyDefinition' || member.static || member.computed) return false;
   const { value, readonly } = member;
   return value === null || (readonly === true && value.type === 'Literal' && value.value === 0);
+}
+
+/** Whether a member declares a field that may change. */
+function isVariable(member: ESTree.ClassElement): member is ESTree.PropertyDefinition {
+  if (member.type !== 'PropertyDefinition' || member.static || member.computed) return false;
+  return member.readonly !== true && member.declare !== true && nameOf(member.key) !== '';
+}
+
+/** Turns the declaration `x = 0` into `x = this.x = 0`. */
+function secondStore(field: ESTree.PropertyDefinition, names: ReadonlyMap<string, string>): Edit {
+  const { key, value, typeAnnotation } = field;
+  const name = key.type === 'PrivateIdentifier' ? names.get(key.name)! : nameOf(key);
+  if (value !== null) return { start: value.start, end: value.start, text: `this.${name} = ` };
+  return { start: key.end, end: (typeAnnotation ?? key).end, text: ` = this.${name} = undefined` };
 }
 
 /** Returns the fields that the constructor assigns outside of any branch or loop. */

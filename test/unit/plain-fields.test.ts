@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { stripTypeScriptTypes } from 'node:module';
 import { runInNewContext } from 'node:vm';
 import { parseAst } from 'rolldown/parseAst';
@@ -26,6 +27,12 @@ test.each([
   ['a value that the constructor reads', `class A { n = 0; constructor() { this.n = this.n + 1; } } new A().n`, 1],
   ['a constant set in a branch', `class A { readonly n = 0; constructor(n) { if (n) this.n = n; } } new A().n`, 0],
   ['a field that is set later', `class A { x: string; #x; constructor() { this.#x = 1; } } 'x' in new A()`, true],
+  [
+    'fields that may change',
+    `let n = 0; class A { a = ++n; b?: string; c!: string; #d: number = (1 + 2) * 3; e = this.#d; f }
+     const { a, e, ...rest } = new A(); [a, e, n, 'b' in rest, 'c' in rest, 'f' in rest].join()`,
+    '1,9,1,true,true,true',
+  ],
 ])('the build keeps the meaning of %s', (_, code, result) => {
   expect([resultOf(code), resultOf(built(code))]).toEqual([result, result]);
 });
@@ -34,6 +41,25 @@ test('the declarations of assigned fields go, and their lines stay', () => {
   const code =
     'class A {\nreadonly #a:\nA;\nreadonly b: number = 0;\nconstructor() { const c = this.#a = this.b = 1; }}';
   expect(built(code)).toBe('class A {\n\n\n\nconstructor() { const c = this.$a = this.b = 1; }}');
+});
+
+test('optimized code survives the first change of a field that it reads', () => {
+  const code = 'class Client { isClosed = false; failure; }';
+  const checks = [code, built(code)].map(
+    (declaration) => `{
+    ${declaration}
+    const isFine = (client) => !client.isClosed && client.failure === undefined;
+    const [staying, leaving] = [new Client(), new Client()];
+    %PrepareFunctionForOptimization(isFine);
+    isFine(staying);
+    %OptimizeFunctionOnNextCall(isFine);
+    isFine(staying);
+    Object.assign(leaving, { isClosed: true, failure: 'gone' });
+    console.log(Number(%ActiveTierIsTurbofan(isFine)).toString());
+  }`,
+  );
+  const args = ['--allow-natives-syntax', '--eval', checks.join('')];
+  expect(execFileSync(process.execPath, args, { encoding: 'utf8' })).toBe('0\n1\n');
 });
 
 test('a brand check fails the build', () => {

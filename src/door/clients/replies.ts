@@ -41,7 +41,7 @@ export class Replies implements ChunkReceiver {
   shardWaits = 0;
   waitsForShard = false;
   /** When a command over several shards last began such a wait. */
-  shardWaitFromMs = 0;
+  shardWaitFromMs = -Infinity;
   /** Whether further commands wait while the client reads large replies, and how much it had taken when it was last seen not to read. */
   isPaced = false;
   stalledAtBytes = -1;
