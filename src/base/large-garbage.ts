@@ -7,12 +7,12 @@
  * Node must have been started with `--expose-gc`, as src/launch.sh does. Otherwise nothing happens.
  */
 import { linuxFfi } from './ffi.ts';
-import { v8 } from './lazy-modules.ts';
+import { v8, vm } from './lazy-modules.ts';
 import { scavenge } from './young-garbage.ts';
 
 /** A second in which a thread goes through this much memory is part of a burst. It is more than the room for young objects. */
 const burstBytes = 24 * 1024 * 1024;
-/** A full collection pauses the thread, so it waits for this many quiet seconds, or for the end of a long burst. */
+/** A full collection is costly, so it waits for this many quiet seconds, or for the end of a long burst. */
 const quietSecondsMin = 2;
 const burstSecondsMax = 60;
 
@@ -26,7 +26,8 @@ export function noteGarbage(bytes: number): void {
 export interface Heap {
   /** Returns the bytes of the thread's objects and buffers, dead ones included. */
   usedBytes(): number;
-  collect(type: 'minor' | 'major'): void;
+  /** Returns a promise if the collection goes on in the background. */
+  collect(type: 'minor' | 'major'): unknown;
   /** Has the allocator return its free pages to the system. */
   trim(): void;
 }
@@ -57,15 +58,20 @@ export class LargeGarbage {
     this.#burstSeconds++;
     this.#quietSeconds = isBusy ? 0 : this.#quietSeconds + 1;
     if (this.#quietSeconds >= quietSecondsMin || this.#burstSeconds >= burstSecondsMax) {
-      heap.collect('major');
+      const collection = heap.collect('major');
       this.#burstSeconds = 0;
-      this.#isTrimDue = true;
+      if (collection instanceof Promise) collection.then(this.#planTrim, this.#planTrim);
+      else this.#planTrim();
     } else if (isBusy) {
       // Most buffers of a burst die young, and those are cheap to collect.
       heap.collect('minor');
     }
     this.#usedBytes = heap.usedBytes();
   }
+
+  readonly #planTrim = (): void => {
+    this.#isTrimDue = true;
+  };
 }
 
 const threadHeap: Heap = {
@@ -76,6 +82,12 @@ const threadHeap: Heap = {
   },
   collect: (type) => (type === 'minor' ? scavenge() : globalThis.gc?.({ type })),
   trim: trimAllocator,
+};
+
+/** For a thread with clients. A measurement of memory has V8 mark in the background, which needs an event loop. */
+export const doorHeap: Heap = {
+  ...threadHeap,
+  collect: (type) => (type === 'minor' ? scavenge() : globalThis.gc && vm().measureMemory({ execution: 'eager' })),
 };
 
 let trim: (() => void) | undefined;

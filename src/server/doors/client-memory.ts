@@ -1,5 +1,5 @@
 /** Returns the memory of clients' large requests and replies to the system once they are over. */
-import { LargeGarbage } from '../../base/large-garbage.ts';
+import { doorHeap, LargeGarbage } from '../../base/large-garbage.ts';
 import { ringShrinkSeconds } from '../../base/system-memory.ts';
 import { clientBytes } from '../../commands/connection/client-line.ts';
 import type { Door } from '../../door/door.ts';
@@ -7,7 +7,7 @@ import { dropUnusedMemory } from '../../socket/input-memory.ts';
 
 export class ClientMemory {
   readonly #node: { readonly door: Pick<Door, 'sessions' | 'links'> };
-  readonly #garbage = new LargeGarbage();
+  readonly #garbage = new LargeGarbage(doorHeap);
   /** What all clients took a second ago. */
   #takenBytes = 0;
   #secondsSinceShrink = 0;

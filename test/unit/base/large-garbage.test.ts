@@ -52,3 +52,16 @@ test('a burst that does not end is collected once a minute', () => {
   const actions = actionsOf(Array.from({ length: 130 }, () => 100));
   expect(actions.flatMap((action, second) => (action === 'major' ? [second + 1] : []))).toEqual([60, 120]);
 });
+
+test('free pages go back only after a collection in the background has ended', async () => {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let trimCount = 0;
+  const garbage = new LargeGarbage({ usedBytes: () => 0, collect: () => promise, trim: () => trimCount++ });
+  garbage.everySecond(100 * MB);
+  for (let second = 0; second < 10; second++) garbage.everySecond();
+  expect(trimCount).toBe(0);
+  resolve();
+  await promise;
+  garbage.everySecond();
+  expect(trimCount).toBe(1);
+});
