@@ -141,19 +141,6 @@ export function openReadCalls(ffi: Ffi) {
   return { preadv2, cachestat: (file: number, range: bigint, result: bigint): number => syscall(451, file, range, result, 0) };
 }
 
-/** Returns a function that counts the voluntary context switches of its thread, by getrusage(RUSAGE_THREAD, usage). */
-export function openSleepCount(ffi: Ffi): () => number {
-  const { getrusage } = ffi.dlopen(null, {
-    getrusage: { arguments: ['int32', 'buffer', 'int32', 'int32'], return: 'int32' },
-  }).functions;
-  // musl's struct rusage has 34 words, and glibc's 18. Word 16 is ru_nvcsw.
-  const usage = new BigInt64Array(34);
-  return () => {
-    getrusage(1, usage, 0, 0);
-    return Number(usage[16]);
-  };
-}
-
 /** The functions of libuv that tell what Node's event loop has to do. Each takes the loop alone. */
 export function openLoopCalls(ffi: Ffi) {
   return ffi.dlopen(null, {

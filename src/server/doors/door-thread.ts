@@ -3,7 +3,7 @@
  * Door of its own, which judges by the view of the node that the main thread sends.
  */
 import type { BroadcastChannel, MessagePort } from 'node:worker_threads';
-import { BusyShare } from '../../base/busy-share.ts';
+import { BusyShare, usedUs } from '../../base/busy-share.ts';
 import { Clock, lookAtAlarms } from '../../base/clock.ts';
 import { threadLogger } from '../../base/logger.ts';
 import { freeStartGarbage } from '../../base/thread-start.ts';
@@ -33,7 +33,6 @@ import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
 import { openDoorWire } from '../open-wire.ts';
 import { orderBatches } from '../replication/order-batches.ts';
-import { DoorLoad } from '../threads/door-load.ts';
 import { Movers } from '../threads/movers.ts';
 import { DoorAcceptor } from './door-acceptor.ts';
 import { perform } from './door-tasks.ts';
@@ -83,6 +82,8 @@ export class DoorThread {
   readonly #message = new Message();
   readonly #stopped = Promise.withResolvers<void>();
   readonly #stats: ShardStats;
+  #usedUs = 0;
+  #lockWaitUs = 0;
 
   constructor(task: DoorTask) {
     const clock = this.#clock;
@@ -168,8 +169,8 @@ export class DoorThread {
   /** Serves until the letter `stop`. */
   async run(): Promise<void> {
     let ticks = 0;
-    const load = new DoorLoad();
-    const timer = setInterval(() => this.#tick(load, ++ticks % (1000 / tickMs) === 0), tickMs);
+    this.#usedUs = usedUs();
+    const timer = setInterval(() => this.#tick(++ticks % (1000 / tickMs) === 0), tickMs);
     this.#mailbox.post({ kind: 'ready', bell: this.#wire?.bell });
     await this.#stopped.promise;
     clearInterval(timer);
@@ -242,11 +243,16 @@ export class DoorThread {
     Atomics.notify(this.#answered, 0);
   }
 
-  #tick(load: DoorLoad, isSecond: boolean): void {
+  #tick(isSecond: boolean): void {
     const clock = this.#clock;
     const services = this.#services;
     lookAtAlarms();
-    services.figures.figures[Figure.busyMs]! += load.measureMs(this.#stats.get(Counter.lockWaitUs));
+    const beforeUs = this.#usedUs;
+    this.#usedUs = usedUs();
+    // Spinning for a lock is no work: further doors would only spin too. CONFIG RESETSTAT sets the counter back.
+    const waitedUs = Math.max(0, this.#stats.get(Counter.lockWaitUs) - this.#lockWaitUs);
+    this.#lockWaitUs = this.#stats.get(Counter.lockWaitUs);
+    services.figures.figures[Figure.busyMs]! += Math.max(0, this.#usedUs - beforeUs - waitedUs) / 1000;
     if (!services.hasView) return;
     services.tick();
     services.main.pump();
