@@ -178,8 +178,8 @@ export class Limit {
   }
 
   /** Whether a shard refuses commands that need memory. */
-  refusesWrites(): boolean {
-    return this.isFull() || this.isOverdrawn;
+  refusesWrites(heedsOverdraft: boolean): boolean {
+    return this.isFull() || (this.isOverdrawn && heedsOverdraft);
   }
 
   /** Whether the exact sum is above the limit, and nothing can be freed. */

@@ -52,9 +52,9 @@ export class Limits {
   }
 
   /** Whether a database's own limit refuses commands that need memory. */
-  isDatabaseFull(db: number): boolean {
+  isDatabaseFull(db: number, heedsOverdraft: boolean): boolean {
     const limit = this.of(db).at(0);
-    return limit?.db === db && limit.refusesWrites();
+    return limit?.db === db && limit.refusesWrites(heedsOverdraft);
   }
 
   /** Returns the memory that all queued writes may take, if one is for a database or for `allDatabases`. */

@@ -68,7 +68,7 @@ export class MemoryGuard {
 
   /** Whether maxmemory refuses a command that needs memory. A primary's commands are never refused. */
   refuses(call: Call): boolean {
-    return this.limits.maxmemory?.refusesWrites() === true && !this.#isFromPrimary(call);
+    return this.limits.maxmemory?.refusesWrites(this.#isSingleCommand(call)) === true && !this.#isFromPrimary(call);
   }
 
   /** Returns the database that a command would add to although it is full, or -1. */
@@ -77,13 +77,13 @@ export class MemoryGuard {
     if (call.id === execId) return this.#fullDatabaseOfParts(call);
     const needsMemory = (flagsOf[call.id]! & CommandFlag.denyoom) !== 0;
     const db = namesTarget[call.id] === 1 ? targetOf(call) : needsMemory ? call.db : -1;
-    return db >= 0 && this.limits.isDatabaseFull(db) ? db : -1;
+    return db >= 0 && this.limits.isDatabaseFull(db, this.#isSingleCommand(call)) ? db : -1;
   }
 
   /** Asserts that the command just executed has not added to memory which this thread had left beyond the margin. */
   assertMargin(call: Call): void {
     const { id } = call;
-    if ((flagsOf[id]! & growingWrite) !== growingWrite || call.failed || call.nowMs === 0) return;
+    if ((flagsOf[id]! & growingWrite) !== growingWrite || call.failed || !this.#isSingleCommand(call)) return;
     for (const limit of this.limits.of(namesTarget[id] === 1 ? targetOf(call) : call.db)) {
       assert(!limit.isOverdrawn, 'beyond the margin, writes wait or are refused');
     }
@@ -94,14 +94,17 @@ export class MemoryGuard {
    * `reservedBytes` are the command's, since the call may have served blocked clients after it.
    */
   afterCommand(call: Call, id: number, db: number, reservedBytes: number): void {
-    if ((flagsOf[id]! & CommandFlag.readonly) !== 0 && this.#settings[Setting.mayHaveCold] === 0) return;
+    const isRead = (flagsOf[id]! & CommandFlag.readonly) !== 0;
+    if (isRead && this.#settings[Setting.mayHaveCold] === 0) return;
     const limits = this.#report(call, databaseOf(id, db));
     for (let i = 0; i < limits.length; i++) {
       const limit = limits[i]!;
       limit.grownBytes += limit.overdraftBytes;
       if (limit.grownBytes > 0 && limit.isAboveCeiling()) {
         const isOwed = this.#giveBack(call, limit, Way.evict) === End.blocked && this.#isSingleCommand(call);
-        limit.setOverdraft(isOwed ? Math.max(0, limit.grownBytes - reservedBytes) : 0);
+        // The cold values of a read must not have writes refused that have their reservations.
+        const owedBytes = isRead ? Math.min(limit.grownBytes, limit.overdraftBytes) : limit.grownBytes - reservedBytes;
+        limit.setOverdraft(isOwed ? Math.max(0, owedBytes) : 0);
       }
       limit.grownBytes = 0;
     }

@@ -34,12 +34,15 @@ export function reservedBytesOf(call: Call): number {
 export class QueuedWrites {
   readonly #sharedUnits: Int32Array;
   readonly #bytesByShard: Float64Array;
+  /** Holds 1 for each lane for which a write waits. It takes no others until it is empty, lest a large one starve. */
+  readonly #isDraining: Uint8Array;
   #bytes = 0;
   #units = 0;
 
   constructor(memory: MemoryReports, shardCount: number) {
     this.#sharedUnits = memory.queuedUnits;
     this.#bytesByShard = new Float64Array(shardCount);
+    this.#isDraining = new Uint8Array(shardCount);
   }
 
   /** The reservations of all doors. */
@@ -49,7 +52,9 @@ export class QueuedWrites {
 
   /** Whether a write may be queued for a shard, if it leaves `othersBytesMax` for all other writes. */
   admits(shard: number, othersBytesMax: number): boolean {
-    return this.#bytesByShard[shard] === 0 || this.totalBytes <= othersBytesMax;
+    if (this.#bytesByShard[shard] === 0) this.#isDraining[shard] = 0;
+    else if (this.totalBytes > othersBytesMax) this.#isDraining[shard] = 1;
+    return this.#isDraining[shard] === 0;
   }
 
   /** Negative bytes end a reservation. */

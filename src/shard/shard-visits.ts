@@ -20,6 +20,8 @@ export interface DoorVisits {
   readonly effectBytesMin: number;
   /** Has the door execute a shard's queue later in its turn. */
   readonly attend: (shard: number) => void;
+  /** Whether the door's direct command has a shard's lock, which it may need only for the shard's log or waiters. */
+  readonly holds: (shard: number) => boolean;
 }
 
 /** Returns a worker's objects for the shards, which are made as they are needed and share one MemoryGuard. */
@@ -55,7 +57,7 @@ class ShardVisits implements ShardAccess {
   lock(index: number): boolean {
     const { control, keyspaces } = this.#parts;
     const { locks } = control;
-    const mayWait = this.call === undefined ? this.#door !== undefined : this.isUrgent;
+    const mayWait = this.call === undefined ? this.#door !== undefined : this.isUrgent && !this.#door?.holds(index);
     const isLocked = this.#isHeld(index) || locks.tryLock(index) || (mayWait && locks.lock(index, LockMode.exclusive));
     if (isLocked) keyspaces[index]!.arena.refresh();
     return isLocked;

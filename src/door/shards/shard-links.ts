@@ -112,7 +112,8 @@ export class ShardLinks {
       this.batches.unattended[shard] = 1;
       this.batches.hasUnattended = true;
     };
-    const memory = this.memory = memoryGuardOf(parts[0]!, shardAt, { effectBytesMin, attend });
+    const holds = (shard: number): boolean => this.direct!.locks.held.includes(shard);
+    const memory = this.memory = memoryGuardOf(parts[0]!, shardAt, { effectBytesMin, attend, holds });
     const moving = make(0);
     const aloneAt = (index: number): Shard => moving.moveTo(parts[index]!);
     this.#runner = new Runner({ control, shardAt, aloneAt, isShort: isShortPart });

@@ -76,6 +76,27 @@ it.each(limits)('under %s, queued writes that take far more than their size are 
   expect(beyondBytes()).toBeLessThanOrEqual(0);
 });
 
+it('small writes do not overtake a large one that waits for the reservations of its lane', async () => {
+  const { writes } = (await open('maxmemory')).rig.door.links.batches;
+  const [large, small] = [-1, 10_000];
+  writes.reserve(0, 100);
+  expect([small, large, small].map((othersMax) => writes.admits(0, othersMax))).toEqual([true, false, false]);
+  writes.reserve(0, -100);
+  expect(writes.admits(0, large)).toBe(true);
+});
+
+it("an overdraft refuses no replayed write, such as one of a slot's import", async () => {
+  const { rig, run } = await open('maxmemory');
+  rig.connect().send(...Array.from({ length: 14 }, (_, i) => `SETRANGE ${rig.keyOf(0, i + 1)} 100000 x`));
+  await run();
+  const { call, memory } = rig.node.workers[0]!.shard;
+  const refuses = (isReplay: boolean): boolean => {
+    call.setTime(rig, isReplay);
+    return [memory, rig.door.links.memory!].some((guard) => guard.refuses(call));
+  };
+  expect([refuses(false), refuses(true)]).toEqual([true, false]);
+});
+
 it('queued transactions wait too, and none is refused', async () => {
   const { rig, run, beyondBytes } = await open('maxmemory');
   const writers = Array.from({ length: 20 }, () => rig.connect());
