@@ -9,16 +9,16 @@ const useCount = 50_000;
 const value = 'x'.repeat(60);
 
 /** Returns the share of hits in the second half, and how many keys are kept at the end. */
-function play(policy: string): { hitRate: number; keptCount: number } {
-  const rig = new EvictionRig(policy);
+function play(policy: string, shards = 1, prefix = 'key:'): { hitRate: number; keptCount: number } {
+  const rig = new EvictionRig(policy, shards);
   const { bench } = rig;
   const next = zipf(keyCount, 1, new Random(1));
   // The first key brings the directory of slots with it.
-  bench.run(['SET', 'key:0', value]);
+  bench.run(['SET', `${prefix}0`, value]);
   rig.limitBytes = rig.usedBytes + 300_000;
   let hits = 0;
   for (let use = 0; use < useCount; use++) {
-    const key = `key:${next()}`;
+    const key = `${prefix}${next()}`;
     bench.nowMs += 10;
     const isHit = bench.run(['GET', key]) !== '$-1\r\n';
     if (!isHit) {
@@ -27,7 +27,7 @@ function play(policy: string): { hitRate: number; keptCount: number } {
     }
     if (use >= useCount / 2 && isHit) hits++;
   }
-  return { hitRate: hits / (useCount / 2), keptCount: bench.keyspaces[0]!.keyCount(0) };
+  return { hitRate: hits / (useCount / 2), keptCount: bench.read('DBSIZE') as number };
 }
 
 /** Returns the share of hits of a cache that always lets the key go that has not been used for longest. */
@@ -43,6 +43,12 @@ function playExactly(keptCount: number): number {
   }
   return hits / (useCount / 2);
 }
+
+it('lru is as good where candidates are so common that they have no table', () => {
+  const { hitRate, keptCount } = play('allkeys-lru', 8, '{k}:');
+  expect(keptCount).toBeGreaterThan(16_384 / 8);
+  expect(hitRate).toBeGreaterThan(playExactly(keptCount) - 0.015);
+});
 
 it('lru comes near a cache that knows the order of all uses, and lfu is better on popularity that lasts', () => {
   const lru = play('allkeys-lru');
