@@ -105,6 +105,8 @@ export interface ClientActivity extends Caller {
   readonly subscriptionCount?: number;
   readonly isBlocked?: boolean;
   readonly isMonitor?: boolean;
+  /** Absent unless it watches keys. `broken`: one has changed, so that EXEC will fail. */
+  readonly watch?: 'intact' | 'broken' | undefined;
 }
 
 /** Returns the name of a connection's pool. */

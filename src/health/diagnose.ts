@@ -5,11 +5,12 @@ import type { Level } from './problem.ts';
 import { buffers } from './resources/buffers.ts';
 import { commands } from './resources/commands.ts';
 import { connections } from './resources/connections.ts';
-import { cpu, threadKinds } from './resources/cpu.ts';
+import { cpu } from './resources/cpu.ts';
 import { disk } from './resources/disk.ts';
 import { keys } from './resources/keys.ts';
 import { locks } from './resources/locks.ts';
 import { memory } from './resources/memory.ts';
+import { queues } from './resources/queues.ts';
 import { replicas } from './resources/replicas.ts';
 import { type Aspect, aspects, recentSeconds } from './resources/resource.ts';
 import { findSingleCopy } from './single-copy.ts';
@@ -31,11 +32,11 @@ export interface NodeDiagnosis {
   readonly checked: Checked[];
 }
 
-const resources = [commands, cpu, locks, memory, keys, disk, connections, buffers, replicas];
+const resources = [commands, cpu, locks, memory, keys, queues, disk, connections, buffers, replicas];
 
 export function diagnose(watch: Watch, node: string, cluster?: HealthFacts['cluster']): NodeDiagnosis {
   const result: NodeDiagnosis = {
-    problems: healthProblems(watch, node, cluster),
+    problems: [],
     starved: [],
     notes: failoverNotes(watch, node),
     checked: [],
@@ -73,7 +74,10 @@ export function diagnose(watch: Watch, node: string, cluster?: HealthFacts['clus
     }
     if (aspects.some((aspect) => row[aspect].length > 0)) result.checked.push(row);
   }
-  return { ...result, problems: worstFirst(result.problems) };
+  // Both may report busy threads. Health sees only their last second.
+  const measured = new Set(result.problems.map(({ code }) => code));
+  const ofHealth = healthProblems(watch, node, cluster).filter(({ code }) => !measured.has(code));
+  return { ...result, problems: worstFirst([...ofHealth, ...result.problems]) };
 }
 
 function healthProblems(watch: Watch, node: string, cluster: HealthFacts['cluster']): LocatedProblem[] {
@@ -82,10 +86,7 @@ function healthProblems(watch: Watch, node: string, cluster: HealthFacts['cluste
   const passing = watch.readings
     .flatMap(({ info = '' }) => healthOf({ info }).problems)
     .filter(({ level }) => level === 'error');
-  // Health sees the threads' last second, and resources/cpu.ts the whole watch.
-  const found = [...healthOf(facts).problems, ...findSingleCopy(facts)].filter(
-    ({ code }) => !threadKinds.some((kind) => kind.code === code),
-  );
+  const found = [...healthOf(facts).problems, ...findSingleCopy(facts)];
   for (const problem of passing) {
     if (!found.some(({ code }) => code === problem.code))
       found.push({ ...problem, evidence: 'That was so for a part of the watched time.' });

@@ -12,6 +12,7 @@ const lagSecondsMax = 10;
 const incidentSeconds = 60;
 const certificateDaysMin = 14;
 const seeLog = 'The log of the server says why.';
+const linkAdvice = `Check the primary, the network and masterauth. ${seeLog}`;
 
 export function nodeProblems(info: Fields): Problem[] {
   const rejections = (info.get('rejecting_commands') ?? '').split(',');
@@ -53,7 +54,8 @@ function ofReplication(info: Fields, rejections: readonly string[]): Finding[] {
   return [
     // A member of a group passes commands on without this link, and is reported if it is not in sync.
     info.get('master_link_status') === 'down' && !info.has('group_state') && problem('primary-link-down', isClosed ? 'down' : 'error', 'the link to the primary is down',
-      `${state} ${isClosed ? 'Clients get MASTERDOWN (replica-serve-stale-data).' : 'Its data may be old.'}`),
+      `${state} ${isClosed ? 'Clients get MASTERDOWN (replica-serve-stale-data).' : 'Its data may be old.'}`
+      + (info.get('master_sync_in_progress') === '1' ? '' : ` ${linkAdvice}`)),
     rejections.includes('NOREPLICAS') && problem('too-few-replicas', 'error', 'too few replicas are connected', 'Writes get NOREPLICAS (min-replicas-to-write).'),
     rejections.includes('NOSYNCREPLICAS') && problem('too-few-in-sync', 'error', 'too few replicas are in sync', 'Writes get NOSYNCREPLICAS (min-sync-replicas).'),
     ...rowsNamed(info, /^slave\d+$/).map((row) => row.get('state') === 'online' && Number(row.get('lag')) > lagSecondsMax

@@ -21,6 +21,16 @@ export interface Survey {
   readonly growing?: KeyPattern | undefined;
 }
 
+/** The entries of a list, or of a stream's consumer group, that consumers have not finished. */
+export interface Backlog {
+  readonly db: number;
+  readonly name: string;
+  readonly group?: string;
+  readonly kind: 'waiting' | 'unread' | 'unacknowledged';
+  /** Their number at successive moments. */
+  readonly counts: readonly number[];
+}
+
 export class Watch {
   readonly readings: readonly NodeActivity[];
   /** The readings of each member of the group, since a command may have come through any of them. */
@@ -31,6 +41,7 @@ export class Watch {
   readonly info: Fields;
   readonly seconds: number;
   survey: Survey | undefined;
+  backlogs: readonly Backlog[] | undefined;
   readonly #infos: readonly Fields[];
 
   constructor(readings: readonly NodeActivity[], members = [readings]) {
@@ -89,12 +100,16 @@ export class Watch {
   /** Returns the steady growth of a gauge in a second. It is 0 for a jump, a sawtooth, and growth that levels off. */
   trend(figure: Figure): number {
     const values = this.series(figure);
-    const slope = (from: number, to: number): number =>
-      (1000 * (values[to]! - values[from]!)) / (this.readings[to]!.atMs - this.readings[from]!.atMs);
+    const slope = (from: number, to: number, series = values): number =>
+      (1000 * (series[to]! - series[from]!)) / (this.readings[to]!.atMs - this.readings[from]!.atMs);
     const end = values.length - 1;
     const [early, late] = [slope(0, end >> 1), slope(end >> 1, end)];
     const risesMostly = values[end]! - values[0]! >= 0.8 * this.increase(figure);
-    return risesMostly && early > 0 && late >= 0.6 * early ? Math.min(slope(0, end), 2 * early) : 0;
+    // Growth that slows down only as much as the whole load does is not levelling off.
+    const commands = this.series('total_commands_processed');
+    const loadRatio = slope(end >> 1, end, commands) / slope(0, end >> 1, commands);
+    const lateMin = 0.6 * early * (loadRatio > 0 && loadRatio < 1 ? loadRatio : 1);
+    return risesMostly && early > 0 && late >= lateMin ? Math.min(slope(0, end), 2 * early) : 0;
   }
 
   /** The share of the time in which the node's threads had a core when they wanted one; 1 if that is not known. */
@@ -106,6 +121,12 @@ export class Watch {
   /** Whether requests have waited too long for this node's threads or locks. */
   get isSlow(): boolean {
     return latencyProblems(requestLatencyOf(this.info, this.before)).some(({ code }) => code === 'slow-requests');
+  }
+
+  /** Whether this is a primary on which a look at the keys would not wait behind a command that hangs. */
+  get canReadKeys(): boolean {
+    const hangs = this.now(['oldest_request', 'usec']) >= 1e6 || /BUSY/.test(this.info.get('rejecting_commands') ?? '');
+    return !hangs && this.info.get('role') === 'master';
   }
 
   /** Returns the entries that a log has gained, the worst first. */

@@ -5,9 +5,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { withClient } from '../../src/cli/connect.ts';
+import { probeQueues } from '../../src/cli/doctor/probe-queues.ts';
 import { surveyKeys } from '../../src/cli/doctor/survey-keys.ts';
 import { watchNodes } from '../../src/cli/doctor/watch-nodes.ts';
 import { needsSurvey } from '../../src/health/resources/memory.ts';
+import { hasQueues } from '../../src/health/resources/queues.ts';
 import { startLoad, times } from '../group/incidents.ts';
 import { ask } from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
@@ -36,8 +38,9 @@ async function play(scene: string, steps: (typeof healthyLoads)[string]): Promis
   for (const step of steps) await step(server, ends);
   await delay(scene in healthyLoads ? healthyLeadMs : leadMs);
   const watch = (await withClient(server.address, {}, (client) => watchNodes(client, 3))).watches[0]!;
-  if (needsSurvey(watch))
-    watch.survey = await surveyKeys({ name: scene, address: server.address, access: {} }, undefined, watch);
+  const endpoint = { address: server.address, access: {} };
+  if (needsSurvey(watch)) watch.survey = await surveyKeys(endpoint, watch);
+  if (hasQueues(watch)) watch.backlogs = await probeQueues(endpoint, watch);
   if (records) saveRecording(scene, watch);
   return problemLines(watch);
 }

@@ -7,17 +7,17 @@ import { Watch } from '../../src/health/watch.ts';
 const pathOf = (scene: string) => new URL(`recorded/${scene}.json.gz`, import.meta.url);
 
 /** Leaves out the fields that describe the recording machine. */
-export function saveRecording(scene: string, { readings, survey }: Watch): void {
+export function saveRecording(scene: string, { readings, survey, backlogs }: Watch): void {
   const kept = readings.map((reading) => ({
     ...reading,
     info: reading.info!.replaceAll(/^(os|executable|config_file):.*\r\n/gm, ''),
   }));
-  writeFileSync(pathOf(scene), gzipSync(JSON.stringify({ readings: kept, survey })));
+  writeFileSync(pathOf(scene), gzipSync(JSON.stringify({ readings: kept, survey, backlogs })));
 }
 
 export function loadRecording(scene: string): Watch {
-  const { readings, survey } = JSON.parse(String(gunzipSync(readFileSync(pathOf(scene))))) as Watch;
-  return Object.assign(new Watch(readings), { survey });
+  const { readings, survey, backlogs } = JSON.parse(String(gunzipSync(readFileSync(pathOf(scene))))) as Watch;
+  return Object.assign(new Watch(readings), { survey, backlogs });
 }
 
 /** Returns each problem as one line, the worst first. */

@@ -60,6 +60,14 @@ export const healthyLoads: Readonly<Record<string, readonly Plant[]>> = {
     every(10, 40, () => (serial++ % 10 ? ['GET', any('top', 5)] : ['SET', any('top', 5), 'x'])),
     every(50, 2, () => ['SET', `new:${serial++}`, text(8000)]),
   ],
+  'trimmed-list': [
+    fill(20_000, "'RPUSH', 'recent', i"),
+    (server, ends) =>
+      repeat(server, ends, 20, () => [
+        ['LPUSH', 'recent', 1],
+        ['LTRIM', 'recent', 0, 19_999],
+      ]),
+  ],
   'new-sessions': [every(20, 30, () => ['SET', `login:${serial++}`, text(500), 'EX', 600])],
   'replica-in-step': [
     startReplica,
@@ -120,6 +128,27 @@ export const incidents: Readonly<Record<string, Incident>> = {
   'full-database': [/^database-full database 0/, cache[1]!, set('database-maxmemory', '0 5mb noeviction')],
   'small-cache': [/^evicting .*culprit/, ...cache, every(20, 20, () => ['SET', `new:${serial++}`, text(8000)])],
   'queue-without-consumer': [/^growing-key queue:mail grows/, every(20, 10, () => ['LPUSH', 'queue:mail', text(300)])],
+  'slow-consumer': [
+    /^queue-backlog waiting .*list mail.*culprit/,
+    fill(20_000, "'RPUSH', 'mail', i"),
+    every(20, 3, () => (serial++ % 3 ? ['LPUSH', 'mail', 1] : ['RPOP', 'mail'])),
+  ],
+  'missing-acks': [
+    /^queue-backlog unacknowledged .*group billing of the stream orders.*XACK/,
+    fill(20_000, "'XADD', 'orders', '*', 'n', i"),
+    once('XGROUP', 'CREATE', 'orders', 'billing', 0),
+    fill(200, "'XREADGROUP', 'GROUP', 'billing', 'a', 'COUNT', 100, 'STREAMS', 'orders', '>'"),
+    every(30, 1, () => ['XADD', 'orders', '*', 'n', 1]),
+    every(30, 1, () => ['XREADGROUP', 'GROUP', 'billing', 'a', 'STREAMS', 'orders', '>']),
+  ],
+  'aborted-transactions': [
+    /^watch-conflicts .*culprit/,
+    ...times<Plant>(
+      8,
+      (i) => (server, ends) =>
+        repeat(server, ends, 20 + 9 * i, () => [['MULTI'], ['INCR', 'stock'], ['EXEC'], ['WATCH', 'stock']]),
+    ),
+  ],
   'keys-without-expiry': [
     /^growing-prefix trace:\* grows/,
     fill(60_000, "'SET', 'user:' .. i, i"),

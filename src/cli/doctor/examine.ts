@@ -1,15 +1,18 @@
 /** Watches all nodes, and has health judge each. A member answers for its whole group, and the nodes of a cluster are asked side by side. */
 import { type Checked, diagnose } from '../../health/diagnose.ts';
-import { groupStateOf } from '../../health/group-state.ts';
+import { type GroupState, groupStateOf } from '../../health/group-state.ts';
 import { fieldsOf } from '../../health/info-fields.ts';
 import { joinProblems, type LocatedProblem } from '../../health/join-problems.ts';
 import { membersOf } from '../../health/members.ts';
 import { requestLatencyOf } from '../../health/request-latency.ts';
 import { isGrowing, needsSurvey } from '../../health/resources/memory.ts';
+import { hasQueues } from '../../health/resources/queues.ts';
 import type { Watch } from '../../health/watch.ts';
+import { parseAddress } from '../arguments.ts';
 import { type Client, type Endpoint, memberAccess, withClient } from '../connect.ts';
 import { firstContact, firstContactReason, reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
+import { probeQueues } from './probe-queues.ts';
 import { surveyKeys } from './survey-keys.ts';
 import { watchNodes } from './watch-nodes.ts';
 
@@ -83,7 +86,9 @@ async function examineAt(client: Client, server: Server, seconds: number): Promi
   const cluster = isInCluster(info) ? { info: await client.text('CLUSTER', 'INFO'), nodes: await client.text('CLUSTER', 'NODES') } : undefined;
   const group = groupStateOf(info);
   const surveyed = watches.find(needsSurvey);
-  if (surveyed !== undefined) surveyed.survey = await surveyKeys(server, group, surveyed);
+  if (surveyed !== undefined) surveyed.survey = await surveyKeys(keyHolder(server, group), surveyed);
+  const probed = watches.find(hasQueues);
+  if (probed !== undefined) probed.backlogs = await probeQueues(server, probed);
 
   const found = watches.map((watch) => diagnose(watch, nameOf(watch), cluster));
   const silent = group?.members.filter(({ address, isReachable }) => isReachable && !watches.some((watch) => nameOf(watch) === address)) ?? [];
@@ -101,6 +106,13 @@ async function examineAt(client: Client, server: Server, seconds: number): Promi
     notes: found.flatMap(({ notes }, i) => notes.map((text) => ({ node: nameOf(watches[i]!), text }))),
     checked: found.flatMap(({ checked }) => checked),
   };
+}
+
+/** A witness has no keys to survey, so its primary is asked. */
+function keyHolder(server: Server, group: GroupState | undefined): Server {
+  const isWitness = group?.members.some(({ address, role }) => address === group.myself && role === 'witness');
+  if (!isWitness || !group?.primary) return server;
+  return { name: group.primary, address: parseAddress(group.primary), access: memberAccess(server.access) };
 }
 
 function isInCluster(info: Watch['info']): boolean {

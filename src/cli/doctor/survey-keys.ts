@@ -3,13 +3,11 @@
  * the survey follows the watch.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { GroupState } from '../../health/group-state.ts';
 import { isGrowing } from '../../health/resources/memory.ts';
 import { largest } from '../../health/shares.ts';
 import type { Survey, Watch } from '../../health/watch.ts';
 import type { Prefix, PrefixReport } from '../../observe/prefixes/report.ts';
-import { parseAddress } from '../arguments.ts';
-import { type Client, type Endpoint, memberAccess, withClient } from '../connect.ts';
+import { type Client, type Endpoint, withClient } from '../connect.ts';
 
 type Report = PrefixReport & { readonly atMs: number };
 
@@ -18,18 +16,11 @@ const silenceMsMax = 30_000;
 const candidatesMax = 5;
 const recentSeconds = '10';
 
-/** Resolves with undefined if the server does not tell. A witness has no keys, so its primary is asked. */
+/** Resolves with undefined if the server does not tell. */
 export async function surveyKeys(
-  server: Omit<Endpoint, 'db'>,
-  group: GroupState | undefined,
+  { address, access }: Pick<Endpoint, 'address' | 'access'>,
   watch: Watch,
 ): Promise<Survey | undefined> {
-  const primary =
-    group?.members.some(({ address, role }) => address === group.myself && role === 'witness') === true
-      ? group.primary
-      : null;
-  const [address, access] =
-    primary === null ? [server.address, server.access] : [parseAddress(primary), memberAccess(server.access)];
   const options = { ...access, silenceMsMax, returnsBuffers: true };
   return await withClient(address, options, (client) => survey(client, isGrowing(watch))).catch(() => undefined);
 }

@@ -68,7 +68,7 @@ function cost(use: CommandUse, watch: Watch): Measurement | [] {
   return {
     text: `${commandText(name)} ran ${calls === 1 ? 'once' : `${calls} times`}, for ${time}`,
     finding: {
-      ...kindOf(name, key, replies.length > 0, requests.length > 0),
+      ...kindOf(name, key, isLong, replies.length > 0, requests.length > 0),
       level: isLong ? 'slow' : burden(watch),
       cause,
     },
@@ -78,6 +78,7 @@ function cost(use: CommandUse, watch: Watch): Measurement | [] {
 function kindOf(
   name: string,
   key: string | undefined,
+  isLong: boolean,
   hasLargeReply: boolean,
   hasLargeRequest: boolean,
 ): Omit<Finding, 'level'> {
@@ -88,9 +89,15 @@ function kindOf(
       summary: 'KEYS goes through all keys while every shard waits',
       remedy: 'Use SCAN. ACL SETUSER with -keys forbids it at once.',
     };
-  if (hasLargeRequest)
+  if (scripts.test(name) && isLong)
     return {
-      code: 'large-write',
+      code: 'long-script',
+      summary: 'a long script holds its shards',
+      remedy: 'Split its work over several calls, and declare all its keys.',
+    };
+  if (hasLargeRequest && !hasLargeReply)
+    return {
+      code: isLong ? 'slow-command' : 'large-write',
       summary: `${commandText(name)} carries very large requests${onKey}`,
       remedy: 'Send less in each call: compress or split large values.',
     };
@@ -101,12 +108,6 @@ function kindOf(
       remedy: 'Read it in pieces, as with HSCAN, SSCAN, ZSCAN or a range, or split it over several keys.',
     };
   }
-  if (scripts.test(name))
-    return {
-      code: 'long-script',
-      summary: 'a long script holds its shards',
-      remedy: 'Split its work over several calls, and declare all its keys.',
-    };
   return {
     code: 'slow-command',
     summary: `${commandText(name)} takes long${onKey}`,

@@ -14,12 +14,13 @@ import { sum, type Watch } from '../watch.ts';
 import { callerText, commandText, countText, percentText, sentences, timeText } from '../wording.ts';
 import { burden, type Measurement, type Resource } from './resource.ts';
 
-export const threadKinds = [
+const threadKinds = [
   { code: 'main-thread-busy', rows: /^door$/, subject: 'the main thread is', remedy: 'raise io-threads if it is 1' },
   { code: 'doors-busy', rows: /^sockets\d+$/, subject: 'the I/O threads are', remedy: 'raise cores or io-threads' },
   { code: 'shards-busy', rows: /^worker\d+$/, subject: 'the workers are', remedy: 'raise cores or shards' },
 ];
-const fullShare = 0.8;
+/** Threads are near their limit from the first share on, and at it from the second, as for health. */
+const [fullShare, limitShare] = [0.8, 0.9];
 /** A client floods the node if it sends this share of the commands over a minority of the active connections. */
 const floodShare = 0.8;
 /** Shares of the wanted CPU time: the first explains slow requests. The second is always too little. */
@@ -37,7 +38,7 @@ export const cpu: Resource = {
   trend: [],
   largestShare: (watch) =>
     sentences(topCommandText(watch), topKeyText(watch, 'timeShare'), topSenderText(watch, 'commands')),
-  explains: ['slow-requests'],
+  explains: ['slow-requests', ...threadKinds.map(({ code }) => code)],
 };
 
 function cores(watch: Watch): Measurement | [] {
@@ -58,7 +59,7 @@ function threads(watch: Watch): Measurement[] {
         text: `${subject} ${percentText(share)} busy`,
         finding: share >= fullShare && {
           code,
-          level: watch.isSlow || isFlooded(watch) ? burden(watch) : 'note',
+          level: watch.isSlow || share >= limitShare || isFlooded(watch) ? burden(watch) : 'note',
           summary: `${subject} near the limit`,
           remedy: `Limit the client with commands-per-second-per-user, ${remedy}, or add nodes.`,
         },

@@ -7,6 +7,7 @@ import {
   largest,
   ratio,
   scripts,
+  sendersOf,
   senderText,
   topCommandText,
   topKeyText,
@@ -19,19 +20,21 @@ import { burden, type Measurement, type Resource } from './resource.ts';
 /** Uneven load matters only on a node that executes so many commands a second. */
 const perSecondMin = 1000;
 /** A key is hot with these shares. Its time comes from few samples, so it only confirms the traffic. */
-const [hotTrafficShare, hotTimeShare] = [0.5, 0.25];
+const [hotTrafficShare, hotTimeShare] = [0.3, 0.25];
 const keyless = /^(ping|publish|multi|exec|select|auth|hello|info|client\|.*)$/;
 const hotShardShare = 0.8;
 /** Shares of the time for which scripts lock all shards: for a note, and for a problem. */
 const [serialShareNoted, serialShareMax] = [0.01, 0.1];
 const waitShareMax = 0.25;
+/** A watch is seen before its EXEC, so the share of aborted transactions is higher than that of broken watches. */
+const [brokenCountMin, brokenShareMax] = [5, 0.25];
 const shardRows = /^shard\d+$/;
 
 export const locks: Resource = {
   name: 'locks',
   utilization: [scriptsOnAllShards, hotKey, busiestShard],
   saturation: [lockWaits],
-  errors: [],
+  errors: [conflicts],
   trend: [],
   largestShare: (watch) =>
     sentences(topCommandText(watch), topKeyText(watch, 'timeShare'), topSenderText(watch, 'commands')),
@@ -127,6 +130,27 @@ function lockWaits(watch: Watch): Measurement | [] {
       summary: 'I/O threads wait for each other at the locks of shards',
       remedy:
         'More cores will not help. Spread writes over more keys, and give the keys of a transaction one hash tag.',
+    },
+  };
+}
+
+/** WATCH is the applications' optimistic lock. An EXEC that it aborts is no error reply, so no counter has it. */
+function conflicts(watch: Watch): Measurement | [] {
+  const senders = sendersOf(watch).map(({ text, samples }) => ({
+    text,
+    count: samples.filter(({ client }) => client.watch !== undefined).length,
+    brokenCount: samples.filter(({ client }) => client.watch === 'broken').length,
+  }));
+  const worst = largest(senders, ({ brokenCount }) => brokenCount);
+  if (worst === undefined || watch.increase(['cmdstat_exec', 'calls']) === 0) return [];
+  return {
+    text: `a watched key had changed in ${worst.brokenCount} of ${worst.count} sampled transactions`,
+    finding: worst.brokenCount >= Math.max(brokenCountMin, brokenShareMax * worst.count) && {
+      code: 'watch-conflicts',
+      level: 'advice',
+      summary: 'WATCH aborts many transactions',
+      cause: sentences(`Their client is ${worst.text}.`, topKeyText(watch, 'trafficShare')),
+      remedy: 'Clients compete for the same keys. Use an atomic command or a script, or back off before a retry.',
     },
   };
 }

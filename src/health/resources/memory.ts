@@ -27,10 +27,9 @@ export const memory: Resource = {
   explains: ['out-of-memory', 'memory-nearly-full'],
 };
 
-/** Whether a scan of all keys is worth its cost. It would wait behind a command that hangs. */
+/** Whether a scan of all keys is worth its cost. */
 export function needsSurvey(watch: Watch): boolean {
-  const hangs = watch.now(['oldest_request', 'usec']) >= 1e6 || /BUSY/.test(watch.info.get('rejecting_commands') ?? '');
-  if (hangs || watch.info.get('role') !== 'master') return false;
+  if (!watch.canReadKeys) return false;
   const isFull = ratio(watch.now('used_memory'), watch.now('maxmemory')) >= fullShare;
   if (isGrowing(watch) || (isFull && !makesRoom(watch))) return true;
   return watch.now(keyCount) <= quickSurveyKeys && (isFull || watch.now('used_memory') >= largeKeyBytes);
@@ -137,18 +136,20 @@ function fragmentation(watch: Watch): Measurement {
   };
 }
 
-/** A cache is meant to evict. It is too small if its keys last under an hour, and are missed or hardly read. */
+/** Eviction is harmless only in a cache that serves well: its policy evicts any key, and its reads hit. */
 function eviction(watch: Watch): Measurement {
   const [count, hits] = [watch.increase('evicted_keys'), watch.increase('keyspace_hits')];
   const reads = hits + watch.increase('keyspace_misses');
   const lifeSeconds = (watch.now(keyCount) * watch.seconds) / count;
-  const isThrashing = lifeSeconds < hourSeconds && (hits < goodHitRate * reads || count > hits / 2);
   const database = largest(watch.fields(/^database_\d+$/), (field) => watch.increase([field, 'evictions']));
+  const policy = database && pairsOf(watch.info.get(database)!).get('policy');
+  const isCache = policy?.startsWith('allkeys') ?? makesRoom(watch);
+  const isHarmless = isCache && hits >= Math.max(goodHitRate * reads, 2 * count) && !watch.isSlow;
   return {
     text: `${countText(count, 'key')} were evicted`,
     finding: count > 0 && {
       code: 'evicting',
-      level: isThrashing ? burden(watch) : 'note',
+      level: isHarmless ? 'note' : burden(watch),
       summary: 'keys are evicted for lack of memory',
       cause: sentences(
         database && `Most were in ${database.replace('_', ' ')}.`,

@@ -6,7 +6,7 @@
  *   errors        does work fail for lack of it?
  *   trend         will it run out?
  *
- * and then which client, command or key has the largest share. High utilization alone is no problem.
+ * and then which client, command or key has the largest share.
  */
 import type { Level } from '../problem.ts';
 import type { Watch } from '../watch.ts';

@@ -28,6 +28,7 @@ export function clientsOf(sessions: readonly Session[], nowMs: number): Clients 
       subscriptionCount: names === undefined ? 0 : names.channels.size + names.patterns.size + names.shardChannels.size,
       isBlocked: session.wait.isBlocked || session.blockedBy !== undefined,
       isMonitor: session.modes.isMonitor,
+      watch: session.isWatchBroken ? 'broken' : session.watchedKeys.size > 0 ? 'intact' : undefined,
     };
   });
   const pools = clients.map((client) => ({
@@ -61,6 +62,7 @@ function notableOf(clients: readonly ClientActivity[]): ClientActivity[] {
     top(10, ({ inputBytes = 0 }) => inputBytes),
     top(3, ({ subscriptionCount = 0 }) => subscriptionCount),
     top(3, ({ isMonitor }) => Number(isMonitor)),
+    top(20, ({ watch }) => Number(watch !== undefined)),
     top(10, ({ id }) => id),
   ];
   return [...new Set(picked.flat())];

@@ -18,13 +18,16 @@ test.each(Object.keys(healthyLoads))('%s gets no finding', (scene) => {
 test.each(Object.keys({ ...incidents, ...healthyLoads }))('all resources are measured in %s', (scene) => {
   const diagnosis = diagnose(loadRecording(scene), 'node');
   expect(diagnosis.checked.map(({ resource }) => resource).join(' ')).toBe(
-    'commands CPU locks memory keys disk connections buffers replicas',
+    'commands CPU locks memory keys queues disk connections buffers replicas',
   );
   expect(JSON.stringify(diagnosis)).not.toMatch(/NaN|undefined|Infinity/);
 });
 
 /** Returns lines of INFO, or figures of the host, for the reading with this index. */
 type Change = (i: number) => string | Partial<HostUse>;
+
+const evictions = (i: number) => `maxmemory:90000000 evicted_keys:${i} keyspace_hits:${9000 * i}`;
+const slowing = (i: number) => 100 * i + 300 * Math.min(i, 2);
 
 test.each<[string, Change, string[]]>([
   ['swapping', (i) => ({ swappedBytes: 1e9, majorFaults: 500 * i }), ['swapping']],
@@ -37,7 +40,15 @@ test.each<[string, Change, string[]]>([
   ['fragmentation', () => 'allocator_frag_bytes:900000000', ['fragmented']],
   ['a full shard', () => 'shard3:used_bytes=17000000000', ['shard-full']],
   ['waits for locks', (i) => `lock_wait_usec:${400_000 * i}`, ['lock-contention']],
-  ['threads that are busy and keep up', () => 'sockets0:busy_percent=100', []],
+  ['threads that are busy and keep up', () => 'door:busy_percent=85', []],
+  ['threads at their limit', () => 'door:busy_percent=95', ['main-thread-busy']],
+  ['eviction from a cache that hits', (i) => `${evictions(i)} maxmemory_policy:allkeys-lru`, []],
+  ['eviction of sessions', (i) => `${evictions(i)} maxmemory_policy:volatile-lru`, ['evicting']],
+  [
+    'growth under a load that slows down',
+    (i) => `db1:keys=${slowing(i)},expires=0 total_commands_processed:${slowing(i)}`,
+    ['growing-prefix'],
+  ],
   ['rejected connections', (i) => `rejected_connections:${i}`, ['connections-rejected']],
   ['evicted clients', (i) => `evicted_clients:${i}`, ['clients-evicted']],
   ['oversized requests', (i) => `client_query_buffer_limit_disconnections:${i}`, ['input-limit']],
