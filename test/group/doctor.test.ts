@@ -154,7 +154,7 @@ describe('under load', () => {
   afterAll(() => load.disposeAsync());
 
   test('doctor finds nothing in a healthy group', async () => {
-    await diagnose((found) => expect([found.problems, found.nodes.length, found.checked.length]).toEqual([[], 3, 27]));
+    await diagnose((found) => expect([found.problems, found.nodes.length, found.checked.length]).toEqual([[], 3, 30]));
     await soon(async () => {
       const outcome = await runProgram(['doctor', `redis://${nameOf(replica)}`, '--seconds', '3']);
       expect(outcome).toMatchObject({ code: 0, output: expect.stringContaining('Watched 3 nodes for 3 seconds, and found nothing wrong.') });

@@ -72,7 +72,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
     code: 'hot-key',
     async plant({ primary, ends }) {
       await ask(primary, 'SET', 'flags', 'x'.repeat(100), 'EX', 600);
-      await repeat(primary, ends, 10, () => times(400, () => ['GET', 'flags']));
+      await repeat(primary, ends, 10, paced(5000, () => ['GET', 'flags']));
       return /the key flags is hot/;
     },
   },
@@ -112,7 +112,8 @@ export const incidents: Readonly<Record<string, Incident>> = {
   'a storm of connections': {
     code: 'connection-storm',
     async plant({ replica, ends }) {
-      loop(ends, 50, () => Promise.all(times(30, () => ask(replica, 'GET', 'session:1'))));
+      const due = paced(300, () => ask(replica, 'PING'));
+      loop(ends, 50, () => Promise.all(due()));
       return /\d{3} came each second/;
     },
   },
@@ -122,7 +123,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
       let count = 0;
       await configure(primary, ends, 'maxmemory-policy', 'allkeys-lru');
       await configure(primary, ends, 'maxmemory', 200_000 + Number(/used_memory:(\d+)/.exec(String(await ask(primary, 'INFO', 'memory')))![1]));
-      await repeat(replica, ends, 50, () => times(20, () => ['SET', `page:${count++}`, 'x'.repeat(2000), 'EX', 600]));
+      await repeat(replica, ends, 50, paced(400, () => ['SET', `page:${count++}`, 'x'.repeat(2000), 'EX', 600]));
       return /\d+ keys were evicted/;
     },
   },
@@ -132,7 +133,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
       let count = 0;
       // This larger prefix has no expiry either, and does not grow.
       await ask(primary, 'MSET', ...times(3000, (i) => [`user:${i}`, 'x'.repeat(200)]).flat());
-      await repeat(replica, ends, sized(300, 100), () => times(100, () => ['SET', `trace:${count++}`, 'x'.repeat(100)]));
+      await repeat(replica, ends, sized(300, 100), paced(400, () => ['SET', `trace:${count++}`, 'x'.repeat(100)]));
       return /^trace:\* grows/;
     },
   },
@@ -181,6 +182,19 @@ export function loop(ends: AsyncDisposableStack, pauseMs: number, step: () => Pr
     stop.abort();
     await running;
   });
+}
+
+/**
+ * Returns a function that makes the items that have become due, and at most those of two seconds. Doctor's thresholds
+ * are rates, and a fixed batch for each round trip would fall below them on a busy machine.
+ */
+function paced<Item>(perSecond: number, make: () => Item): () => Item[] {
+  let lastMs = performance.now();
+  return () => {
+    const elapsedMs = performance.now() - lastMs;
+    lastMs += elapsedMs;
+    return times(Math.ceil((perSecond * Math.min(elapsedMs, 2000)) / 1000), make);
+  };
 }
 
 export function times<Item>(count: number, make: (index: number) => Item): Item[] {

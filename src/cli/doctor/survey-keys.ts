@@ -13,6 +13,7 @@ type Report = PrefixReport & { readonly atMs: number };
 
 const apartMs = 1000;
 const silenceMsMax = 30_000;
+const [attemptsMax, gainBytesMin] = [3, 1024];
 const candidatesMax = 5;
 const recentSeconds = '10';
 
@@ -30,8 +31,13 @@ async function survey(client: Client, seeksGrowth: boolean): Promise<Survey> {
   const top = largest(before.prefixes, ({ bytes }) => bytes);
   const heaviest = top && narrowest(top, ({ bytes }) => bytes);
   if (!seeksGrowth) return { heaviest };
-  await delay(apartMs);
-  const after = await report(client, '*');
+  let after = before;
+  // A client that writes in bursts may add nothing between two reports. Exact ones are of few keys, and cheap.
+  for (let i = 0; i < attemptsMax && after.persistentBytes - before.persistentBytes < gainBytesMin; i++) {
+    await delay(apartMs);
+    after = await report(client, '*');
+    if (!after.isExact) break;
+  }
   const persistentPerSecond = growthPerSecond(before, after);
   const growing =
     persistentPerSecond <= 0

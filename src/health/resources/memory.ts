@@ -146,7 +146,7 @@ function eviction(watch: Watch): Measurement {
   const isCache = policy?.startsWith('allkeys') ?? makesRoom(watch);
   const isHarmless = isCache && hits >= Math.max(goodHitRate * reads, 2 * count) && !watch.isSlow;
   return {
-    text: `${countText(count, 'key')} were evicted`,
+    text: `${countText(count, 'key')} ${count === 1 ? 'was' : 'were'} evicted`,
     finding: count > 0 && {
       code: 'evicting',
       level: isHarmless ? 'note' : burden(watch),
