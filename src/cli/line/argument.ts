@@ -86,11 +86,7 @@ export function oneOf<const T extends string>(choices: readonly T[], help: strin
 
 /** A file or directory. A URL is refused, since the system would take it for a relative path. */
 export function path(value: string, help: string): Argument<string | undefined> {
-  const parse = (word: string, name: string): string => {
-    if (word === '') throw new UsageError(`${name} is empty`);
-    return parsePath(word);
-  };
-  return parsed(value, parse, help);
+  return parsed(value, parseNonEmptyPath, help);
 }
 
 /** The same, but it may be empty. An empty directory name is the working directory. */
@@ -102,6 +98,11 @@ export function parseInteger(name: string, word: string, min: number, max: numbe
   const value = /^\d{1,9}$/.test(word) ? Number(word) : Number.NaN;
   if (value >= min && value <= max) return value;
   throw new UsageError(`${name} is a number from ${min} to ${max}, not '${word}'`);
+}
+
+function parseNonEmptyPath(word: string, name: string): string {
+  if (word === '') throw new UsageError(`${name} is empty`);
+  return parsePath(word);
 }
 
 function parsePath(word: string): string {
