@@ -105,7 +105,10 @@ export const incidents: Readonly<Record<string, Incident>> = {
   ],
   'long-script': [/^long-script .*EVAL local.*culprit/, every(500, 1, () => ['EVAL', longScript, 0, 600])],
   'keys-in-a-loop': [/^keys-command .*culprit/, every(100, 1, () => ['KEYS', 'a*'])],
-  'large-writes': [/^large-write .*blob.*culprit/, every(200, 1, () => ['SET', 'blob', text(3e6)])],
+  'large-writes': [
+    /^(large-write|slow-command) SET carries very large requests.*blob.*culprit/,
+    every(200, 1, () => ['SET', 'blob', text(3e6)]),
+  ],
   'large-values': [
     /^large-(values|read) .*culprit/,
     once('SET', 'blob', text(500_000)),
