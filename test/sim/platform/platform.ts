@@ -101,7 +101,7 @@ const modules: Record<string, unknown> = {
   },
 
   'timers/promises': timerPromises,
-  perf_hooks: { performance, PerformanceObserver: class { observe() {} } },
+  perf_hooks: { performance, PerformanceObserver: class { observe() {} takeRecords() { return []; } } },
 
   fs: files,
   'fs/promises': filePromises,
