@@ -8,7 +8,7 @@ import type { BrokenCommand } from './break-command.ts';
 const plain = [
   'ACTIVITY',
   'AUTH x', 'ECHO x', 'HELLO 3', 'PING', 'QUIT', 'RESET', 'SELECT 1', 'LASTSAVE', 'INFO everything', 'LOLWUT', 'MONITOR', 'TIME', 'REPLCONF listening-port 5', 'ROLE',
-  'WAIT 1 10', 'WAITAOF 0 0 10', 'ASKING', 'READONLY', 'READWRITE', 'DISCARD', 'MULTI', 'UNWATCH', 'PSUBSCRIBE a*', 'PUBLISH a b', 'PUNSUBSCRIBE', 'SPUBLISH a b',
+  'WAIT 1 10', 'WAITAOF 0 0 10', 'ASKING', 'READONLY', 'READWRITE', 'DISCARD', 'MULTI', 'UNWATCH', 'PSUBSCRIBE a*', 'PUNSUBSCRIBE',
   'SSUBSCRIBE a', 'SUBSCRIBE a b', 'SUNSUBSCRIBE', 'UNSUBSCRIBE', 'CLIENT CACHING yes', 'CLIENT CAPA redirect', 'CLIENT GETNAME', 'CLIENT GETREDIR', 'CLIENT HELP',
   'CLIENT ID', 'CLIENT IMPORT-SOURCE off', 'CLIENT INFO', 'CLIENT KILL TYPE pubsub', 'CLIENT LIST', 'CLIENT NO-EVICT on', 'CLIENT NO-TOUCH on', 'CLIENT PAUSE 20 WRITE',
   'CLIENT REPLY on', 'CLIENT SETINFO lib-name x', 'CLIENT SETNAME x', 'CLIENT TRACKING on', 'CLIENT TRACKINGINFO', 'CLIENT UNBLOCK 1', 'CLIENT UNPAUSE', 'OBJECT HELP',
@@ -92,5 +92,11 @@ export const clusterCommands: readonly BrokenCommand[] = [
   { command: 'CLUSTER RESET', state: [] },
 ]);
 
-/** Commands that stop the clock or end the process, and those that load all data anew, which reloads.ts tries. */
-export const others: readonly string[] = ['sentinel', 'shutdown', 'debug loadaof', 'debug reload', 'debug segfault', 'debug advance-time', 'debug freeze-time'];
+/**
+ * Commands that stop the clock or end the process, those that load all data anew, which reloads.ts tries, and those
+ * that the door leaves to a shard, for which break-door.ts has a PUBLISH.
+ */
+export const others: readonly string[] = [
+  'sentinel', 'shutdown', 'debug loadaof', 'debug reload', 'debug segfault', 'debug advance-time', 'debug freeze-time',
+  'publish', 'spublish',
+];

@@ -5,6 +5,7 @@
  * one named `throws-later:n` it happens in what they have begun, once they are answered, and in what other nodes then ask for.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { accessSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { isMainThread } from 'node:worker_threads';
 import { functionBodies, withTexts } from './function-bodies.ts';
@@ -17,7 +18,9 @@ interface Attempt {
 /** Where commands of the door do their work. What the door does for clients besides is broken by throwing-door.ts. */
 const broken = /\/src\/(commands|acl|config|cluster|replication|server|persistence)\/[^]*\.ts$/;
 /** What runs in every turn, also if a command has planned the turn, and what catches defects. */
-const unbroken = /\/src\/server\/(services|command-records|slot-migration\/task-steps)\.ts$/;
+const unbroken = [
+  'doors/services', 'doors/door-duties', 'observe/command-records', 'cluster/slot-migration/task-steps',
+].map((name) => new URL(`../../src/server/${name}.ts`, import.meta.url).href);
 /** Where the door calls a command, and what it does in each turn. */
 const caller = /\/src\/door\/local-commands\.ts$/;
 const turn = /\/src\/door\/turn\.ts$/;
@@ -57,12 +60,18 @@ globals.attempt = (name, isOfNodes, execute) => {
 };
 
 if (isMainThread) {
+  // A file that has moved would otherwise be broken, and fail a test only now and then.
+  for (const url of unbroken) accessSync(new URL(url));
   registerHooks({
     load(url, context, nextLoad) {
       const loaded = nextLoad(url, context);
       if (caller.test(url)) return { ...loaded, source: replace(String(loaded.source), 'this.#executeRow(call)', (call) => `attempt(call.session.who.name, rows[call.id].isInternal === true, () => ${call})`) };
-      if (turn.test(url)) return { ...loaded, source: replace(String(loaded.source), 'services.afterReplies()', (call) => `apart(() => ${call})`) };
-      return broken.test(url) && !unbroken.test(url) ? { ...loaded, source: withCalls(String(loaded.source)) } : loaded;
+      if (turn.test(url)) {
+        const source = ['services.beforeTurn()', 'services.afterReplies()']
+          .reduce((text, duty) => replace(text, duty, (call) => `apart(() => ${call})`), String(loaded.source));
+        return { ...loaded, source };
+      }
+      return broken.test(url) && !unbroken.includes(url) ? { ...loaded, source: withCalls(String(loaded.source)) } : loaded;
     },
   });
 }
