@@ -1,6 +1,7 @@
 /** Frees memory before a client's write, and makes the write wait while memory is above the ceiling of a limit. */
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
+import { End } from '../eviction/freeing.ts';
 import type { Limit } from '../eviction/limit.ts';
 import { databaseOf } from '../eviction/memory-guard.ts';
 import { needsMemory } from '../eviction/queued-writes.ts';
@@ -30,7 +31,12 @@ export class MemoryGate {
     if (session.who.isInternal || session.wait.isAlone) return false;
     const db = databaseOf(request.id, session.modes.db);
     // While clients wait, the timer frees memory once for them all.
-    if (this.#awaited.size === 0 && links.freeMemory(db)) return false;
+    if (this.#awaited.size === 0) {
+      const end = links.freeMemory(db);
+      if (end < End.blocked) return false;
+      // Each further write of a pipeline would take as long, and all other clients of the door would wait for the sum.
+      if (end === End.timedOut) session.replies.endTurn();
+    }
     const limit = links.memory.limits.of(db).find(delaysWrites);
     if (limit === undefined || !this.#needsMemory(session, request)) return false;
     // Rare: a write waits until memory is freed.

@@ -110,6 +110,11 @@ export class Replies implements ChunkReceiver {
     this.#localBytes = 0;
   }
 
+  /** Puts the client's further commands off until the door's other clients have had their turn. */
+  endTurn(): void {
+    this.#localBytes = maxLocalBytes;
+  }
+
   /** Has the client at `position` add its commands to an open batch. */
   join(batch: Batch, position: number): void {
     if (assertsAll) assert(this.batch === undefined, 'a client has commands in one batch at a time');

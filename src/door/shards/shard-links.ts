@@ -299,11 +299,11 @@ export class ShardLinks {
     this.#hasExecuted = false;
   }
 
-  /** Frees memory for a moment, for a database's limits or for all. Returns false if it leaves some to a worker. */
-  freeMemory(db?: number): boolean {
-    const isLeft = this.memory === undefined || this.memory.free(db) >= End.blocked;
-    if (isLeft) this.control.wakeShard(Math.max(0, this.freeShard(0)));
-    return !isLeft;
+  /** Frees memory for a moment, for a database's limits or for all. A worker frees the rest. */
+  freeMemory(db?: number): End {
+    const end = this.memory?.free(db) ?? End.blocked;
+    if (end >= End.blocked) this.control.wakeShard(Math.max(0, this.freeShard(0)));
+    return end;
   }
 
   /** Whether maxmemory is exceeded and nothing can be freed. A replica has to queue its primary's commands anyway. */

@@ -1,7 +1,8 @@
 /** The margin holds for pipelined and queued writes while the only shard with victims is busy. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Setting } from '../../../src/channel/control.ts';
+import { End } from '../../../src/eviction/freeing.ts';
 import { applyLimits } from '../../../src/eviction/limits.ts';
 import { DoorRig } from './door-rig.ts';
 
@@ -95,6 +96,15 @@ it("an overdraft refuses no replayed write, such as one of a slot's import", asy
     return [memory, rig.door.links.memory!].some((guard) => guard.refuses(call));
   };
   expect([refuses(false), refuses(true)]).toEqual([true, false]);
+});
+
+it('a pipeline whose writes each take the whole time for eviction lets other clients in between', async () => {
+  const { rig } = await open('maxmemory');
+  using free = vi.spyOn(rig.door.links.memory!, 'free').mockReturnValue(End.timedOut);
+  const writer = rig.connect();
+  writer.send(...Array<string>(50).fill(`SET ${rig.keyOf(0)} w`));
+  expect(free).toHaveBeenCalledOnce();
+  await expect.poll(() => writer.received).toBe('+OK\r\n'.repeat(50));
 });
 
 it('queued transactions wait too, and none is refused', async () => {
