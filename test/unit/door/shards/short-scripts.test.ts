@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { encodeRequest } from '../../../../src/protocol/encode-request.ts';
+import { shortCallsMin } from '../../../../src/scripting/placement.ts';
 import { roundsOf } from '../../../support/long-run.ts';
 import { takePublished } from '../../effects/effect-bytes.ts';
 import { DoorRig, type RigClient } from '../door-rig.ts';
@@ -23,7 +24,7 @@ const quick = [
   "local now = redis.call('TIME') return {now[1], ARGV[1] + 1}",
   "return redis.call('SMEMBERS', KEYS[5])",
 ];
-const slow = [
+const unmeasured = [
   "local i = 0 while i < #ARGV[1] % 7 do i = i + 1 redis.call('SADD', KEYS[5], i .. ARGV[1]) end return i",
   "return {redis.call('DBSIZE'), redis.call('SCARD', KEYS[5])}",
 ];
@@ -94,7 +95,7 @@ function play(doorsExecute: boolean): Play {
   played.call('FUNCTION', 'LOAD', library);
   played.execute();
   expect(played.answers).toEqual(['$4', 'same', '']);
-  for (const script of slow) played.call('SCRIPT', 'LOAD', script);
+  for (const script of unmeasured) played.call('SCRIPT', 'LOAD', script);
   for (const name of [...quick.map((script) => ['EVAL', script]), ...quick.map((_, i) => ['FCALL', `f${i}`])]) {
     for (let i = 0; i < oftenCalled; i++) {
       played.call(...name, ...keys, '1');
@@ -104,7 +105,7 @@ function play(doorsExecute: boolean): Play {
   }
   played.leftCount = 0;
   for (let i = 0; i < turns; i++) {
-    for (let calls = i % 4; calls >= 0; calls--) played.callAtRandom(i % 4 === 0 ? slow : quick);
+    for (let calls = i % 4; calls >= 0; calls--) played.callAtRandom(i % 4 === 0 ? unmeasured : quick);
     played.execute();
   }
   return played;
@@ -113,8 +114,8 @@ function play(doorsExecute: boolean): Play {
 test(`the door and the worker execute scripts alike (seed ${seed})`, () => {
   const [inDoor, alone] = [play(true), play(false)];
   expect(alone.leftCount).toBe(turns);
-  // What may take its time is left to the worker, and nothing else is.
-  expect(inDoor.leftCount).toBe(turns / 4);
+  // A script is left to the worker until its calls have been measured, and nothing else is.
+  expect(inDoor.leftCount).toBe(Math.min(turns / 4, unmeasured.length * shortCallsMin));
   expect(inDoor.answers).toEqual(alone.answers);
   expect(inDoor.effects).toEqual(alone.effects);
 });
