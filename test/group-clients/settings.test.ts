@@ -64,6 +64,8 @@ test('a change through any member holds on all, also on one that was down while 
 test.runIf(isLong)('a member that loads its data passes commands on from its first client, with the password of the group', async () => {
   const [primary, replica] = await startGroup({}, {});
   expect(await sayAt(replica, 'SET a 1', 'SAVE', 'CONFIG SET requirepass new')).toEqual(['+OK', '+OK', '+OK']);
+  // A member with a retired key gets no link until it has loaded its data.
+  await until('the key is replaced', () => !/nextKey|formerKey/.test(JSON.stringify(settingsOf(replica))));
   await replica.kill();
   const config = { ...never, group: JSON.parse(readFileSync(fileOf(primary), 'utf8')).roster.members.join(' '), 'key-load-delay': '600000000' };
   await restart(replica, { awaitReady: false, config });
