@@ -13,7 +13,7 @@ import { options, type ConfigValues } from '../../config/options.ts';
 import { readableError } from '../../persistence/file-error.ts';
 import { unsavedSnapshot } from '../../protocol/persistence-errors.ts';
 import type { Host } from '../host.ts';
-import type { Snapshots } from './snapshots.ts';
+import type { RunningSnapshot, Snapshots } from './snapshots.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'pool' | 'replication'>;
@@ -177,9 +177,17 @@ export class RdbSaves implements Saves {
     };
     // The thread is started first, since commands that change keys would otherwise have to wait for it.
     await this.#snapshots.prepare();
-    const { done } = await this.#server.replication.beginSnapshot((facts) => this.#snapshots.write(place, facts));
+    let snapshot: RunningSnapshot | undefined;
+    try {
+      await this.#server.replication.beginSnapshot((facts) => (snapshot = this.#snapshots.write(place, facts)));
+    } catch (error) {
+      // The next save uses the same temporary file.
+      snapshot?.cancel();
+      await Promise.allSettled([snapshot?.done]);
+      throw error;
+    }
     begin();
-    return await done;
+    return await snapshot!.done;
   }
 
   /** Warns once if password hashes have gone into a file that was world-readable before, and so still is. */

@@ -156,6 +156,8 @@ export class Snapshots {
       this.withdraw(handle.id);
     };
     const done = this.#run(task, close, lose).finally(() => this.#open.delete(snapshot));
+    // A caller may fail before it awaits this, and an unhandled rejection would end the process.
+    done.catch(() => undefined);
     const snapshot: RunningSnapshot = { done, cancel: () => lose(SnapshotLoss.cancelled) };
     this.#open.add(snapshot);
     return snapshot;
