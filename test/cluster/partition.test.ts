@@ -42,6 +42,10 @@ describe.runIf(isLong && hasRedis())('a partition', () => {
     );
     await replica.when('it follows', async () => (await replica.client.callRaw('INFO', 'replication')).includes('master_link_status:up'));
     for (const member of cluster.members) await member.sees(replica.port, /^(?:myself,)?slave$/);
+    // Only now, since a handshake that takes longer is given up for good, and the proxies may be slow.
+    for (const { client } of cluster.members) {
+      expectOk(await client.callRaw('CONFIG', 'SET', 'cluster-node-timeout', '2000'));
+    }
     keys = await Promise.all(cluster.members.slice(0, 5).map(async (member) => keyOf(await slotsOf(member))));
     for (const [i, key] of keys.entries()) expectOk(await cluster.members[i]!.client.callRaw('SET', key, `before ${i}`));
   }, 120_000);
@@ -100,7 +104,7 @@ async function memberBehind(network: BusNetwork, kind: Kind): Promise<ClusterMem
   return new ClusterMember(kind, {
     port: await claimPort(),
     config: {
-      'cluster-enabled': 'yes', 'cluster-node-timeout': '2000', 'cluster-port': String(busPort), 'cluster-require-full-coverage': 'no',
+      'cluster-enabled': 'yes', 'cluster-node-timeout': '9000', 'cluster-port': String(busPort), 'cluster-require-full-coverage': 'no',
       'cluster-announce-bus-port': String(await network.front(busPort)),
     },
   });

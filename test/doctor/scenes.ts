@@ -187,6 +187,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
   'many-patterns': [
     /^many-subscriptions .*culprit/,
     crowd(1, times(3000, (i) => `PSUBSCRIBE room:${i}:*\r\n`).join('')),
+    (server) => until('all are subscribed', async () => (await ask(server, 'PUBSUB', 'NUMPAT')) === 3000),
   ],
   'fan-out': [
     /^fan-out .*culprit/,
