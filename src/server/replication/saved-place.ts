@@ -28,10 +28,12 @@ export async function beginAtPlace<T>(host: Surroundings, source: PlaceSource, b
     if (isExact) place = { id, offset };
   };
   try {
-    return await source.atMoment(hold, (db) => begin({ aux: earlyFacts(db), lateFacts: promise }));
+    const begun = await source.atMoment(hold, (db) => begin({ aux: earlyFacts(db), lateFacts: promise }));
+    if (place !== undefined && !(source.isReplica && await hasOwnKeys(host))) resolve(lateFacts(place));
+    return begun;
   } finally {
-    const isWhole = place !== undefined && !(source.isReplica && await hasOwnKeys(host));
-    resolve(isWhole ? lateFacts(place!) : {});
+    // The snapshot waits for its facts, whatever has failed.
+    resolve({});
   }
 }
 
