@@ -224,7 +224,7 @@ function openDoor(): { door: Door; work: () => boolean } {
   const worker = { takeBig: unasked, skipBig: () => undefined, executeOrder: unasked };
   const onFullReplies = (): void => door.deliveries.deliverAll();
   const shards = indexes.map(workerShards((index) => ({ ...partsOf(index), worker, onFullReplies })));
-  const runner = new Runner({ control, shardAt: (index) => shards[index]! });
+  const runner = new Runner({ control, deferred: shared.deferred, shardAt: (index) => shards[index]! });
   const work = (): boolean => {
     let hasWorked = false;
     for (let shard = 0; shard < shardCount; shard++) {

@@ -322,6 +322,12 @@ export class Control {
     Atomics.notify(this.i32, line + doorSignal);
   }
 
+  /** Does as `wakeDoor` does if the door is awake, which takes no system call. Returns false if it sleeps. */
+  notifyIfAwake(door: number): boolean {
+    const { awake, notified, asleep } = DoorState;
+    return Atomics.compareExchange(this.i32, doorLine(door) + doorState, awake, notified) !== asleep;
+  }
+
   /** Tells a door that a shard has published records in its reply ring. So the door need not look into the other rings. */
   noteReplies(door: number, shard: number): void {
     Atomics.or(this.i32, doorLine(door) + doorReplies + (shard >> 5), 1 << shard);
@@ -367,8 +373,12 @@ export class Control {
     if ((this.i32[word] === 1) !== isGated) Atomics.store(this.i32, word, isGated ? 1 : 0);
   }
 
+  isGated(door: number): boolean {
+    return Atomics.load(this.i32, doorLine(door) + doorGated) === 1;
+  }
+
   wakeGatedDoors(): void {
-    for (let door = 0; door < this.doorCount; door++) if (Atomics.load(this.i32, doorLine(door) + doorGated) === 1) this.wakeDoor(door);
+    for (let door = 0; door < this.doorCount; door++) if (this.isGated(door)) this.wakeDoor(door);
   }
 
   /** Resolves at the door's next wake-up; undefined if one has just come. */

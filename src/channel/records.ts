@@ -10,10 +10,11 @@
  *   6  number of runs
  *   7  offset of the argument bytes from the record's start
  *   8  offset of the first run from the record's start, in words
- *   9  joint batches: the coordinator's shard,  10  where its record is,  11  in that record, how many shards have come to the batch
- *  12  number of shards: all of a joint batch, else those that write in a marked one
- *  13  the coordinator's record: number of runs in all parts
- *  14… the shards in ascending order; in the coordinator's record the shard of each run; the runs; the argument bytes
+ *   9  multi-shard batches: the coordinator, whose part has all runs;  10  where its record is
+ *  11  in that record, how many shards have come to the batch
+ *  12  number of shards: all of a multi-shard batch, else those that write in a marked one
+ *  13  unused
+ *  14… the shards in ascending order; the runs; the argument bytes
  *
  * Run: consecutive commands of one client
  *   0  the client's position
@@ -54,8 +55,8 @@ export const Trait = {
   weighed: 2,
   /** Some command may write. */
   writes: 4,
-  /** The batch has a command over several shards. One thread executes all its parts, with all their locks. */
-  joint: 8,
+  /** The batch has a command over several shards. One part has the runs; the others only keep their shards locked. */
+  multiShard: 8,
   /** The batch counts only as a whole in the AOF. */
   marked: 16,
   /** The part has no runs. The next message on the port is a control message (shard/shard-orders.ts). */
@@ -147,7 +148,6 @@ export const requestWord = {
   coordinatorRecord: 10,
   arrivals: 11,
   shardCount: 12,
-  jointRuns: 13,
   shards: 14,
 } as const;
 

@@ -14,7 +14,7 @@ const waitingFlags = RequestFlag.big | RequestFlag.silent | RequestFlag.replay |
 export function rejectQueuedRuns(links: ShardLinks, scripts: ScriptStore, stats: ShardStats): void {
   const text = busyWith(scripts.kindHoldingUp !== 0);
   for (const batch of links.batches.queued) {
-    if (batch.isJoint || (batch.traits & Trait.long) !== 0) continue;
+    if (batch.isMultiShard || (batch.traits & Trait.long) !== 0) continue;
     for (const shard of batch.shards) {
       const part = batch.replies[shard]!;
       if (part.isAnswered || part.isInspected || !scripts.isHeldUp(shard)) continue;

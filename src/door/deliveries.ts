@@ -299,7 +299,8 @@ export class Deliveries {
     const { links: { gate }, control } = this.#parts;
     if (message.rank >= this.#horizon || message.place >= this.#heldPlace) return Verdict.later;
     if (message.step !== undefined) return Verdict.leaves;
-    if (message.batch !== undefined) return message.batch.verdict;
+    const { batch } = message;
+    if (batch !== undefined) return batch.awaitsSeal(message.connection) ? Verdict.later : batch.verdict;
     return control.rounds.isOn ? gate.ofRound(message, gate.ofMessage(message)) : gate.ofMessage(message);
   }
 

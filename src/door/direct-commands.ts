@@ -3,6 +3,7 @@
  *
  * Mostly the reply goes into the client's output. One that has to wait for the AOF or for replicas joins the turn's shared batch instead,
  * and passes the same gate as all others. The batch gets an empty part for each log that is behind.
+ * A listener's reply always waits there, for its turn among messages (deliveries.ts).
  */
 import { contextFlags, RequestFlag, RunEnd, Trait } from '../channel/records.ts';
 import { latin1 } from '../protocol/ascii.ts';
@@ -15,8 +16,6 @@ import type { Sender } from './shards/part-builder.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 import { queueSuspended } from './suspended-script.ts';
 
-/** The flags that need neither a worker nor a place among the client's messages. */
-const plainFlags = RequestFlag.noTouch | RequestFlag.mayWait | RequestFlag.silent | RequestFlag.prefetched;
 const noShards: readonly number[] = [];
 
 export class DirectCommands {
@@ -40,18 +39,21 @@ export class DirectCommands {
     { connection, context, number }: Sender,
     isClients = true,
   ): boolean {
-    if (!session.replies.takesDirect || !isPlainClient(session, context)) return false;
+    const { replies, listens } = session;
+    if (!replies.takesDirect || !mayBeDirect(session, context)) return false;
+    if (listens && (replies.batch !== undefined || (contextFlags(context) & RequestFlag.mayWait) !== 0)) return false;
     const { batches } = this.#links;
     if (batches.hasOpenRuns(shards)) {
       if (session.replies.batch === undefined) this.#links.clearTheWay(shards);
       if (batches.hasOpenRuns(shards)) return false;
     }
-    // The door must not wait for a lock that its own joint batch holds.
+    // The door must not wait for a lock that its own multi-shard batch holds.
     if (batches.hasUnattended) this.#links.runQueues();
     const command = this.#command;
     command.connection = connection;
     command.context = context;
     command.number = number;
+    command.needsRank = listens;
     if ((contextFlags(context) & RequestFlag.mayWait) !== 0) this.#links.expectWait(connection, number);
     this.#reply.begin(session.connection.output.pool);
     if (!this.#execution.tryExecute(request, shards, session.replies.batch?.unsaved ?? noShards)) return false;
@@ -61,11 +63,12 @@ export class DirectCommands {
     }
 
     this.#links.noteDirect(command);
-    if (isClients) this.#links.countDirect();
-    if (session.replies.batch !== undefined || !this.#links.gate.letsLeave(command, shards)) {
+    if (isClients && !session.who.isInternal) this.#links.countDirect();
+    if (listens || replies.batch !== undefined || !this.#links.gate.letsLeave(command, shards)) {
       this.#joinBatch(session, shards[0]!);
     }
     if ((command.end & RunEnd.blocked) === 0) this.#deliver(session);
+    if (listens) this.#links.replies.addDirectListener(replies.batch!, command);
     return true;
   }
 
@@ -75,9 +78,11 @@ export class DirectCommands {
     return (this.#command.end & RunEnd.blocked) === 0 ? undefined : latin1(bytes, 1, pos - 3);
   }
 
-  #joinBatch({ replies, index }: Session, firstShard: number): void {
+  #joinBatch({ replies, index, who }: Session, firstShard: number): void {
     const command = this.#command;
-    if (replies.batch === undefined) replies.join(this.#links.sharedBatch(false), index);
+    const links = this.#links;
+    // A shared batch may wait for replicas, which the node's own commands must not.
+    if (replies.batch === undefined) replies.join(who.isInternal ? links.privateBatch() : links.sharedBatch(), index);
     const batch = replies.batch!;
     const wrote = (command.end & RunEnd.wrote) !== 0;
     batch.addDirect(command);
@@ -98,11 +103,12 @@ export class DirectCommands {
   }
 }
 
-/** Whether the client's replies need not fit in with anything else. */
-export function isPlainClient(session: Session, context: number): boolean {
+/** Of the node's own commands only replayed ones may: the others rely on their place behind all commands so far. */
+export function mayBeDirect(session: Session, context: number): boolean {
+  const flags = contextFlags(context);
   return (
-    (contextFlags(context) & ~plainFlags) === 0 &&
-    !session.listens &&
+    (flags & RequestFlag.long) === 0 &&
+    (flags & (RequestFlag.internal | RequestFlag.replay)) !== RequestFlag.internal &&
     !session.modes.isMonitored &&
     !session.wait.isAlone &&
     session.standIn === undefined

@@ -155,6 +155,13 @@ export class Dispatcher {
     return session.modes.isMonitored ? this.#parts.monitors.note(session, request, shard) : Wait.nothing;
   }
 
+  /** The same for a command that may have several shards, whose line has to be in the batch that will take it. */
+  #showOver(session: Session, request: Request, shards: readonly number[]): Wait {
+    const { modes, replies } = session;
+    if (modes.isMonitored && shards.length > 1 && replies.batch !== undefined) return Wait.replies;
+    return this.#show(session, request, shards[0]!);
+  }
+
   /** Does what the judge says, if that is more than to hand the command to a shard. */
   #carryOut(session: Session, request: Request, outcome: Outcome): void {
     switch (outcome) {
@@ -230,7 +237,8 @@ export class Dispatcher {
     const wait = sent === request ? this.#send.deferScript(request, shards) : Wait.nothing;
     if (wait !== Wait.nothing) return wait;
     const isApart = flags !== 0 || sent !== request || shards.length > 1;
-    return this.#show(session, request, shards[0]!) || (isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!));
+    return this.#showOver(session, request, shards) ||
+      (isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!));
   }
 
   /** Keeps back the reply to a command that has just been sent, if shards will free in steps what it removes. */
@@ -348,7 +356,8 @@ export class Dispatcher {
     const sent = outcome === Outcome.shardsDecide ? this.#withRedirect(session, exec.request) : exec.request;
     const { shards } = this.#judge.verdict.homes;
     const isDirect = sent === exec.request && session.transaction?.needsDoor === false && this.#send.directly(sent, shards, 0);
-    const wait = isDirect ? Wait.nothing : this.#show(session, exec.request, shards[0]!) || this.#send.apart(sent, shards, 0);
+    const wait = isDirect ? Wait.nothing :
+      this.#showOver(session, exec.request, shards) || this.#send.apart(sent, shards, 0);
     if (wait === Wait.nothing) this.#endOneCommand(session);
     else this.#hold(session, held, wait);
     return wait === Wait.nothing;

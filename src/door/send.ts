@@ -3,14 +3,15 @@
  * answered, so a client's commands take effect in the order sent, for every observer.
  *
  * A client's batch takes no further command
- *   - that is not known to be short, or is over several shards, if the batch is shared with commands that are neither
+ *   - that is not known to be short, if the batch is shared
+ *   - before or behind one over several shards, unless both have the same first shard and the batch is private
  *   - for a busy shard, nor for another shard behind one for a busy shard
  *   - that is short and would be executed beside a slow one of another shard, and so at a time before that has ended
  *   - before or behind one that is large, or may take long
  *
- * A batch that is queued behind a slow command would hold up others: a joint one keeps its other shards locked, and one with writes to several
- * shards keeps all later replies waiting for the AOF. So its client first waits at that shard alone. Lest it starve, it does so twice at
- * most, or some times more if the waits are long.
+ * A batch that is queued behind a slow command would hold up others: a multi-shard one keeps its other shards locked,
+ * and one with writes to several shards keeps all later replies waiting for the AOF. So its client first waits at that
+ * shard alone. Lest it starve, it does so twice at most, or some times more if the waits are long.
  *
  * A defect stops nobody else: a run counts only once it is closed.
  */
@@ -26,7 +27,7 @@ import { Request } from '../protocol/request.ts';
 import { isScript, sharesBatchOf } from '../shard/work-bound.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
-import { DirectCommands, isPlainClient } from './direct-commands.ts';
+import { DirectCommands, mayBeDirect } from './direct-commands.ts';
 import { flagsOfCall } from './requests.ts';
 import { anyShard, type Batch, noShard } from './shards/batch.ts';
 import type { Batches } from './shards/batches.ts';
@@ -117,6 +118,8 @@ export class Send {
     const { replies } = this.#session!;
     const { links, bytesBehind } = this;
     const staysDirect = shards.length > 1 || isScript(id);
+    // A listener has one direct command in a turn.
+    if (bytesBehind > 0 && !staysDirect && this.#session!.listens) return true;
     if (bytesBehind === 0 || staysDirect || replies.ungroupedCount > 0) {
       replies.ungroupedCount = bytesBehind === 0 ? 0 : staysDirect ? ungroupedMax : replies.ungroupedCount - 1;
       return false;
@@ -142,7 +145,7 @@ export class Send {
   deferScript(request: Request, shards: readonly number[]): Wait {
     const session = this.#session!;
     if (!isScript(request.id) || this.#direct === undefined || isLarge(request)) return Wait.nothing;
-    if (!isPlainClient(session, this.#context)) return Wait.nothing;
+    if (!mayBeDirect(session, this.#context)) return Wait.nothing;
     if (!isShortScript(this.#scripts, extentOf[request.id]!, request)) return Wait.nothing;
     this.closeRun();
     const { batch, shardWaits } = session.replies;
@@ -211,7 +214,7 @@ export class Send {
   #settlesDirectly(session: Session, shard: number): boolean {
     if (this.#direct === undefined || session.wait.reason !== Wait.nothing || session.replies.isBlocked) return false;
     // The client would wait for a commit, and be closed if that fails.
-    if (this.links.control.rounds.isOn) return false;
+    if (this.links.control.rounds.isOn || session.listens) return false;
     this.begin(session, session.context | (RequestFlag.silent << 20));
     this.#oneShard[0] = shard;
     return this.#direct.execute(session, settlement!, this.#oneShard, this.#senderOf(session, this.#context), false);
@@ -390,9 +393,7 @@ export class Send {
   /** The client's first run follows, for `shard`. */
   #join({ replies, index, listens }: Session, batch: Batch, shard: number): void {
     replies.join(batch, index);
-    if (!listens) return;
-    this.#batches.partOf(batch, shard).traits |= Trait.listener;
-    batch.addListener(shard, (this.#sender.number + 1) | 0);
+    if (listens) this.#batches.addListener(batch, shard, (this.#sender.number + 1) | 0);
   }
 
   /** Whether the batch in which the client has commands takes a further one. */
@@ -401,13 +402,14 @@ export class Send {
     if ((traits & Trait.slow) !== 0 && (!batch.isPrivate || (traits & Trait.long) !== 0)) return false;
     if (batch.onlyShard !== anyShard) return shards === undefined && shard === batch.onlyShard;
     if (awaited !== anyShard) return false;
+    if ((shards !== undefined || batch.isMultiShard) && !batch.mayBeCoordinatedBy(shard)) return false;
     if ((batch.traits & ~traits & Trait.slow) !== 0 && shards === undefined && this.#overtakes(batch, shard)) return false;
-    return (shards === undefined || batch.isJoint || batch.isPrivate) && !this.#isBusy(shard, shards);
+    return !this.#isBusy(shard, shards);
   }
 
   /** Whether a shard would not wait for the slow commands of a batch. The commands of the node itself do not depend on the time. */
   #overtakes(batch: Batch, shard: number): boolean {
-    return !batch.isJoint && ((batch.builders[shard]?.traits ?? 0) & Trait.slow) === 0 && !this.#session!.who.isInternal;
+    return ((batch.builders[shard]?.traits ?? 0) & Trait.slow) === 0 && !this.#session!.who.isInternal;
   }
 
   /** Returns the batch for a client's first command. */
@@ -416,7 +418,8 @@ export class Send {
     const { links } = this;
     const isBusy = this.#isBusy(shard, shards);
     // What MONITOR shows is sent before each command, so the batch has to take slow commands behind it.
-    if ((traits & Trait.slow) === 0 && !isBusy && !who.isInternal && !modes.isMonitored) return links.sharedBatch(shards !== undefined, awaited);
+    const mayShare = shards === undefined && (traits & Trait.slow) === 0 && !who.isInternal && !modes.isMonitored;
+    if (mayShare && !isBusy) return links.sharedBatch(awaited);
     const batch = links.privateBatch();
     if (isBusy) batch.onlyShard = shards === undefined ? shard : noShard;
     if ((traits & Trait.long) !== 0) batch.onlyShard = noShard;
@@ -434,7 +437,7 @@ export class Send {
     part.openRun(sender, request, shards);
     if (shards === undefined) return part;
     for (let i = 1; i < shards.length; i++) this.#batches.partForRun(batch, shards[i]!);
-    if (!batch.isJoint) batch.coordinator = shard;
+    batch.coordinator = shard;
     return part;
   }
 
@@ -442,8 +445,6 @@ export class Send {
     const part = batch.builders[shard]!;
     const bytes = part.closeRun();
     part.traits |= traits;
-    // What is slow on the first shard may be a function whose variables are in that shard's worker.
-    if (batch.isJoint && ((batch.builders[0]?.traits ?? 0) & Trait.slow) !== 0) batch.coordinator = 0;
     batch.addRun(shard, part.runs - 1, traits);
     batch.commands += part.commands;
     batch.size += bytes;

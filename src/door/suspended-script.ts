@@ -25,6 +25,7 @@ export function queueSuspended(links: ShardLinks, session: Session, request: Req
     part.traits = Trait.slow | ((flagsOf[request.id]! & CommandFlag.readonly) === 0 ? Trait.writes : 0);
     batches.take(batch, first, part.closeRun());
     batch.addRun(first, 0, part.traits);
+    if (session.listens) batches.addListener(batch, first, number);
 
     const big = toBigRequest(request, session.connection.input);
     batch.lent = big.bytes.buffer as SharedArrayBuffer;

@@ -224,6 +224,12 @@ export class EffectLog {
    * switch before this one.
    */
   switchFile(generation: number, sequence: number): void {
+    this.announceSwitch(generation, sequence);
+    this.save();
+  }
+
+  /** The first half of `switchFile`. `save` has to follow, which needs no lock. */
+  announceSwitch(generation: number, sequence: number): void {
     const words = this.words;
     while (Atomics.load(words, LogWord.switchesDone) !== words[LogWord.switchesWanted]) this.#waitFor(LogWord.switchesDone);
     this.announce();
@@ -240,7 +246,6 @@ export class EffectLog {
     words[LogWord.enabled] = sequence === 0 ? 0 : 1;
     Atomics.add(words, LogWord.switchesWanted, 1);
     if (isLinked) this.#announceLink();
-    this.save();
   }
 
   /** Whether replies may rely on the file for all effects so far: they are in it, and under `appendfsync always` synced. */

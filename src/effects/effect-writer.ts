@@ -69,9 +69,12 @@ export class EffectWriter implements Effects {
 
   /** Begins a new file with a timestamp, if those are on. It dates the base, also of a shard that gets no writes. */
   publishTimestamp(): void {
-    if (!this.enabled || this.#control.second === 0) return;
-    this.#tellSecond();
+    this.writeTimestamp();
     this.publish();
+  }
+
+  writeTimestamp(): void {
+    if (this.enabled && this.#control.second !== 0) this.#tellSecond();
   }
 
   /** A file holds what makes changes again. */

@@ -1,6 +1,6 @@
 /**
- * The effects of a joint batch, which holds several shards. Each goes into the log of its key's shard alone, and only logs that get
- * something have a part of the batch. The batch counts as a whole, so its commands need no MULTI.
+ * The effects of work that holds several shards, which are one batch in the AOF. Each goes into the log of its key's
+ * shard alone, and only logs that get something have a part. The batch counts as a whole, so it needs no MULTI.
  *
  * Which logs have a part is known only at the end. So a part's first line names all shards that are held, and is corrected then. If one has
  * already left a full log, all these shards get a part.

@@ -85,9 +85,8 @@ export class StreamLog {
   mark(place: number, run: number): boolean {
     if (this.log.words[LogWord.head] !== this.#marks[positionWord]) this.#put(place, run, 0);
     if (run !== 0 || !this.#publish()) return false;
-    if (!this.log.control.isStreamPolled) return true;
-    if (this.markCount >= marksMax / 4 || this.log.freeBytes < this.log.capacityBytes / 2) this.#reader.interrupt();
-    return false;
+    const { log } = this;
+    return !log.control.isStreamPolled || this.markCount >= marksMax / 4 || log.freeBytes < log.capacityBytes / 2;
   }
 
   markMoment(place: number, moment: number): void {

@@ -41,12 +41,11 @@ export class Commit {
     }
     this.#replicate(position, traits);
     taps.publish(participants);
-    if (participants.length > 1 || (traits & Trait.joint) !== 0) this.#callWorkersToFree();
-    if (participants.length > 1) stats.f64[Counter.leases]! += 1;
+    if (participants.length > 1) this.#callWorkersToFree();
     if (work === Work.part) {
       stats.f64[Counter.batches]! += 1;
       this.#replies.end(reply);
-    } else if (this.#replies.hasMessages) {
+    } else if (this.#replies.hasMessages || (traits & Trait.listener) !== 0) {
       this.#replies.sendMessages(position.place);
     }
   }
@@ -58,14 +57,13 @@ export class Commit {
     if (control.rounds.isOn && (isStreamed || (traits & (Trait.writes | Trait.order)) !== 0)) {
       for (let i = 0; i < participants.length; i++) control.rounds.noteChange(participants[i]!);
     }
-    // The runs of a joint batch have their marks already. The door of a crossed batch wakes once that is whole.
-    const hasMarks = isStreamed || ((traits & Trait.joint) !== 0 && stream?.isOpen === true);
-    if (hasMarks && (traits & Trait.crossed) === 0) deferred.wake(mainDoor);
+    // The door of a crossed batch wakes the main thread once that is whole, unless the stream is polled.
+    if (isStreamed && ((traits & Trait.crossed) === 0 || stream.log!.control.isStreamPolled)) deferred.wake(mainDoor);
   }
 
   /** Only a shard's own worker frees unlinked values, and it may be asleep. */
   #callWorkersToFree(): void {
-    const { control, keyspaces } = this.#shard;
-    for (const shard of this.#call.participants) if (keyspaces[shard]!.unlinked.hasAny) control.wakeShard(shard);
+    const { deferred, keyspaces } = this.#shard;
+    for (const shard of this.#call.participants) if (keyspaces[shard]!.unlinked.hasAny) deferred.wakeShard(shard);
   }
 }

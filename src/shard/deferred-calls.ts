@@ -1,9 +1,9 @@
 /**
- * The system calls that a thread owes for its commits: writes to the AOF, and wake-ups of doors. It makes them with no
- * lock held, a door once a turn and a worker after each step.
+ * The system calls that a thread owes for its commits: writes to the AOF, and wake-ups of other threads. It makes them
+ * with no lock held, a door once a turn and a worker after each step.
  *
- * A worker's step may go on with a slow command. So a worker wakes doors at once, and a door that gets a worker's reply
- * writes the log if the worker has not.
+ * A worker's step may go on with a slow command, so it unlocks in between if it owes a wake-up (runner.ts). A door that
+ * is awake gets the worker's reply without one, and writes the log if the worker has not.
  */
 import type { Control } from '../channel/control.ts';
 import { type EffectLog, LogWord } from '../effects/effect-log.ts';
@@ -14,6 +14,8 @@ export class DeferredCalls {
   readonly #ownDoor: number | undefined;
   readonly #logs: EffectLog[] = [];
   readonly #doors: number[] = [];
+  readonly #shards: number[] = [];
+  readonly #calls: (() => void)[] = [];
   #wakesGated = false;
 
   /** `ownDoor` is absent in workers. */
@@ -26,6 +28,10 @@ export class DeferredCalls {
     return this.#logs.length > 0;
   }
 
+  get hasWakeUps(): boolean {
+    return this.#doors.length + this.#shards.length + this.#calls.length > 0;
+  }
+
   /** Ends a log's new effects with their checksum, and has them written. The caller holds the shard's lock. */
   seal(log: EffectLog): void {
     if (log.words[LogWord.enabled] === 0) return;
@@ -35,30 +41,47 @@ export class DeferredCalls {
 
   /** Also writes the effects that other threads have sealed, since these may be busy for long. */
   write(log: EffectLog): void {
-    if (this.#logs.includes(log) || log.consumed === log.written) return;
-    this.#logs.push(log);
+    if (log.consumed === log.written && log.isSwitched) return;
+    this.#add(this.#logs, log);
     this.#wakesGated = true;
-    this.isEmpty = false;
   }
 
   wake(door: number): void {
-    if (this.#ownDoor === undefined || door === this.#ownDoor) return this.#control.wakeDoor(door);
-    if (!this.#doors.includes(door)) this.#doors.push(door);
-    this.isEmpty = false;
+    const isUrgent = this.#ownDoor === undefined || door === this.#ownDoor;
+    if (!isUrgent || !this.#control.notifyIfAwake(door)) this.#add(this.#doors, door);
+  }
+
+  wakeShard(shard: number): void {
+    this.#add(this.#shards, shard);
+  }
+
+  /** Has a function called that wakes some other thread. */
+  call(wake: () => void): void {
+    this.#add(this.#calls, wake);
   }
 
   /** Wakes the doors whose replies or messages wait for a horizon. */
   wakeGated(): void {
-    if (this.#ownDoor === undefined) return this.#control.wakeGatedDoors();
-    this.#wakesGated = true;
-    this.isEmpty = false;
+    if (this.#ownDoor === undefined) {
+      for (let door = 0; door < this.#control.doorCount; door++) if (this.#control.isGated(door)) this.wake(door);
+    } else {
+      this.#wakesGated = true;
+      this.isEmpty = false;
+    }
   }
 
   flush(): void {
     while (this.#doors.length > 0) this.#control.wakeDoor(this.#doors.pop()!);
     while (this.#logs.length > 0) this.#logs.pop()!.save();
+    while (this.#shards.length > 0) this.#control.wakeShard(this.#shards.pop()!);
+    while (this.#calls.length > 0) this.#calls.shift()!();
     if (this.#wakesGated) this.#control.wakeGatedDoors();
     this.#wakesGated = false;
     this.isEmpty = true;
+  }
+
+  #add<Item>(list: Item[], item: Item): void {
+    if (!list.includes(item)) list.push(item);
+    this.isEmpty = false;
   }
 }

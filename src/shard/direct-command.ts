@@ -7,6 +7,10 @@ export class DirectCommand {
   connection = 0;
   context = 0;
   number = 0;
+  /** Whether the client is a listener, and if so the reply's position among messages (channel/position.ts). */
+  needsRank = false;
+  rank = 0.5;
+  ticket = 0;
 
   /** Where the command stands in the sequence. */
   place = 0;

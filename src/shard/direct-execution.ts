@@ -150,11 +150,12 @@ export class DirectExecution {
     return false;
   }
 
-  /** With slot statistics, `keymiss` events or DEBUG SET-ALL-COLD, reads write to their shards. */
+  /** With slot statistics, `keymiss` events or DEBUG SET-ALL-COLD, reads write to their shards, as a listener's do. */
   #mayShareLocks({ id }: Request): boolean {
     const { settings } = this.#control;
     return (
       (flagsOf[id]! & sharesLock) !== 0 &&
+      !this.command.needsRank &&
       settings[Setting.slotMetrics] === 0 &&
       settings[Setting.allCold] === 0 &&
       (settings[Setting.eventClasses]! & KeyEvent.keyMiss.classes) === 0

@@ -204,6 +204,12 @@ export class ReplyStream implements ReplySink {
     this.#endMessages(true);
   }
 
+  /** Tells a direct command the position that `sendMessages` has just taken. */
+  copyRankTo(command: { rank: number; ticket: number }): void {
+    command.rank = this.#rank;
+    command.ticket = this.#ticket;
+  }
+
   /** Writes news (channel/news.ts) for the doors that they concern, and forgets them. No record may be open. */
   tellNews(news: NewsWriter): void {
     this.tellNewsUpTo(news, news.length);
@@ -246,8 +252,8 @@ export class ReplyStream implements ReplySink {
       if (isGone && mayAbandon()) throw replyAbandoned;
       if (writer.end - writer.pos >= minRecordBytes) return;
     }
-    // Commands before this one may be acknowledged here. Those of a joint batch are acknowledged at its end.
-    if ((this.#traits & Trait.joint) === 0) this.#parts.shard.deferred.seal(this.effects.log);
+    // Commands before this one may be acknowledged here. Those of a multi-shard batch are acknowledged at its end.
+    if ((this.#traits & Trait.multiShard) === 0) this.#parts.shard.deferred.seal(this.effects.log);
     this.#close(writer, hasMessages() ? ReplyFlag.beforeNews : 0);
     control.wakeDoor(this.#door);
     this.#open(writer, Math.max(minRecordBytes, Math.min(neededBytes, maxRecordBytes)));

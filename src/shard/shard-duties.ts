@@ -33,7 +33,7 @@ export interface DutiesParts {
   readonly worker: number;
   readonly attached: AttachedShards;
   readonly shards: ThreadShards;
-  /** The worker executes on other shards too, in joint batches. */
+  /** The worker executes on other shards too, in multi-shard batches. */
   readonly shardAt: (index: number) => Shard;
   readonly clock: Clock;
   readonly walkPause: WalkPause;
@@ -97,7 +97,7 @@ export class ShardDuties {
     this.taps = new Taps(shards.taps, index, control, shards.streams[index]!);
     this.#orders = new ShardOrders(keyspace, effectLogs[index]!, this.taps, { keyspaces, own: index, stats: this.#stats, control, random: shards.random, flagsOf }, clock);
     this.#compression = new IdleCompression(keyspace, control, clock);
-    this.#runner = new Runner({ control, shardAt, own: index });
+    this.#runner = new Runner({ control, deferred: shards.deferred, shardAt, own: index });
     this.#expiry = new ExpiryCycle(this.#shard.call, keyspace, control, this.#stats, clock);
   }
 
@@ -139,7 +139,10 @@ export class ShardDuties {
   }
 
   executeOrder(order: NumberedOrder): void {
-    this.#parts.post({ ...this.#orders.execute(order), shard: this.index });
+    const { shards, attached, post } = this.#parts;
+    const answer = { ...this.#orders.execute(order), shard: this.index };
+    shards.deferred.write(attached.effectLogs[this.index]!);
+    shards.deferred.call(() => post(answer));
   }
 
   /** Called ten times a second. */

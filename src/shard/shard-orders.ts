@@ -164,8 +164,8 @@ export class ShardOrders {
     'log-to': ({ generation, sequence }: LogTarget) => {
       const writer = new EffectWriter(this.#log);
       const isNextIncrement = writer.enabled;
-      this.#log.switchFile(generation, sequence);
-      if (isNextIncrement) writer.publishTimestamp();
+      this.#log.announceSwitch(generation, sequence);
+      if (isNextIncrement) writer.writeTimestamp();
     },
     /** Adds up the memory of slots, for a bounded time. */
     'measure-slots': ({ measurement }: { measurement: SlotMeasurement }) => measureSlots(this.#keyspace, measurement, blocksPerMeasurement),

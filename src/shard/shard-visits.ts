@@ -81,12 +81,12 @@ class ShardVisits implements ShardAccess {
   }
 
   unlock(index: number): void {
-    const { control, keyspaces } = this.#parts;
+    const { keyspaces } = this.#parts;
     const { waits, unlinked } = keyspaces[index]!;
     // The worker answers clients that are blocked on an evicted stream, and frees the rest of a large value.
     const needsWorker = waits.hasReady || (this.#changed !== undefined && unlinked.hasAny);
     if (!this.#isHeld(index)) this.#release(index);
-    if (needsWorker) control.wakeShard(index);
+    if (needsWorker) this.#parts.deferred.wakeShard(index);
   }
 
   #release(index: number): void {
@@ -95,7 +95,7 @@ class ShardVisits implements ShardAccess {
     this.#changed = undefined;
     control.locks.unlock(index);
     if (control.sequence.isEmpty(index)) return;
-    if (this.#door === undefined) control.wakeShard(index);
+    if (this.#door === undefined) this.#parts.deferred.wakeShard(index);
     else this.#door.attend(index);
   }
 

@@ -49,7 +49,7 @@ export class Shard {
   readonly saveWork: SaveWork;
   readonly memory: MemoryGuard;
   readonly handover: ScriptHandover;
-  /** The effects of the joint batches that this shard coordinates. */
+  /** The effects of commands that hold several shards. */
   readonly jointEffects: JointEffects;
   /** Whether the worker has stopped between two runs of the first part. */
   isMidway = false;
@@ -200,7 +200,7 @@ export class Shard {
     return hasPart;
   }
 
-  /** Executes the first part of the queue, which `peek` has found and which belongs to no joint batch. A worker may stop midway. */
+  /** Executes the first part of the queue, which `peek` has found and which is for one shard. A worker may stop midway. */
   executeFirst(): void {
     const { queue } = this;
     const part = queue.first;
@@ -259,32 +259,30 @@ export class Shard {
     this.#stream.begin(this.call.reply, part);
   }
 
-  /** Begins the effects of the joint batch that this shard coordinates, once all its parts have begun. */
-  beginJoint(): void {
-    if (this.#effects.enabled) this.jointEffects.begin((this.#part.traits & Trait.marked) === 0 ? 0 : this.#batchId(), this.#listShards());
-  }
-
-  /** Executes the shard's next run of a joint batch, after shard `before` has executed. */
-  executeJointRun(before: Shard, effects: JointEffects): void {
-    const { call } = this;
-    const { stream, taps, stats } = this.#parts;
+  /** Executes and ends the coordinator's part of a multi-shard batch, once all parts have begun. */
+  executeMultiShard(): void {
+    const { call, jointEffects } = this;
     const loop = this.#loop;
     const { i32, traits } = this.#part;
-    const count = i32[loop.run + runWord.shardCount]!;
-    const effectCount = effects.count;
-    this.#accounting.continueFrom(before.#accounting);
-    call.hold(i32, loop.run + runWord.shards, count);
-    if (count > 0 && stream?.isOpen === true) stream.effects.beginJoint();
-    this.#chooseEffects(this.#effects.enabled && (count > 0 || (traits & Trait.marked) !== 0) ? effects : this.#effects);
-    loop.forgetContext();
-    loop.executeRun();
-    loop.endStretch();
-    if (effects.count !== effectCount && (traits & Trait.writes) !== 0) this.#stream.noteEffects();
-    stream?.effects.endJoint();
-    this.#endRun();
-    taps.publish(call.participants);
-    call.hold(i32, 0, 0);
-    if (count > 0) stats.f64[Counter.leases]! += 1;
+    const { enabled } = this.#effects;
+    const isMarked = (traits & Trait.marked) !== 0;
+    const shards = this.#listShards();
+    if (enabled) jointEffects.begin(isMarked ? this.#batchId() : 0, shards);
+    while (loop.runsLeft > 0) {
+      const effectCount = jointEffects.count;
+      call.hold(i32, loop.run + runWord.shards, i32[loop.run + runWord.shardCount]!);
+      this.#beginCommand(enabled ? jointEffects : this.#effects);
+      loop.forgetContext();
+      loop.executeRun();
+      loop.endStretch();
+      if (isMarked && jointEffects.count !== effectCount) this.#stream.noteEffects();
+      this.#endCommand();
+      loop.endRun();
+    }
+    if (enabled) jointEffects.end();
+    call.hold(shards, 0, shards.length);
+    this.end();
+    call.hold(shards, 0, 0);
   }
 
   /** Ends the part in hand. */
@@ -316,22 +314,22 @@ export class Shard {
   /** Executes the command at which the call points, and commits it. */
   executeDirect(command: DirectCommand): void {
     const { call, jointEffects } = this;
-    const { stream } = this.#parts;
     const fromMs = this.#accounting.nowMs;
     const effectCount = jointEffects.count;
     const hasSeveralLogs = command.logged.length > 1;
     this.#part.place = command.place;
     if (hasSeveralLogs) jointEffects.begin(command.isMarked ? this.#batchId() : 0, command.logged);
-    if (call.participants.length > 1 && stream?.isOpen === true) stream.effects.beginJoint();
-    this.#chooseEffects(hasSeveralLogs ? jointEffects : this.#effects);
+    this.#beginCommand(hasSeveralLogs ? jointEffects : this.#effects);
     this.#loop.executeDirect(command);
-    stream?.effects.endJoint();
+    this.#endCommand();
     if (this.handover.suspended !== undefined) return;
     if (hasSeveralLogs) jointEffects.end();
     if (command.isMarked && jointEffects.count !== effectCount) command.end |= RunEnd.wrote;
     command.tookUs = Math.max(0, this.#accounting.nowMs - fromMs) * 1000;
     command.hasMessages = this.#stream.hasMessages;
-    this.#commit.run(Work.direct, command, (flagsOf[call.id]! & CommandFlag.readonly) === 0 ? Trait.writes : 0);
+    const writes = (flagsOf[call.id]! & CommandFlag.readonly) === 0 ? Trait.writes : 0;
+    this.#commit.run(Work.direct, command, writes | (command.needsRank ? Trait.listener : 0));
+    if (command.needsRank) this.#stream.copyRankTo(command);
     command.keepUnsaved(this.#parts.effectWriters);
   }
 
@@ -395,9 +393,23 @@ export class Shard {
   #endRun(): void {
     const loop = this.#loop;
     const part = this.#part;
-    const isMarked = (part.traits & (Trait.crossed | Trait.joint)) !== 0 && this.#parts.stream?.mark(part.place, part.i32[loop.run + runWord.number]!) === true;
+    const number = part.i32[loop.run + runWord.number]!;
+    const isMarked = (part.traits & Trait.crossed) !== 0 && this.#parts.stream?.mark(part.place, number) === true;
     if (isMarked && (part.traits & Trait.writes) === 0) this.#parts.control.rounds.noteChange(this.index);
     loop.endRun();
+  }
+
+  /** Replicas get the effects of a command over several shards as one transaction. */
+  #beginCommand(effects: Effects): void {
+    const { stream } = this.#parts;
+    if (this.call.participants.length > 1 && stream?.isOpen === true) stream.effects.beginJoint();
+    this.#chooseEffects(effects);
+  }
+
+  #endCommand(): void {
+    if (this.call.participants.length === 1) return;
+    this.#parts.stream?.effects.endJoint();
+    if (this.handover.suspended === undefined) this.#parts.stats.f64[Counter.leases]! += 1;
   }
 
   /** Returns the id that the batch of the part in hand has in the AOF. */
@@ -419,7 +431,7 @@ export class Shard {
   }
 }
 
-/** Whether a part has its own lines in the AOF. Those of a joint batch are written for all its parts together. */
+/** Whether a part has its own lines in the AOF. Those of a multi-shard batch are written together. */
 function isMarkedAlone({ traits }: Part): boolean {
-  return (traits & (Trait.marked | Trait.joint)) === Trait.marked;
+  return (traits & (Trait.marked | Trait.multiShard)) === Trait.marked;
 }

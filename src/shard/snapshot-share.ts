@@ -15,7 +15,9 @@ import type { EffectLog } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
 import { isToldBefore } from '../effects/shared-effects.ts';
-import { loseSnapshot, type SnapshotHandle, SnapshotLoss, type SnapshotReader, SnapshotWord, type UseNotes } from '../effects/snapshot-logs.ts';
+import {
+  loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotWord, type UseNotes,
+} from '../effects/snapshot-logs.ts';
 import { hasPassed, isTapEmpty, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
 import type { DatabaseView } from '../keyspace/database-view.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -32,7 +34,6 @@ import { SavedKeys } from './saved-keys.ts';
 export class SnapshotShare {
   readonly #log: EffectLog;
   readonly #keyspace: Keyspace;
-  readonly #reader: SnapshotReader;
   readonly #handle: SnapshotHandle;
   readonly #view: DatabaseView;
   readonly #walk: KeyWalk;
@@ -44,10 +45,9 @@ export class SnapshotShare {
   readonly #found = new AddressList();
   #hasUnpublished = false;
 
-  constructor(keyspace: Keyspace, log: EffectLog, reader: SnapshotReader, handle: SnapshotHandle) {
+  constructor(keyspace: Keyspace, log: EffectLog, handle: SnapshotHandle) {
     this.#log = log;
     this.#keyspace = keyspace;
-    this.#reader = reader;
     this.#handle = handle;
     const writer = new EffectWriter(log);
     this.#pieces = new PieceWriter(handle.compresses, (bytes, length) => writer.raw(bytes, 0, length));
@@ -120,7 +120,7 @@ export class SnapshotShare {
     readWalk(this.#log, this.#place);
     this.#view.release(fromDb, this.#place.database);
     if (!isWalkOver(this.#log)) return;
-    this.#reader.interrupt();
+    this.#log.save();
     this.close();
   }
 

@@ -42,6 +42,7 @@ export class ThreadShards {
     this.#effectWriters = effectLogs.map((log) => new EffectWriter(log));
     this.streams = effectLogs.map((log, index) => new StreamOutput(keyspaces, index, log, control));
     this.taps = new ThreadTaps({ control, keyspaces, effectLogs, readMail: worker?.readMail });
+    this.taps.deferred = this.deferred;
     this.#scripts = scriptsOf({ clock, control, onLog: onReport, ...worker });
     tellOfUnreadable(keyspaces, onReport);
   }

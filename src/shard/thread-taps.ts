@@ -13,7 +13,7 @@ import type { Call } from '../commands/call/call.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
 import { rows } from '../commands/table/table.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
-import { bytesOfLogs, EffectLog } from '../effects/effect-log.ts';
+import { bytesOfLogs, EffectLog, type LogReader } from '../effects/effect-log.ts';
 import type { Effects } from '../effects/effects.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
 import type { EffectReader, SharedEffects } from '../effects/shared-effects.ts';
@@ -21,6 +21,7 @@ import { SnapshotReader } from '../effects/snapshot-logs.ts';
 import { doorAsReader, isTapOpen, setTapOpen, type TapHandle } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { keysOf } from './call-keys.ts';
+import type { DeferredCalls } from './deferred-calls.ts';
 import { SnapshotShare } from './snapshot-share.ts';
 import { TapShare } from './tap-share.ts';
 
@@ -35,6 +36,8 @@ export interface ThreadTapsParts {
 }
 
 export class ThreadTaps implements EffectReader {
+  /** Wakes the readers once the thread holds no lock. */
+  deferred: Pick<DeferredCalls, 'call'> = { call: (wake) => wake() };
   readonly #parts: ThreadTapsParts;
   readonly #logs: readonly EffectLog[];
   #known: readonly KnownTap[] = [];
@@ -145,7 +148,7 @@ export class ThreadTaps implements EffectReader {
 
   #learn(handle: TapHandle): KnownTap {
     const known = this.#known.find((tap) => tap.handle.id === handle.id);
-    if (known === undefined) this.#known = [...this.#known, new KnownTap(handle, this.#parts)];
+    if (known === undefined) this.#known = [...this.#known, new KnownTap(handle, this.#parts, this.deferred)];
     return known ?? this.#known.at(-1)!;
   }
 
@@ -169,12 +172,18 @@ class KnownTap implements EffectReader {
   readonly #logs: readonly EffectLog[];
   readonly #shares: (Share | undefined)[];
 
-  constructor(handle: TapHandle, parts: ThreadTapsParts) {
-    const reader = 'reader' in handle ? new SnapshotReader(handle.reader) : doorAsReader(parts.control, handle.mayFallBehind);
+  constructor(handle: TapHandle, parts: ThreadTapsParts, deferred: ThreadTaps['deferred']) {
+    const reader: LogReader =
+      'reader' in handle ? new SnapshotReader(handle.reader) : doorAsReader(parts.control, handle.mayFallBehind);
+    const wake = (): void => reader.published(this.#logs[0]!);
     this.handle = handle;
     this.isSnapshot = 'reader' in handle;
     this.#parts = parts;
-    this.#logs = EffectLog.attachAll(handle.logs, reader);
+    this.#logs = EffectLog.attachAll(handle.logs, {
+      published: () => deferred.call(wake),
+      interrupt: () => reader.interrupt(),
+      mayFallBehind: reader.mayFallBehind === true,
+    });
     this.#shares = this.#logs.map(() => undefined);
   }
 
@@ -207,6 +216,6 @@ class KnownTap implements EffectReader {
     if (!('reader' in handle)) return new TapShare(keyspace, log, handle);
     const reader = new SnapshotReader(handle.reader);
     if (this.#parts.readMail === undefined) log.onFull = () => reader.awaitRoomOrLose(log);
-    return new SnapshotShare(keyspace, log, reader, handle);
+    return new SnapshotShare(keyspace, log, handle);
   }
 }

@@ -40,29 +40,29 @@ export class WaitOrder {
     this.#control.sequence.setNext(this.#parts.index, part.place, part.word(requestWord.runs) === 0 ? 0 : part.i32[run + runWord.number]!);
   }
 
-  /** Whether the run at index `run` of a part that is not joint may be executed now. */
+  /** Whether the run at index `run` of a part for one shard may be executed now. */
   allowsRun(part: Part, run: number): boolean {
     return !this.#mayServe(part, run) || this.#isFirst(part, run);
   }
 
-  /** Whether all runs of a part that is not joint may be executed now. */
+  /** Whether all runs of a part for one shard may be executed now. */
   allowsPart(part: Part): boolean {
-    return !this.isNeeded || !this.mayServeAny(part) || this.#isFirst(part, wholePart);
+    return !this.isNeeded || !this.#mayServeAny(part) || this.#isFirst(part, wholePart);
   }
 
   /** Whether some run of a part may serve a waiting client. The locks of all its shards are held. */
-  mayServeAny(part: Part): boolean {
+  #mayServeAny(part: Part): boolean {
     for (let runs = part.word(requestWord.runs), run = part.firstRun; runs > 0; runs--, run += part.i32[run + runWord.words]!) {
       if (this.#mayServe(part, run)) return true;
     }
     return false;
   }
 
-  /** Whether a joint batch that may serve somebody may be executed now. `part` is any of its parts. */
-  allowsJoint(part: Part): boolean {
+  /** Whether a multi-shard batch may be executed now. `part` is its coordinator's. */
+  allowsMultiShard(part: Part): boolean {
     let isNeeded = false;
     for (let i = 0; i < part.word(requestWord.shardCount); i++) isNeeded ||= this.#keyspaces[part.word(requestWord.shards + i)]!.waits.spanningCount > 0;
-    return !isNeeded || this.#isFirst(part, wholePart);
+    return !isNeeded || !this.#mayServeAny(part) || this.#isFirst(part, wholePart);
   }
 
   /** Whether a run may write to a key that somebody waits for. To serve one client may make the key of another ready. */
@@ -89,7 +89,7 @@ export class WaitOrder {
     // The runs of a crossed batch come in the order of their numbers, and those of any other by their shards, as replicas get them.
     const isCrossed = (part.traits & Trait.crossed) !== 0;
     const isByRun = isCrossed && run !== wholePart;
-    if ((part.traits & Trait.joint) === 0) sequence.awaitQueued();
+    if ((part.traits & Trait.multiShard) === 0) sequence.awaitQueued();
     for (let shard = 0; shard < shardCount; shard++) {
       if (shard === this.#parts.index || this.#keyspaces[shard]!.waits.spanningCount === 0 || isHeldBy(part, shard)) continue;
       const place = sequence.nextPlace(shard);
@@ -104,7 +104,7 @@ export class WaitOrder {
 }
 
 function isHeldBy(part: Part, shard: number): boolean {
-  if ((part.traits & Trait.joint) === 0) return false;
+  if ((part.traits & Trait.multiShard) === 0) return false;
   for (let i = 0; i < part.word(requestWord.shardCount); i++) if (part.word(requestWord.shards + i) === shard) return true;
   return false;
 }

@@ -272,7 +272,7 @@ export class KeyJudge {
 
   /** Whether the command calls a function behind a slow command over all shards, which may replace its library by one that uses any keys. */
   #mayFollowLoad({ replies: { batch } }: Session, { id }: Request): boolean {
-    return extentOf[id] === Extent.function && batch !== undefined && batch.isPrivate && batch.isJoint && batch.shards.length === this.#shardCount;
+    return extentOf[id] === Extent.function && batch?.isMultiShard === true && batch.shards.length === this.#shardCount;
   }
 
   /**

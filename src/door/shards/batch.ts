@@ -45,6 +45,8 @@ const [local, chunk, awaited] = [-1, -2, -3];
 const keptLocalBytes = 256 * 1024;
 /** A client's words: its position, or -1 once it is done; its next segment; the end of its segments; and the shard that ranks its replies, or -1. */
 const clientWords = 4;
+/** Stands for that shard if a direct command has given the rank. */
+const rankedDirectly = -2;
 
 export class Batch {
   /** By which reply records name the batch. */
@@ -54,7 +56,7 @@ export class Batch {
   isPrivate = false;
   /** The only shard for which the batch takes further commands, or `anyShard` or `noShard`. */
   onlyShard = anyShard;
-  /** The shard whose worker executes a joint batch; -1 if the batch has no command over several shards. */
+  /** The shard whose part has all runs; -1 if the batch has no command over several shards. */
   coordinator = -1;
   /** The number of commands and of runs, and the bytes of all runs. */
   commands = 0;
@@ -123,18 +125,18 @@ export class Batch {
     this.replies = Array.from({ length: shardCount }, () => undefined);
   }
 
-  get isJoint(): boolean {
+  get isMultiShard(): boolean {
     return this.coordinator >= 0;
   }
 
   /** Whether messages have to wait until all of the batch is executed, to come in the order of its commands. */
   get isCrossed(): boolean {
-    return this.#isCrossed || (this.isJoint && this.runs > 1);
+    return this.#isCrossed;
   }
 
   /** Whether the batch counts only as a whole in the AOF. It holds the horizon back until it is in all its logs, since recovery would drop all that follows. */
   get writesAcross(): boolean {
-    return this.#hasCrossedWrites || (this.isJoint && (this.traits & Trait.writes) !== 0);
+    return this.#hasCrossedWrites || (this.isMultiShard && (this.traits & Trait.writes) !== 0);
   }
 
   get hasDirect(): boolean {
@@ -172,6 +174,19 @@ export class Batch {
     this.replies[shard]!.listeners.push(this.clientCount - 1, run);
     this.#clients[this.clientCount * clientWords - 1] = shard;
     this.hasNews = true;
+  }
+
+  /** The same for the reply to a direct command. The client can add no further one, which would need another rank. */
+  addDirectListener(): void {
+    this.#clients[this.clientCount * clientWords - 1] = rankedDirectly;
+    this.hasNews = true;
+    this.current = -1;
+  }
+
+  /** Whether a queued command over several shards, of which this is the first, may join. */
+  mayBeCoordinatedBy(shard: number): boolean {
+    if (this.isMultiShard) return shard === this.coordinator;
+    return this.isPrivate && !this.hasDirect && this.shards.length === 1 && this.shards[0] === shard;
   }
 
   /** Notes that the current client has closed a run with these Trait bits, which is run `index` of the shard's part. */
@@ -236,18 +251,11 @@ export class Batch {
     this.#addSegment(chunk, this.#chunks.push(added) - 1, added.used);
   }
 
-  /** Writes the shard of each run into `words`, from `at` on. */
-  listRuns(words: Int32Array, at: number): void {
-    for (let segment = 0, to = at; segment < this.#segmentEnd; segment += segmentWords) {
-      if (this.#segments[segment]! >= 0) words[to++] = this.#segments[segment]!;
-    }
-  }
-
   // Replies.
 
-  /** Takes the execution time of a part. Those of a joint batch overlap, since all begin together. */
+  /** Takes the execution time of a part. Those of a multi-shard batch overlap, since all begin together. */
   addTime(us: number): void {
-    this.executedUs = Math.max(this.executedUs, this.isJoint ? us : this.executedUs + us);
+    this.executedUs = Math.max(this.executedUs, this.isMultiShard ? us : this.executedUs + us);
   }
 
   /** Returns the position of a client of the batch; -1 once it has all its replies. */
@@ -258,7 +266,17 @@ export class Batch {
   /** Whether a client's replies wait for their turn among messages. Until its shard has begun they can only be the door's own, such as BUSY. */
   awaitsTurn(client: number): boolean {
     const shard = this.#clients[client * clientWords + 3]!;
-    return shard >= 0 && this.replies[shard]!.hasBegun;
+    return shard === rankedDirectly || (shard >= 0 && this.replies[shard]!.hasBegun);
+  }
+
+  /** Whether a client's next reply, which is to a direct command, waits for a log that is not sealed yet. */
+  awaitsSeal(client: number): boolean {
+    const segments = this.#segments;
+    const end = this.#clients[client * clientWords + 2]!;
+    for (let at = this.#clients[client * clientWords + 1]!; at < end && segments[at] === awaited; at += segmentWords) {
+      if (!this.replies[segments[at + 1]!]!.hasBegun) return true;
+    }
+    return false;
   }
 
   giveTurn(client: number): void {
@@ -344,6 +362,7 @@ export class Batch {
     this.isPrivate = this.#isCrossed = this.#hasCrossedWrites = this.hasNews = this.isDirty = this.hasWaited = this.isSaved = false;
     this.commands = this.runs = this.size = this.traits = this.clientCount = this.round = this.#segmentEnd = this.#localBytes = 0;
     this.needsShards = false;
+    this.verdict = Verdict.later;
     this.executedUs = this.savedUs = 0;
     this.onlyShard = anyShard;
     this.coordinator = this.unaskedFor = this.keptCount = -1;

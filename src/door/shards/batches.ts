@@ -18,6 +18,8 @@ import { PartReplies } from './part-replies.ts';
 
 /** The number of objects of each kind that are kept for later batches, beside those for two batches over all shards. */
 const pooledCount = 64;
+/** The traits that the empty parts of a multi-shard batch take from the coordinator's. */
+const sharedTraits = Trait.slow | Trait.behindLong | Trait.behindLongWrites;
 
 export class Batches {
   /** The batches that have a place and are not done with, in the order of their places. */
@@ -107,6 +109,12 @@ export class Batches {
     return this.partOf(batch, shard);
   }
 
+  /** Has a shard rank the current client's replies among messages, at that client's first run. */
+  addListener(batch: Batch, shard: number, run: number): void {
+    this.partOf(batch, shard).traits |= Trait.listener;
+    batch.addListener(shard, run);
+  }
+
   /** Notes that a shard's part of a batch has grown. */
   take(batch: Batch, shard: number, bytes: number): void {
     batch.replies[shard]!.roomBytes += bytes;
@@ -151,7 +159,7 @@ export class Batches {
     batch.unanswered = shards.length;
     batch.isDirty = shards.length === 0 || batch.hasDirect;
     this.#list(batch);
-    if (batch.isJoint) this.#write(batch, batch.coordinator);
+    if (batch.isMultiShard) this.#write(batch, batch.coordinator);
     for (let i = 0; i < shards.length; i++) if (shards[i] !== batch.coordinator) this.#write(batch, shards[i]!);
     this.queued.push(batch);
   }
@@ -219,13 +227,14 @@ export class Batches {
     return builder;
   }
 
-  /** Lists all shards of a joint batch, or those that may write in a marked one. */
+  /** Lists all shards of a multi-shard batch, or those that may write in a marked one. */
   #list(batch: Batch): void {
     empty(this.#listed);
-    if (!batch.isJoint && !batch.writesAcross) return;
+    if (!batch.isMultiShard && !batch.writesAcross) return;
     for (let shard = 0; shard < batch.builders.length; shard++) {
       const builder = batch.builders[shard];
-      if (builder !== undefined && (batch.isJoint || (builder.traits & Trait.writes) !== 0)) this.#listed.push(shard);
+      if (builder === undefined) continue;
+      if (batch.isMultiShard || (builder.traits & Trait.writes) !== 0) this.#listed.push(shard);
     }
   }
 
@@ -235,37 +244,35 @@ export class Batches {
     const ring = this.#rings[shard]!;
     const listed = this.#listed;
     const { i32 } = ring;
-    const jointRuns = shard === batch.coordinator ? batch.runs : 0;
-    const headWords = (requestWord.shards + listed.length + jointRuns + 1) & ~1;
+    const { isMultiShard } = batch;
+    const headWords = (requestWord.shards + listed.length + 1) & ~1;
     ring.startOver();
     const at = ring.reserve(headWords * 4 + builder.size + 4);
     assert(at >= 0, 'a lane has room: the door looks before it adds a command');
     const bytesAt = builder.writeTo(ring, at + headWords);
     // Bug switch half-a-batch-after-a-crash: false.
-    const isMarked = batch.writesAcross && (batch.isJoint || (builder.traits & Trait.writes) !== 0);
-    const barriers = batch.isJoint ? batch.traits & (Trait.behindLong | Trait.behindLongWrites) : 0;
+    const isMarked = batch.writesAcross && (isMultiShard || (builder.traits & Trait.writes) !== 0);
+    const traits = builder.traits | (isMultiShard ? Trait.multiShard | (batch.traits & sharedTraits) : 0);
     const part = batch.replies[shard]!;
     part.record = at;
     part.isMarked = isMarked;
     if (isMarked) batch.unansweredMarked++;
-    const holdsAll = batch.isJoint && listed.length === this.#rings.length;
+    const holdsAll = isMultiShard && listed.length === this.#rings.length;
     part.isSlow = (builder.traits & (Trait.slow | Trait.long | Trait.order | Trait.routed)) === Trait.slow && !holdsAll;
     if (part.isSlow) this.#control.locks.countSlow(shard, 1);
     i32[at + requestWord.state] = PartState.queued;
-    i32[at + requestWord.traits] = builder.traits | barriers | (batch.isJoint ? Trait.joint : 0) | (isMarked ? Trait.marked : 0) | (batch.isCrossed ? Trait.crossed : 0);
+    i32[at + requestWord.traits] = traits | (isMarked ? Trait.marked : 0) | (batch.isCrossed ? Trait.crossed : 0);
     i32[at + requestWord.batch] = batch.number;
     i32[at + requestWord.runs] = builder.runs;
     i32[at + requestWord.bytesOffset] = bytesAt - at * 4;
     i32[at + requestWord.firstRun] = headWords;
     i32[at + requestWord.coordinator] = batch.coordinator;
-    i32[at + requestWord.coordinatorRecord] = batch.isJoint ? batch.replies[batch.coordinator]!.record : 0;
+    i32[at + requestWord.coordinatorRecord] = isMultiShard ? batch.replies[batch.coordinator]!.record : 0;
     i32[at + requestWord.arrivals] = 0;
     i32[at + requestWord.shardCount] = listed.length;
-    i32[at + requestWord.jointRuns] = jointRuns;
     for (let i = 0; i < listed.length; i++) i32[at + requestWord.shards + i] = listed[i]!;
-    if (jointRuns > 0) batch.listRuns(i32, at + requestWord.shards + listed.length);
     ring.commit(at, bytesAt - at * 4 + builder.byteCount);
-    this.take(batch, shard, (listed.length + jointRuns) * 4);
+    this.take(batch, shard, listed.length * 4);
     this.#dropBuilder(batch, shard);
   }
 

@@ -56,8 +56,8 @@ export class ReplyGate {
   ofBatch(batch: Batch, newsHorizon: number): Verdict {
     if (batch.awaitedNews > 0 || (batch.hasNews && batch.place >= newsHorizon)) return Verdict.later;
     const writes = (batch.traits & Trait.writes) !== 0;
-    // Rare: a door sees only some parts of a joint batch answered, with an AOF.
-    if (batch.isJoint && writes && batch.unanswered > 0 && this.isLogging()) return Verdict.later;
+    // Rare: a door sees only some parts of a multi-shard batch answered, with an AOF.
+    if (batch.isMultiShard && writes && batch.unanswered > 0 && this.isLogging()) return Verdict.later;
     if (this.#arePartsKept(batch) && this.#isBeforeHorizon(batch.place)) return Verdict.leaves;
     // BUSY tells nothing of the data, and the script that it is about may hold the horizon.
     if (this.#control.scripts.hasHeldUp && !hasBegunAnywhere(batch)) return Verdict.leaves;
@@ -68,8 +68,9 @@ export class ReplyGate {
   }
 
   /** Counts the parts of a batch that are in their files. Returns -1 if its clients may have more to wait for than the files of their own shards. */
-  countKept({ shards, replies, unanswered, hasNews, awaitedNews, isJoint, place }: Batch): number {
-    if (unanswered > 0 || hasNews || awaitedNews > 0 || isJoint || this.#control.rounds.isOn || !this.#isBeforeHorizon(place)) return -1;
+  countKept({ shards, replies, unanswered, hasNews, awaitedNews, isMultiShard, place }: Batch): number {
+    if (unanswered > 0 || hasNews || awaitedNews > 0 || isMultiShard) return -1;
+    if (this.#control.rounds.isOn || !this.#isBeforeHorizon(place)) return -1;
     let count = 0;
     for (let i = 0; i < shards.length; i++) {
       const shard = shards[i]!;

@@ -7,6 +7,7 @@ import type { Control } from '../../channel/control.ts';
 import { comparePositions, distance, isPlaceOfBatch } from '../../channel/position.ts';
 import { ReplyFlag, ReplyKind, replyWord } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
+import type { DirectCommand } from '../../shard/direct-command.ts';
 import type { Batch } from './batch.ts';
 import type { Batches } from './batches.ts';
 import type { PartReplies } from './part-replies.ts';
@@ -98,11 +99,24 @@ export class ReplyRings {
     });
   }
 
+  /** Adds the entry for the reply to a listener's direct command, which waits in an open batch as its last client's. */
+  addDirectListener(batch: Batch, { number, place, rank, ticket }: DirectCommand): void {
+    const { messages } = this;
+    const entry: ShardMessage = {
+      kind: ReplyKind.replies, step: undefined, batch, connection: batch.clientCount - 1, run: number, place, rank,
+      ticket, shard: 0, effectPosition: 0, round: -1, bytes: this.#slab, words: this.#slabWords, offset: 0, length: 0,
+    };
+    let at = messages.length;
+    for (; at > 0 && inOrder(messages[at - 1]!, entry) > 0; at--) messages[at] = messages[at - 1]!;
+    messages[at] = entry;
+    batch.addDirectListener();
+  }
+
   #takeRing(shard: number): void {
     const ring = this.#rings[shard]!;
     this.#read.push(ring);
     // A worker may have left the shard to this door (shard/runner.ts).
-    if (this.#door !== 0 && this.#control.sequence.first(shard) >= 0) this.#batches.attend(shard);
+    if (this.#control.sequence.first(shard) === this.#door) this.#batches.attend(shard);
     for (let index = ring.next(); index >= 0; index = ring.next()) {
       ring.advance(index);
       if (ring.i32[index + replyWord.isFromWorker] === 1) this.onWorkerRecord?.(shard);

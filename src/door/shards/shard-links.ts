@@ -1,8 +1,8 @@
 /**
  * A door's way to the shards: it keeps the batches of the turn open, queues them at its end, and executes what is short.
  *
- * Short commands of all clients share a batch, and so do those over several shards. Any other batch is one client's, so that nobody else has
- * to wait for it before a reply can leave.
+ * Short commands of all clients share a batch if each is for one shard. Any other batch is one client's, so that nobody
+ * else has to wait for it before a reply can leave.
  */
 import type { Clock } from '../../base/clock.ts';
 import { empty } from '../../base/empty.ts';
@@ -83,7 +83,7 @@ export class ShardLinks {
   /** The open batches. The shared ones are queued first, so that none stands behind a slow command of the same turn. */
   readonly #shared: Batch[] = [];
   readonly #private: Batch[] = [];
-  /** The shared batches that further clients join: for commands of one shard, the joint one, and then one for each shard alone. */
+  /** The shared batches that further clients join: one for any shards, and then one for each shard alone. */
   readonly #newest: (Batch | undefined)[] = [];
   #knowsBusy = false;
   /** Whether the door has had commands for shards since its last upkeep. */
@@ -104,9 +104,10 @@ export class ShardLinks {
       this.replies.take();
       this.replies.release();
     };
-    const parts = links.map((_, index) => partsOf(index));
+    const parts = links.map((_, index) => ({ ...partsOf(index), onFullReplies, deferred }));
+    parts[0]!.taps.deferred = deferred;
     const shards = links.map((): Shard | undefined => undefined);
-    const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies, deferred }, memory);
+    const make = (index: number): Shard => new Shard({ ...parts[index]! }, memory);
     const shardAt = (index: number): Shard => shards[index] ??= make(index);
     const attend = (shard: number): void => {
       this.batches.unattended[shard] = 1;
@@ -116,7 +117,7 @@ export class ShardLinks {
     const memory = this.memory = memoryGuardOf(parts[0]!, shardAt, { effectBytesMin, attend, holds });
     const moving = make(0);
     const aloneAt = (index: number): Shard => moving.moveTo(parts[index]!);
-    this.#runner = new Runner({ control, shardAt, aloneAt, isShort: isShortPart });
+    this.#runner = new Runner({ control, deferred, shardAt, aloneAt, isShort: isShortPart });
     this.#upkeep = new DoorUpkeep(parts, aloneAt, this.#runner, effectBytesMin);
     this.#logs = parts[0]!.effectWriters.map(({ log }) => log);
     this.replies.onWorkerRecord = (shard) => deferred.write(this.#logs[shard]!);
@@ -140,8 +141,8 @@ export class ShardLinks {
 
   /** Whether there is so much that shards should begin before the door reads further clients. */
   get hasEnough(): boolean {
-    const [ofOneShard, joint] = this.#newest;
-    return this.#private.length >= privateBatchesMax || (ofOneShard !== undefined && isLarge(ofOneShard)) || (joint !== undefined && isLarge(joint));
+    const shared = this.#newest[0];
+    return this.#private.length >= privateBatchesMax || (shared !== undefined && isLarge(shared));
   }
 
   /** The highest place that has been given to any command so far. Orders that follow without an await stand right behind it. */
@@ -181,8 +182,8 @@ export class ShardLinks {
   }
 
   /** Returns the shared batch for a client that has none. With `onlyShard` it has nothing for other shards. */
-  sharedBatch(isJoint: boolean, onlyShard = anyShard): Batch {
-    const kind = isJoint ? 1 : onlyShard === anyShard ? 0 : 2 + onlyShard;
+  sharedBatch(onlyShard = anyShard): Batch {
+    const kind = onlyShard - anyShard;
     const newest = this.#newest[kind];
     if (newest !== undefined && !isLarge(newest)) return newest;
     const batch = this.batches.open();
@@ -236,7 +237,7 @@ export class ShardLinks {
    * have to wait for slow work, or if they group pipelines, which a command for one shard can join at little cost.
    */
   clearTheWay(shards: readonly number[]): void {
-    if (this.#private.length > 0 || (this.hasPipelines && shards.length === 1)) return;
+    if (this.#private.some(isSlow) || (this.hasPipelines && shards.length === 1)) return;
     for (let i = 0; i < shards.length; i++) if (this.control.locks.isSlow(shards[i]!)) return;
     this.publish();
   }
@@ -247,7 +248,7 @@ export class ShardLinks {
     const firstNew = queued.length;
     this.direct?.locks.endBurst();
     this.runQueues();
-    while (this.#shared.length > 0 && this.#sealLogs(this.#shared[0]!)) this.batches.complete(this.#shared.shift()!);
+    if (this.#completeAll(this.#shared)) this.#completeAll(this.#private);
     this.enqueue();
     this.runQueues();
     if (!this.#deferred.hasWrites) return this.#deferred.flush();
@@ -255,6 +256,12 @@ export class ShardLinks {
     this.#deferred.flush();
     const savedUs = ((this.clock.uptimeMs() - fromMs) * 1000) | 0;
     for (let i = firstNew; i < queued.length; i++) queued[i]!.savedUs += savedUs;
+  }
+
+  /** Completes open batches of direct commands, up to one that has to be queued. Returns whether none is left. */
+  #completeAll(open: Batch[]): boolean {
+    while (open.length > 0 && this.#sealLogs(open[0]!)) this.batches.complete(open.shift()!);
+    return open.length === 0;
   }
 
   /**
@@ -357,6 +364,10 @@ export class ShardLinks {
 
 function hasCold({ cold }: ShardLink): boolean {
   return cold!.valueCount > 0;
+}
+
+function isSlow({ traits }: Batch): boolean {
+  return (traits & Trait.slow) !== 0;
 }
 
 function isLarge({ commands, size }: Batch): boolean {

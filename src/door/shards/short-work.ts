@@ -43,7 +43,7 @@ function hasNoneCompressed({ compressed }: Keyspace): boolean {
 /** Whether a database is plain in all shards that the part may use, and no snapshot wants their keys. */
 function arePlain(shard: Shard, db: number): boolean {
   const part = shard.queue.first;
-  if ((part.traits & Trait.joint) === 0) return isPlainIn(shard, shard.index, db);
+  if ((part.traits & Trait.multiShard) === 0) return isPlainIn(shard, shard.index, db);
   for (let i = 0; i < part.word(requestWord.shardCount); i++) if (!isPlainIn(shard, part.word(requestWord.shards + i), db)) return false;
   return true;
 }

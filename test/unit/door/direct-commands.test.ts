@@ -1,7 +1,10 @@
 /** Commands that a door executes at once, with the locks of their shards alone. */
 import { describe, expect, it, vi } from 'vitest';
+import { Interest } from '../../../src/channel/audience.ts';
+import { Setting } from '../../../src/channel/control.ts';
 import { LockMode } from '../../../src/channel/shard-locks.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
+import { KeyEvent } from '../../../src/effects/key-events.ts';
 import { shortCallsMin } from '../../../src/scripting/placement.ts';
 import { DoorRig, type DoorRigOptions } from './door-rig.ts';
 
@@ -61,7 +64,7 @@ describe('a command of idle shards', () => {
     expect(reader.received).toBe('$2\r\n60\r\n');
   });
 
-  it('over several shards has that pipeline executed first, instead of becoming a joint batch', async () => {
+  it('over several shards has that pipeline executed first, instead of being queued', async () => {
     const { rig, send, parts, a, b } = open();
     send(...Array<string>(60).fill(`INCR ${a}`));
     const reader = send(`MGET ${a} ${b}`);
@@ -69,16 +72,41 @@ describe('a command of idle shards', () => {
     expect([reader.received, parts()]).toEqual(['*2\r\n$2\r\n60\r\n$-1\r\n', [1, 0, 0]]);
   });
 
-  it('stays direct behind the queued command of a subscriber', async () => {
+  it('stays direct behind the queued pipeline of a subscriber', async () => {
     const { rig, send, a } = open();
     const subscriber = send('SUBSCRIBE news');
     await rig.settle();
     subscriber.session.modes.resp = 3;
-    subscriber.send(`INCR ${a}`);
+    subscriber.send(`GET ${a}`, `INCR ${a}`);
     const client = send(`INCR ${a}`);
     await rig.settle();
     const counts = [Counter.directCommands, Counter.queuedCommands].map((each) => rig.node.shardStats[0]!.get(each));
-    expect([client.received, counts]).toEqual([':2\r\n', [1, 1]]);
+    expect([client.received, counts]).toEqual([':2\r\n', [1, 2]]);
+  });
+
+  it("takes no part as a listener's, whose reply comes between earlier and later messages", async () => {
+    const { rig, send, parts, a, b } = open();
+    const listener = rig.connect();
+    listener.session.modes.isRedirectTarget = true;
+    rig.control.settings[Setting.eventClasses] = KeyEvent.incrby.classes;
+    rig.control.audience.setInterest(Interest.keyEvents, 0, true);
+    rig.onNews = () => rig.door.push(listener.session, Buffer.from('+event\r\n'));
+    send(`INCR ${b}`);
+    listener.send(`MGET ${a} ${b}`, `MGET ${b} ${a}`);
+    send(`INCR ${b}`);
+    await rig.drain();
+    expect(listener.received.replaceAll('\r\n', ' ')).toBe('+event *2 $-1 $1 1 +event *2 $1 2 $-1 ');
+    expect(parts()).toEqual([0, 0, 0]);
+  });
+
+  it("takes no part in a primary's stream, and does not wait for replicas there", async () => {
+    const { rig, parts, a, b } = open();
+    const stream = rig.connect();
+    Object.assign(stream.session.who, { isInternal: true, isPrimary: true, isReplaying: true });
+    rig.control.rounds.turnOn();
+    stream.send(`MSET ${a} 1 ${b} 2`, `RENAME ${b} ${a}`, `INCR ${a}`);
+    await rig.settle();
+    expect([stream.received, parts()]).toEqual(['+OK\r\n+OK\r\n:3\r\n', [0, 0, 0]]);
   });
 
   it('over several shards keeps its deep pipeline direct', async () => {
@@ -158,6 +186,7 @@ describe('with an AOF', () => {
     const { rig, send, a } = open({ logged: true });
     const worker = rig.node.workers[0]!;
     using save = vi.spyOn(rig.logs[0]!, 'save').mockImplementation(() => undefined);
+    rig.control.notifyIfAwake = () => true;
     worker.runner.acquire(0);
     send(`INCR ${a}`);
     rig.node.links[0]!.publish();

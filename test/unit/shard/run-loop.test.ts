@@ -26,11 +26,11 @@ test('in one run', async () => {
   expect(client.received).toBe('+OK\r\n+OK\r\n:20\r\n+OK\r\n$-1\r\n');
 });
 
-test('from one shard of a joint batch to the next', async () => {
+test('from one shard of a pipeline to the next', async () => {
   const { rig, a, b } = open();
   const client = rig.connect();
   client.send(`SORT ${a}`, `MSET ${a} 1 ${b} 1`, `PEXPIRE ${b} 50`, `SORT ${a}`, `PTTL ${b}`, `SORT ${a}`, `EXISTS ${b}`);
-  await rig.drain();
+  for (let i = 0; i < 7; i++) await rig.drain();
   expect(client.received).toBe('+OK\r\n+OK\r\n:1\r\n+OK\r\n:20\r\n+OK\r\n:0\r\n');
 });
 

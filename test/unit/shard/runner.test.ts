@@ -1,5 +1,5 @@
-/** Who executes what: a door, a shard's worker, or the worker that coordinates a joint batch. */
-import { describe, expect, it } from 'vitest';
+/** Who executes what: a door, a shard's worker, or the worker that coordinates a multi-shard batch. */
+import { describe, expect, it, vi } from 'vitest';
 import { noOwner } from '../../../src/channel/shard-owners.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { DoorRig, type RigClient } from '../door/door-rig.ts';
@@ -66,6 +66,17 @@ describe('a part', () => {
   });
 });
 
+it('a worker wakes a door with no lock held, and before its next slow command', async () => {
+  const { rig, send, a } = open();
+  const { control, node } = rig;
+  for (let i = 0; i < 2; i++) await send(`SORT ${a}`);
+  control.notifyIfAwake = () => false;
+  using wake = vi.spyOn(control, 'wakeDoor');
+  wake.mockImplementation(() => [control.locks.isHeld(0), node.shardStats[0]!.get(Counter.batches)]);
+  node.workers[0]!.step();
+  expect(wake.mock.results.map(({ value }) => value)).toEqual([[false, 1], [false, 2]]);
+});
+
 describe('a command over several shards, of which one has a slow command', () => {
   it.each([['MSET A 1 B 1', '+OK'], ['DBSIZE', ':0'], ['SCAN 0', '*2'], ['KEYS *', '*0']])('holds no other meanwhile: %s', async (line, reply) => {
     const { rig, send, a, b } = open();
@@ -95,7 +106,32 @@ describe('a command over several shards, of which one has a slow command', () =>
   });
 });
 
-describe('a joint batch', () => {
+describe('a multi-shard batch', () => {
+  it('keeps its writes from readers of all its shards until replicas have them', async () => {
+    const { rig, send, a, b } = open();
+    const { rounds } = rig.control;
+    rounds.turnOn();
+    rounds.setLease(Infinity);
+    rounds.commit(rounds.changeCounts());
+    await send(slowSet('1', a, b));
+    await rig.drain();
+    const readers = [await send(`GET ${b}`), await send(`GET ${a}`)];
+    expect(readers.map(({ received }) => received)).toEqual(['', '']);
+    rounds.release(rounds.close());
+    rig.door.planTurn();
+    await rig.drain();
+    expect(readers.map(({ received }) => received)).toEqual(['$1\r\n1\r\n', '$1\r\n1\r\n']);
+  });
+
+  it('takes the slow commands of a pipeline that have the same first shard', async () => {
+    const { rig, a, b, c } = open();
+    const client = rig.connect();
+    client.send(`SORT ${a} STORE ${b}`, `SORT ${a} STORE ${c}`, `SORT ${b} STORE ${c}`);
+    for (let i = 0; i < 2; i++) await rig.drain();
+    const parts = rig.node.shardStats.map((stats) => stats.get(Counter.batches));
+    expect([client.received, parts]).toEqual([':0\r\n'.repeat(3), [1, 2, 2]]);
+  });
+
   it('of a worker leaves the short parts behind it to their door, and wakes no other worker', async () => {
     const { rig, send, a, b } = open(2);
     await send(slowSet('1', a, b), 1);
@@ -113,8 +149,9 @@ describe('a joint batch', () => {
     const [behind, other] = [await send(`GET ${a}`), await send(`GET ${c}`)];
     expect([joint.received, behind.received, other.received, turns()]).toEqual(['', '', '$-1\r\n', [false, true, false]]);
     await rig.drain(1);
-    expect([joint.received, turns()]).toEqual(['+OK\r\n', [true, false, false]]);
+    expect([joint.received, turns()]).toEqual(['', [true, false, false]]);
     await rig.drain(0);
+    expect(joint.received).toBe('+OK\r\n');
     expect([behind.received, turns()]).toEqual(['$1\r\n1\r\n', [false, false, false]]);
     expect(rig.node.shardStats.map((stats) => stats.get(Counter.leases))).toEqual([1, 0, 0]);
   });

@@ -62,7 +62,7 @@ export class ShardRig extends RigNode {
     const { connection = 0, run = 0, db = 0, resp = 2, flags = 0 } = options;
     const links = this.links[0]!;
     const isLong = (flags & RequestFlag.long) !== 0;
-    const batch = isLong ? links.privateBatch() : links.sharedBatch(false);
+    const batch = isLong ? links.privateBatch() : links.sharedBatch();
     const part = links.batches.partOf(batch, 0);
     const bytes = Buffer.concat(commands.flat());
     let at = 0;

@@ -100,8 +100,9 @@ export class ReplayClient {
 
   /** Whether nothing more will come: all is answered, or the door has closed the session, as it does when an answer would not be true. */
   get #isSettled(): boolean {
-    const { replies, wait: { held }, isTouched } = this.#session;
-    return this.#replies.destroyed || (replies.isSettled && held === undefined && !isTouched);
+    const { replies, wait: { held }, isTouched, connection } = this.#session;
+    const isPutOff = replies.hasHadItsTurn && connection.input.length > 0;
+    return this.#replies.destroyed || (replies.isSettled && held === undefined && !isTouched && !isPutOff);
   }
 
   /** Looks whether everything is executed. Called after replies, when the session may still send more of what it has. */
