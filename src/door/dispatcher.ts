@@ -234,7 +234,7 @@ export class Dispatcher {
   /** `sent` is the client's request, or a longer one. */
   #queueByKeys(session: Session, request: Request, sent: Request, flags: number): Wait {
     const { shards } = this.#judge.verdict.homes;
-    const wait = sent === request ? this.#send.deferScript(request, shards) : Wait.nothing;
+    const wait = sent === request ? this.#send.defer(request, shards) : Wait.nothing;
     if (wait !== Wait.nothing) return wait;
     const isApart = flags !== 0 || sent !== request || shards.length > 1;
     return this.#showOver(session, request, shards) ||
@@ -355,9 +355,12 @@ export class Dispatcher {
     if (outcome > Outcome.shardsDecide) return false;
     const sent = outcome === Outcome.shardsDecide ? this.#withRedirect(session, exec.request) : exec.request;
     const { shards } = this.#judge.verdict.homes;
-    const isDirect = sent === exec.request && session.transaction?.needsDoor === false && this.#send.directly(sent, shards, 0);
-    const wait = isDirect ? Wait.nothing :
-      this.#showOver(session, exec.request, shards) || this.#send.apart(sent, shards, 0);
+    const mayBeDirect = sent === exec.request && session.transaction?.needsDoor === false;
+    let wait: Wait = Wait.nothing;
+    if (!mayBeDirect || !this.#send.directly(sent, shards, 0)) {
+      if (mayBeDirect) wait = this.#send.defer(sent, shards);
+      wait ||= this.#showOver(session, exec.request, shards) || this.#send.apart(sent, shards, 0);
+    }
     if (wait === Wait.nothing) this.#endOneCommand(session);
     else this.#hold(session, held, wait);
     return wait === Wait.nothing;

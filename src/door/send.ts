@@ -49,8 +49,8 @@ const ungroupedMax = 256;
 const sharedArgcMax = 1024;
 /** So many long waits count as one. */
 const longWaitsInOne = 4;
-/** A short script waits so often for its shards before it goes to a worker. */
-const scriptWaitsMax = 4;
+/** A short command waits so often for its shards before it is queued. */
+const deferralsMax = 4;
 /** The door's own commands are neither answered nor counted. */
 const ownContext = packContext(0, 2, RequestFlag.silent | RequestFlag.internal);
 /** Has no keys, so that to fetch its values is only to wait for a shard. */
@@ -108,7 +108,7 @@ export class Send {
     const session = this.#session!;
     if (this.#direct === undefined || session.replies.hasQueued || this.#isGrouped(request, shards)) return false;
     if (!this.#direct.execute(session, request, shards, this.#senderOf(session, this.#context | (flags << 20)))) return false;
-    if (isScript(request.id)) session.replies.shardWaits = 0;
+    session.replies.shardWaits = 0;
     session.commandCount++;
     return true;
   }
@@ -139,20 +139,23 @@ export class Send {
   }
 
   /**
-   * Has a short script wait until it can be tried directly again, or returns `Wait.nothing` if it is to be queued.
-   * Only workers run queued scripts, and the next calls would find a worker's locks and be queued too, without end.
+   * Has a short script, or a short command over several shards, wait until it can be tried directly again. Returns
+   * `Wait.nothing` if it is to be queued. The next such commands would then find its locks taken, and be queued too.
    */
-  deferScript(request: Request, shards: readonly number[]): Wait {
+  defer(request: Request, shards: readonly number[]): Wait {
     const session = this.#session!;
-    if (!isScript(request.id) || this.#direct === undefined || isLarge(request)) return Wait.nothing;
-    if (!mayBeDirect(session, this.#context)) return Wait.nothing;
-    if (!isShortScript(this.#scripts, extentOf[request.id]!, request)) return Wait.nothing;
+    const { id } = request;
+    if (this.#direct === undefined || session.who.isInternal || isLarge(request)) return Wait.nothing;
+    const isShort = isScript(id) ? isShortScript(this.#scripts, extentOf[id]!, request) :
+      shards.length > 1 && ((id === execId ? traitsOfExec(request) : this.#traitsOf(request)) & Trait.slow) === 0;
+    if (!isShort || !mayBeDirect(session, this.#context)) return Wait.nothing;
     this.closeRun();
     const { batch, shardWaits } = session.replies;
     if (batch !== undefined) return (batch.traits & Trait.slow) === 0 ? Wait.replies : Wait.nothing;
     const { locks, sequence } = this.links.control;
-    const taken = shards.find((shard) => locks.isSlow(shard) || !sequence.isEmpty(shard));
-    return shardWaits < scriptWaitsMax ? this.#waitFor(taken ?? shards[0]!) : Wait.nothing;
+    const taken = shards.find((shard) => locks.isSlow(shard) || !sequence.isEmpty(shard)) ??
+      shards.find((shard) => this.#batches.hasOpenRuns([shard])) ?? (isScript(id) ? shards[0] : undefined);
+    return taken !== undefined && shardWaits < deferralsMax ? this.#waitFor(taken) : Wait.nothing;
   }
 
   /** Sends a command to a shard. Returns what its client has to wait for instead, or `Wait.nothing`. */

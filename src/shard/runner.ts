@@ -195,6 +195,8 @@ export class Runner {
     const coordinator = this.#shardAt(first.word(requestWord.coordinator));
     const count = first.word(requestWord.shardCount);
     const arrivals = first.word(requestWord.coordinatorRecord) + requestWord.arrivals;
+    // No door may sleep for this lock, since it may be the one that has to bring another shard.
+    this.#locks.markSlow(shard.index);
     if (Atomics.add(coordinator.queue.lanes[first.door]!.requests.i32, arrivals, 1) + 1 < count) return false;
     const mayExecute = this.#mayExecuteAll(first, count) && isItsTurn(coordinator);
     if (mayExecute) this.#executeMultiShard(coordinator, shard.index);

@@ -87,6 +87,17 @@ describe('a command over several shards, of which one has a slow command', () =>
     expect(joint.received.split('\r')[0]).toBe(reply);
   });
 
+  it('is executed directly once a worker has done its background work', async () => {
+    const { rig, send, a, b } = open();
+    const { runner } = rig.node.workers[1]!;
+    runner.acquire(1);
+    const client = await send(`MSET ${a} 1 ${b} 1`);
+    expect([client.received, rig.control.locks.isHeld(0)]).toEqual(['', false]);
+    runner.release(1);
+    await rig.drain();
+    expect([client.received, rig.node.shardStats[0]!.get(Counter.batches)]).toEqual(['+OK\r\n', 0]);
+  });
+
   it('holds no other while that command is queued behind another', async () => {
     const { rig, send, a, b } = open();
     rig.control.locks.tryLock(1);
@@ -145,8 +156,12 @@ describe('a multi-shard batch', () => {
     await send(`SORT ${b} STORE ${b}`);
     // As if another door had queued that a moment after this one has looked.
     rig.control.locks.mayBeSlow = () => false;
-    const joint = await send(`MSET ${a} 1 ${b} 1`);
+    const joint = rig.connect();
+    joint.session.replies.shardWaits = Infinity;
+    joint.send(`MSET ${a} 1 ${b} 1`);
+    await rig.settle();
     const [behind, other] = [await send(`GET ${a}`), await send(`GET ${c}`)];
+    expect(rig.node.shardStats[0]!.get(Counter.lockWaits)).toBe(0);
     expect([joint.received, behind.received, other.received, turns()]).toEqual(['', '', '$-1\r\n', [false, true, false]]);
     await rig.drain(1);
     expect([joint.received, turns()]).toEqual(['', [true, false, false]]);
