@@ -11,7 +11,8 @@ import * as errors from '../../protocol/errors.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
 import type { RequestArguments } from '../table/command.ts';
-import { elementsOfNames, elementsOfPass, soonMs } from '../call/weights.ts';
+import { bytesPerElement } from '../call/extent.ts';
+import { elementsOfNames, elementsOfPass, handledElement, soonMs } from '../call/weights.ts';
 import { shardRow } from './family.ts';
 
 const asyncWord = wordBytes('async');
@@ -32,7 +33,7 @@ export const dbsize = shardRow('dbsize', {
 export const flushdb = shardRow('flushdb', {
   arity: -1, flags: ['write'], acl: ['keyspace', 'dangerous'],
   group: 'server', since: '1.0.0', summary: 'Removes all keys of the database.', syntax: 'FLUSHDB [ASYNC | SYNC]',
-  complexity: 'O(N) with N keys',
+  complexity: 'O(N) with N keys', weigh: weighFlush,
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'], place: 'every-shard', awaitsFreeing,
   execute(call) {
     const isLazy = readMode(call, call.db);
@@ -119,6 +120,16 @@ export const randomkey = shardRow('randomkey', {
     call.reply.nil();
   },
 });
+
+/** FLUSHDB passes all slots, watches and waiting clients, and frees at most a block for every few bytes. */
+function weighFlush(call: Call): number {
+  if (call.db === 0 && !call.control.definitions.isEmpty) return Infinity;
+  let elements = elementsOfPass;
+  for (const { unlinked, watches, waits } of call.heldKeyspaces()) {
+    elements += unlinked.flushedBytes(call.db) / bytesPerElement + (watches.count + waits.count) * handledElement;
+  }
+  return elements;
+}
 
 /** RANDOMKEY draws again after each key that is hidden or has expired, and all keys may have. */
 function weighDraw(call: Call): number {
