@@ -14,11 +14,13 @@ export class MemoryReports {
   readonly queuedUnits: Int32Array;
   /** The generation, above a bit that says whether there is any limit. */
   readonly #word: Int32Array;
+  readonly #workerFrees: Int32Array;
   readonly #stateAt: (index: number) => LimitState;
 
   constructor(layout: Layout, shardCount: number) {
     this.queuedUnits = layout.words(1);
     this.#word = layout.words(1);
+    this.#workerFrees = layout.words(1);
     this.#stateAt = layout.each(1 + limitedDatabasesMax, (ofLimit) => ({
       reports: ofLimit.words(shardCount),
       inheritedBytes: ofLimit.floats(1),
@@ -37,6 +39,20 @@ export class MemoryReports {
   /** Returns the state of a database's limit, or with -1 that of maxmemory. */
   stateOf(db: number): LimitState {
     return this.#stateAt(1 + db);
+  }
+
+  /** Whether a worker frees memory in the background. */
+  get isWorkerFreeing(): boolean {
+    return Atomics.load(this.#workerFrees, 0) === 1;
+  }
+
+  /** Returns false if another worker is freeing. */
+  tryBeginFreeing(): boolean {
+    return Atomics.compareExchange(this.#workerFrees, 0, 0, 1) === 0;
+  }
+
+  endFreeing(): void {
+    Atomics.store(this.#workerFrees, 0, 0);
   }
 
   beginGeneration(isLimited: boolean): void {

@@ -156,13 +156,12 @@ export class Limit {
     }
     this.#ways = ways & wayMask;
     this.usedBytes = units * unitBytes;
-    const isExceeded = this.usedBytes > this.bytes;
-    if (this.usedBytes < this.#inheritedBytes[0]!) this.#inheritedBytes[0] = isExceeded ? this.usedBytes : 0;
+    if (this.usedBytes < this.#inheritedBytes[0]!) this.#inheritedBytes[0] = this.usedBytes;
     if (this.overdraftBytes > 0) {
       this.isOverdrawn &&= this.#isBeyondMargin();
       if (this.usedBytes <= this.ceilingBytes) this.setOverdraft(0);
     }
-    return isExceeded;
+    return this.usedBytes > this.bytes;
   }
 
   isAboveCeiling(): boolean {

@@ -59,9 +59,24 @@ export class MemoryGuard {
     return highest;
   }
 
-  /** Whether `free` would find work. */
+  /**
+   * Does what `free` does, unless another worker is at it, which then goes on to the end. A round samples all shards,
+   * so several workers would find each other's locks taken, and throw their rounds away.
+   */
+  freeAsWorker(): End {
+    const { memory } = this.#parts.control;
+    if (!this.limits.of(allDatabases).some((limit) => limit.isExceeded()) || !memory.tryBeginFreeing()) return End.done;
+    try {
+      return this.free();
+    } finally {
+      memory.endFreeing();
+    }
+  }
+
+  /** Whether `freeAsWorker` would find work. */
   hasWork(): boolean {
-    return this.limits.of(allDatabases).some((limit) => limit.isExceeded() && limit.nextWay() !== Way.none);
+    const canFree = this.limits.of(allDatabases).some((limit) => limit.isExceeded() && limit.nextWay() !== Way.none);
+    return canFree && !this.#parts.control.memory.isWorkerFreeing;
   }
 
   // With the locks of a command.

@@ -124,7 +124,7 @@ export class ShardDuties {
   /** Executes what is queued, and does a step of the other work. Returns after how many milliseconds there is more of that. */
   step(): number {
     const restMs = this.#stepUnderLock();
-    const end = this.#shard.memory.free();
+    const end = this.#shard.memory.freeAsWorker();
     return Math.min(restMs, end === End.timedOut ? 0 : end === End.blocked ? blockedRestMs : Infinity);
   }
 

@@ -173,6 +173,30 @@ it.each(['PERSIST K', 'BLESS SET K NO-EVICT'])('candidates that %s has made rare
   rig.bench.checkAndFlush();
 });
 
+it('a worker leaves the freeing to another that is at it', () => {
+  const rig = openCrowded('allkeys-lru');
+  const [first, second] = [rig.newGuard(), rig.newGuard()];
+  rig.limitBytes = rig.usedBytes - 50_000;
+  rig.onUnlock = () => {
+    const { lockCount } = rig;
+    second.freeAsWorker();
+    expect([second.hasWork(), rig.lockCount]).toEqual([false, lockCount]);
+  };
+  first.freeAsWorker();
+  expect(rig.limit.isExceeded()).toBe(false);
+  rig.limitBytes = 1;
+  expect(second.hasWork()).toBe(true);
+});
+
+it('a thread that still has the former limit does not make writes wait for all of a lowered one', () => {
+  const rig = openCrowded('allkeys-lru');
+  const former = rig.limit;
+  rig.limitBytes = rig.usedBytes - 100_000;
+  for (let i = 0; i < 100; i++) rig.bench.run(`DEL {one}${i}`);
+  for (const keyspace of rig.bench.keyspaces) rig.limit.report(keyspace);
+  expect([former.isExceeded(), rig.limit.isExceeded(), rig.limit.delaysWrites()]).toEqual([false, true, false]);
+});
+
 it('a node whose many keys are all hidden is full', () => {
   const rig = openCrowded('allkeys-lru');
   rig.bench.control.isHidden = () => true;

@@ -54,6 +54,11 @@ export class EvictionRig {
     this.policy = policy;
   }
 
+  /** Returns the view of a further thread. */
+  newGuard(): MemoryGuard {
+    return new MemoryGuard(this.#parts);
+  }
+
   get usedBytes(): number {
     return this.bench.keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0);
   }
