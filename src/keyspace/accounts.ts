@@ -1,10 +1,15 @@
 /**
  * The memory of each database in a shard: its entries, values and tables, and its large values that wait to be freed. The arena keeps the
  * accounts as it allocates and frees (memory/payer.ts). Here are the cases in which memory changes its database without that.
+ *
+ * The same blocks count for the shard's open collection (`Arena.open`), whose entry thus has its size. Making a key or
+ * finding it for a write opens it. Code that changes several collections, or one found otherwise, opens each itself.
+ * Entries, strings and the tables of keys are allocated and freed with none open.
  */
 import { assert } from '../base/assert.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
+import { granulesIndex, isCollection, valueAddress } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
 import type { SlotRoots } from './slot-roots.ts';
 
@@ -17,6 +22,7 @@ export class Accounts {
   constructor(keyspace: Keyspace, roots: SlotRoots) {
     this.#keyspace = keyspace;
     this.#roots = roots;
+    keyspace.arena.collections = this;
   }
 
   /** This can be asked without the lock. */
@@ -24,9 +30,29 @@ export class Accounts {
     return this.#roots.usedBytes(db);
   }
 
+  /** Has to be called for an entry whose value may change. */
+  openForWrite(db: number, entry: number): void {
+    const { arena, candidates } = this.#keyspace;
+    candidates.noteWrite(db, entry);
+    if (isCollection(arena, entry)) arena.open(entry);
+  }
+
+  /** Returns the size of a collection without its entry. */
+  valueBytes(entry: number): number {
+    const { arena } = this.#keyspace;
+    return arena.i32[granulesIndex(arena, entry)]! * 8;
+  }
+
+  /** Adds to the size of a collection, and to the bytes of its lists of candidates. */
+  grow(db: number, entry: number, granules: number): void {
+    const { arena, candidates } = this.#keyspace;
+    arena.i32[granulesIndex(arena, entry)]! += granules;
+    candidates.noteGrowth(db, entry, granules);
+  }
+
   /** Notes that the value of an entry, which is no string, has gone from one database to another. */
   moveValue(entry: number, from: number, to: number): void {
-    if (from !== to) this.#move(this.#keyspace.kindOf(entry).usedBytes(entry), from, to);
+    if (from !== to) this.#move(this.valueBytes(entry), from, to);
   }
 
   /** Notes that two databases have exchanged the keys of a slot. */
@@ -39,9 +65,18 @@ export class Accounts {
     const keyspace = this.#keyspace;
     for (let db = 0; db < this.#roots.databaseCount; db++) {
       let bytes = 0;
-      for (let slot = keyspace.nextUsedSlot(db, 0); slot >= 0; slot = keyspace.nextUsedSlot(db, slot + 1)) bytes += this.#slotBytes(db, slot);
+      for (let slot = keyspace.nextUsedSlot(db, 0); slot >= 0; slot = keyspace.nextUsedSlot(db, slot + 1)) {
+        bytes += this.#slotBytes(db, slot, (entry) => this.checkValue(entry));
+      }
       assert(keyspace.unlinked.hasAnyOf(db) || bytes === this.usedBytes(db), `database ${db} holds ${bytes} bytes, and its account has ${this.usedBytes(db)}`);
     }
+  }
+
+  /** Asserts that the size of a collection is that of its blocks. */
+  checkValue(entry: number): void {
+    const keyspace = this.#keyspace;
+    if (!isCollection(keyspace.arena, entry) || valueAddress(keyspace.arena, entry) === 0) return;
+    assert(keyspace.kindOf(entry).usedBytes(entry) === this.valueBytes(entry), 'a collection knows its size');
   }
 
   #move(bytes: number, from: number, to: number): void {
@@ -49,13 +84,16 @@ export class Accounts {
     this.#roots.countBytes(to, bytes);
   }
 
-  #slotBytes(db: number, slot: number): number {
+  #slotBytes(db: number, slot: number, visit?: (entry: number) => void): number {
     const keyspace = this.#keyspace;
     let bytes = keyspace.tableBytes(db, slot);
     if (keyspace.slotKeyCount(db, slot) === 0) return bytes;
     const found = new AddressList();
     for (let position = 0; position < scanEnd;) position = keyspace.scanSlot(db, slot, position, found);
-    for (let i = 0; i < found.length; i++) bytes += keyspace.entryBytes(found.at(i));
+    for (let i = 0; i < found.length; i++) {
+      visit?.(found.at(i));
+      bytes += keyspace.entryBytes(found.at(i));
+    }
     return bytes;
   }
 }

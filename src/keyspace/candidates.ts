@@ -8,14 +8,14 @@
  * A database's rule says which of these lists it keeps; without a memory limit it keeps none. After a change of the
  * rule a walk updates the keys, in steps. Bits in word 2 of an entry say in which lists it is.
  *
- * Measuring a collection takes too long for a write. So a value is listed if its entry does not rule it out. Whoever
+ * Only a trial tells whether a value shrinks. So a value is listed if its entry does not rule it out. Whoever
  * finds it unfit calls `reject`, which holds until its next write. An empty list thus proves that nothing is left.
  *
  * Each database has a row of words in the arena (RowWord). A further row has the sums of the shard.
  */
-import { assert } from '../base/assert.ts';
+import { assert, assertsAll } from '../base/assert.ts';
 import type { Random } from '../base/random.ts';
-import { type Arena, ArenaFullError, Purpose } from '../memory/arena.ts';
+import { type Arena, ArenaFullError } from '../memory/arena.ts';
 import type { BlockMover } from '../memory/block-mover.ts';
 import { chargeTo, nobody } from '../memory/payer.ts';
 import { AddressList } from '../structures/address-list.ts';
@@ -31,7 +31,6 @@ import {
   immovableFlag,
   incompressibleFlag,
   isBlessed,
-  isCold,
   keyLength,
   keyOffset,
   listedFlags,
@@ -65,11 +64,11 @@ const keysPerCommonMax = 8;
 
 /**
  * A row begins with the lists' table roots, whose spare word is the position of the next sample. Each list has a word
- * of `granules`, for its strings and cold values, and one of `collections`, which counts its other keys.
+ * of `granules`, with the memory of its keys and values.
  */
-const RowWord = { granules: 12, collections: 15, documentCount: 18, markedCount: 19, density: 20, rule: 21 } as const;
+const RowWord = { granules: 12, markedCount: 15, density: 16, rule: 17 } as const;
 const positionWord = 3;
-export const candidateRowWords = 22;
+export const candidateRowWords = 18;
 
 /** The arena's root words. `databaseEnd` lies above all databases that have had candidates. */
 const Word = {
@@ -83,15 +82,13 @@ const Word = {
 } as const;
 const sumsRow = 144;
 const keysPerStep = 512;
-/** Generous sizes of a hash in a listpack, and of a JSON document that may be compressed. */
-const hashBytes = 64 * 1024;
-const documentBytes = 2 * 2 ** 20;
 
 /** The parts of a Keyspace that the lists need. */
 interface Keys {
   readonly arena: Arena;
   readonly table: Table;
   readonly databaseCount: number;
+  readonly accounts: { checkValue(entry: number): void };
   keyCount(db: number): number;
   hashOfEntry(entry: number): number;
   entryBytes(entry: number): number;
@@ -126,15 +123,9 @@ export class Candidates {
     return i32[row + list * SEGMENT_WORDS + COUNT]! + (list === List.evict ? i32[row + RowWord.markedCount]! : 0);
   }
 
-  /** Returns the memory of a list's keys and values. It is an upper bound if collections are among them. */
+  /** Returns the memory of a list's keys and values. */
   bytes(db: number, list: List): number {
-    const arena = this.#arena;
-    const bytes = this.#word(db, RowWord.granules + list) * 8;
-    const collectionCount = this.#word(db, RowWord.collections + list);
-    if (collectionCount === 0) return bytes;
-    if (list !== List.compress) return db === allDatabases ? arena.usedBytes : this.#roots.usedBytes(db);
-    const byCount = collectionCount * hashBytes + this.#word(db, RowWord.documentCount) * documentBytes;
-    return bytes + Math.min(byCount, arena.usedBytesOf(Purpose.value) + arena.usedBytesOf(Purpose.structure));
+    return this.#word(db, RowWord.granules + list) * 8;
   }
 
   get databaseEnd(): number {
@@ -178,9 +169,17 @@ export class Candidates {
     this.update(db, entry);
   }
 
+  noteGrowth(db: number, entry: number, granules: number): void {
+    for (let lists = this.#listsOf(entry), list = 0; lists !== 0; lists >>= 1, list++) {
+      if ((lists & 1) !== 0) this.#add(db, RowWord.granules + list, granules);
+    }
+  }
+
   /** Has to be called before an entry leaves its database or is replaced. */
   remove(db: number, entry: number): void {
-    if (this.#listsOf(entry) !== 0) this.#setLists(db, entry, 0);
+    if (this.#listsOf(entry) === 0) return;
+    if (assertsAll) this.#keys.accounts.checkValue(entry);
+    this.#setLists(db, entry, 0);
   }
 
   /** Follows an entry into another database. */
@@ -327,7 +326,7 @@ export class Candidates {
   #checkList(db: number, list: List): number {
     const keys = this.#keys;
     const isSettled = !this.isIncomplete && this.asideSlot < 0;
-    let [count, bytes, collectionCount] = [0, 0, 0];
+    let [count, bytes] = [0, 0];
     for (let slot = keys.nextUsedSlot(db, 0); slot >= 0; slot = keys.nextUsedSlot(db, slot + 1)) {
       const entries = new AddressList();
       for (let position = 0; position < scanEnd;) position = keys.scanSlot(db, slot, position, entries);
@@ -338,13 +337,11 @@ export class Candidates {
         assert(!isSettled || this.#listsOf(entry) === this.#listsFor(db, entry), 'a key is listed as its rule says');
         if (!this.#isIn(list, entry)) continue;
         count++;
-        if (this.#isCollection(entry)) collectionCount++;
-        else bytes += keys.entryBytes(entry);
+        bytes += keys.entryBytes(entry);
       }
     }
     assert(count === this.count(db, list), 'a list has only keys of its database');
     assert(bytes === this.#word(db, RowWord.granules + list) * 8, 'a list counts its bytes');
-    assert(collectionCount === this.#word(db, RowWord.collections + list), 'a list counts its collections');
     return count;
   }
 
@@ -441,16 +438,7 @@ export class Candidates {
   }
 
   #countBytes(db: number, list: number, entry: number, sign: number): void {
-    const isCollection = this.#isCollection(entry);
-    if (isCollection) this.#add(db, RowWord.collections + list, sign);
-    else this.#add(db, RowWord.granules + list, (sign * this.#keys.entryBytes(entry)) / 8);
-    const isDocument = isCollection && list === List.compress && typeOf(this.#arena, entry) !== ValueType.hash;
-    if (isDocument) this.#add(db, RowWord.documentCount, sign);
-  }
-
-  /** Whether a value can change its size while its entry stays. */
-  #isCollection(entry: number): boolean {
-    return typeOf(this.#arena, entry) !== ValueType.string && !isCold(this.#arena, entry);
+    this.#add(db, RowWord.granules + list, (sign * this.#keys.entryBytes(entry)) / 8);
   }
 
   #word(db: number, word: number): number {

@@ -9,7 +9,7 @@
  *            25-26 rejectedFlags, 27-30 listedFlags, 31 free
  *  [word 3,4 expiry, low and high 32 bits of milliseconds since 1970]
  *  [last     key length, when long]
- *   key bytes, then the inline value bytes
+ *   key bytes, then the inline value bytes, or for a collection an aligned word with the granules of its value
  *
  * An outside string value is a block: word 0 its length, word 1 free, then the bytes. Values of all
  * other types live outside; what their blocks hold is their kind's affair (value-kind.ts).
@@ -68,6 +68,8 @@ export const listedFlags: number = 15 << listedShift;
 /** The flag that a key gets with an expiry: `ownExpiryFlag` while a thread executes what a client of a replica has sent, otherwise 0. */
 export const expiryOwner = { flag: 0 };
 export const valueHeaderBytes = 8;
+/** The room behind the key of a collection, for `granulesIndex`. */
+const granulesBytes = 4;
 /** The most bytes of a value that stands in its entry. Longer ones live outside, where they can grow. */
 export const maxInlineValueBytes = 2048;
 
@@ -81,12 +83,13 @@ export type NextExpiry = Int64 | 'keep' | 'none';
 export function copyWithExpiryRoom(arena: Arena, entry: number): number {
   const keyBytes = keyLength(arena, entry);
   const inlineBytes = isOnDisk(arena, entry) ? coldPlaceBytes : (arena.i32[entry * 2]! & outsideFlag) !== 0 ? 0 : arena.i32[entry * 2 + 1]!;
-  const fresh = newEntry(arena, keyBytes, inlineBytes, 0);
+  const fresh = newEntry(arena, keyBytes, isCollection(arena, entry) ? granulesBytes : inlineBytes, 0);
   const { i32, u8 } = arena;
   i32[fresh * 2] = (i32[fresh * 2]! & sizeBits) | (i32[entry * 2]! & ~sizeBits);
   i32[fresh * 2 + 1] = i32[entry * 2 + 1]!;
   i32[fresh * 2 + 2] = i32[entry * 2 + 2]! & ~listedFlags;
   copyBytes(u8, keyOffset(arena, fresh), u8, keyOffset(arena, entry), keyBytes + inlineBytes);
+  if (isCollection(arena, entry)) i32[granulesIndex(arena, fresh)] = i32[granulesIndex(arena, entry)]!;
   return fresh;
 }
 
@@ -95,12 +98,23 @@ export function newEntry(arena: Arena, keyBytes: number, inlineBytes: number, ex
   const long = keyBytes >= longKey;
   const expires = typeof expiry !== 'string';
   const headerWords = baseHeaderWords + (expires ? expiryWords : 0) + (long ? 1 : 0);
+  arena.open(0);
   const entry = arena.alloc(headerWords * 4 + keyBytes + inlineBytes, Purpose.entry);
   const { i32 } = arena;
   i32[entry * 2] = (long ? longKey : keyBytes) | (headerWords << 16) | (expires ? expiryFlag | expiryOwner.flag : 0);
   i32[entry * 2 + 2] = 0;
   if (expires) writeExpiry(arena, entry, expiry);
   if (long) i32[entry * 2 + headerWords - 1] = keyBytes;
+  return entry;
+}
+
+/** Returns the open entry of a collection without a value. Throws ArenaFullError. */
+export function newCollectionEntry(arena: Arena, keyBytes: number, type: number, expiry: NextExpiry): number {
+  const entry = newEntry(arena, keyBytes, granulesBytes, expiry);
+  const { i32 } = arena;
+  i32[entry * 2]! |= (type << typeShift) | outsideFlag;
+  i32[entry * 2 + 1] = i32[granulesIndex(arena, entry)] = 0;
+  arena.open(entry);
   return entry;
 }
 
@@ -139,6 +153,17 @@ export function moduleType(subtype: number): number {
 
 export function subtypeOf(type: number): number {
   return type >>> subtypeShift;
+}
+
+/** Whether a value is neither a string nor cold. Only then can it change its size while its entry stays. */
+export function isCollection(arena: Arena, entry: number): boolean {
+  const head = arena.i32[entry * 2]!;
+  return (head & (15 << typeShift)) !== 0 && (head & coldFlag) === 0;
+}
+
+/** Returns the Int32 index of the word with the size of a collection's value (accounts.ts). */
+export function granulesIndex(arena: Arena, entry: number): number {
+  return entry * 2 + ((arena.i32[entry * 2]! >>> 16) & 7) + ((keyLength(arena, entry) + 3) >>> 2);
 }
 
 export function isCold(arena: Arena, entry: number): boolean {

@@ -61,6 +61,7 @@ export class KeyMover {
     const keyspace = this.#keyspace;
     const place = this.#place;
     const former = chargeTo(nobody);
+    keyspace.arena.open(0);
     this.#mover.begin();
     this.movedCount = this.leftCount = 0;
     for (let ownWork = 0; ownWork + this.#mover.work < stepWork && place[Place.db]! < keyspace.databaseCount; ownWork++) {
@@ -135,7 +136,11 @@ export class KeyMover {
     const kind = typeOf(arena, entry) === ValueType.string || isCold(arena, entry) ? oneBlock : this.#keyspace.kindOf(entry);
     if (kind.moveSome === undefined) return moveEnd;
     this.#mover.moveAt(entry * 2 + 1);
-    return kind.moveSome(entry, this.#mover, position);
+    // A tree that is ordered by addresses changes as its records move.
+    if (kind !== oneBlock) arena.open(entry);
+    const next = kind.moveSome(entry, this.#mover, position);
+    arena.open(0);
+    return next;
   }
 }
 

@@ -23,8 +23,9 @@ import { DatabaseView } from './database-view.ts';
 import { DueTimes } from './due-times.ts';
 import { CompressedValues } from './compressed-values.ts';
 import {
-  copyWithExpiryRoom, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCold, keyLength, keyOffset, newEntry, type NextExpiry, outsideFlag,
-  ownExpiryFlag, rejectedFlags, typeOf, typeOfKey, typeShift, ValueType, writeExpiry, writeKey,
+  copyWithExpiryRoom, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCollection, keyLength, keyOffset,
+  newCollectionEntry, type NextExpiry, outsideFlag, ownExpiryFlag, rejectedFlags, typeOf, typeOfKey, ValueType,
+  writeExpiry, writeKey,
 } from './entry.ts';
 import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
@@ -192,11 +193,8 @@ export class Keyspace {
   /** Makes an entry of a type but string, in no table yet and without a value. Throws ArenaFullError. */
   prepare(key: Uint8Array, keyAt: number, keyBytes: number, type: number, expiry: NextExpiry): number {
     assert(type !== ValueType.string && expiry !== 'keep', 'an entry that is prepared is of another type and knows its expiry');
-    const entry = newEntry(this.arena, keyBytes, 0, expiry);
+    const entry = newCollectionEntry(this.arena, keyBytes, type, expiry);
     writeKey(this.arena, entry, key, keyAt, keyBytes);
-    const { i32 } = this.arena;
-    i32[entry * 2]! |= (type << typeShift) | outsideFlag;
-    i32[entry * 2 + 1] = 0;
     return entry;
   }
 
@@ -252,6 +250,7 @@ export class Keyspace {
     const [head, before] = [i32[entry * 2]!, i32[target * 2]!];
     const moved = (15 << 24) | fieldExpiryFlag;
     i32[target * 2 + 1] = i32[entry * 2 + 1]!;
+    this.accounts.grow(db, target, this.accounts.valueBytes(entry) / 8);
     this.#setHead(db, slot, target, (before & ~moved) | (head & moved));
     this.dueTimes.note(db, slot, target);
     i32[entry * 2 + 1] = 0;
@@ -296,7 +295,9 @@ export class Keyspace {
     const former = chargeTo(db);
     this.#roots.countFlags(db, slot, entry, arena.i32[entry * 2]!, 0);
     this.candidates.remove(db, entry);
+    const open = arena.open(0);
     this.table.remove(this.#roots.of(db, slot), hash, entry);
+    arena.open(open);
     this.ahead.forget(entry);
     this.#roots.countKeys(db, -1);
     this.dueTimes.shrink(db, slot);
@@ -327,8 +328,7 @@ export class Keyspace {
   entryBytes(entry: number): number {
     const { arena } = this;
     const ownBytes = arena.capacityBytes(entry);
-    const type = typeOf(arena, entry);
-    if (type !== ValueType.string && !isCold(arena, entry)) return ownBytes + this.kindOf(entry).usedBytes(entry);
+    if (isCollection(arena, entry)) return ownBytes + this.accounts.valueBytes(entry);
     return (arena.i32[entry * 2]! & outsideFlag) === 0 ? ownBytes : ownBytes + arena.capacityBytes(arena.i32[entry * 2 + 1]!);
   }
 
@@ -398,6 +398,7 @@ export class Keyspace {
     if (root === 0) return;
     this.changedKeys.addAll(db);
     const former = chargeTo(db);
+    this.arena.open(0);
     this.#roots.countKeys(db, -this.table.count(root));
     this.#eachOf(db, slot, (entry) => {
       this.#roots.countFlags(db, slot, entry, this.arena.i32[entry * 2]!, 0);
@@ -466,12 +467,14 @@ export class Keyspace {
 
   /** Adds a key; an entry for which there is no room in the table is freed. */
   #insert(db: number, slot: number, hash: number, fresh: number): void {
+    const open = this.arena.open(0);
     try {
       this.table.insert(this.#roots.forWrite(db, slot), hash, fresh);
     } catch (error) {
       this.unlinked.freeEntry(fresh);
       throw error;
     }
+    this.arena.open(open);
     this.#roots.countKeys(db, 1);
     if (this.newKeys !== undefined) this.#noteNew(this.newKeys, db, fresh);
   }
@@ -489,6 +492,7 @@ export class Keyspace {
     this.table.replace(this.#roots.of(db, slot), this.hashOfEntry(fresh), entry, fresh);
     this.ahead.forget(entry);
     arena.free(entry, Purpose.entry);
+    if (isCollection(arena, fresh)) arena.open(fresh);
     return fresh;
   }
 }

@@ -19,7 +19,7 @@ import { exceedsListpack, fillOf, fitsListpack } from '../structures/node-fill.t
 import { Quicklist } from '../structures/quicklist.ts';
 import { QuicklistChange } from '../structures/quicklist-change.ts';
 import { QuicklistDepth } from '../structures/quicklist-depth.ts';
-import { changeMark } from './change-mark.ts';
+import { beginChange } from './change-mark.ts';
 import { encodingOf, setEncoding, setValueAddress, valueAddress } from './entry.ts';
 import type { ValueKind } from './value-kind.ts';
 import type { ValueLimits } from './value-limits.ts';
@@ -120,7 +120,7 @@ export class Lists implements ValueKind {
 
   /** Makes the list fit to take `count` more elements of `bytes` altogether, as text. */
   makeFit(entry: number, bytes: number, count: number): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     if (count > ELEMENTS_MAX - this.length(entry)) throw new ArenaFullError(bytes);
     if (this.#isQuicklist(entry)) return;
     const { i32 } = this.#arena;
@@ -134,7 +134,7 @@ export class Lists implements ValueKind {
 
   /** Adds an element at an end of a list that was made fit for it. */
   push(entry: number, isLeft: boolean, value: ListpackValue): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const chunk = valueAddress(this.#arena, entry);
     if (this.#isQuicklist(entry) || !this.#keepsChunk(entry, chunk, value)) {
       const list = valueAddress(this.#arena, entry);
@@ -146,7 +146,7 @@ export class Lists implements ValueKind {
 
   /** Undoes `makeFit` and `count` pushes at one end of a list that had elements; `encoding` is what it had before. */
   takeBack(entry: number, isLeft: boolean, count: number, encoding: number): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const length = this.length(entry);
     const list = valueAddress(this.#arena, entry);
     if (count > 0) this.#take(entry, isLeft ? 0 : length - count, count);
@@ -155,14 +155,14 @@ export class Lists implements ValueKind {
 
   /** Takes out `count` elements from `index` on. An entry without elements has no value any more. */
   remove(entry: number, index: number, count: number): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     if (count === this.length(entry)) this.#clear(entry);
     else if (count > 0) this.#take(entry, index, count);
   }
 
   /** Takes out elements that are the value, given as text: at most `limit`, from the tail on or from the head. Returns how many. */
   removeEqual(entry: number, value: ListpackValue, limit: number, fromTail: boolean): number {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const list = valueAddress(this.#arena, entry);
     if (this.#isQuicklist(entry)) {
       const removed = this.#depth.removeEqual(list, value, limit, fromTail);
@@ -178,7 +178,7 @@ export class Lists implements ValueKind {
 
   /** Puts an element before or behind the one at `index` of a list that was made fit for it. */
   insert(entry: number, index: number, isAfter: boolean, value: ListpackValue): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const chunk = valueAddress(this.#arena, entry);
     if (this.#isQuicklist(entry) || !this.#keepsChunk(entry, chunk, value)) {
       const list = valueAddress(this.#arena, entry);
@@ -191,7 +191,7 @@ export class Lists implements ValueKind {
 
   /** Puts an element in place of the one at `index` of a list that was made fit for it. */
   replace(entry: number, index: number, value: ListpackValue): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const list = valueAddress(this.#arena, entry);
     if (this.#isQuicklist(entry)) {
       this.#change.replace(list, index, value);
@@ -206,7 +206,7 @@ export class Lists implements ValueKind {
    * of them.
    */
   settle(entry: number, hasShrunk: boolean): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     if (!this.#isQuicklist(entry)) return;
     const { i32 } = this.#arena;
     const list = valueAddress(this.#arena, entry);

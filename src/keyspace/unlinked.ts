@@ -101,6 +101,13 @@ export class Unlinked {
 
   /** Frees an entry that is in no table, with its value. Returns false if that is large and was put on the list instead. */
   freeEntry(entry: number): boolean {
+    const open = this.#arena.open(0);
+    const isFreed = this.#freeClosed(entry);
+    if (open !== entry) this.#arena.open(open);
+    return isFreed;
+  }
+
+  #freeClosed(entry: number): boolean {
     const { i32, rootIndex } = this.#arena;
     const elsewhere = i32[entry * 2]! & elsewhereFlags;
     const value = i32[entry * 2 + 1]!;
@@ -255,6 +262,7 @@ export class Unlinked {
   /** Frees some of the value of a list's first entry, and the entry with the last of it. Returns about how many blocks. */
   #freeValue(db: number, budget: number): number {
     const entry = this.#arena.i32[this.#listOf(db)]!;
+    this.#arena.open(0);
     if (!this.#kinds.of(typeOf(this.#arena, entry)).freeSome(entry, budget)) return budget;
     this.#arena.free(this.#pop(db), Purpose.entry);
     this.#count(1);

@@ -11,7 +11,8 @@ import { assert } from '../base/assert.ts';
 import { checkArena } from './arena-check.ts';
 import {
   ACCOUNT_STRIDE, ACCOUNTS, BUMP, CLASS, CLASS_PAGES, descriptorOf, FREE_LIST, KIND, KIND_BLOCKS, KIND_MORE_BLOCKS, KIND_RUN, LENGTH, LIVE, NEXT,
-  PAGE_BYTES, PAGE_GRANULES, PREV, ROOT_INDEX, SHAPE, SLAB, slabOf, USED_GRANULES, VALUE_RUN_BITS, VALUE_RUNS,
+  OPEN_ENTRY, PAGE_BYTES, PAGE_GRANULES, PREV, ROOT_INDEX, SHAPE, SLAB, slabOf, USED_GRANULES, VALUE_RUN_BITS,
+  VALUE_RUNS,
 } from './layout.ts';
 import { nobody, payer } from './payer.ts';
 import { firstPageOf, SharedPages } from './shared-pages.ts';
@@ -53,6 +54,8 @@ export interface ArenaSize {
 export class Arena extends SharedPages {
   /** The Int32 index of ROOT_WORDS words that are 0 at first. They hold the keyspace's own state. */
   readonly rootIndex = ROOT_INDEX;
+  /** Is told how the open collection grows and shrinks. */
+  collections: { grow(db: number, entry: number, granules: number): void } | undefined;
 
   static create(size: ArenaSize): Arena {
     return new Arena(reserve(size.initialBytes, size.maxBytes));
@@ -185,6 +188,16 @@ export class Arena extends SharedPages {
     this.i32[ACCOUNT_STRIDE] = stride;
   }
 
+  /**
+   * Has the blocks that a database pays for count for the collection of an entry too, or with 0 for none. Returns the
+   * former entry. The arena holds it, so that whichever thread frees or moves an entry can close it.
+   */
+  open(entry: number): number {
+    const former = this.i32[OPEN_ENTRY]!;
+    if (former !== entry) this.i32[OPEN_ENTRY] = entry;
+    return former;
+  }
+
   /** Takes blocks off the payer's account that will be freed later, while nobody pays. */
   disown(bytes: number): void {
     this.#charge(-bytes / 8);
@@ -198,7 +211,9 @@ export class Arena extends SharedPages {
   #charge(granules: number): void {
     const i32 = this.i32;
     const { db } = payer;
-    if (db !== nobody && i32[ACCOUNTS] !== 0) i32[i32[ACCOUNTS]! + db * i32[ACCOUNT_STRIDE]!]! += granules;
+    if (db === nobody || i32[ACCOUNTS] === 0) return;
+    i32[i32[ACCOUNTS]! + db * i32[ACCOUNT_STRIDE]!]! += granules;
+    if (i32[OPEN_ENTRY] !== 0) this.collections!.grow(db, i32[OPEN_ENTRY]!, granules);
   }
 
   #takeBlock(sizeClass: number): number {

@@ -24,6 +24,8 @@ export const TOP_PAGE = 3;
 export const FIRST_PAGE = 4;
 export const RESERVED_PAGES = 5;
 export const FREE_RUNS = 6;
+/** The entry of the collection that allocated and freed blocks count for, or 0. */
+export const OPEN_ENTRY = 7;
 /** The granules in use, with a word for each purpose. */
 export const USED_GRANULES = 8;
 /** The page from which on pages have never been used, or were given back to the system. */

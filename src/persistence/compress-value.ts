@@ -52,6 +52,7 @@ function replace(keyspace: Keyspace, db: number, slot: number, entry: number, { 
   const record = coldRecordOf(keyspace, entry);
   const mostBytes = isForced === true ? record.length + overheadBytesMax : Math.floor((kind?.usedBytes(entry) ?? length) * shareMax);
   let block = 0;
+  arena.open(0);
   try {
     block = compressed.store(record, mostBytes, usesDictionary);
     if (block === 0) return false;

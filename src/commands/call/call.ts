@@ -402,7 +402,7 @@ export class Call {
     const keyspace = this.keyspaceOf(i);
     const slot = this.slotOf(i);
     const entry = this.#live(keyspace, slot, this.#find(keyspace, slot, i));
-    if (entry !== 0) keyspace.candidates.noteWrite(this.db, entry);
+    if (entry !== 0) keyspace.accounts.openForWrite(this.db, entry);
     if (entry !== 0 && !this.noTouch) this.touch(keyspace, entry);
     return entry;
   }

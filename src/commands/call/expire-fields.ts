@@ -57,7 +57,9 @@ export function expireFields(call: Call, db: number, slot: number, entry: number
   const count = Math.min(countMax, kind.dueCount(entry, call.nowMs));
   changed.at(db, slot, arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
   const former = chargeTo(db);
+  const open = arena.open(entry);
   for (let left = count; left > 0; left -= fieldsPerEvent) removeFirst(call, keyspace, entry, Math.min(left, fieldsPerEvent));
+  arena.open(open);
   chargeTo(former);
   call.stats.f64[Counter.expiredFields]! += count;
   if (!kind.hasExpiries(entry)) keyspace.setFieldExpiry(db, slot, entry, false);

@@ -10,6 +10,12 @@ import { noteChange } from '../log-change.ts';
 export class FoundGroup {
   head = 0;
   group = 0;
+  /** Whether the stream is only read, maybe under a shared lock. Otherwise it is opened (keyspace/accounts.ts). */
+  readonly isReadOnly: boolean;
+
+  constructor({ isReadOnly = false } = {}) {
+    this.isReadOnly = isReadOnly;
+  }
 }
 
 /** Looks for the group that argument `groupAt` names, of the stream of key argument `keyAt`. Returns false after an error. */
@@ -20,6 +26,7 @@ export function findGroup(call: Call, found: FoundGroup, keyAt: number, groupAt:
   found.group = 0;
   if (entry === 0) return true;
   const { streams } = call.keyspaceOf(keyAt);
+  if (!found.isReadOnly) streams.arena.open(entry);
   found.head = streams.headOf(entry);
   found.group = streams.groups.find(found.head, call.bytes, call.offset(groupAt), call.length(groupAt));
   return true;

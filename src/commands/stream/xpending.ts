@@ -30,7 +30,7 @@ interface Range {
   readonly consumerAt: number;
 }
 
-const inHand = new FoundGroup();
+const inHand = new FoundGroup({ isReadOnly: true });
 
 export const xpending = shardRow('xpending', {
   arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.all,

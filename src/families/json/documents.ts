@@ -3,7 +3,7 @@
  * what it has matched. Changes stand between `beginChange` and `endChange`.
  */
 import type { Sha1Digest } from '../../base/sha1-digest.ts';
-import { changeMark } from '../../keyspace/change-mark.ts';
+import { beginChange } from '../../keyspace/change-mark.ts';
 import { setValueAddress, valueAddress } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { type Arena, Purpose } from '../../memory/arena.ts';
@@ -79,7 +79,7 @@ export class Documents implements FamilyKind {
   }
 
   beginChange(entry: number): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     this.#changed = valueAddress(this.#arena, entry);
     this.#granulesBefore = this.#arena.usedBytes / 8;
   }

@@ -21,10 +21,18 @@ const copied = new Sample();
 export class Chunks {
   readonly arena: Arena;
   head: number;
+  /** 0 in a view that only reads the series, or frees it. */
+  entry: number;
 
-  constructor(arena: Arena, head: number) {
+  constructor(arena: Arena, head: number, entry = 0) {
     this.arena = arena;
     this.head = head;
+    this.entry = entry;
+  }
+
+  /** Has to be called before blocks are allocated or freed, since rules change several series by turns. */
+  open(): void {
+    this.arena.open(this.entry);
   }
 
   get chunkCount(): number {
@@ -180,6 +188,7 @@ export class Chunks {
   /** Frees the chunks from `first` up to `end`, and with the last of all the array. */
   removeChunks(first: number, end: number): void {
     if (first === end) return;
+    this.open();
     const { arena, chunkCount } = this;
     for (let i = first; i < end; i++) arena.free(this.chunkAt(i), Purpose.value);
     arena.i32.copyWithin(this.#placeOf(first), this.#placeOf(end), this.#placeOf(chunkCount));
@@ -226,6 +235,7 @@ export class Chunks {
 
   /** Doubles a chunk's block up to the chunk size, and adds an eighth beyond that. */
   #grow(i: number, neededBytes: number): number {
+    this.open();
     const fullBytes = headerBytes + this.#dataBytes() + sampleBytesMax;
     const bytes = neededBytes <= fullBytes ? Math.min(neededBytes * 2, fullBytes) : Math.ceil(neededBytes * 1.125);
     const grown = this.#move(this.chunkAt(i), bytes, Purpose.value);
@@ -234,6 +244,7 @@ export class Chunks {
   }
 
   #insertChunk(i: number): void {
+    this.open();
     const { arena, chunkCount } = this;
     const chunk = arena.alloc(headerBytes + sampleBytesMax, Purpose.value);
     try {

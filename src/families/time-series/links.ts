@@ -130,6 +130,7 @@ export function prepareRename(call: Call, entry: number): (placed: number) => vo
       update(source.peer, () => {
         const { series: own } = source.peer;
         for (const rule of own.rules) if (rule.destination === newKey) own.removeRule(rule);
+        source.peer.series.open();
         source.rule.destination = newKey;
       });
     }

@@ -32,10 +32,10 @@ export interface Settings {
 
 /** A view of the series at `head`. Whatever stores a text or a rule throws ArenaFullError, and has then changed nothing. */
 export class Series extends Chunks implements Settings {
-  static create(arena: Arena): Series {
+  static create(arena: Arena, entry: number): Series {
     const head = arena.alloc(headBytes, Purpose.structure);
     arena.u8.fill(0, head * 8, head * 8 + headBytes);
-    return new Series(arena, head);
+    return new Series(arena, head, entry);
   }
 
   get key(): string {
@@ -141,6 +141,7 @@ export class Series extends Chunks implements Settings {
 
   /** Adds a rule behind `last`, which is the last one if there are any. */
   addRule(terms: RuleTerms, last = this.rules.at(-1)): Rule {
+    this.open();
     const rule = Rule.create(this.arena, terms);
     try {
       rule.destination = terms.destination;
@@ -153,6 +154,7 @@ export class Series extends Chunks implements Settings {
   }
 
   removeRule(rule: Rule): void {
+    this.open();
     this.#linkBehind(this.rules.find(({ next }) => next === rule.address), rule.next);
     rule.free();
   }
@@ -177,6 +179,7 @@ export class Series extends Chunks implements Settings {
   }
 
   #setTexts(word: number, texts: readonly string[]): void {
+    this.open();
     const block = storeTexts(this.arena, texts);
     freeTexts(this.arena, this.#word(word));
     this.arena.i32[this.head * 2 + word] = block;

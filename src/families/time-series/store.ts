@@ -29,36 +29,42 @@ export class SeriesStore implements FamilyKind {
   }
 
   of(entry: number): Series {
-    return new Series(this.#keyspace.arena, valueAddress(this.#keyspace.arena, entry));
+    return new Series(this.#keyspace.arena, valueAddress(this.#keyspace.arena, entry), entry);
   }
 
   /** Does what `of` does without allocating. The view is good until the next call. */
   current(entry: number): Series {
     this.#current.head = valueAddress(this.#keyspace.arena, entry);
+    this.#current.entry = entry;
     return this.#current;
   }
 
   /** Gives a prepared entry a series without settings. Throws ArenaFullError; the entry has to be discarded then. */
   begin(entry: number): Series {
     const { arena } = this.#keyspace;
-    const series = Series.create(arena);
+    const series = Series.create(arena, entry);
     setValueAddress(arena, entry, series.head);
     series.key = latin1(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
     return series;
   }
 
   free(entry: number): void {
-    const series = this.of(entry);
+    const series = this.#removed(entry);
     this.index.relabel(series, []);
     series.free();
   }
 
   freeSome(entry: number, budget: number): boolean {
-    const series = this.of(entry);
+    const series = this.#removed(entry);
     const count = series.chunkCount;
     if (count <= budget) this.free(entry);
     else series.removeChunks(count - budget, count);
     return count <= budget;
+  }
+
+  /** Returns a view that never opens its entry, whose words serve the freeing by now. */
+  #removed(entry: number): Series {
+    return new Series(this.#keyspace.arena, valueAddress(this.#keyspace.arena, entry));
   }
 
   usedBytes(entry: number): number {

@@ -18,7 +18,7 @@ import type { KeyHash } from '../../structures/key-hash.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import { Listpack } from '../../structures/listpack.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
-import { changeMark } from '../change-mark.ts';
+import { beginChange } from '../change-mark.ts';
 import { encodingOf, freeingPosition, setEncoding, setFreeingPosition, setValueAddress, valueAddress } from '../entry.ts';
 import { ExpiringMembers } from './expiring-members.ts';
 import { MemberTable } from './member-table.ts';
@@ -130,7 +130,7 @@ export class Sets implements ExpiringKind {
 
   /** Adds a member, which must not refer to this set itself; false if it is there already. Throws ArenaFullError. */
   add(entry: number, member: ListpackValue): boolean {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const addr = valueAddress(this.#arena, entry);
     if (addr === 0) return this.#addFirst(entry, member);
     switch (encodingOf(this.#arena, entry)) {
@@ -150,7 +150,7 @@ export class Sets implements ExpiringKind {
 
   /** Removes a member, which must not refer to this set itself; false if it is not there. */
   remove(entry: number, member: ListpackValue): boolean {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const addr = valueAddress(this.#arena, entry);
     if (addr === 0) return false;
     switch (encodingOf(this.#arena, entry)) {
@@ -195,7 +195,7 @@ export class Sets implements ExpiringKind {
 
   /** Removes the member at a place that `draw` has told just now. */
   removeAt(entry: number, place: number): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const addr = valueAddress(this.#arena, entry);
     switch (encodingOf(this.#arena, entry)) {
       case SetEncoding.intset:
@@ -220,7 +220,7 @@ export class Sets implements ExpiringKind {
 
   /** Lets a member, which there is, expire at a time; never for 0. Throws ArenaFullError. */
   setExpiry(entry: number, member: ListpackValue, atMs: number): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     if (!this.#mayExpire(entry)) {
       if (atMs === 0) return;
       this.#toExpiring(entry);
@@ -255,7 +255,7 @@ export class Sets implements ExpiringKind {
   }
 
   removeFirst(entry: number, count: number): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     this.#expiring.removeFirst(valueAddress(this.#arena, entry), count);
   }
 

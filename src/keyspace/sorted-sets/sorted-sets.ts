@@ -21,7 +21,7 @@ import type { Arena } from '../../memory/arena.ts';
 import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import type { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
-import { changeMark } from '../change-mark.ts';
+import { beginChange } from '../change-mark.ts';
 import { encodingOf, setEncoding, setValueAddress, valueAddress } from '../entry.ts';
 import { CompactForm } from './compact-form.ts';
 import { SortedSetCursor } from './cursor.ts';
@@ -145,7 +145,7 @@ export class SortedSets implements ValueKind {
 
   /** Brings a large form that is within the limits into the compact form. */
   settle(entry: number): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const { zsetMaxListpackEntries, zsetMaxListpackValue } = this.#limits;
     if (this.isCompact(entry) || this.length(entry) > zsetMaxListpackEntries) return;
     const cursor = this.#walk;
@@ -177,7 +177,7 @@ export class SortedSets implements ValueKind {
    * then.
    */
   put(entry: number, member: NewMember, flags = 0): PutResult {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const place = this.#find(entry, member.bytes, member.offset, member.length);
     if (place === 0) {
       if ((flags & PutFlag.ifPresent) !== 0) return PutResult.skipped;
@@ -199,7 +199,7 @@ export class SortedSets implements ValueKind {
 
   /** Removes a member. Returns false when it is none. */
   remove(entry: number, bytes: Uint8Array, offset: number, length: number): boolean {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     const place = this.#find(entry, bytes, offset, length);
     if (place === 0) return false;
     if (this.isCompact(entry)) this.#compact.remove(entry, place);
@@ -209,7 +209,7 @@ export class SortedSets implements ValueKind {
 
   /** Removes the members of `count` ranks from `rank` on, all of which there are. */
   removeRange(entry: number, rank: number, count: number): void {
-    changeMark.isSet = true;
+    beginChange(this.#arena, entry);
     if (this.isCompact(entry)) this.#compact.removeRange(entry, rank, count);
     else this.#large.removeRange(valueAddress(this.#arena, entry), rank, count);
   }

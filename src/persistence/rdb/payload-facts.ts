@@ -4,6 +4,7 @@ import { Dictionaries } from '../../cold/dictionaries.ts';
 import { DictionaryTrainer } from '../../cold/dictionary-trainer.ts';
 import { Keyspace, slotCount } from '../../keyspace/keyspace.ts';
 import { Arena } from '../../memory/arena.ts';
+import { chargeTo } from '../../memory/payer.ts';
 import { KeyHash } from '../../structures/key-hash.ts';
 import { compressValue, mayCompress } from '../compress-value.ts';
 import { BadFormatError } from './bad-format.ts';
@@ -37,6 +38,7 @@ export class PayloadScale {
   bytesOf(key: Uint8Array, payload: Uint8Array, expires: boolean): number | undefined {
     const keyspace = this.#keyspace;
     if (!hasValidFooter(payload, 0, payload.length)) return undefined;
+    const former = chargeTo(0);
     try {
       const entry = restorePayload(payload, 0, payload.length, { keyspace, db: 0, slot: 0, key, keyAt: 0, keyBytes: key.length, expiry: expires ? 1 : 'none', old: 0 });
       if (entry === 0) return 0;
@@ -49,6 +51,8 @@ export class PayloadScale {
     } catch (error) {
       if (error instanceof BadFormatError) return undefined;
       throw error;
+    } finally {
+      chargeTo(former);
     }
   }
 }

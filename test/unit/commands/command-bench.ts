@@ -219,6 +219,8 @@ export class CommandBench {
     const { slot, participants } = this.#route(row, Request.of(id, words));
     const call = this.#calls[participants[0]!]!;
     call.db = payer.db = this.db;
+    // A command has to open what it changes, whichever came before.
+    for (const { arena } of this.keyspaces) arena.open(0);
     call.setTime(this, this.nowMs === 0);
     call.hold(participants, 0, participants.length);
     call.point(id, argc, slot, args, bytes);

@@ -17,9 +17,11 @@ export function limitAllocations(bench: CommandBench, left: number): void {
 export function fillUp(bench: CommandBench, pagesLeft: number): () => void {
   const { arena } = bench.keyspaces[0]!;
   const ballast: number[] = [];
+  arena.open(0);
   for (let addr = arena.tryAlloc(pageBytes, Purpose.value); addr !== 0; addr = arena.tryAlloc(pageBytes, Purpose.value)) ballast.push(addr);
   for (const addr of ballast.splice(0, pagesLeft)) arena.free(addr, Purpose.value);
   return () => {
+    arena.open(0);
     for (const addr of ballast) arena.free(addr, Purpose.value);
   };
 }

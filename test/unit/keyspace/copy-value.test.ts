@@ -5,6 +5,7 @@ import { NewField } from '../../../src/keyspace/hashes/new-field.ts';
 import { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { NewMember } from '../../../src/keyspace/sorted-sets/new-member.ts';
 import { Arena, ArenaFullError } from '../../../src/memory/arena.ts';
+import { chargeTo } from '../../../src/memory/payer.ts';
 import { dumpValue } from '../../../src/persistence/rdb/value-codec.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
 import { ListpackValue } from '../../../src/structures/listpack-value.ts';
@@ -38,6 +39,8 @@ describe.each(Object.entries(types))('%s', (_, [type, add]) => {
   test.each(sizes)('of %d has a copy that is the same to the byte, and takes as much memory', (size) => {
     const from = new Keyspace(newArena(), new KeyHash(1, 2), { shard: 0, shardCount: 2, databaseCount: 1 });
     const to = new Keyspace(newArena(), new KeyHash(1, 2), { shard: 1, shardCount: 2, databaseCount: 1 });
+    to.format();
+    chargeTo(0);
     const before = to.arena.usedBytes;
     const source = valueOfSize(from, type, add, size);
     const copy = to.prepare(key, 0, key.length, typeOf(from.arena, source), 'none');
@@ -60,6 +63,7 @@ describe.each(Object.entries(types))('%s', (_, [type, add]) => {
     const source = valueOfSize(from, type, add, 2000);
     const arena = FailingArena.make();
     const to = new Keyspace(arena, new KeyHash(1, 2), { shard: 1, shardCount: 2, databaseCount: 1 });
+    to.format();
     const before = arena.usedBytes;
     for (const allocations of [0, 1, 2, 3, 50, 1500]) {
       const copy = to.prepare(key, 0, key.length, type, 'none');

@@ -26,6 +26,7 @@ export class HashesFixture {
   constructor(entriesMax: number, valueMax: number, arena = Arena.create({ initialBytes: 2 ** 20, maxBytes: 2 ** 28 })) {
     const limits = { ...defaultLimits, hashMaxListpackEntries: entriesMax, hashMaxListpackValue: valueMax };
     this.keyspace = new Keyspace(arena, new KeyHash(1, 2), { shard: 0, shardCount: 1, databaseCount: 1 }, limits);
+    this.keyspace.format();
     this.#baselineBytes = arena.usedBytes;
     this.entry = this.keyspace.prepare(Buffer.from('key'), 0, 3, ValueType.hash, 'none');
     this.keyspace.hashes.begin(this.entry);

@@ -90,7 +90,7 @@ test('a change that fails leaves the encoding', () => {
 
 test('memory: a small list is one block beside its entry, and a long one has little beside its elements', () => {
   bench.run('RPUSH l a b c');
-  expect(bench.read('MEMORY USAGE l')).toBe(16 + 24);
+  expect(bench.read('MEMORY USAGE l')).toBe(24 + 24);
   const elements = Array.from({ length: 1000 }, (_, i) => `element:${String(i).padStart(6, '0')}`);
   for (let i = 0; i < 100; i++) bench.run(['RPUSH', 'long', ...elements]);
   // An element of 14 bytes is encoded in 16.
