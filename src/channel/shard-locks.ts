@@ -143,7 +143,7 @@ export class ShardLocks {
     return (state & holders) !== 0 && (state & (handedOver | parked)) === 0;
   }
 
-  /** Gives the coordinator's worker all locks of the joint batch that is first in its queue. */
+  /** Gives the coordinator's worker all locks of the multi-shard batch that is first in its queue. */
   handOver(coordinator: number): void {
     this.#update(coordinator, handedOver | slow, 0);
     this.owners.call(coordinator);

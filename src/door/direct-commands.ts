@@ -3,7 +3,7 @@
  *
  * Mostly the reply goes into the client's output. One that has to wait for the AOF or for replicas joins the turn's shared batch instead,
  * and passes the same gate as all others. The batch gets an empty part for each log that is behind.
- * A listener's reply always waits there, for its turn among messages (deliveries.ts).
+ * Listeners' replies always wait for their turn among messages (deliveries.ts), in a batch that takes no runs.
  */
 import { contextFlags, RequestFlag, RunEnd, Trait } from '../channel/records.ts';
 import { latin1 } from '../protocol/ascii.ts';
@@ -12,6 +12,7 @@ import type { DirectCommand } from '../shard/direct-command.ts';
 import type { DirectExecution } from '../shard/direct-execution.ts';
 import type { Session } from './clients/session.ts';
 import { DirectReply } from './direct-reply.ts';
+import { anyShard, noShard } from './shards/batch.ts';
 import type { Sender } from './shards/part-builder.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 import { queueSuspended } from './suspended-script.ts';
@@ -41,7 +42,8 @@ export class DirectCommands {
   ): boolean {
     const { replies, listens } = session;
     if (!replies.takesDirect || !mayBeDirect(session, context)) return false;
-    if (listens && (replies.batch !== undefined || (contextFlags(context) & RequestFlag.mayWait) !== 0)) return false;
+    if (replies.batch !== undefined && listens !== (replies.batch.onlyShard === noShard)) return false;
+    if (listens && (contextFlags(context) & RequestFlag.mayWait) !== 0) return false;
     const { batches } = this.#links;
     if (batches.hasOpenRuns(shards)) {
       if (session.replies.batch === undefined) this.#links.clearTheWay(shards);
@@ -64,9 +66,8 @@ export class DirectCommands {
 
     this.#links.noteDirect(command);
     if (isClients && !session.who.isInternal) this.#links.countDirect();
-    if (listens || replies.batch !== undefined || !this.#links.gate.letsLeave(command, shards)) {
-      this.#joinBatch(session, shards[0]!);
-    }
+    const isGated = replies.batch?.hasGatedDirect === true || !this.#links.gate.letsLeave(command, shards);
+    if (isGated || listens || replies.batch !== undefined) this.#joinBatch(session, shards[0]!, isGated);
     if ((command.end & RunEnd.blocked) === 0) this.#deliver(session);
     if (listens) this.#links.replies.addDirectListener(replies.batch!, command);
     return true;
@@ -78,14 +79,18 @@ export class DirectCommands {
     return (this.#command.end & RunEnd.blocked) === 0 ? undefined : latin1(bytes, 1, pos - 3);
   }
 
-  #joinBatch({ replies, index, who }: Session, firstShard: number): void {
+  #joinBatch({ replies, index, who }: Session, firstShard: number, isGated: boolean): void {
     const command = this.#command;
     const links = this.#links;
-    // A shared batch may wait for replicas, which the node's own commands must not.
-    if (replies.batch === undefined) replies.join(who.isInternal ? links.privateBatch() : links.sharedBatch(), index);
+    if (replies.batch === undefined) {
+      const onlyShard = command.needsRank ? noShard : anyShard;
+      // A shared batch may wait for replicas, which the node's own commands must not.
+      replies.join(who.isInternal ? links.privateBatch() : links.sharedBatch(onlyShard), index);
+    }
     const batch = replies.batch!;
     const wrote = (command.end & RunEnd.wrote) !== 0;
     batch.addDirect(command);
+    batch.hasGatedDirect ||= isGated;
     for (let i = 0; i < command.logged.length; i++) {
       const shard = command.logged[i]!;
       this.#links.batches.partOf(batch, shard).traits |= wrote ? Trait.writes : 0;

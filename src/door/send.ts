@@ -118,8 +118,6 @@ export class Send {
     const { replies } = this.#session!;
     const { links, bytesBehind } = this;
     const staysDirect = shards.length > 1 || isScript(id);
-    // A listener has one direct command in a turn.
-    if (bytesBehind > 0 && !staysDirect && this.#session!.listens) return true;
     if (bytesBehind === 0 || staysDirect || replies.ungroupedCount > 0) {
       replies.ungroupedCount = bytesBehind === 0 ? 0 : staysDirect ? ungroupedMax : replies.ungroupedCount - 1;
       return false;

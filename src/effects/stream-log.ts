@@ -80,13 +80,16 @@ export class StreamLog {
 
   /**
    * Sets a mark behind what was written since the last one, unless that was nothing. Run 0 ends a part, and only then the reader is shown the
-   * part's marks. Returns whether the reader has to be woken for them.
+   * part's marks. Returns whether it has been shown any.
    */
   mark(place: number, run: number): boolean {
     if (this.log.words[LogWord.head] !== this.#marks[positionWord]) this.#put(place, run, 0);
-    if (run !== 0 || !this.#publish()) return false;
-    const { log } = this;
-    return !log.control.isStreamPolled || this.markCount >= marksMax / 4 || log.freeBytes < log.capacityBytes / 2;
+    return run === 0 && this.#publish();
+  }
+
+  /** Whether a reader that polls has to be woken all the same. */
+  get isFilling(): boolean {
+    return this.markCount >= marksMax / 4 || this.log.freeBytes < this.log.capacityBytes / 2;
   }
 
   markMoment(place: number, moment: number): void {

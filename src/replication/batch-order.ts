@@ -118,7 +118,7 @@ export class BatchOrder {
     }
     words[LogWord.selectedDb] = db;
     words[LogWord.head]! += to - from;
-    if (this.#own.mark(place, 0) && this.#own.log.control.isStreamPolled) this.#own.log.save();
+    if (this.#own.mark(place, 0) && this.#own.isFilling) this.#own.log.save();
   }
 }
 

@@ -57,8 +57,7 @@ export class Commit {
     if (control.rounds.isOn && (isStreamed || (traits & (Trait.writes | Trait.order)) !== 0)) {
       for (let i = 0; i < participants.length; i++) control.rounds.noteChange(participants[i]!);
     }
-    // The door of a crossed batch wakes the main thread once that is whole, unless the stream is polled.
-    if (isStreamed && ((traits & Trait.crossed) === 0 || stream.log!.control.isStreamPolled)) deferred.wake(mainDoor);
+    if (isStreamed && stream.needsWakeUp((traits & Trait.crossed) !== 0)) deferred.wake(mainDoor);
   }
 
   /** Only a shard's own worker frees unlinked values, and it may be asleep. */

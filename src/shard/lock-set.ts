@@ -110,7 +110,7 @@ export class LockSet {
     for (let i = 0; i < shards.length; i++) insertSorted(ascending, shards[i]!);
     for (let i = 0; i < ascending.length; i++) {
       const shard = ascending[i]!;
-      // A queued joint batch keeps its shards locked until it has them all, and may need one that this door holds.
+      // A multi-shard batch keeps its shards locked until it has them all, and may need one that this door holds.
       if ((i > 0 && !this.#sequence.isEmpty(shard)) || !this.#wait(shard, this.#mode)) return false;
       this.held.push(shard);
     }

@@ -95,7 +95,8 @@ class ShardVisits implements ShardAccess {
     this.#changed = undefined;
     control.locks.unlock(index);
     if (control.sequence.isEmpty(index)) return;
-    if (this.#door === undefined) this.#parts.deferred.wakeShard(index);
+    // This cannot be deferred, since the worker's own part may take long.
+    if (this.#door === undefined) control.wakeShard(index);
     else this.#door.attend(index);
   }
 

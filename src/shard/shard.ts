@@ -393,9 +393,7 @@ export class Shard {
   #endRun(): void {
     const loop = this.#loop;
     const part = this.#part;
-    const number = part.i32[loop.run + runWord.number]!;
-    const isMarked = (part.traits & Trait.crossed) !== 0 && this.#parts.stream?.mark(part.place, number) === true;
-    if (isMarked && (part.traits & Trait.writes) === 0) this.#parts.control.rounds.noteChange(this.index);
+    if ((part.traits & Trait.crossed) !== 0) this.#parts.stream?.mark(part.place, part.i32[loop.run + runWord.number]!);
     loop.endRun();
   }
 

@@ -93,6 +93,11 @@ export class StreamOutput {
     return this.isOpen && this.#log!.mark(place, run);
   }
 
+  /** Whether the reader has to be woken for new marks. For a crossed batch its door does that, once it is whole. */
+  needsWakeUp(isCrossed: boolean): boolean {
+    return this.#log!.log.control.isStreamPolled ? this.#log!.isFilling : !isCrossed;
+  }
+
   /** Marks a moment that every shard marks with the same number, below 0. */
   markMoment(moment: number): void {
     if (this.isOpen) this.#log!.markMoment(this.#control.sequence.placeBetween(this.#own), moment);

@@ -38,15 +38,14 @@ export type Progress = (typeof Progress)[keyof typeof Progress];
  *   local     replies of the door: their offset and length
  *   chunk     a long reply to a direct command: its index among the chunks, and its length
  *   awaited   the replies behind it wait for a shard's part: that shard, and 1 if the next one acknowledges a write
+ *   ranked    the replies behind it wait for their turn among messages, which a listener's direct command has taken
  */
 const segmentWords = 3;
-const [local, chunk, awaited] = [-1, -2, -3];
+const [local, chunk, awaited, ranked] = [-1, -2, -3, -4];
 /** Memory for the door's replies is kept up to this size. */
 const keptLocalBytes = 256 * 1024;
 /** A client's words: its position, or -1 once it is done; its next segment; the end of its segments; and the shard that ranks its replies, or -1. */
 const clientWords = 4;
-/** Stands for that shard if a direct command has given the rank. */
-const rankedDirectly = -2;
 
 export class Batch {
   /** By which reply records name the batch. */
@@ -64,6 +63,8 @@ export class Batch {
   size = 0;
   /** Whether a run was opened. Otherwise the batch only holds replies to direct commands back. */
   needsShards = false;
+  /** Whether some direct command may depend on writes that are not saved or committed. */
+  hasGatedDirect = false;
   /** The Trait bits of all parts. */
   traits = 0;
   /** Whether some client has commands on several shards, and whether some has writes on several. */
@@ -176,13 +177,6 @@ export class Batch {
     this.hasNews = true;
   }
 
-  /** The same for the reply to a direct command. The client can add no further one, which would need another rank. */
-  addDirectListener(): void {
-    this.#clients[this.clientCount * clientWords - 1] = rankedDirectly;
-    this.hasNews = true;
-    this.current = -1;
-  }
-
   /** Whether a queued command over several shards, of which this is the first, may join. */
   mayBeCoordinatedBy(shard: number): boolean {
     if (this.isMultiShard) return shard === this.coordinator;
@@ -200,9 +194,10 @@ export class Batch {
   }
 
   /** Notes a command of the current client that has been executed directly. Its reply follows as one of the door. */
-  addDirect({ place, isMarked, hasMessages }: DirectCommand): void {
+  addDirect({ place, isMarked, hasMessages, needsRank }: DirectCommand): void {
     this.#directPlace = Math.min(this.#directPlace, place);
-    this.hasNews ||= hasMessages;
+    if (needsRank) this.#addSegment(ranked, 0, 0);
+    else this.hasNews ||= hasMessages;
     this.commands++;
     if (!isMarked) return;
     this.#markedPlace = Math.min(this.#markedPlace, place);
@@ -266,20 +261,22 @@ export class Batch {
   /** Whether a client's replies wait for their turn among messages. Until its shard has begun they can only be the door's own, such as BUSY. */
   awaitsTurn(client: number): boolean {
     const shard = this.#clients[client * clientWords + 3]!;
-    return shard === rankedDirectly || (shard >= 0 && this.replies[shard]!.hasBegun);
+    return shard >= 0 && this.replies[shard]!.hasBegun;
   }
 
-  /** Whether a client's next reply, which is to a direct command, waits for a log that is not sealed yet. */
+  /** Whether a listener's next reply is to a direct command, and waits for a log that is not sealed yet. */
   awaitsSeal(client: number): boolean {
     const segments = this.#segments;
     const end = this.#clients[client * clientWords + 2]!;
-    for (let at = this.#clients[client * clientWords + 1]!; at < end && segments[at] === awaited; at += segmentWords) {
+    const first = this.#clients[client * clientWords + 1]! + segmentWords;
+    for (let at = first; at < end && segments[at] === awaited; at += segmentWords) {
       if (!this.replies[segments[at + 1]!]!.hasBegun) return true;
     }
     return false;
   }
 
   giveTurn(client: number): void {
+    if (this.hasDirect && this.onlyShard === noShard) this.skip(client);
     this.#clients[client * clientWords + 3] = -1;
   }
 
@@ -303,7 +300,7 @@ export class Batch {
       if (segments[at]! < 0) {
         if (segments[at] === local) receiver.append(this.#local, run, segments[at + 2]!);
         else if (segments[at] === chunk) receiver.appendChunk(this.#chunks[run]!);
-        else if (!this.replies[run]!.hasBegun) return Progress.waiting;
+        else if (segments[at] === ranked || !this.replies[run]!.hasBegun) return Progress.waiting;
         else if (isUnsaved && segments[at + 2] === 1) return Progress.cut;
         continue;
       }
@@ -324,7 +321,7 @@ export class Batch {
     this.replies[this.#segments[at]!]!.deliver(this.#segments[at + 1]!, 0, receiver);
   }
 
-  /** Passes over the run at which a client's replies were cut. */
+  /** Passes over the segment at which a client's replies were cut, or have waited for their turn. */
   skip(client: number): void {
     this.#clients[client * clientWords + 1]! += segmentWords;
     this.#delivered[client] = 0;
@@ -361,7 +358,7 @@ export class Batch {
   clear(): void {
     this.isPrivate = this.#isCrossed = this.#hasCrossedWrites = this.hasNews = this.isDirty = this.hasWaited = this.isSaved = false;
     this.commands = this.runs = this.size = this.traits = this.clientCount = this.round = this.#segmentEnd = this.#localBytes = 0;
-    this.needsShards = false;
+    this.needsShards = this.hasGatedDirect = false;
     this.verdict = Verdict.later;
     this.executedUs = this.savedUs = 0;
     this.onlyShard = anyShard;

@@ -57,7 +57,7 @@ export class ReplyGate {
     if (batch.awaitedNews > 0 || (batch.hasNews && batch.place >= newsHorizon)) return Verdict.later;
     const writes = (batch.traits & Trait.writes) !== 0;
     // Rare: a door sees only some parts of a multi-shard batch answered, with an AOF.
-    if (batch.isMultiShard && writes && batch.unanswered > 0 && this.isLogging()) return Verdict.later;
+    if (batch.isMultiShard && batch.unanswered > 0 && this.isLogging()) return Verdict.later;
     if (this.#arePartsKept(batch) && this.#isBeforeHorizon(batch.place)) return Verdict.leaves;
     // BUSY tells nothing of the data, and the script that it is about may hold the horizon.
     if (this.#control.scripts.hasHeldUp && !hasBegunAnywhere(batch)) return Verdict.leaves;
@@ -87,7 +87,7 @@ export class ReplyGate {
   /** Stamps what has come of a batch, unless a shard is in the middle of it: what that has written is not in the stream yet. */
   stampBatch(batch: Batch): void {
     if (batch.round !== 0 || isMidway(batch)) return;
-    const isRead = (batch.traits & Trait.writes) === 0 && !batch.hasDirect;
+    const isRead = (batch.traits & Trait.writes) === 0 && !batch.hasGatedDirect;
     batch.round = (isRead ? this.#control.rounds.roundOfRead(batch.shards, this.#clock) : 0) || this.#stamp();
   }
 

@@ -109,7 +109,6 @@ export class ReplyRings {
     let at = messages.length;
     for (; at > 0 && inOrder(messages[at - 1]!, entry) > 0; at--) messages[at] = messages[at - 1]!;
     messages[at] = entry;
-    batch.addDirectListener();
   }
 
   #takeRing(shard: number): void {

@@ -23,7 +23,7 @@ import { Shard } from '../../shard/shard.ts';
 import type { NumberedOrder } from '../../shard/shard-orders.ts';
 import type { ShardParts } from '../../shard/shard-parts.ts';
 import { memoryGuardOf } from '../../shard/shard-visits.ts';
-import { anyShard, type Batch } from './batch.ts';
+import { anyShard, type Batch, noShard } from './batch.ts';
 import { Batches } from './batches.ts';
 import { ReplyGate } from './reply-gate.ts';
 import { ReplyRings } from './reply-rings.ts';
@@ -83,7 +83,7 @@ export class ShardLinks {
   /** The open batches. The shared ones are queued first, so that none stands behind a slow command of the same turn. */
   readonly #shared: Batch[] = [];
   readonly #private: Batch[] = [];
-  /** The shared batches that further clients join: one for any shards, and then one for each shard alone. */
+  /** The shared batches that further clients join, in the order of their `onlyShard`. */
   readonly #newest: (Batch | undefined)[] = [];
   #knowsBusy = false;
   /** Whether the door has had commands for shards since its last upkeep. */
@@ -141,7 +141,7 @@ export class ShardLinks {
 
   /** Whether there is so much that shards should begin before the door reads further clients. */
   get hasEnough(): boolean {
-    const shared = this.#newest[0];
+    const shared = this.#newest[anyShard - noShard];
     return this.#private.length >= privateBatchesMax || (shared !== undefined && isLarge(shared));
   }
 
@@ -183,12 +183,14 @@ export class ShardLinks {
 
   /** Returns the shared batch for a client that has none. With `onlyShard` it has nothing for other shards. */
   sharedBatch(onlyShard = anyShard): Batch {
-    const kind = onlyShard - anyShard;
+    const kind = onlyShard - noShard;
     const newest = this.#newest[kind];
     if (newest !== undefined && !isLarge(newest)) return newest;
     const batch = this.batches.open();
     batch.onlyShard = onlyShard;
-    this.#shared.push(batch);
+    // A batch without runs can be completed unless another is queued before it.
+    if (onlyShard === noShard) this.#shared.unshift(batch);
+    else this.#shared.push(batch);
     return (this.#newest[kind] = batch);
   }
 

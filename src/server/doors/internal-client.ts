@@ -21,12 +21,13 @@ export class InternalClient {
   readonly #socket: ReplySink;
   readonly #receive: (bytes: Uint8Array) => void;
   readonly #isSettled: () => boolean;
+  readonly #isReplaying: boolean;
 
   constructor(door: Door, { isReplaying = false, db = 0, keepsErrors = false }: InternalClientOptions = {}) {
     const keep = (reply: unknown): void => { this.#replies.push(reply); };
     this.#socket = new ReplySink(keep, keepsErrors ? keep : undefined);
     const { session, receive } = door.acceptInternal(this.#socket as unknown as Socket);
-    session.who.isReplaying = isReplaying;
+    session.who.isReplaying = this.#isReplaying = isReplaying;
     session.modes.db = db;
     this.#receive = receive;
     this.#isSettled = () => session.replies.isSettled && session.wait.reason === Wait.nothing && session.connection.input.length === 0 && session.connection.output.isEmpty;
@@ -41,6 +42,8 @@ export class InternalClient {
   async executeAll(requests: Uint8Array): Promise<unknown[]> {
     this.#replies = [];
     this.#receive(requests);
+    // Replayed commands may be executed at once, and their callers' loops have to let the event loop run.
+    if (this.#isReplaying && this.#isSettled()) await new Promise((resolve) => { setImmediate(resolve); });
     while (!this.#isSettled() && !this.#socket.destroyed) await new Promise<void>((resolve) => { this.#socket.onWrite = resolve; });
     if (this.#socket.failure !== '') throw new Error(this.#socket.failure);
     if (this.#socket.destroyed) throw new Error('the node has closed the connection');

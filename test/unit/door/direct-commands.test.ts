@@ -72,7 +72,7 @@ describe('a command of idle shards', () => {
     expect([reader.received, parts()]).toEqual(['*2\r\n$2\r\n60\r\n$-1\r\n', [1, 0, 0]]);
   });
 
-  it('stays direct behind the queued pipeline of a subscriber', async () => {
+  it('stays direct behind the command of a subscriber', async () => {
     const { rig, send, a } = open();
     const subscriber = send('SUBSCRIBE news');
     await rig.settle();
@@ -81,7 +81,7 @@ describe('a command of idle shards', () => {
     const client = send(`INCR ${a}`);
     await rig.settle();
     const counts = [Counter.directCommands, Counter.queuedCommands].map((each) => rig.node.shardStats[0]!.get(each));
-    expect([client.received, counts]).toEqual([':2\r\n', [1, 2]]);
+    expect([client.received, counts]).toEqual([':2\r\n', [3, 0]]);
   });
 
   it("takes no part as a listener's, whose reply comes between earlier and later messages", async () => {
@@ -92,10 +92,11 @@ describe('a command of idle shards', () => {
     rig.control.audience.setInterest(Interest.keyEvents, 0, true);
     rig.onNews = () => rig.door.push(listener.session, Buffer.from('+event\r\n'));
     send(`INCR ${b}`);
-    listener.send(`MGET ${a} ${b}`, `MGET ${b} ${a}`);
+    listener.send(`MGET ${a} ${b}`);
     send(`INCR ${b}`);
+    listener.send(`MGET ${b} ${a}`, `INCR ${a}`, `GET ${a}`);
     await rig.drain();
-    expect(listener.received.replaceAll('\r\n', ' ')).toBe('+event *2 $-1 $1 1 +event *2 $1 2 $-1 ');
+    expect(listener.received.replaceAll('\r\n', ' ')).toBe('+event *2 $-1 $1 1 +event *2 $1 2 $-1 :1 +event $1 1 ');
     expect(parts()).toEqual([0, 0, 0]);
   });
 

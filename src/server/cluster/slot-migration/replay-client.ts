@@ -52,6 +52,8 @@ export class ReplayClient {
    */
   async feed(bytes: Uint8Array): Promise<void> {
     this.#receive(bytes);
+    // The commands may be executed at once, and the caller's loop has to let the event loop run.
+    if (this.#isSettled) await new Promise((resolve) => { setImmediate(resolve); });
     await this.#settle();
   }
 

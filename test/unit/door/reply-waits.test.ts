@@ -1,0 +1,102 @@
+/** What replies wait for, and what they must not wait for: the AOF, replicas and busy shards. */
+import { expect, it, vi } from 'vitest';
+import { doorAsStreamReader, StreamLog } from '../../../src/effects/stream-log.ts';
+import { encodeRequest } from '../../../src/protocol/encode-request.ts';
+import { InternalClient } from '../../../src/server/doors/internal-client.ts';
+import { Shard } from '../../../src/shard/shard.ts';
+import { DoorRig } from './door-rig.ts';
+
+function open(options = {}) {
+  const rig = new DoorRig(3, { doorsExecute: true, ...options });
+  const listen = (...lines: string[]) => {
+    const client = rig.connect();
+    client.session.modes.isRedirectTarget = true;
+    client.send(...lines);
+    return client;
+  };
+  const sync = async () => {
+    for (const log of rig.logs) {
+      log.setConsumed(log.written);
+      log.setDurable(log.written);
+    }
+    for (const door of rig.doors) door.planTurn();
+    await rig.drain();
+  };
+  return { rig, listen, sync, a: rig.keyOf(0), b: rig.keyOf(1), c: rig.keyOf(2) };
+}
+
+it("a listener's read of committed data waits for no replica, and its write does", async () => {
+  const { rig, listen, a } = open();
+  const { rounds } = rig.control;
+  rounds.turnOn();
+  rounds.setLease(Infinity);
+  rounds.commit(rounds.changeCounts());
+  const client = listen(`GET ${a}`);
+  await rig.drain();
+  client.send(`INCR ${a}`);
+  await rig.drain();
+  expect(client.received).toBe('$-1\r\n');
+});
+
+it("a listener's pipeline over several shards waits for one sync", async () => {
+  const { rig, listen, sync, a, b } = open({ logged: true });
+  const client = listen(...Array<string>(50).fill(`MSET ${a} 1 ${b} 2`));
+  await rig.drain();
+  expect(client.received).toBe('');
+  await sync();
+  expect(client.received).toBe('+OK\r\n'.repeat(50));
+});
+
+it("listeners do not wait for a busy shard of another client's later pipeline", async () => {
+  const { rig, listen, a, b, c } = open();
+  rig.control.locks.tryLockOwn(2);
+  const reader = listen(`GET ${a}`);
+  rig.connect().send(`GET ${c}`, `GET ${b}`);
+  await rig.settle();
+  const other = listen('PING');
+  await rig.settle();
+  expect([reader.received, other.received]).toEqual(['$-1\r\n', '+PONG\r\n']);
+});
+
+it('a queued read over several shards waits for the logs of all, even between two of its parts', async () => {
+  const { rig, sync, a, b } = open({ logged: true, doorCount: 2 });
+  rig.connect('tcp', 1).send(`SET ${b} new`);
+  await rig.settle();
+  const { end } = Shard.prototype;
+  using ends = vi.spyOn(Shard.prototype, 'end').mockImplementation(function (this: Shard) {
+    end.call(this);
+    rig.door.deliveries.deliverAll();
+  });
+  const reader = rig.connect();
+  reader.session.replies.hasQueued = true;
+  reader.send(`MGET ${a} ${b}`);
+  await rig.drain();
+  expect([ends.mock.calls.length, reader.received]).toEqual([2, '']);
+  await sync();
+  expect(reader.received).toBe('*2\r\n$-1\r\n$3\r\nnew\r\n');
+});
+
+it.each([false, true])('a read waits until replicas know of an expiry; stream polled: %s', async (isPolled) => {
+  const { rig, a } = open();
+  const { control, logControl } = rig;
+  const logs = rig.logs.map(() => StreamLog.create(2 ** 23, logControl, doorAsStreamReader(control)).handle);
+  rig.connect().send(`SET ${a} 1 PX 10`);
+  rig.node.openStream({ number: 1, logs, doorLogs: [] });
+  logControl.setStreamPolled(isPolled);
+  control.rounds.turnOn();
+  control.rounds.setLease(Infinity);
+  control.rounds.commit(control.rounds.changeCounts());
+  rig.nowMs += 20;
+  const reader = rig.connect();
+  reader.send(`GET ${a}`);
+  await rig.drain();
+  expect([rig.node.keyspaces[0]!.keyCount(0), reader.received]).toEqual([0, '']);
+});
+
+it('a replay lets the event loop run', async () => {
+  const { rig, a, b } = open();
+  const turn = vi.fn();
+  setImmediate(turn);
+  const reply = await new InternalClient(rig.door, { isReplaying: true }).execute(encodeRequest('DEL', a, b));
+  expect([reply, turn.mock.calls.length]).toEqual([0, 1]);
+});
