@@ -260,7 +260,7 @@ export class Control {
     this.shardCount = shardCount;
     this.doorCount = doorCount;
     this.i32 = layout.words(doorLine(doorCount));
-    this.locks = new ShardLocks(layout, shardCount);
+    this.locks = new ShardLocks(layout, shardCount, (shard) => !this.sequence.isEmpty(shard));
     this.sequence = new Sequence(layout, shardCount, doorCount);
     this.rounds = new Rounds(layout, shardCount);
     this.rollCalls = new RollCalls(layout, doorCount);

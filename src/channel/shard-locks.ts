@@ -12,6 +12,7 @@
 import { assert } from '../base/assert.ts';
 import type { Layout } from './layout.ts';
 import { spinWhile } from './memory-order.ts';
+import { NodeLock } from './node-lock.ts';
 import { ShardOwners } from './shard-owners.ts';
 
 const exclusive = 1;
@@ -47,7 +48,8 @@ const lineWords = 16;
 
 export class ShardLocks {
   readonly owners: ShardOwners;
-  /** The number of one more lock, which guards no data (`LockSet.beginBurst`). */
+  readonly node: NodeLock;
+  /** The number of one more lock, which guards no data (`LockSet.escalate`). */
   readonly burstLock: number = 0;
   readonly #words: Int32Array;
   readonly #parkedCount: Int32Array;
@@ -58,7 +60,7 @@ export class ShardLocks {
   readonly #mayBeSlow: Int32Array;
   readonly #slowCounts: Int32Array;
 
-  constructor(layout: Layout, shardCount: number) {
+  constructor(layout: Layout, shardCount: number, hasQueuedParts: (shard: number) => boolean) {
     this.burstLock = shardCount;
     this.#words = layout.words((shardCount + 1) * lineWords);
     this.#parkedCount = layout.words(1);
@@ -68,10 +70,22 @@ export class ShardLocks {
     this.#mayBeSlow = layout.words(shardCount);
     this.#slowCounts = layout.words(shardCount);
     this.owners = new ShardOwners(layout, shardCount);
+    const unlockShards = (): void => {
+      for (let shard = shardCount - 1; shard >= 0; shard--) this.unlock(shard);
+    };
+    this.node = new NodeLock(layout, unlockShards, () => {
+      for (let shard = 0; shard < shardCount; shard++) if (hasQueuedParts(shard)) this.owners.call(shard);
+    });
   }
 
   /** Takes the lock, unless it is held in a conflicting mode or another thread waits for it. */
   tryLock(shard: number, mode: LockMode = exclusive): boolean {
+    if (this.#tryLock(shard, mode)) return true;
+    this.#revoke(shard);
+    return this.#tryLock(shard, mode);
+  }
+
+  #tryLock(shard: number, mode: LockMode): boolean {
     const obstacles = conflictsOf(mode) | wanted | reserved;
     for (let state = 0; (state & obstacles) === 0;) {
       const found = Atomics.compareExchange(this.#words, shard * lineWords, state, state + mode);
@@ -86,6 +100,7 @@ export class ShardLocks {
     const at = shard * lineWords;
     let reservation = 0;
     for (let spinsLeft = spinsMax, sleepsLeft = sleepsMax; ;) {
+      this.#revoke(shard);
       const state = this.#state(shard);
       if ((state & (conflictsOf(mode) | wanted | (reserved - reservation))) === 0) {
         if (this.#replace(shard, state, state - reservation + mode)) return true;
@@ -168,10 +183,14 @@ export class ShardLocks {
 
   /** Takes the lock. If it is held, the worker is woken once it is free or handed over. */
   tryLockOwn(shard: number): boolean {
+    this.node.revoke();
     for (;;) {
       const state = this.#state(shard);
       const isFree = (state & holders) === 0;
-      if (this.#replace(shard, state, isFree ? (state & ~wanted) | exclusive | slow : state | wanted)) return isFree;
+      if (!this.#replace(shard, state, isFree ? (state & ~wanted) | exclusive | slow : state | wanted)) continue;
+      // A script may have taken all shards since the first call.
+      if (!isFree) this.node.revoke();
+      return isFree;
     }
   }
 
@@ -190,6 +209,7 @@ export class ShardLocks {
 
   /** Whether the lock has been handed over, or is free and the worker wants it or `hasWork`. */
   isWorkersTurn(shard: number, hasWork: boolean): boolean {
+    if (hasWork) this.node.revoke();
     const state = this.#state(shard);
     return (state & handedOver) !== 0 || ((state & holders) === 0 && (hasWork || (state & wanted) !== 0));
   }
@@ -234,6 +254,10 @@ export class ShardLocks {
   countLong(shard: number, writes: boolean, change: number): void {
     this.#longCommands[shard]! += change;
     if (writes) this.#longWrites[shard]! += change;
+  }
+
+  #revoke(shard: number): void {
+    if (shard !== this.burstLock) this.node.revoke();
   }
 
   #state(shard: number): number {

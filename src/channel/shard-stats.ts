@@ -84,6 +84,8 @@ export const Counter = {
   /** How often and for how long a door has waited for the lock of a shard. */
   lockWaits: 50,
   lockWaitUs: 51,
+  /** In the first shard: the time for which direct commands have held all shards, which `heldUs` leaves out. */
+  allHeldUs: 52,
 } as const;
 
 /** These are measured rather than counted, so they stay when statistics are reset. */

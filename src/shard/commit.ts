@@ -41,7 +41,8 @@ export class Commit {
     }
     this.#replicate(position, traits);
     taps.publish(participants);
-    if (participants.length > 1) this.#callWorkersToFree();
+    // What a direct command has unlinked, workers find at their next tick.
+    if (participants.length > 1 && work !== Work.direct) this.#callWorkersToFree();
     if (work === Work.part) {
       stats.f64[Counter.batches]! += 1;
       this.#replies.end(reply);

@@ -24,6 +24,9 @@ export class DirectCommand {
   /** All keyspaces in which a client waits for several shards, if the command may serve one. They are locked too. */
   readonly awaited: Keyspace[] = [];
 
+  /** Whether it is a script over all shards, as the door's last command was, and nobody has held a shard between. */
+  isRepeat = false;
+
   /** RunEnd bits. */
   end = 0;
   hasMessages = false;

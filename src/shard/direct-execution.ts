@@ -56,6 +56,8 @@ export class DirectExecution {
   readonly #needed: number[] = [];
   /** How many of them are of the first two kinds. */
   #logCount = 0;
+  /** Whether a repeated script need not check each shard. No script can add what `isPlain` rules out. */
+  #skipsChecks = false;
 
   constructor(door: number, parts: readonly ShardParts[], shard: Shard, locks: LockSet, effectBytesMin: number) {
     this.#effectBytesMin = effectBytesMin;
@@ -72,6 +74,20 @@ export class DirectExecution {
    * the AOF yet: a further write must not survive a crash without them.
    */
   tryExecute(request: Request, shards: readonly number[], unsaved: readonly number[]): boolean {
+    const isEscalated = shards.length > 1 && shards.length === this.#parts.length && isScript(request.id);
+    if (!isEscalated) this.locks.endBurst();
+    const isRepeat = isEscalated && this.locks.escalate(this.#door) && shards[0] === this.#needed[0];
+    this.command.isRepeat = isRepeat;
+    this.#skipsChecks = isRepeat && (this.#skipsChecks || this.#parts.every(isPlain));
+    if (!isRepeat) this.#listNeeded(request, shards, unsaved);
+    try {
+      return this.#lockAndExecute(request, shards);
+    } catch (error) {
+      return this.#fail(error);
+    }
+  }
+
+  #listNeeded(request: Request, shards: readonly number[], unsaved: readonly number[]): void {
     const needed = this.#needed;
     empty(needed);
     for (let i = 0; i < shards.length; i++) needed.push(shards[i]!);
@@ -79,13 +95,6 @@ export class DirectExecution {
       if (!needed.includes(unsaved[i]!)) needed.push(unsaved[i]!);
     }
     this.#logCount = needed.length;
-    if (shards.length > 1 && shards.length === this.#parts.length && isScript(request.id)) this.locks.beginBurst();
-    else this.locks.endBurst();
-    try {
-      return this.#lockAndExecute(request, shards);
-    } catch (error) {
-      return this.#fail(error);
-    }
   }
 
   /** Whether the last command is a script that has not ended. Its shards are locked until `handOver`. */
@@ -137,12 +146,16 @@ export class DirectExecution {
     let isShared = this.#mayShareLocks(request);
     for (let attemptsLeft = attemptsMax; attemptsLeft > 0; attemptsLeft--) {
       let attempt: Attempt = Attempt.contended;
-      this.#shard.moveTo(this.#parts[shards[0]!]!).pointAt(request, shards, this.command.context);
+      this.#shard.moveTo(this.#parts[shards[0]!]!).pointAt(request, shards, this.command);
       if (locks.lockAll(this.#needed, isShared ? LockMode.shared : LockMode.exclusive)) {
         attempt = this.#executeLocked(request, shards, isShared);
       }
-      if (!this.isSuspended) locks.unlockAll();
-      if (attempt === Attempt.executed) return true;
+      if (attempt === Attempt.executed) {
+        if (!this.isSuspended) locks.unlockOrKeep(this.#door);
+        return true;
+      }
+      locks.unlockAll();
+      this.command.isRepeat = this.#skipsChecks = false;
       // Rare: a read starts over with exclusive locks.
       if (attempt === Attempt.needsExclusiveLocks) isShared = false;
       else if (attempt === Attempt.needsWorker || !locks.drainQueues(this.#needed)) return false;
@@ -173,15 +186,21 @@ export class DirectExecution {
     const isShort = isScript(request.id) ? this.#admitsScript(request, saveWork) : bound.admits(shard.call, saveWork);
     if (!isShort) return Attempt.needsWorker;
     empty(command.awaited);
-    if (mayWrite(request) && !this.#lockWaitersShards(request, shards)) return Attempt.contended;
+    if (mayWrite(request) && !this.#skipsChecks && !this.#lockWaitersShards(request, shards)) return Attempt.contended;
     if (!this.#takePlace(request, isShared)) return Attempt.contended;
 
     if (isShared) return shard.executeShared(command, this.#door) ? Attempt.executed : Attempt.needsExclusiveLocks;
     shard.executeDirect(command);
     if (isScript(request.id)) bound.addTime(command);
-    const { held } = this.locks;
-    for (let i = 0; i < held.length; i++) this.#parts[held[i]!]!.stats.f64[Counter.heldUs]! += command.tookUs;
+    this.#countHeld(command);
     return Attempt.executed;
+  }
+
+  #countHeld({ tookUs }: DirectCommand): void {
+    const needed = this.#needed;
+    const parts = this.#parts;
+    if (needed.length === parts.length) parts[0]!.stats.f64[Counter.allHeldUs]! += tookUs;
+    else for (let i = 0; i < needed.length; i++) parts[needed[i]!]!.stats.f64[Counter.heldUs]! += tookUs;
   }
 
   #admitsScript(request: Request, saveWork: number): boolean {
@@ -194,7 +213,7 @@ export class DirectExecution {
   /** Updates this thread's views of the shards. Returns false if one has a long command, or a log lacks room. */
   #enterShards(isShared: boolean): boolean {
     const { keyspaces, effectWriters, stream, taps } = this.#parts[this.#shard.index]!;
-    for (let i = 0; i < this.#logCount; i++) {
+    for (let i = 0; i < this.#logCount && !this.#skipsChecks; i++) {
       const shard = this.#needed[i]!;
       if (this.#control.locks.longCount(shard, false) > 0) return false;
       keyspaces[shard]!.arena.refresh();
@@ -254,6 +273,12 @@ export class DirectExecution {
     }
     return hasPlace;
   }
+}
+
+/** Whether a shard has no log that could fill up, and no client that waits for several shards. */
+function isPlain({ index, effectWriters, keyspaces }: ShardParts): boolean {
+  const { enabled, log } = effectWriters[index]!;
+  return !enabled && log.tapCount === 0 && keyspaces[index]!.waits.spanningCount === 0;
 }
 
 function mayWrite({ id }: Request): boolean {

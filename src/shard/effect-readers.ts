@@ -14,6 +14,9 @@ export class EffectReaders {
   hasWaiters = false;
   /** Snapshots and taps want keys before they change. */
   keepsKeys = false;
+  /** Lets the next `before` keep its counts: it has the same shards, which have no new watch or waiting client. */
+  isUpToDate = false;
+  #hasWatches = false;
   readonly #parts: ReaderParts;
   readonly #shared = new SharedEffects();
   readonly #watchReader: EffectReader;
@@ -34,23 +37,24 @@ export class EffectReaders {
   before(log: Effects, shards: readonly number[]): Effects {
     const { control, keyspaces, taps } = this.#parts;
     const { newKeys } = this.#keyNews;
-    let watches = 0;
-    let waits = 0;
-    for (let i = 0; i < shards.length; i++) {
-      const keyspace = keyspaces[shards[i]!]!;
-      watches += keyspace.watches.count;
-      waits += keyspace.waits.count;
-      keyspace.newKeys = newKeys;
+    if (!this.isUpToDate || keyspaces[0]!.newKeys !== newKeys) {
+      this.#hasWatches = this.hasWaiters = false;
+      for (let i = 0; i < shards.length; i++) {
+        const keyspace = keyspaces[shards[i]!]!;
+        this.#hasWatches ||= keyspace.watches.count > 0;
+        this.hasWaiters ||= keyspace.waits.count > 0;
+        keyspace.newKeys = newKeys;
+      }
     }
-    this.hasWaiters = waits > 0;
+    this.isUpToDate = false;
     this.keepsKeys = taps.areOpenOn(shards);
     const tellsEvents = this.#keyNews.isWanted;
     const hasIndexes = !control.definitions.isEmpty;
-    if (watches === 0 && waits === 0 && !tellsEvents && !hasIndexes && !this.keepsKeys) return log;
+    if (!this.#hasWatches && !this.hasWaiters && !tellsEvents && !hasIndexes && !this.keepsKeys) return log;
     const shared = this.#shared;
     shared.reset(log);
-    if (watches > 0) shared.add(this.#watchReader);
-    if (waits > 0) shared.add(this.#waitReader);
+    if (this.#hasWatches) shared.add(this.#watchReader);
+    if (this.hasWaiters) shared.add(this.#waitReader);
     if (tellsEvents) shared.add(this.#keyNews);
     if (hasIndexes) shared.add(this.#indexReader);
     if (this.keepsKeys) taps.readAlong(shared, shards);

@@ -8,12 +8,14 @@ import type { Clock } from '../base/clock.ts';
 import { empty } from '../base/empty.ts';
 import { insertSorted } from '../base/insert-sorted.ts';
 import type { Control } from '../channel/control.ts';
+import { Grant } from '../channel/node-lock.ts';
 import type { Sequence } from '../channel/sequence.ts';
 import { LockMode, type ShardLocks } from '../channel/shard-locks.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import type { Runner } from './runner.ts';
 
 export class LockSet {
+  /** It leaves out the locks that came with the node lock. */
   readonly held: number[] = [];
   /** The time spent waiting, since the timer of requests last set it to 0. */
   waitedUs = 0;
@@ -25,9 +27,12 @@ export class LockSet {
   readonly #ascending: number[] = [];
   #mode: LockMode = LockMode.exclusive;
   #isInBurst = false;
+  #grant: Grant = Grant.refused;
+  readonly #shardCount: number = 0;
 
   /** `stats` are the door's. */
-  constructor({ locks, sequence }: Control, runner: Runner, clock: Clock, stats: ShardStats) {
+  constructor({ locks, sequence, shardCount }: Control, runner: Runner, clock: Clock, stats: ShardStats) {
+    this.#shardCount = shardCount;
     this.#locks = locks;
     this.#sequence = sequence;
     this.#runner = runner;
@@ -38,6 +43,7 @@ export class LockSet {
   /** Returns false if some shard has a slow holder or queued parts. `unlockAll` has to follow in either case. */
   lockAll(shards: readonly number[], mode: LockMode): boolean {
     this.#mode = mode;
+    if (this.#grant >= Grant.allShards) return true;
     for (let i = 0; i < shards.length; i++) if (!this.tryLock(shards[i]!)) return this.#waitForAll(shards);
     return true;
   }
@@ -46,9 +52,20 @@ export class LockSet {
    * Has a door run its scripts over all shards in a row, while the next door with such a script sleeps. If doors took
    * turns call by call, each would spin for half of its time, and fetch all shards' cache lines from another core.
    * It is only for speed: a door that has waited too long goes on without.
+   *
+   * `lockAll` has to follow. Returns whether no shard has had another holder since this door's last such script.
    */
-  beginBurst(): void {
+  escalate(door: number): boolean {
     this.#isInBurst ||= this.#wait(this.#locks.burstLock, LockMode.exclusive);
+    this.#grant = this.#locks.node.tryLock(door);
+    return this.#grant === Grant.unchanged;
+  }
+
+  /** Ends a command that was executed. One that has the node lock leaves the shards locked for the next, if it may. */
+  unlockOrKeep(door: number): void {
+    if (this.#grant === Grant.refused || !this.#locks.node.tryKeep(door)) return this.unlockAll();
+    this.#grant = Grant.refused;
+    return empty(this.held);
   }
 
   /** Called before any other direct command, and at the end of the turn. */
@@ -75,6 +92,7 @@ export class LockSet {
   /** Also executes the parts that were queued meanwhile: their doors found the shard locked, and rely on this one. */
   unlockAll(): void {
     const { held } = this;
+    if (this.#grant !== Grant.refused) this.#deescalate();
     // A door that waits for the first lock then finds the others free.
     for (let i = held.length - 1; i >= 0; i--) this.#locks.unlock(held[i]!, this.#mode);
     while (held.length > 0) {
@@ -86,6 +104,7 @@ export class LockSet {
 
   /** Passes the locks of `shards` to the worker of the first, and unlocks the others. */
   handOver(shards: readonly number[]): void {
+    if (this.#grant !== Grant.refused) this.#deescalate();
     for (const shard of shards) this.held.splice(this.held.indexOf(shard), 1);
     this.#runner.handOver(shards[0]!, shards.length);
     this.unlockAll();
@@ -101,6 +120,12 @@ export class LockSet {
       this.#runner.release(this.held.pop()!);
     }
     return true;
+  }
+
+  #deescalate(): void {
+    if (this.#grant >= Grant.allShards) for (let shard = 0; shard < this.#shardCount; shard++) this.held.push(shard);
+    this.#grant = Grant.refused;
+    this.#locks.node.unlock();
   }
 
   #waitForAll(shards: readonly number[]): boolean {

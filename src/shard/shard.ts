@@ -301,10 +301,10 @@ export class Shard {
   // Commands that a door executes directly (direct-execution.ts).
 
   /** Points the call at a command before its shards are locked, so that the locks are not held during cache misses. */
-  pointAt(request: Request, shards: readonly number[], context: number): void {
+  pointAt(request: Request, shards: readonly number[], { context, isRepeat }: DirectCommand): void {
     const { call } = this;
     call.db = contextDb(context);
-    call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
+    if (!isRepeat) call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
     call.pointAt(request);
     if (keyStepOf[call.id] === 0 || call.argc <= 2) return;
     for (let i = 0; i < shards.length; i++) this.keyspaces[shards[i]!]!.arena.refresh();
@@ -319,6 +319,7 @@ export class Shard {
     const hasSeveralLogs = command.logged.length > 1;
     this.#part.place = command.place;
     if (hasSeveralLogs) jointEffects.begin(command.isMarked ? this.#batchId() : 0, command.logged);
+    this.#readers.isUpToDate = command.isRepeat;
     this.#beginCommand(hasSeveralLogs ? jointEffects : this.#effects);
     this.#loop.executeDirect(command);
     this.#endCommand();

@@ -32,6 +32,7 @@ const unseenBytesMax = 16 * 2 ** 20;
 const elementsPerUs = 32;
 const never = 0xffff;
 
+const mayReadOtherKeysOf = Uint8Array.from(rows, (row) => Number('readsOtherKeys' in row));
 const weighOf = rows.map((row) => ('weigh' in row ? row.weigh : undefined));
 /** The number of arguments from which on each command may copy or compare what is stored. */
 const copiesFromArgcOf = Uint16Array.from(rows, copiesFromArgc);
@@ -148,15 +149,22 @@ export class WorkBound {
     return elements > shortElements ? Infinity : elements + this.#ofKeys(call, Math.ceil(elements / handledElement));
   }
 
+  #findsAllKeys(call: Call): boolean {
+    call.showRequest(this.#request);
+    return mayReadOtherKeysOf[call.id] === 0 && findKeys(this.#request, this.#keys);
+  }
+
   /** Returns what the values of a command's keys add to its work, if it reads up to `count` strings or elements. */
   #ofKeys(call: Call, count: number): number {
     const { id } = call;
     const held = call.heldKeyspaces();
     const only = held.length > 1 && singleKeyOf[id] === 1 ? call.keyspaceOf(1) : undefined;
+    // A script may hold many more shards than one of its commands uses.
+    const keys = only === undefined && held.length > call.argc && this.#findsAllKeys(call) ? this.#keys : undefined;
     let largestBytes = 0;
     let hasExpiring = false;
-    for (let i = only === undefined ? held.length : 1; i > 0; i--) {
-      const keyspace = only ?? held[i - 1]!;
+    for (let i = only === undefined ? (keys?.length ?? held.length) : 1; i > 0; i--) {
+      const keyspace = only ?? (keys === undefined ? held[i - 1]! : call.keyspaceOf(keys.at(i - 1)));
       const { arena } = keyspace;
       largestBytes = Math.max(largestBytes, arena.largestElementBytes, arena.largestFlatBytes);
       hasExpiring ||= keyspace.expiringFieldsCount(call.db) > 0;

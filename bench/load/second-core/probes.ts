@@ -16,6 +16,8 @@ let refusesDirect = false;
 export function probeShardLocks(locks: ShardLocks): void {
   const { tryLock, lock, tryLockOwn, unlock } = locks;
   locks.tryLock = function (shard, mode) {
+    // The model needs each script's own hold of the shards, so none may leave them locked.
+    if (shard === 0) this.node.revoke();
     return tryLock.call(this, shard, mode) && (shard === this.burstLock || recordLock(shard, mode));
   };
   locks.lock = function (shard, mode) {

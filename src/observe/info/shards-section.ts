@@ -16,7 +16,12 @@ export function shardFields({ source, sampler }: InfoContext): readonly Field[] 
   const { stats, keyspaces, links } = source.pool;
   const shards = stats.map((one, shard): Field => [
     `shard${shard}`,
-    pairs({ ...storage(keyspaces[shard]!), ...work(one, sampler.shardCommands[shard]!.perSecond), ...rings(links[shard]!), ...heap(one) }),
+    pairs({
+      ...storage(keyspaces[shard]!),
+      ...work(one, sampler.shardCommands[shard]!.perSecond, stats[0]!.get(Counter.allHeldUs)),
+      ...rings(links[shard]!),
+      ...heap(one),
+    }),
   ]);
   const ofThreads = source.doors.figures.ofDoors.slice(1);
   const sockets = source.doors.links.map(({ connectionCount }, index): Field => [
@@ -50,7 +55,7 @@ function storage(keyspace: ShardKeys): Record<string, number> {
   return { keys, expires, used_bytes: keyspace.arena.usedBytes, reserved_bytes: keyspace.arena.reservedBytes };
 }
 
-function work(stats: ShardStats, perSecond: number): Record<string, number> {
+function work(stats: ShardStats, perSecond: number, allHeldUs: number): Record<string, number> {
   return {
     commands: stats.executedCount,
     batches: stats.get(Counter.batches),
@@ -60,7 +65,7 @@ function work(stats: ShardStats, perSecond: number): Record<string, number> {
     widened_scripts: 0,
     ops_per_sec: Math.floor(perSecond),
     busy_percent: stats.get(Counter.busyPercent),
-    held_usec: Math.round(stats.get(Counter.heldUs)),
+    held_usec: Math.round(stats.get(Counter.heldUs) + allHeldUs),
   };
 }
 

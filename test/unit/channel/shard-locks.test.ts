@@ -9,7 +9,7 @@ let door: ShardLocks;
 let worker: ShardLocks;
 
 beforeEach(() => {
-  [door, worker] = twoViews((layout) => new ShardLocks(layout, 2));
+  [door, worker] = twoViews((layout) => new ShardLocks(layout, 2, () => false));
 });
 
 /** Has the worker sleep, and another thread do something right after the worker's last look at its work. */
