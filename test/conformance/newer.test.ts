@@ -10,7 +10,8 @@ import { ReplyError, asMap } from '../support/resp-reply.ts';
 import type { Reply } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
 import { freeze, pass, unfreeze } from '../support/server-time.ts';
-import { connect, startTessera } from '../support/start-server.ts';
+import { borrowTessera } from '../support/server-pool.ts';
+import { connect } from '../support/start-server.ts';
 
 const ANY_ERROR = new ReplyError('of whatever text');
 
@@ -18,7 +19,7 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await startTessera({ shards: 3 });
+  server = await borrowTessera({ shards: 3 });
 });
 afterAll(async () => {
   await server.stop();

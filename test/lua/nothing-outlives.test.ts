@@ -1,7 +1,8 @@
 /** What a script leaves behind reaches nobody: one user plants code in every table that scripts come to, and another looks for it. */
 import { expect, test } from 'vitest';
 import { redisVersion } from '../support/redis-binary.ts';
-import { connect, startRedis, startTessera } from '../support/start-server.ts';
+import { borrowTessera } from '../support/server-pool.ts';
+import { connect, startRedis } from '../support/start-server.ts';
 
 /** Calls `visit` with each table that can be reached from a script, and with its path. */
 const walk = `
@@ -41,7 +42,7 @@ return {text, planted}`;
 
 const library = (name: string, body: string) => `#!lua name=${name}\nredis.register_function('${name}', function(KEYS, ARGV) ${body}\nend)`;
 
-test.each([['Tessera', startTessera, true], ['redis-server', startRedis, redisVersion() !== undefined]] as const)('no script of %s finds what another has left', async (_, start, isPresent) => {
+test.each([['Tessera', borrowTessera, true], ['redis-server', startRedis, redisVersion() !== undefined]] as const)('no script of %s finds what another has left', async (_, start, isPresent) => {
   if (!isPresent) return;
   const server = await start();
   const [admin, low] = [await connect(server), await connect(server)];
@@ -60,7 +61,7 @@ test.each([['Tessera', startTessera, true], ['redis-server', startRedis, redisVe
 });
 
 test('_G.KEYS and _G.ARGV are those of the call in hand', async () => {
-  const server = await startTessera();
+  const server = await borrowTessera();
   const client = await connect(server);
   await client.call('EVAL', 'return type(_G)', '1', 'earlier', 'secret');
   const script = 'local G = _G local keys = G.KEYS keys.calls = (keys.calls or 0) + 1 return {_G.KEYS[1], _G.ARGV[1], keys.calls}';

@@ -2,11 +2,12 @@
 import { expect, test } from 'vitest';
 import { isLong, longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
-import { startReference, startTessera } from '../support/start-server.ts';
+import { borrowTessera } from '../support/server-pool.ts';
+import { startReference } from '../support/start-server.ts';
 import { playQueueCalls, readRecordedCalls } from './queue-calls.ts';
 
 test.each([...longOnly(1), 3])('calls of queues are answered as recorded, shards: %i', async (shards) => {
-  expect(await playQueueCalls(await startTessera({ shards }))).toEqual(readRecordedCalls());
+  expect(await playQueueCalls(await borrowTessera({ shards }))).toEqual(readRecordedCalls());
 });
 
 test.runIf(isLong && hasRedis())('redis-server answers as recorded', async () => {

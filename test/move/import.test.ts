@@ -9,6 +9,7 @@ import { isLong, longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
+import { borrowTessera } from '../support/server-pool.ts';
 import { connect, startRedis, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 import { coreKeys, expectEqual, farMs, Following, hostedUrlOf, hostedUser, run, times, urlOf } from './support.ts';
@@ -20,7 +21,7 @@ let target: Server;
 let to: RespClient;
 
 beforeAll(async () => {
-  target = await startTessera({ shards: 2 });
+  target = await borrowTessera({ shards: 2 });
   to = await connect(target);
 });
 

@@ -3,7 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
-import { connect, startRedis, startTessera } from '../support/start-server.ts';
+import { borrowTessera } from '../support/server-pool.ts';
+import { connect, startRedis } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
 const timeoutMs = 120_000;
@@ -17,7 +18,7 @@ describe.each(hasRedis() ? ['redis-server', 'Tessera'] : ['Tessera'])('CONFIG SE
   let replica: RespClient;
 
   beforeAll(async () => {
-    server = name === 'Tessera' ? await startTessera({ shards: 2, readyTimeoutMs: waitMs, config }) : await startRedis({ config });
+    server = name === 'Tessera' ? await borrowTessera({ shards: 2, config }) : await startRedis({ config });
     client = await connect(server, 'tcp', waitMs);
     replica = await connect(server, 'tcp', waitMs);
     replica.write('PSYNC ? -1\r\n');

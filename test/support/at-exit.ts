@@ -3,12 +3,19 @@
  * runner ends its workers with SIGTERM). Only what is synchronous gets done.
  */
 const callbacks: (() => void)[] = [];
+const lastCallbacks: (() => void)[] = [];
 let isHooked = false;
 
 /** Runs `callback` once, after the test file or when this process ends. */
 export function atExit(callback: () => void): void {
   if (!isHooked) hook();
   callbacks.push(callback);
+}
+
+/** Runs `callback` only when this process ends. */
+export function atProcessExit(callback: () => void): void {
+  if (!isHooked) hook();
+  lastCallbacks.push(callback);
 }
 
 /** Runs what was asked for last first: a server starts when there is its directory, and has to end before that is removed. */
@@ -18,6 +25,9 @@ export function cleanUp(): void {
 
 function hook(): void {
   isHooked = true;
-  process.once('exit', cleanUp);
+  process.once('exit', () => {
+    callbacks.push(...lastCallbacks);
+    cleanUp();
+  });
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(1));
 }

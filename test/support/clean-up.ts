@@ -4,13 +4,14 @@ import { configureGlobal } from 'fast-check';
 import { afterAll, afterEach, expect } from 'vitest';
 import { seed } from '../unit/base/seed.ts';
 import { cleanUp } from './at-exit.ts';
+import { endLoans } from './server-pool.ts';
 import { Server } from './server.ts';
 import { varyThreadsOf } from './thread-mix.ts';
 
 // Without a seed, fast-check would try other values in each run.
 configureGlobal({ seed });
 varyThreadsOf(expect.getState().testPath!, seed);
-afterAll(cleanUp);
+afterAll(() => endLoans().finally(cleanUp));
 // Node would write its cache only at exit, and until then each process would compile all sources for itself.
 afterAll(() => flushCompileCache());
 

@@ -2,7 +2,8 @@
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 import type { RespClient } from './resp-client.ts';
 import type { Server } from './server.ts';
-import { connect, startSubject } from './start-server.ts';
+import { borrowSubject } from './server-pool.ts';
+import { connect } from './start-server.ts';
 
 export interface Crowd {
   server: Server;
@@ -14,7 +15,7 @@ export interface Crowd {
 export function gatherCrowd(shards: number): Crowd {
   const crowd = {} as Crowd;
   beforeAll(async () => {
-    crowd.server = await startSubject({ shards });
+    crowd.server = await borrowSubject({ shards });
   });
   afterAll(async () => {
     await crowd.server.stop();

@@ -8,7 +8,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { atExit } from './at-exit.ts';
+import { atExit, atProcessExit } from './at-exit.ts';
 import { withoutServers } from './redis-binary.ts';
 import { patienceMs, within } from './until.ts';
 
@@ -31,6 +31,13 @@ export interface Launch {
   readonly openFilesMax?: number;
   /** The numbers of system calls that the kernel refuses to the server. */
   readonly forbiddenCalls?: readonly number[];
+  readonly outlivesFile?: boolean;
+}
+
+/** Makes a further handle of a running server's process (server-pool.ts). */
+interface Sharing {
+  readonly owner: Server;
+  readonly address: ServerAddress;
 }
 
 const READY_TEXT = 'Ready to accept connections';
@@ -50,9 +57,18 @@ export class Server {
   #log = '';
   #onLog: (() => void) | undefined;
 
-  constructor(launch: Launch) {
+  constructor(launch: Launch | Sharing) {
     if (withoutServers) throw new Error('npm run test:unit starts no servers: a test that needs one belongs in test/e2e or test/cluster');
     this.address = launch.address;
+    Server.inUse.add(this);
+    if ('owner' in launch) {
+      this.dir = launch.owner.dir;
+      this.pid = launch.owner.pid;
+      this.#child = launch.owner.#child;
+      this.#exited = launch.owner.#exited;
+      this.#readyTimeoutMs = launch.owner.#readyTimeoutMs;
+      return;
+    }
     this.dir = launch.dir;
     this.#readyTimeoutMs = launch.readyTimeoutMs ?? 2 * patienceMs;
     const words = guarded(launch);
@@ -60,8 +76,7 @@ export class Server {
       cwd: launch.dir, stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...launch.environment },
     });
     this.pid = this.#child.pid ?? 0;
-    Server.inUse.add(this);
-    atExit(() => void this.kill());
+    (launch.outlivesFile === true ? atProcessExit : atExit)(() => void this.kill());
     const collect = (text: Buffer): void => {
       this.#log += text.toString();
       this.#onLog?.();
@@ -89,7 +104,7 @@ export class Server {
    */
   async lastWords(): Promise<string> {
     const end = await within('an end', this.#exited, 1000).catch(() => undefined);
-    return `${this.#log.slice(-lastWordsLength)}\n(${end === undefined ? 'it runs on' : `it ended with ${end}`})`;
+    return `${this.log.slice(-lastWordsLength)}\n(${end === undefined ? 'it runs on' : `it ended with ${end}`})`;
   }
 
   /** Waits until the log says that connections are accepted. */

@@ -37,6 +37,8 @@ export interface StartOptions {
   readonly environment?: Readonly<Record<string, string>>;
   /** The numbers of system calls that the kernel refuses to the server, as in a container (without-system-calls.ts). */
   readonly forbiddenCalls?: readonly number[];
+  /** True for servers of the pool, which end with this process and not with the test file. */
+  readonly outlivesFile?: boolean;
 }
 
 export type Transport = 'tcp' | 'tls' | 'unix';
@@ -165,6 +167,7 @@ async function launch({ program, words, environment }: LaunchCommand, { args, ad
     environment: { ...environment, ...options.environment },
     address,
     dir,
+    outlivesFile: options.outlivesFile === true,
     ...(readyTimeoutMs === undefined ? {} : { readyTimeoutMs }),
     ...(openFilesMax === undefined ? {} : { openFilesMax }),
     ...(forbiddenCalls === undefined ? {} : { forbiddenCalls }),

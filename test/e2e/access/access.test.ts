@@ -8,6 +8,7 @@ import { claimPort } from '../../support/free-port.ts';
 import { isLong } from '../../support/long-run.ts';
 import { encodeCommand } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
 import { connect, startFromFile, startTessera } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
@@ -23,7 +24,7 @@ function digestOf(lines: readonly string[]): string {
 describe('users who come and go', () => {
   let server: Server;
   beforeAll(async () => {
-    server = await startTessera({ shards: 2 });
+    server = await borrowTessera({ shards: 2 });
   });
   afterAll(() => server.stop());
   beforeEach(async () => {
@@ -198,7 +199,7 @@ test.runIf(isLong)('passwords may be any bytes', async () => {
   expect((await other.callRaw('CONFIG', 'GET', 'masterauth')).toString('latin1')).toBe(`*2\r\n$10\r\nmasterauth\r\n$${password.length}\r\n${password.toString('latin1')}\r\n`);
   await other.call('SET', 'a', '1');
 
-  const replica = await startTessera();
+  const replica = await borrowTessera();
   const reader = await connect(replica);
   await reader.call('CONFIG', 'SET', 'masterauth', password);
   await reader.call('REPLICAOF', '127.0.0.1', `${port}`);

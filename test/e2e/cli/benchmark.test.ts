@@ -17,7 +17,8 @@ import { isLong } from '../../support/long-run.ts';
 import { hasRedis, valkeyVersion } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
-import { connect, startTessera } from '../../support/start-server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
+import { connect } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
 
@@ -53,7 +54,7 @@ describe.runIf(linuxFfi())('tessera benchmark', () => {
   let url: string;
 
   beforeAll(async () => {
-    source = await startTessera();
+    source = await borrowTessera();
     client = await connect(source);
     url = `redis://reader:secret@127.0.0.1:${source.address.port}`;
     await client.pipelineRaw([

@@ -6,13 +6,14 @@ import { sized } from '../../support/long-run.ts';
 import { seed } from '../../unit/base/seed.ts';
 import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
-import { connect, startSubject, subjectIsRedis } from '../../support/start-server.ts';
+import { borrowSubject } from '../../support/server-pool.ts';
+import { connect, subjectIsRedis } from '../../support/start-server.ts';
 
 let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await startSubject({ shards: 3 });
+  server = await borrowSubject({ shards: 3 });
 });
 afterAll(async () => {
   await server.stop();

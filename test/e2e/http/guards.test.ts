@@ -7,6 +7,7 @@ import { certificates } from '../../support/certificates.ts';
 import { claimPort } from '../../support/free-port.ts';
 import { ask } from '../../support/http-request.ts';
 import type { Server } from '../../support/server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
@@ -14,7 +15,7 @@ const bearer = (token: string): { headers: Record<string, string> } => ({ header
 
 let server: Server;
 beforeAll(async () => {
-  server = await startTessera();
+  server = await borrowTessera();
 });
 afterAll(() => server.stop());
 

@@ -10,6 +10,7 @@ import { isLong, longOnly } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { pass } from '../../support/server-time.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 import { jsonValue, webValue } from '../../support/web-values.ts';
@@ -25,7 +26,7 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await startTessera({ shards: 3, config: { appendonly: 'no', save: '' } });
+  server = await borrowTessera({ shards: 3, config: { appendonly: 'no', save: '' } });
   client = await connect(server);
 }, testMs);
 

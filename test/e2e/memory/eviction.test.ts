@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { isLong, longOnly, sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
@@ -55,7 +56,7 @@ test.runIf(isLong)('a full cache evicts keys while it is written, and at once wh
 });
 
 test.each([1, ...longOnly(4)])('a full cache that has had nothing to evict goes on evicting later (%i shards)', async (shards) => {
-  const server = await startTessera({ shards, config: { maxmemory: '3mb', 'maxmemory-policy': 'volatile-lru' } });
+  const server = await borrowTessera({ shards, config: { maxmemory: '3mb', 'maxmemory-policy': 'volatile-lru' } });
   const client = await connect(server);
   await client.call('SET', 'lasting', 'x'.repeat(4 * mib));
   expect(String(await client.callRaw('SET', 'refused', value))).toMatch(/^-OOM/);

@@ -5,7 +5,8 @@ import type { RespClient } from '../../support/resp-client.ts';
 import { decodeReply, ReplyError } from '../../support/resp-reply.ts';
 import { pass } from '../../support/server-time.ts';
 import type { Server } from '../../support/server.ts';
-import { connect, startSubject, startTessera } from '../../support/start-server.ts';
+import { borrowSubject, borrowTessera } from '../../support/server-pool.ts';
+import { connect } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 let server: Server;
@@ -13,7 +14,7 @@ let client: RespClient;
 let subscriber: RespClient;
 
 beforeAll(async () => {
-  server = await startSubject({ shards: 3 });
+  server = await borrowSubject({ shards: 3 });
   [client, subscriber] = [await connect(server), await connect(server)];
   await client.call('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
   await subscriber.call('PSUBSCRIBE', '__*');
@@ -165,7 +166,7 @@ test('fields expire without being asked for', async () => {
 });
 
 test('a replica tells its own subscribers of what its primary does', async () => {
-  const replica = await startTessera({ shards: 2, config: { 'notify-keyspace-events': 'Sh' } });
+  const replica = await borrowTessera({ shards: 2, config: { 'notify-keyspace-events': 'Sh' } });
   const [control, listener] = [await connect(replica), await connect(replica)];
   try {
     await client.call('FLUSHALL');

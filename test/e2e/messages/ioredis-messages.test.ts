@@ -1,11 +1,11 @@
 /** Messages with ioredis as applications use it: channels, patterns, keyspace events, and scripts that publish. */
 import { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
-import { startSubject } from '../../support/start-server.ts';
+import { borrowSubject } from '../../support/server-pool.ts';
 import { until } from '../../support/until.ts';
 
 test('subscribers hear applications, scripts, transactions and keys', async () => {
-  const server = await startSubject({ shards: 2, config: { 'notify-keyspace-events': 'Ex$' } });
+  const server = await borrowSubject({ shards: 2, config: { 'notify-keyspace-events': 'Ex$' } });
   const { host, port } = server.address;
   const [subscriber, publisher] = [new Redis(port, host), new Redis(port, host)];
   const heard: string[] = [];

@@ -5,26 +5,27 @@ import { decodeReply } from '../../support/resp-reply.ts';
 import { splitWords } from '../../support/quoting.ts';
 import { hasReference } from '../../support/redis-binary.ts';
 import type { Server } from '../../support/server.ts';
-import { connect, startSubject } from '../../support/start-server.ts';
+import { borrowSubject } from '../../support/server-pool.ts';
+import { connect } from '../../support/start-server.ts';
 import { eventsOfRedis, eventsOfServer, readEventLines } from '../../agreement/commands/redis-events.ts';
 
 test.each([...longOnly(1), 3])('subscribers are told of every event as by redis-server, with %i shards', async (shards) => {
   // test/agreement/commands/key-events.test.ts has all lines, without a server.
   const lines = readEventLines().filter((_, i) => isLong || i % 4 === 0);
-  const events = await eventsOfServer(await startSubject({ shards }), lines);
+  const events = await eventsOfServer(await borrowSubject({ shards }), lines);
   const told = lines.map(({ before, commands }, i) => `${[...before, '|', ...commands].join('; ')} => ${events[i]}`);
   expect(told).toEqual(lines.map((line) => `${[...line.before, '|', ...line.commands].join('; ')} => ${line.events}`));
 });
 
 test.runIf(isLong && hasReference())('new keys are told of at the same moments as by the reference', async () => {
   const lines = readEventLines();
-  expect(await eventsOfServer(await startSubject({ shards: 3 }), lines, 'An')).toEqual(await eventsOfRedis(lines, 'An'));
+  expect(await eventsOfServer(await borrowSubject({ shards: 3 }), lines, 'An')).toEqual(await eventsOfRedis(lines, 'An'));
 }, 120_000);
 
 describe('a server', () => {
   let server: Server;
   beforeAll(async () => {
-    server = await startSubject({ shards: 3 });
+    server = await borrowSubject({ shards: 3 });
   });
   afterAll(() => server.stop());
 

@@ -1,10 +1,11 @@
 /** A caching client that waits for a key is told of the writes before the one that serves it, and of none behind it. */
 import { expect, test } from 'vitest';
-import { connect, startTessera } from '../../support/start-server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
+import { connect } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 test('the reply to a blocking command has its place among the invalidations, whichever shards have the keys', async () => {
-  const server = await startTessera({ shards: 3 });
+  const server = await borrowTessera({ shards: 3 });
   const [cache, writer] = await Promise.all([connect(server), connect(server)]);
   await cache.callRaw('HELLO', '3');
   await cache.call('CLIENT', 'TRACKING', 'on');

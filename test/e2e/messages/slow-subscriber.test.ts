@@ -1,12 +1,13 @@
 /** A subscriber that does not read is closed at its limit, and neither those who publish nor other subscribers notice. */
 import { expect, test } from 'vitest';
-import { connect, startSubject } from '../../support/start-server.ts';
+import { borrowSubject } from '../../support/server-pool.ts';
+import { connect } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 const messageCount = 60;
 
 test('client-output-buffer-limit pubsub closes who does not read, and nobody else', async () => {
-  const server = await startSubject({ shards: 2, config: { 'client-output-buffer-limit': ['pubsub', '8mb', '0', '0'] } });
+  const server = await borrowSubject({ shards: 2, config: { 'client-output-buffer-limit': 'pubsub 8mb 0 0' } });
   const [slow, reader, publisher] = [await connect(server), await connect(server), await connect(server)];
   for (const client of [slow, reader]) await client.call('SUBSCRIBE', 'news');
   slow.socket.pause();

@@ -1,14 +1,15 @@
 /** What clients are told of keys that they cache, in random conversations, has to be what redis-server tells them. */
 import { expect, test } from 'vitest';
 import { hasRedis } from '../../support/redis-binary.ts';
-import { connect, startRedis, startTessera } from '../../support/start-server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
+import { connect, startRedis } from '../../support/start-server.ts';
 import { drawSteps, talk } from '../../support/tracking-conversation.ts';
 
 const conversations = 2;
 const stepCount = 80;
 
 test.runIf(hasRedis())('clients are told what redis-server tells them, message by message', async () => {
-  const [tessera, redis] = await Promise.all([startTessera({ shards: 3 }), startRedis()]);
+  const [tessera, redis] = await Promise.all([borrowTessera({ shards: 3 }), startRedis()]);
   const first = Number(process.env['TEST_SEED'] ?? 37);
   for (let seed = first; seed < first + conversations; seed++) {
     const steps = drawSteps(seed, stepCount);

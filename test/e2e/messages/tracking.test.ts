@@ -5,14 +5,15 @@ import type { RespClient } from '../../support/resp-client.ts';
 import { decodeReply } from '../../support/resp-reply.ts';
 import type { Reply } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
-import { connect, startSubject } from '../../support/start-server.ts';
+import { borrowSubject } from '../../support/server-pool.ts';
+import { connect } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 let server: Server;
 const clients: RespClient[] = [];
 
 beforeAll(async () => {
-  server = await startSubject({ shards: 3 });
+  server = await borrowSubject({ shards: 3 });
 });
 afterAll(async () => {
   for (const client of clients) client.close();

@@ -1,10 +1,11 @@
 /** Commands whose keys are looked up together see what they, and those just before them, have changed. */
 import { expect, onTestFinished, test } from 'vitest';
 import { knownArgumentsMax } from '../../../src/keyspace/command-keys.ts';
-import { connect, startTessera } from '../../support/start-server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
+import { connect } from '../../support/start-server.ts';
 
 test.each([1, 16])('with %d shards, for few keys and for more than are looked up together', async (shards) => {
-  const server = await startTessera({ shards });
+  const server = await borrowTessera({ shards });
   const client = await connect(server);
   onTestFinished(async () => {
     client.close();

@@ -5,7 +5,8 @@ import { asMap } from '../../support/resp-reply.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { freeze, pass } from '../../support/server-time.ts';
-import { connect, startSubject, subjectIsRedis } from '../../support/start-server.ts';
+import { borrowSubject } from '../../support/server-pool.ts';
+import { connect, subjectIsRedis } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 /** Each line has the commands before WATCH, a bar, and the commands that another client then sends. `@600` lets 600 ms pass. */
@@ -180,7 +181,7 @@ let watcher: RespClient;
 let other: RespClient;
 
 beforeAll(async () => {
-  server = await startSubject({ shards: 3 });
+  server = await borrowSubject({ shards: 3 });
   [watcher, other] = [await connect(server), await connect(server)];
   await freeze(other);
 });

@@ -7,6 +7,7 @@ import { haveSameData } from '../../replication/same-data.ts';
 import { isLong, roundsOf } from '../../support/long-run.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
 import { connect, type StartOptions, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
@@ -84,7 +85,7 @@ test.each([
   ['one of several keys', `redis.call('EXISTS', KEYS[1], '${tags[2]}')`, 2],
   ['a call whose errors are caught', `select(2, pcall(redis.call, 'GET', '${tags[2]}'))`, 'far'],
 ])('a script that has written finds other shards by %s, with scripts-stay-in-slot too if it has no hash tag', async (_, expression, wanted) => {
-  shared ??= await startTessera({ shards: 3, config: { 'scripts-stay-in-slot': 'yes' } });
+  shared ??= await borrowTessera({ shards: 3, config: { 'scripts-stay-in-slot': 'yes' } });
   const client = await open(shared);
   const digest = await makeOften(client, `for _ in pairs({}) do end if ARGV[1] then redis.call('RPUSH', KEYS[1], ARGV[1]) return ${expression} end`);
   await client.call('SET', tags[2], 'far');

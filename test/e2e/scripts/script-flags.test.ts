@@ -7,7 +7,8 @@ import { claimPort } from '../../support/free-port.ts';
 import { commandOf, REFERENCE_VERSION } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
-import { connect, startProgram, startTessera } from '../../support/start-server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
+import { connect, startProgram } from '../../support/start-server.ts';
 
 const flagSets = [undefined, '', 'no-writes', 'allow-stale', 'allow-oom', 'no-writes,allow-stale'];
 const body = "return redis.call('get', KEYS[1])";
@@ -58,7 +59,7 @@ const configured = (name: string, value: string, usual: string) => async (client
 
 const reference = commandOf(REFERENCE_VERSION);
 const subjects = [
-  ['Tessera', startTessera],
+  ['Tessera', borrowTessera],
   ...(reference === undefined ? [] : [['redis-server', async () => await startProgram(reference)] as const]),
 ] as const;
 

@@ -4,6 +4,7 @@ import { isLong } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import { ReplyError, type Reply } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
@@ -16,7 +17,7 @@ let client: RespClient;
 let other: RespClient;
 
 beforeAll(async () => {
-  server = await startTessera({ shards: 2, config: { 'busy-reply-threshold': '50' } });
+  server = await borrowTessera({ shards: 2, config: { 'busy-reply-threshold': '50' } });
 });
 afterAll(async () => {
   await server.stop();

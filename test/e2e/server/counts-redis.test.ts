@@ -7,7 +7,8 @@ import { splitWords } from '../../support/quoting.ts';
 import { hasRedis } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
-import { connect, startRedis, startTessera } from '../../support/start-server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
+import { connect, startRedis } from '../../support/start-server.ts';
 
 const table: readonly (readonly [title: string, commands: string, counts: string])[] = [
   ['commands that succeed and fail', 'SET s x|GET s|LPUSH s 1|INCR s|GET s', 'get=2 incr=1/0/1 lpush=1/0/1 set=1 ERR=1 WRONGTYPE=1 hits=2 processed=6'],
@@ -45,7 +46,7 @@ const table: readonly (readonly [title: string, commands: string, counts: string
 ];
 
 const subjects: readonly { readonly name: string; readonly start: () => Promise<Server> }[] = [
-  { name: 'Tessera', start: () => startTessera({ shards: 2 }) },
+  { name: 'Tessera', start: () => borrowTessera({ shards: 2 }) },
   ...(hasRedis() ? [{ name: 'redis-server', start: () => startRedis() }] : []),
 ];
 

@@ -3,12 +3,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { hasRedis } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
-import { connect, startRedis, startTessera } from '../../support/start-server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
+import { connect, startRedis } from '../../support/start-server.ts';
 
 const servers: Server[] = [];
 const clients: RespClient[] = [];
 beforeAll(async () => {
-  servers.push(...await Promise.all([startTessera({ shards: 2 }), ...(hasRedis() ? [startRedis()] : [])]));
+  servers.push(...await Promise.all([borrowTessera({ shards: 2 }), ...(hasRedis() ? [startRedis()] : [])]));
   clients.push(...await Promise.all(servers.map(async (server) => await connect(server))));
 });
 afterAll(async () => {
@@ -67,7 +68,7 @@ test('RELOAD takes its options', async () => {
 });
 
 test('SEGFAULT ends the process by that signal', async () => {
-  const server = await startTessera({ shards: 1 });
+  const server = await borrowTessera({ shards: 1 });
   const client = await connect(server);
   await client.call('DEBUG', 'SEGFAULT').catch(() => undefined);
   expect(await server.exited).toBe('SIGSEGV');

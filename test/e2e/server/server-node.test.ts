@@ -4,7 +4,8 @@ import { CommandIndex } from '../../../src/commands/server/command-index.ts';
 import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
 import { ReplyError, type Reply } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
-import { connect, startTessera } from '../../support/start-server.ts';
+import { borrowTessera } from '../../support/server-pool.ts';
+import { connect } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 const index = new CommandIndex();
@@ -12,7 +13,7 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await startTessera({ shards: 3 });
+  server = await borrowTessera({ shards: 3 });
   client = await connect(server);
 });
 afterAll(async () => {
