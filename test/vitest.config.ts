@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 import { parseCLI } from 'vitest/node';
 import { CostlyFirst } from './support/costly-first.ts';
 import { longOnlyFiles } from './support/file-table.ts';
-import { isLong } from './support/long-run.ts';
+import { isLong, sized } from './support/long-run.ts';
 import { withoutServers } from './support/redis-binary.ts';
 
 const root = new URL('..', import.meta.url).pathname;
@@ -22,7 +22,10 @@ const withTraces = globSync('test/{unit,agreement}/**/*.test.ts', { cwd: root })
  * These ask which differences between servers have come to pass in their process, how much memory that has left for Lua, whether its event loop
  * rests, and what code allocates, which depends on the uses that V8 has seen of it.
  */
-const alone = ['test/{generator,lua,acl}/**/*.test.ts', 'test/unit/socket/**/*.test.ts', 'test/unit/effects/effect-writer.test.ts'];
+const alone = [
+  'test/{generator,acl}/**/*.test.ts', 'test/lua/!(nothing-outlives|queue-calls).test.ts',
+  'test/unit/socket/**/*.test.ts', 'test/unit/effects/effect-writer.test.ts',
+];
 /** These are run by test/e2e/clients/own-network.test.ts, in a network where they disturb nobody. */
 const elsewhere = process.env['OWN_NETWORK'] === undefined ? ['test/own-network/**'] : [];
 /** A file or folder that the command line names is run, even if only the long run has it otherwise. */
@@ -43,8 +46,8 @@ export default defineConfig({
     testTimeout: 180_000,
     hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
-    // Many tests wait for servers most of their time. With fewer workers two processors would not always be busy.
-    maxWorkers: withoutServers ? busyWorkers : 6,
+    // Many tests wait for servers most of their time. Each further worker has its own pool, and more idle servers.
+    maxWorkers: withoutServers ? busyWorkers : sized(4, 6),
     sequence: { sequencer: CostlyFirst, groupOrder: 2 },
     // Node imports the files itself, as it does for the server. In Vite's copies each use of an import is a call, which slowed them by a quarter.
     experimental: { viteModuleRunner: false, nodeLoader: false },

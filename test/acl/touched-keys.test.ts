@@ -12,11 +12,11 @@ import { Keyspace } from '../../src/keyspace/keyspace.ts';
 import { Request } from '../../src/protocol/request.ts';
 import { families } from '../generator/grammar.ts';
 import { makeEpisode } from '../generator/episode.ts';
-import { sized } from '../support/long-run.ts';
+import { roundsOf } from '../support/long-run.ts';
 import { CommandBench } from '../unit/commands/command-bench.ts';
 
 const seed = 22;
-const commandCount = sized(1200, 4000);
+const commandCount = roundsOf(4000);
 const index = new CommandIndex();
 const judge = new Judge();
 /** These commands only read in redis-server's eyes, though they keep notes with the value. */

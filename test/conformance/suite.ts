@@ -3,8 +3,9 @@
  * TLS, neighbouring commands are sent in bursts, so that pipelines are compared as well. One shard and several have it the other way
  * round, so that the long run tries each pair of shard count, protocol and way to send; the short run has one of the two for each shard
  * count. With several shards the sockets belong to threads of their own. The answers wanted are the recorded ones; recording.test.ts holds
- * those against redis-server itself.
+ * those against redis-server itself. With one shard, the short run skips cases whose answers are the same in RESP3.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { isLong, sized } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
@@ -33,7 +34,13 @@ const modesOfSeveral: readonly Mode[] = [
 export function describeConformance(shardCount: number): void {
   const installed = subjectIsRedis() ? redisVersion() : undefined;
   const scripts = readScripts().filter(({ reference }) => installed === undefined || reference === installed);
+  const hasAllCases = isLong || shardCount > 1;
   const answers = new Map(scripts.map((script) => [script, readRecording(script)]));
+  if (!hasAllCases) {
+    for (const [script, cases] of answers) {
+      answers.set(script, cases.map((one) => (isDeepStrictEqual(one.get(2), one.get(3)) ? new Map() : one)));
+    }
+  }
   const judge = new Judge();
   const modes = shardCount === 1 ? modesOfOneShard : modesOfSeveral;
 
@@ -50,7 +57,7 @@ export function describeConformance(shardCount: number): void {
       });
 
       for (const script of group) {
-        const protocols = new Set(script.cases.flatMap((one) => one.protocols));
+        const protocols = new Set(answers.get(script)!.flatMap((one) => [...one.keys()]));
         const fitting = modes.filter(({ protocol }) => protocols.has(protocol));
         const short = fitting.slice(-1).map((mode): Mode => (concernsConnections(script) ? mode : { ...mode, transport: 'tcp' }));
         test.each(sized(short, fitting))(
@@ -63,7 +70,7 @@ export function describeConformance(shardCount: number): void {
     });
   }
 
-  test('every deliberate difference still makes one', () => {
+  test.runIf(hasAllCases)('every deliberate difference still makes one', () => {
     expect(subjectIsRedis() ? [] : judge.unmet(scripts)).toEqual([]);
   });
 }

@@ -2,6 +2,7 @@
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -43,7 +44,7 @@ describe.runIf(hasArrayReference())(`beside Redis (TEST_SEED=${SEED})`, () => {
   });
   afterAll(async () => await reference.stop());
 
-  test('random commands agree, and each restores what the other dumps', async () => {
+  test.runIf(isLong)('random commands agree, and each restores what the other dumps', async () => {
     expect(await runCampaign(reference, subject, { seed: SEED, commandCount: 12_000, family: 'array' })).toBeUndefined();
   });
 

@@ -21,7 +21,6 @@ import { patienceMs, until } from '../support/until.ts';
 import { incidents, longScript, startLoad } from './incidents.ts';
 import { ask, claimPorts, killMembers, nameOf, never, settled, startMember } from './members.ts';
 
-const quickIncidents = new Set(['a prefix that grows without expiry']);
 let members: Server[];
 let [primary, replica, third] = [] as unknown as [Server, Server, Server];
 let archiveDir: string;
@@ -163,7 +162,7 @@ describe('under load', () => {
   });
 
   for (const [name, { code, isPossible = true, plant }] of Object.entries(incidents)) {
-    test.runIf(isPossible && (isLong || quickIncidents.has(name)))(`doctor at any member names ${name} first`, async () => {
+    test.runIf(isLong && isPossible)(`doctor at any member names ${name} first`, async () => {
       await using ends = new AsyncDisposableStack();
       const named = await plant({ primary, replica, archiveDir, ends });
       await diagnose(({ problems }) => {

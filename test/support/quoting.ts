@@ -25,9 +25,8 @@ export function quoteWord(bytes: Uint8Array): string {
 
 /** Printable ASCII as it is, everything else (and the backslash) escaped; quotes are left alone. */
 export function escapeBytes(bytes: Uint8Array): string {
-  let text = '';
-  for (const byte of bytes) text += byte >= 0x20 && byte < 0x7f && byte !== 0x5c ? String.fromCharCode(byte) : escapeByte(byte);
-  return text;
+  const text = Buffer.from(bytes).toString('latin1');
+  return text.replaceAll(/[^ -[\]-~]/g, (char) => escapedBytes[char.charCodeAt(0)]!);
 }
 
 /** Turns what escapeBytes wrote into bytes again. */
@@ -64,6 +63,7 @@ function readWord(line: string, start: number): [Buffer, number] {
 }
 
 const ESCAPES: Readonly<Record<string, number>> = { n: 10, r: 13, t: 9, a: 7, b: 8 };
+const escapedBytes = Array.from({ length: 256 }, (_, byte) => escapeByte(byte));
 
 function readEscape(text: string, at: number, bytes: number[]): number {
   if (text[at] !== '\\') {

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { connect as connectTls } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Certificates, clientCertificate } from '../../support/certificates.ts';
+import { longOnly } from '../../support/long-run.ts';
 import { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -11,7 +12,9 @@ import { connect, startTessera } from '../../support/start-server.ts';
 const joe = clientCertificate('/O=tests/CN=joe/CN=other', 'URI:urn:nobody', 'URI:urn:off', 'DNS:urn-dns', 'URI:urn:a,b', 'URI:urn:second');
 const zoe = clientCertificate('/CN=zoë', 'URI:urn:nobody');
 
-describe.each([['1', 'auto'], ['2', 'auto'], ['2', 'node']])('with io-threads %s and socket-driver %s', (threads, driver) => {
+describe.each([
+  ...longOnly(['1', 'auto']), ['2', 'auto'], ['2', 'node'],
+])('with io-threads %s and socket-driver %s', (threads, driver) => {
   let server: Server;
   let admin: RespClient;
 

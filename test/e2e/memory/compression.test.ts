@@ -87,7 +87,7 @@ type Limit = [name: string, prefix: string, settings: (string | number)[]];
 test.each<Limit>([
   ...longOnly<Limit>(['allkeys-lru', '', ['maxmemory', memory, 'maxmemory-policy', 'allkeys-lru']]),
   ['allkeys-lfu in one shard', '{tag}', ['maxmemory', memory, 'maxmemory-policy', 'allkeys-lfu']],
-  ['the limit of a database', '', ['database-maxmemory', `0 ${memory} allkeys-lru`]],
+  ...longOnly<Limit>(['the limit of a database', '', ['database-maxmemory', `0 ${memory} allkeys-lru`]]),
 ])('twice the limit is written and read without a loss under %s, and more is evicted', async (_, prefix, settings) => {
   expect(await client.call('CONFIG', 'SET', ...settings)).toBe('OK');
   expect(await fill(keyCount, client, prefix)).toBe(0);

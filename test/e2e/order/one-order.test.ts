@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { Random } from '../../../src/base/random.ts';
-import { longOnly, sized } from '../../support/long-run.ts';
+import { longOnly, roundsOf } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -17,7 +17,7 @@ import { type Change, changesIn, History } from '../../unit/order/history.ts';
 import { type Operation, Operations, parseAll } from '../../unit/order/operations.ts';
 
 const firstSeed = Number(process.env['TEST_SEED'] ?? 1);
-const [shardCount, clientCount, operationCount] = [4, 9, sized(500, 1500)];
+const [shardCount, clientCount, operationCount] = [4, 9, roundsOf(1500)];
 const keys = ['a', 'b', 'c', 'd', 'e'];
 const lists = ['f', 'g'];
 

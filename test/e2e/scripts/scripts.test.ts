@@ -156,7 +156,7 @@ test('with scripts-stay-in-slot a script called with a hash tag holds its shard 
   expect(await client.call('EVAL', script, '1', tag, elsewhere)).toBe(5);
 });
 
-test('what scripts write is there after a restart, the scripts are not', async () => {
+test.runIf(isLong)('what scripts write is there after a restart, the scripts are not', async () => {
   const first = await startTessera({ shards: 2, config: { appendonly: 'yes', appendfsync: 'always' } });
   const before = await connect(first);
   await before.call('EVAL', "redis.call('mset', 'a', 1, 'b', 2) redis.call('incr', 'a') return redis.call('nope')", '0');

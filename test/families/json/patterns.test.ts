@@ -3,6 +3,7 @@ import { RE2JS } from 're2js';
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { compilePattern } from '../../../src/families/json/path/patterns.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../../unit/base/seed.ts';
 
 const atoms = ['a', 'b', 'é', '😀', '.', '[^a]', '[a-cé]', '\\w', '\\pL', '\\b', '\\B', '^', '$', '\\n', ' ', '(?i:É)', '(?i:A)', '(?m:^)', '(?m:$)', '(?s:.)', '\\z'];
@@ -13,7 +14,7 @@ test(`random patterns and texts (TEST_SEED=${seed})`, () => {
   const pick = (choices: readonly string[]): string => choices[random.below(choices.length)]!;
   const patternOf = (depth: number): string => Array.from({ length: 1 + random.below(3) }, () =>
     `${depth > 0 && random.below(3) === 0 ? `(${patternOf(depth - 1)}|${patternOf(depth - 1)})` : `(?:${pick(atoms)})`}${pick(['', '', '', '*', '+', '?', '{2}', '*?'])}`).join('');
-  for (let round = 0; round < 500; round++) {
+  for (let round = 0; round < roundsOf(500); round++) {
     const pattern = patternOf(2);
     const library = RE2JS.compile(pattern);
     const isWhole = round % 2 === 0 && !pattern.includes('.');

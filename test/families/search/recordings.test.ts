@@ -1,6 +1,7 @@
 /** Plays the recordings of Redis's search module. One shard has Redis's order of ties. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { stemOf } from '../../../src/families/search/text/words.ts';
+import { longOnly } from '../../support/long-run.ts';
 import { decodeReply } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
 import { startTessera } from '../../support/start-server.ts';
@@ -22,7 +23,7 @@ let server: Server;
 beforeAll(async () => { server = await startTessera({ shards: 1 }); });
 afterAll(() => server.kill());
 
-test.each([2, 3] as const)('answers as Redis does in RESP%i', async (protocol) => {
+test.each([...longOnly(2), 3] as const)('answers as Redis does in RESP%i', async (protocol) => {
   const excepted: Step[] = [];
   const counted = (step: Step, reply: string): boolean => isExcepted(step, reply) && excepted.push(step) > 0;
   expect(await replayScenes(server, readScenes('redis-8.0-search').map(withWaitForScan), { protocol, comparable, isExcepted: counted })).toEqual([]);

@@ -3,6 +3,7 @@ import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { aggregators } from '../../../src/families/time-series/family.ts';
 import { timeSeriesTarget } from '../../fuzz/time-series.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../../unit/base/seed.ts';
 import { fillUp, limitAllocations } from '../../unit/commands/scarce-memory.ts';
 import { SeriesBench } from './series-bench.ts';
@@ -136,5 +137,5 @@ test('without memory a command changes nothing, and leaves nothing behind', () =
 });
 
 test(`random commands and damaged payloads (seed ${seed})`, async () => {
-  for (let i = 0; i < 15; i++) await expect(Promise.try(timeSeriesTarget.run, new Random(seed + i)), `seed ${seed + i}`).resolves.toBeUndefined();
+  for (let i = 0; i < roundsOf(15); i++) await expect(Promise.try(timeSeriesTarget.run, new Random(seed + i)), `seed ${seed + i}`).resolves.toBeUndefined();
 });

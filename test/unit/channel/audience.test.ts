@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Audience, Interest, Topic } from '../../../src/channel/audience.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { twoViews } from './two-views.ts';
 
 const matches = (pattern: Uint8Array, offset: number, length: number, channel: Uint8Array): boolean =>
@@ -33,7 +34,7 @@ it('knows how many clients each name has and in which doors, whatever comes and 
     for (const topic of Object.values(Topic)) {
       expect(audience.nameCount(topic)).toBe([...model].filter(([key, counts]) => key.startsWith(`${topic} `) && counts.some((count) => count > 0)).length);
     }
-  }), { numRuns: 40 });
+  }), { numRuns: roundsOf(40) });
 });
 
 it('finds the prefixes of a key', () => {

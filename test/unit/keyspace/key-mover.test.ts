@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { KeyMover, moveEagerly } from '../../../src/keyspace/key-mover.ts';
 import { BlockMover, EagerMover } from '../../../src/memory/block-mover.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 import { FailingArena } from '../structures/failing-arena.ts';
 import { contentOf, forms, mustRun, thinOut } from './fragmented.ts';
@@ -58,7 +59,7 @@ test('a walk goes on in a key that has been replaced by one of another type or s
   for (const [n, form] of [...large, ...large].entries()) {
     for (let i = 0; i < (n < large.length ? 200 : 10); i++) for (const each of [bench, still]) mustRun(each, form(`k${n}`, i));
   }
-  for (let round = 0; round < 1000; round++) {
+  for (let round = 0; round < roundsOf(1000); round++) {
     const [a, b] = [random.below(5), 5 + random.below(5)];
     for (const each of [bench, still]) mustRun(each, [`RENAME k${a} t`, `RENAME k${b} k${a}`, `RENAME t k${b}`]);
     moveEagerly(bench.keyspaces[0]!);

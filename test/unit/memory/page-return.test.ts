@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { Arena, Purpose } from '../../../src/memory/arena.ts';
 import { PAGE_BYTES } from '../../../src/memory/layout.ts';
 import { PageReturn } from '../../../src/memory/page-return.ts';
+import { roundsOf } from '../../support/long-run.ts';
 
 const mebibyte = 2 ** 20;
 const given = { bytes: 0, isRefused: false };
@@ -44,7 +45,7 @@ test('gives back free pages only, however blocks come and go in between, and eac
     while (arena.returnFree(7, zero) > 0);
     expect(arena.heldFreePages).toBe(0);
     arena.check();
-  }), { numRuns: 30, seed: 1 });
+  }), { numRuns: roundsOf(30), seed: 1 });
 });
 
 test('waits until pages have been free for five seconds, and goes in small steps', () => {

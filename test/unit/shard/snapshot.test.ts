@@ -221,8 +221,8 @@ describe('a snapshot', () => {
   it.each(sized([1], [1, 2, 3]))('is the data set of its moment, with others under way and writes in between (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new ShardRig();
-    const writers = new Writers(rig, random, 1500);
-    writers.write(6000);
+    const writers = new Writers(rig, random, sized(500, 1500));
+    writers.write(sized(2000, 6000));
     const readings: Reading[] = [];
     for (let i = 0; i < 3; i++) {
       readings.push(new Reading(rig, `${seed}-${i}`, random.below(2) === 0));
@@ -232,7 +232,7 @@ describe('a snapshot', () => {
         for (const reading of readings) reading.read(random.below(3));
       }
     }
-    writers.write(3000);
+    writers.write(sized(1000, 3000));
     for (const reading of readings) {
       expect(reading.finish()).toBe(reading.expected);
       writers.write(500);

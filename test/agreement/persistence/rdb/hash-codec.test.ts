@@ -6,6 +6,7 @@ import { array, assert, constantFrom, nat, property, tuple } from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { RdbType } from '../../../../src/persistence/rdb/rdb-types.ts';
 import type { RdbWriter } from '../../../../src/persistence/rdb/rdb-writer.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { hasRedis } from '../../../support/redis-binary.ts';
 import type { RespClient } from '../../../support/resp-client.ts';
 import type { Server } from '../../../support/server.ts';
@@ -301,7 +302,7 @@ describe('hostile payloads', () => {
         bench.check();
         bench.run('DEL r');
         bench.takeEffects();
-      }), { seed, numRuns: 600 });
+      }), { seed, numRuns: roundsOf(600) });
   });
 });
 

@@ -25,7 +25,8 @@ function pass(play: Play, ms: number, answering: string): string[] {
   return lines;
 }
 
-const mine = (letter: string): { slots: number[] } => ({ slots: Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => letters[slot % 5] === letter) });
+const slotsByLetter = Map.groupBy(Array(SLOT_COUNT).keys(), (slot) => letters[slot % 5]);
+const mine = (letter: string): { slots: number[] } => ({ slots: slotsByLetter.get(letter) ?? [] });
 const saysFailed = (...who: string[]): object => gossiping(...who.map((letter) => gossipOf(letter, { flags: NodeFlag.primary | NodeFlag.maybeFailed })));
 
 describe('a node that does not answer', () => {

@@ -2,6 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { dumpValue } from '../../../../src/persistence/rdb/value-codec.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -127,5 +128,5 @@ test('a dataset comes back from its effects', () => {
     expect(dumps(copy)).toEqual(dumps(bench));
     bench.checkAndFlush();
     copy.checkAndFlush();
-  }), { seed, numRuns: 100 });
+  }), { seed, numRuns: roundsOf(100) });
 });
