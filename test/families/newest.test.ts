@@ -5,8 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test
 import type { RespClient } from '../support/resp-client.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
-import { borrowTessera } from '../support/server-pool.ts';
-import { connect } from '../support/start-server.ts';
+import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
 const ts = timeSeries.default ?? timeSeries;
@@ -18,7 +17,7 @@ const last = async (lines: string, on = client): Promise<unknown> => (await run(
 const blocked = () => until('the reader waits', async () => String(await last('INFO clients')).includes('blocked_clients:1'));
 
 beforeAll(async () => {
-  server = await borrowTessera({ shards: 2, config: { 'json-auto-create-deep-paths': 'yes' } });
+  server = await startTessera({ shards: 2, config: { 'json-auto-create-deep-paths': 'yes' } });
   client = await connect(server);
 });
 beforeEach(() => run('FLUSHALL'));

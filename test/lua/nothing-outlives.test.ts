@@ -42,7 +42,9 @@ return {text, planted}`;
 
 const library = (name: string, body: string) => `#!lua name=${name}\nredis.register_function('${name}', function(KEYS, ARGV) ${body}\nend)`;
 
-test.each([['Tessera', borrowTessera, true], ['redis-server', startRedis, redisVersion() !== undefined]] as const)('no script of %s finds what another has left', async (_, start, isPresent) => {
+test.each([
+  ['Tessera', borrowTessera, true], ['redis-server', startRedis, redisVersion() !== undefined],
+] as const)('no script of %s finds what another has left', async (_, start, isPresent) => {
   if (!isPresent) return;
   const server = await start();
   const [admin, low] = [await connect(server), await connect(server)];

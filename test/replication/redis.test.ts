@@ -82,7 +82,9 @@ describe.runIf(hasRedis())('random commands over links that break', () => {
     const random = new Random(seed + index);
     const primary = members[index]!;
     await followFrayed(primary, random);
-    for (let part = 0; part < sized(1, 4); part++) await perform(primary.client, makeEpisode(seed * 100 + index * 10 + part, commandCount));
+    for (let part = 0; part < sized(1, 4); part++) {
+      await perform(primary.client, makeEpisode(seed * 100 + index * 10 + part, commandCount));
+    }
     // A replica that has connected late gets the data set alone, which may be too small for a cut.
     await primary.client.call('SET', 'padding', Buffer.from(Array.from({ length: 60_000 }, () => random.below(256))));
     expect(await whenBroken()).toBe(true);

@@ -97,7 +97,7 @@ export class Loan extends Server {
     return this.#member.server.log.slice(this.#logStart, this.#logEnd);
   }
 
-  /** Gives the server back. Throws if it has crashed, or if the pool refuses it and SIGTERM does not end it in order. */
+  /** Gives the server back. Throws if it has crashed, or if it is refused and does not stop in order. */
   override async stop(): Promise<void> {
     if (!loans.delete(this)) return;
     Server.inUse.delete(this);

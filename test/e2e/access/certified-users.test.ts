@@ -12,8 +12,8 @@ import { connect, startTessera } from '../../support/start-server.ts';
 const joe = clientCertificate('/O=tests/CN=joe/CN=other', 'URI:urn:nobody', 'URI:urn:off', 'DNS:urn-dns', 'URI:urn:a,b', 'URI:urn:second');
 const zoe = clientCertificate('/CN=zoë', 'URI:urn:nobody');
 
-describe.each([
-  ...longOnly(['1', 'auto']), ['2', 'auto'], ['2', 'node'],
+describe.each<[string, string]>([
+  ...longOnly<[string, string]>(['1', 'auto']), ['2', 'auto'], ['2', 'node'],
 ])('with io-threads %s and socket-driver %s', (threads, driver) => {
   let server: Server;
   let admin: RespClient;

@@ -4,13 +4,12 @@ import { examine } from '../../../src/cli/doctor/examine.ts';
 import { ask, nameOf } from '../../group/members.ts';
 import { runProgram } from '../../support/cluster-command.ts';
 import { redisVersion } from '../../support/redis-binary.ts';
-import { borrowTessera } from '../../support/server-pool.ts';
-import { startRedis } from '../../support/start-server.ts';
+import { startRedis, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 test('status tells a server from its replica, and doctor mentions their failover', async () => {
-  const primary = await (redisVersion() === undefined ? borrowTessera : startRedis)({ config: { 'repl-diskless-sync-delay': '0' } });
-  const replica = await borrowTessera({ shards: 1 });
+  const primary = await (redisVersion() === undefined ? startTessera : startRedis)({ config: { 'repl-diskless-sync-delay': '0' } });
+  const replica = await startTessera({ shards: 1 });
   const name = nameOf(replica);
   const isLinked = async () => String(await ask(replica, 'INFO')).includes('master_link_status:up');
   await ask(replica, 'REPLICAOF', '127.0.0.1', primary.address.port);

@@ -4,8 +4,7 @@ import { hasRedis } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { pass } from '../../support/server-time.ts';
-import { borrowTessera } from '../../support/server-pool.ts';
-import { connect, startRedis } from '../../support/start-server.ts';
+import { connect, startRedis, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 /** What each kind of client sends before it falls silent. */
@@ -57,7 +56,7 @@ async function kindsLeft(server: Server, timeoutSeconds: number, stepMs: number)
 test('idle clients are closed, and no others', async () => {
   // Replicas that say nothing have a time of their own.
   const config = { 'repl-timeout': '1000000000' };
-  const servers = await Promise.all([borrowTessera({ shards: 2, config }), ...(hasRedis() ? [startRedis({ config })] : [])]);
+  const servers = await Promise.all([startTessera({ shards: 2, config }), ...(hasRedis() ? [startRedis({ config })] : [])]);
   const left = await Promise.all(servers.map((server, i) => (i === 0 ? kindsLeft(server, 100, 60_000) : kindsLeft(server, 3, 100))));
   for (const kinds of left) expect(kinds).toEqual(Object.keys(busy));
   await Promise.all(servers.map((server) => server.stop()));

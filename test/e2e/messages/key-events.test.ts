@@ -19,7 +19,8 @@ test.each([...longOnly(1), 3])('subscribers are told of every event as by redis-
 
 test.runIf(isLong && hasReference())('new keys are told of at the same moments as by the reference', async () => {
   const lines = readEventLines();
-  expect(await eventsOfServer(await borrowSubject({ shards: 3 }), lines, 'An')).toEqual(await eventsOfRedis(lines, 'An'));
+  const server = await borrowSubject({ shards: 3 });
+  expect(await eventsOfServer(server, lines, 'An')).toEqual(await eventsOfRedis(lines, 'An'));
 }, 120_000);
 
 describe('a server', () => {

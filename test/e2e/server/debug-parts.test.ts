@@ -4,7 +4,7 @@ import { hasRedis } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { borrowTessera } from '../../support/server-pool.ts';
-import { connect, startRedis } from '../../support/start-server.ts';
+import { connect, startRedis, startTessera } from '../../support/start-server.ts';
 
 const servers: Server[] = [];
 const clients: RespClient[] = [];
@@ -68,7 +68,7 @@ test('RELOAD takes its options', async () => {
 });
 
 test('SEGFAULT ends the process by that signal', async () => {
-  const server = await borrowTessera({ shards: 1 });
+  const server = await startTessera({ shards: 1 });
   const client = await connect(server);
   await client.call('DEBUG', 'SEGFAULT').catch(() => undefined);
   expect(await server.exited).toBe('SIGSEGV');

@@ -137,5 +137,7 @@ test('without memory a command changes nothing, and leaves nothing behind', () =
 });
 
 test(`random commands and damaged payloads (seed ${seed})`, async () => {
-  for (let i = 0; i < roundsOf(15); i++) await expect(Promise.try(timeSeriesTarget.run, new Random(seed + i)), `seed ${seed + i}`).resolves.toBeUndefined();
+  for (let i = 0; i < roundsOf(15); i++) {
+    await expect(Promise.try(timeSeriesTarget.run, new Random(seed + i)), `seed ${seed + i}`).resolves.toBeUndefined();
+  }
 });
