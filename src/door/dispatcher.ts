@@ -142,9 +142,10 @@ export class Dispatcher {
     this.#audit?.note(session, request, outcome, this.#judge.verdict);
     if (outcome !== Outcome.shard) return this.#carryOut(session, request, outcome);
     const { shard } = this.#judge.verdict;
-    if (this.#send.directlyOn(request, shard)) return this.#endOneCommand(session);
-    const wait = this.#show(session, request, shard) || this.#send.toShard(request, shard);
-    if (wait !== Wait.nothing) return this.#hold(session, request, wait);
+    if (!this.#send.directlyOn(request, shard)) {
+      const wait = this.#show(session, request, shard) || this.#send.toShard(request, shard);
+      if (wait !== Wait.nothing) return this.#hold(session, request, wait);
+    }
     // What a subscriber publishes to itself comes before the reply to its next command.
     if (!session.isOrdinary && session.subscriptions !== undefined && goesToShard[request.id] === 1) this.#send.endPipeline();
     return this.#endOneCommand(session);
@@ -204,6 +205,8 @@ export class Dispatcher {
   #sendByKeys(session: Session, request: Request, outcome: Outcome): void {
     const { shards, keys } = this.#judge.verdict.homes;
     const { sessionArgument, mayWait, mayTakeLong, leavesWatches, awaitsFreeing } = rows[request.id] as ShardCommand;
+    // A flush that is short frees its memory at once.
+    if (awaitsFreeing !== undefined && this.#send.directly(request, shards, 0)) return this.#endOneCommand(session);
     if (awaitsFreeing !== undefined && this.#parts.services.main !== undefined) return this.#executeHere(session, request);
     const { isSilent } = session.modes;
     const waits = mayWait !== undefined && mayWait(request);

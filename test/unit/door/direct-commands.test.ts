@@ -36,6 +36,13 @@ describe('a command of idle shards', () => {
     expect([0, 1, 2].map((shard) => rig.control.locks.tryLock(shard))).toEqual([true, true, true]);
   });
 
+  it('takes no part to flush a small database', async () => {
+    const { rig, send, parts, a } = open();
+    const client = send('SELECT 1', `SET ${a} 1`, 'FLUSHDB', `GET ${a}`);
+    await rig.settle();
+    expect([client.received, parts()]).toEqual(['+OK\r\n+OK\r\n+OK\r\n$-1\r\n', [0, 0, 0]]);
+  });
+
   it('leaves no wait behind when it times out, and takes no part for that', async () => {
     const { rig, send, parts, a, b } = open();
     const waits = () => rig.node.keyspaces.map((keyspace) => keyspace.waits.count);

@@ -95,7 +95,7 @@ it.each([false, true])('a read waits until replicas know of an expiry; stream po
 
 it('a replay lets the event loop run', async () => {
   const { rig, a, b } = open();
-  const turn = vi.fn();
+  const turn = vi.fn<() => void>();
   setImmediate(turn);
   const reply = await new InternalClient(rig.door, { isReplaying: true }).execute(encodeRequest('DEL', a, b));
   expect([reply, turn.mock.calls.length]).toEqual([0, 1]);
