@@ -46,6 +46,8 @@ it.each(Object.entries(values))('leaves the memory of a small and a large %s as 
     const bench = new CommandBench({ maxBytes: 2 ** 23, limits: { listMaxListpackSize: 8, listCompressDepth: 1 } });
     for (let i = 0; i < size; i++) for (const words of commandsOf(writes.replaceAll('#', `${i}`))) bench.run(words);
     const { arena } = bench.keyspaces[0]!;
+    // The bench closes the last written collection before each command.
+    arena.open(0);
     const before = Buffer.from(arena.u8);
     for (const words of commandsOf(`${reads},${ofAnyType}`)) {
       expect(bench.run(words)).not.toMatch(/^-/);
