@@ -101,12 +101,9 @@ export class ColdFiles {
     return this.#words[Word.errno]!;
   }
 
-  /** Until then nothing more goes out, in milliseconds since 1970: the files had no room, or writing has failed. */
-  get restsUntilMs(): number {
-    return this.#figures[Figure.restsUntilMs]!;
-  }
-
-  set restsUntilMs(ms: number) {
+  /** Has no value go out until that time, or until any shard's files shrink: there was no room, or a write failed. */
+  restUntil(ms: number): void {
+    this.#figures[Figure.restFileBytes] = this.#parts.room.fileBytes;
     this.#figures[Figure.restsUntilMs] = ms;
   }
 
@@ -114,7 +111,9 @@ export class ColdFiles {
 
   /** Whether values may go to disk now, as far as is known. */
   takesMore(nowMs: number): boolean {
-    return this.restsUntilMs <= nowMs && !this.isFull;
+    const figures = this.#figures;
+    const rests = nowMs < figures[Figure.restsUntilMs]! && this.#parts.room.fileBytes >= figures[Figure.restFileBytes]!;
+    return !rests && !this.isFull;
   }
 
   /** Whether the room of all shards is too small for the value that this one was refused last, or for any. */

@@ -28,6 +28,10 @@ export class ColdRoom {
     return limitBytes === Infinity ? Infinity : limitBytes * aliveShare - this.#sumOf(Figure.aliveBytes);
   }
 
+  get fileBytes(): number {
+    return this.#sumOf(Figure.fileBytes);
+  }
+
   /**
    * Reserves room for a record until `endReservation`, since other shards store theirs at the same time. Returns what
    * takes the room if the record does not fit.

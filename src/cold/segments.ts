@@ -51,7 +51,11 @@ export const Word = {
 } as const;
 
 /** Float64 figures behind the words. */
-export const Figure = { aliveBytes: 8, fileBytes: 9, reads: 10, waits: 11, waitedMs: 12, longestWaitMs: 13, written: 14, restsUntilMs: 15 } as const;
+export const Figure = {
+  aliveBytes: 8, fileBytes: 9, reads: 10, waits: 11, waitedMs: 12, longestWaitMs: 13, written: 14, restsUntilMs: 15,
+  /** The size of all shards' files when that rest began. */
+  restFileBytes: 16,
+} as const;
 
 export const SegmentWord = {
   /** The descriptor plus one, or 0 where there is no file. */
@@ -65,7 +69,7 @@ export const SegmentWord = {
   packedAlive: 4,
 } as const;
 
-const firstSegmentWord = 32;
+const firstSegmentWord = 34;
 const segmentWords = 5;
 const bufferAt = (firstSegmentWord + segmentsMax * segmentWords) * 4;
 export const memoryBytes = bufferAt + bufferBytes;

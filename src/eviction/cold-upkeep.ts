@@ -26,7 +26,7 @@ export class ColdUpkeep implements RecordOwners {
     const cold = this.#keyspace.cold!;
     if (goCold(this.#keyspace, db, slot, entry)) return true;
     if (cold.isFull || this.tidy(true)) return false;
-    cold.restsUntilMs = clock.now() + (cold.refusal === 'disk' ? errorRestMs : fullRestMs);
+    cold.restUntil(clock.now() + (cold.refusal === 'disk' ? errorRestMs : fullRestMs));
     return false;
   }
 

@@ -9,7 +9,7 @@ import { Setting } from '../channel/control.ts';
 import { ChangedKey } from '../effects/changed-key.ts';
 import { KeyEvent } from '../effects/key-events.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
-import { isBlessed, keyLength, keyOffset } from '../keyspace/entry.ts';
+import { isBlessed, isOnDisk, keyLength, keyOffset } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { compressValue } from '../persistence/compress-value.ts';
 import { ColdUpkeep } from './cold-upkeep.ts';
@@ -124,7 +124,10 @@ export class Freeing {
       const { db, slot } = victims;
       if (entry === 0) break;
       if (way === Way.evict) {
+        const wasOnDisk = isOnDisk(keyspace.arena, entry);
         if (!this.#evict(keyspace, db, slot, entry)) return false;
+        // That frees hardly any memory, but may have made room for another value.
+        if (wasOnDisk && limit.nextWay() !== Way.evict) break;
         continue;
       }
       movedBytes += keyspace.entryBytes(entry);

@@ -191,3 +191,18 @@ test('a failing directory is logged, and its recovery is noticed without further
   expect(String(await client.call('INFO', 'memory'))).toContain('cold_last_write_status:ok');
   await server.kill();
 });
+
+test('with a full disk, a write evicts about one value of its size, and not every cold one', async () => {
+  const limits = { maxmemory: '8mb', 'maxmemory-cold': '16mb', 'maxmemory-policy': 'allkeys-random' };
+  const server = await startTessera({ shards: 16, config: { ...config, appendonly: 'no', ...limits } });
+  const client = await connect(server);
+  // With the clock stopped, a shard that has found no room never retries by time alone.
+  expect(await client.call('DEBUG', 'FREEZE-TIME', 1)).toBe('OK');
+  const counts: number[] = [];
+  for (let i = 0; i < 250; i++) {
+    expect(await client.call('SET', `key:${i}`, 'x'.repeat(mib / 4))).toBe('OK');
+    counts.push(Number(await client.call('DBSIZE')));
+  }
+  expect(Math.max(...counts) - Math.min(...counts.slice(100))).toBeLessThan(10);
+  await server.stop();
+}, testMs);
