@@ -65,6 +65,9 @@ function programCalls(): string[] {
   return Array.from(stack!.matchAll(/at (\S+) \([\w-]+\.js:/g), ([, name]) => name!);
 }
 
+/** A door that has been blocked for longer in one task may be waiting for the main thread. */
+const lockWaitsMsMax = 100;
+
 export class Scheduler {
   readonly events = new EventQueue();
   readonly random: Random;
@@ -205,12 +208,20 @@ export class Scheduler {
     ready.pop();
     if (thread.stalledUntilMs > this.nowMs) this.after(thread.stalledUntilMs - this.nowMs + taskMs, () => ready.push(thread));
     else if (this.#isHeldBack(thread)) this.#heldBack.push(thread);
+    else if (this.#awaitsLockTimeout(thread)) this.after(1, () => ready.push(thread));
     else if (thread.isAlive) this.#runTask(thread);
   }
 
   #isHeldBack({ role }: Thread): boolean {
     const frames = this.#frames;
     return this.timing.holdsMainBack && role === 'main' && frames.some(({ thread }) => thread.role === 'door') && !frames.at(-1)!.isBlocked;
+  }
+
+  /** A door that sleeps for a shard's lock soon gives up, so the main thread is held back for that too. */
+  #awaitsLockTimeout({ role }: Thread): boolean {
+    const top = this.#frames.at(-1)?.thread;
+    const isBrief = top?.role === 'door' && this.nowMs - top.blockedSinceMs < lockWaitsMsMax;
+    return this.timing.holdsMainBack && role === 'main' && isBrief;
   }
 
   #runTask(thread: Thread): void {
