@@ -1,3 +1,4 @@
+/** What the command in hand has done to keys. */
 import type { Arena } from '../memory/arena.ts';
 
 /**
