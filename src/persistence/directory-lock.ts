@@ -9,9 +9,11 @@ import { makingDirectory, runJob } from './file-job.ts';
 import { isFullDisk } from './full-disk.ts';
 import { PersistenceError } from './persistence-error.ts';
 
+export const pidName = 'tessera.pid';
+
 /** Creates the directory `root` if need be, and locks it. Rejects with PersistenceError if it is locked already. */
 export async function lockDirectory(root: string, pid: number): Promise<FileLock> {
-  const [lockPath, pidPath] = [`${root}/tessera.lock`, `${root}/tessera.pid`];
+  const [lockPath, pidPath] = [`${root}/tessera.lock`, `${root}/${pidName}`];
   await runJob(makingDirectory(root));
   // Creating the file may wait for the disk. An existing one is not opened, and `take` reports any other failure.
   await fileSystem().open(lockPath, 'wx', 0o644).then((file) => file.close(), () => undefined);

@@ -15,6 +15,7 @@ import { join, resolve } from 'node:path';
 import { replaceFile } from '../../base/durable-file.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { withChecksum, withoutChecksum } from '../../persistence/checksums.ts';
+import { pidName } from '../../persistence/directory-lock.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { historyName as fileName } from '../../persistence/layout.ts';
 import { readTextFile } from '../../persistence/text-file.ts';
@@ -22,6 +23,8 @@ import type { History } from '../../replication/history.ts';
 
 const head = 'tessera replication history 1';
 const pattern = /^id ([\da-f]{40}) (\d{1,15})\nformer ([\da-f]{40}) (-1|\d{1,15})\ndb (\d{1,9})\nlogs (\d{1,15})\n$/;
+/** Seven digits and a line end. */
+const pidBytesMax = 8;
 
 type Kept = Pick<History, 'id' | 'offset' | 'formerId' | 'formerEnd' | 'db'>;
 
@@ -44,7 +47,11 @@ export function takeHistory(directory: string): Kept | undefined {
   diskFiles.remove(path);
   diskFiles.syncDirectory(directory);
   const match = text.startsWith(`${head}\n`) ? pattern.exec(text.slice(head.length + 1)) : null;
-  if (match === null || Number(match[6]) !== logBytes(directory)) return undefined;
+  if (match === null) return undefined;
+  // This process has written its own id by now. A log that differs by so few bytes ends torn, which the load finds.
+  const pidBytes = statSync(join(directory, pidName), { throwIfNoEntry: false })?.size ?? 0;
+  const formerPidBytes = Number(match[6]) - (logBytes(directory) - pidBytes);
+  if (formerPidBytes < 0 || formerPidBytes > (pidBytes === 0 ? 0 : pidBytesMax)) return undefined;
   const [, id, offset, formerId, formerEnd, db] = match;
   return { id: id!, offset: Number(offset), formerId: formerId!, formerEnd: Number(formerEnd), db: Number(db) };
 }

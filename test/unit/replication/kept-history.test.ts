@@ -31,6 +31,14 @@ describe('a kept history', () => {
     expect(takeHistory(dir)).toBe(undefined);
   });
 
+  it.each([[4194304, 1], [9999, 10000]])('counts if process %i is followed by %i', async (former, next) => {
+    const dir = directoryWithLog();
+    writeFileSync(join(dir, 'tessera.pid'), `${former}\n`);
+    await keepHistory(dir, history);
+    writeFileSync(join(dir, 'tessera.pid'), `${next}\n`);
+    expect(takeHistory(dir)).toEqual(history);
+  });
+
   it('is nothing beside other data', async () => {
     const dir = directoryWithLog();
     await keepHistory(dir, history);
