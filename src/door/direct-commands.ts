@@ -43,7 +43,7 @@ export class DirectCommands {
     const { replies, listens } = session;
     if (!replies.takesDirect || !mayBeDirect(session, context)) return false;
     if (replies.batch !== undefined && listens !== (replies.batch.onlyShard === noShard)) return false;
-    if (listens && (contextFlags(context) & RequestFlag.mayWait) !== 0) return false;
+    if (listens && (contextFlags(context) & (RequestFlag.mayWait | RequestFlag.internal)) !== 0) return false;
     const { batches } = this.#links;
     if (batches.hasOpenRuns(shards)) {
       if (session.replies.batch === undefined) this.#links.clearTheWay(shards);

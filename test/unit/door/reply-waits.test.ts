@@ -93,6 +93,16 @@ it.each([false, true])('a read waits until replicas know of an expiry; stream po
   expect([rig.node.keyspaces[0]!.keyCount(0), reader.received]).toEqual([0, '']);
 });
 
+it("a primary's stream goes on after a client has redirected its invalidations there", async () => {
+  const { rig, a } = open();
+  const stream = rig.connect();
+  Object.assign(stream.session.who, { isInternal: true, isPrimary: true, isReplaying: true });
+  stream.session.modes.isRedirectTarget = true;
+  stream.send(`INCR ${a}`);
+  await rig.drain();
+  expect(stream.received).toBe(':1\r\n');
+});
+
 it('a replay lets the event loop run', async () => {
   const { rig, a, b } = open();
   const turn = vi.fn<() => void>();
