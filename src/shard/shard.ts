@@ -200,7 +200,7 @@ export class Shard {
     return hasPart;
   }
 
-  /** Executes the first part of the queue, which `peek` has found and which is for one shard. A worker may stop midway. */
+  /** Executes the part for one shard that `peek` has found. A worker may stop midway. */
   executeFirst(): void {
     const { queue } = this;
     const part = queue.first;

@@ -54,7 +54,8 @@ function reportRatios(contestants: readonly Contestant[], results: readonly Load
   report.remark(
     `CPU time and rate are multiples of the better peer's. p50 and p99 are multiples of ${contestants[reference]!.name}'s, at a third of its ` +
     'rate. The bound is that peer\'s CPU time divided by the CPU time of the main thread: ' +
-    'the work of so many such servers could be done on any number of cores. A mean is geometric, over the loads above it.',
+    'the work of so many such servers could be done on any number of cores. ' +
+    'A mean is geometric, over the loads above it.',
   );
   for (const [i, contestant] of ours.entries()) {
     const row = (name: string, of: readonly LoadResult[]): string[] => [name, ...ratios.map(([title, ratio]) => {
