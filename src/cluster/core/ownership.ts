@@ -54,8 +54,32 @@ export function takeClaim(core: CoreContext, claimant: NodeInfo, { configEpoch, 
   const isOusted = lostCount > 0 && !core.ownsSlots(mainId) && (core.sync === undefined || claimant.shardId === core.me.shardId);
   // A successor may have a slot that this node has never heard of, or has forgotten in a power failure.
   const isFailover = (claimant.shardId !== '' && claimant.shardId === core.me.shardId) || slotsIn(claimed).length === lostCount;
-  if (isOusted && (core.settings.allowReplicaMigration || isFailover)) follow(core, claimant.id);
+  const successorId = isOusted || wasReplica ? successorOf(core, mainId) : undefined;
+  if (successorId !== undefined) follow(core, successorId);
+  else if (isOusted && (core.settings.allowReplicaMigration || isFailover)) follow(core, claimant.id);
   else if (dirty.length > 0) core.outputs.push({ do: 'drop-slots', slots: dirty });
+}
+
+/** Has a replaced primary follow its successor if its last slot went without a claim, as at the end of a migration. */
+export function followSuccessor(core: CoreContext): void {
+  const { state } = core;
+  if (!core.isPrimary || state.importingFrom.size > 0 || rangesInMoves(state, 'receiving').length > 0) return;
+  const successorId = successorOf(core, state.myId);
+  if (successorId !== undefined) follow(core, successorId);
+}
+
+/**
+ * Returns the node that has replaced a primary without slots: an owner of slots in its shard, with a greater epoch.
+ * With synchronous replication the roster names the successor instead.
+ */
+function successorOf({ state, sync }: CoreContext, primaryId: string): string | undefined {
+  const former = state.nodes.get(primaryId);
+  if (sync !== undefined || former === undefined || former.shardId === '') return undefined;
+  if (state.owners.owns(primaryId)) return undefined;
+  return [...state.owners.ids()].find((id) => {
+    const owner = nodeOf(state, id);
+    return isPrimary(owner) && owner.shardId === former.shardId && owner.configEpoch > former.configEpoch;
+  });
 }
 
 /**

@@ -19,6 +19,7 @@ import { dropHandshake, handshakeTimeoutMs } from './handshake.ts';
 import { hearsMajority } from './lease.ts';
 import { advanceFailover } from './manual-failover.ts';
 import { openLink } from './open-link.ts';
+import { followSuccessor } from './ownership.ts';
 import { migrateIfMissed } from './replica-migration.ts';
 import { countWitness } from './witness.ts';
 
@@ -55,6 +56,7 @@ export function tick(core: CoreContext): void {
   if (!core.hearsMajority && !isLate) suspectUnheard(core);
   advanceFailover(core);
   stand(core);
+  followSuccessor(core);
   migrateIfMissed(core);
   tidyRegisters(core);
   if (core.sync !== undefined) core.sync.isDue = true;

@@ -102,3 +102,49 @@ test('of two that have one epoch, a new claimant gets the slots only when their 
   play.from('c', 'ping', claim);
   expect([play.state.owners.at(5), play.state.owners.at(6)]).toEqual([idOf('c'), idOf('c')]);
 });
+
+/** Returns a shard whose primary has the slots 1 and 2, and the replica b. c is of another shard. */
+function shardLedBy(primaryId: string, allowReplicaMigration: boolean): Play {
+  const shardId = idOf('f');
+  const replica = { flags: NodeFlag.replica, primaryId, shardId };
+  const own = primaryId === me
+    ? [{ id: me, shardId }]
+    : [{ ...replica, id: me, flags: NodeFlag.myself | NodeFlag.replica }, peerOf('d', { shardId })];
+  const members = stateWith(...own, peerOf('b', replica), peerOf('c', { shardId: idOf('3') }));
+  return new Play(owning(members, { 1: primaryId, 2: primaryId, 3: idOf('c') }), { allowReplicaMigration });
+}
+
+const claims = {
+  b: { currentEpoch: 9n, configEpoch: 9n, slots: [1] },
+  c: { currentEpoch: 9n, configEpoch: 8n, slots: [2, 3] },
+};
+
+test.each([
+  ['a', false], ['a', true], ['d', false], ['d', true],
+])('the successor of %s is followed whichever claim takes the last slot (replica migration: %s)', (former, allows) => {
+  for (const order of [['b', 'c'], ['c', 'b']] as const) {
+    const play = shardLedBy(idOf(former), allows);
+    for (const letter of order) play.from(letter, 'ping', claims[letter]);
+    expect([order, play.node('a')!.primaryId]).toEqual([order, idOf('b')]);
+  }
+});
+
+test.each(['a', 'd'])('the successor of %s is followed if it has none of the known slots', (former) => {
+  const play = shardLedBy(idOf(former), false);
+  play.from('c', 'ping', { ...claims.c, slots: [1, 2, 3] });
+  play.pass(100);
+  expect(play.node('a')!.primaryId).toBe(former === 'a' ? '' : idOf(former));
+  play.from('b', 'ping', { ...claims.b, slots: [4] });
+  expect(play.node('a')!.primaryId).toBe(idOf('b'));
+});
+
+test('a replaced primary that gives its last slot away follows its successor, once it imports no keys', () => {
+  const play = shardLedBy(me, false);
+  play.from('b', 'ping', claims.b);
+  play.core.adopt(play.nowMs, { ...owning(play.state, { 2: idOf('c') }), importingFrom: new Map([[3, idOf('c')]]) });
+  play.pass(100);
+  expect(play.node('a')!.primaryId).toBe('');
+  play.core.adopt(play.nowMs, { ...play.state, importingFrom: new Map() });
+  play.pass(100);
+  expect(play.node('a')!.primaryId).toBe(idOf('b'));
+});
