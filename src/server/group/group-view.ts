@@ -1,7 +1,7 @@
 /** Tells what a member knows of its group, as commands and operators see it. */
 import type { GroupView, MemberView } from '../../commands/call/group.ts';
 import type { Member } from '../../group/member.ts';
-import { addressOf, majorityOf } from '../../group/status.ts';
+import { addressOf, areStrangers, majorityOf } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { nameInCopyId } from '../../replication/in-sync.ts';
 
@@ -27,8 +27,20 @@ export function situationOf({ member, me, failureOf }: Viewed): Situation {
   if (member.hasMajority && kept !== undefined) return without('electing', primary === undefined && member.role === 'follower' ? member.candidates().trouble : errors.electing);
   const silent = members.filter((name) => name !== me && member.statusOf(name)?.kept === undefined && (kept !== undefined || member.statusOf(name) === undefined))
     .map((name) => (failureOf(name) === '' ? name : `${name} (${failureOf(name)})`)).join(', ');
-  const trouble = kept === undefined ? errors.notFormed(silent) : errors.noMajority(voters.length, members.length, silent);
+  const trouble = kept === undefined
+    ? errors.notFormed(silent || lastObstacle(member))
+    : errors.noMajority(voters.length, members.length, silent);
   return without(member.isStarting ? 'electing' : 'no-majority', trouble);
+}
+
+/** Returns what a member without a file waits for once all members of its list answer. */
+function lastObstacle(member: Member): string {
+  const rosters = member.members.flatMap((name) => member.statusOf(name)?.kept?.roster ?? []);
+  if (rosters.some((one) => rosters.some((other) => areStrangers(one, other)))) {
+    return 'the other members, whose files are of different groups';
+  }
+  const unlisted = rosters.flatMap(({ members }) => members).filter((name) => !member.members.includes(name));
+  return [...new Set(unlisted)].join(', ') || 'its state file to be saved';
 }
 
 function without(state: GroupView['state'], trouble: string): Situation {

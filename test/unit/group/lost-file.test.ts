@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { Member } from '../../../src/group/member.ts';
 import type { Kept } from '../../../src/group/status.ts';
 import { timeoutTicks } from '../../../src/replication/in-sync.ts';
+import { situationOf } from '../../../src/server/group/group-view.ts';
 
 const list = ['a:1', 'b:1', 'c:1', 'd:1', 'e:1'];
 const roster = { origin: 'a:1 b:1 c:1', epoch: 1, version: 1, primary: 'a:1', members: list.slice(0, 3), witnesses: [], inSync: [] };
@@ -30,10 +31,25 @@ it.each([['abfg', false], ['abdf', true]])('hears a majority of a group that may
   expect(member.kept !== undefined).toBe(votes);
 });
 
-function memberNamed(name: string, kept: Kept | undefined, given = list): Member {
+it.each([
+  ['its state file to be saved', {}],
+  ['the other members, whose files are of different groups', { id: '2', origin: 'b:1' }],
+  ['d:1', { members: list.slice(0, 4) }],
+])('hears all of its list, and says that it waits for %s', (awaited, change) => {
+  const member = memberNamed('c:1', undefined, roster.members, false);
+  const kept = { epoch: 1, votedFor: 'a:1', roster: { ...roster, id: '1' } };
+  member.hear(memberNamed('a:1', kept, roster.members).status());
+  const other = memberNamed('b:1', kept, roster.members).status();
+  member.hear({ ...other, kept: { ...kept, roster: { ...kept.roster, ...change } } });
+  const { trouble } = situationOf({ member, me: 'c:1', failureOf: () => '' });
+  expect(trouble).toBe(`MASTERDOWN This member is new to the group, and waits for ${awaited}`);
+});
+
+function memberNamed(name: string, kept: Kept | undefined, given = list, saves = true): Member {
   return new Member({
     name, run: name, list: given, kept, logger: { notice() {}, warning() {} },
     holdings: () => ({ copyId: '', isEligible: true, offset: 0, hasKeys: false, isFromLog: false, lags: {} }),
-    isPromised: () => false, isStopping: () => false, isLoading: () => false, newId: () => '1', save: () => true, onStep() {},
+    isPromised: () => false, isStopping: () => false, isLoading: () => false, newId: () => '1',
+    save: () => saves || new Promise(() => {}), onStep() {},
   });
 }
