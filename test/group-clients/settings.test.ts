@@ -1,5 +1,5 @@
 /** Users and directives that a group keeps for all its members. */
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
@@ -120,4 +120,33 @@ test.runIf(isLong)('a group without settings gets them by a directive, and gives
   expect(await ask(primary, 'ACL', 'USERS')).toEqual(['default', 'first']);
   await settled(servers);
   expect(await ask(replica, 'INCR', 'a')).toBe(1);
+});
+
+test('a member that loads its data without its file refuses changes that the group would undo', async () => {
+  const [primary] = await startGroup({}, {});
+  expect(await sayAt(primary, 'SET a 1', 'SAVE')).toEqual(['+OK', '+OK']);
+  await primary.kill();
+  const group = JSON.parse(readFileSync(fileOf(primary), 'utf8')).roster.members.join(' ');
+  rmSync(fileOf(primary));
+  await restart(primary, { awaitReady: false, config: { ...never, group, 'key-load-delay': '600000000' } });
+  const client = await until('the member listens', () => open(primary).catch(() => false as const));
+  for (const change of ['CONFIG SET requirepass lost', 'ACL SETUSER lost', 'CONFIG SET group 127.0.0.1:1']) {
+    expect(await say(client, change)).toEqual([expect.stringMatching(/^-LOADING/)]);
+  }
+  expect(await say(client, 'CONFIG SET slowlog-max-len 5')).toEqual(['+OK']);
+});
+
+test.each([
+  ['auto', ['default', 'early']],
+  ['no', ['default']],
+])('a change waits for the group to form, whose other members have group-settings %s', async (wish, theirUsers) => {
+  const ports = await claimPorts(3);
+  const witness = await startMember(ports[0]!, ports, { ...never, witness: 'yes' }, { shards: 1 });
+  const reply = say(await open(witness), 'ACL SETUSER early');
+  const config = { ...never, 'group-settings': wish };
+  const others = await Promise.all(ports.slice(1).map((port) => startMember(port, ports, config, { shards: 1 })));
+  const [primary] = await settled([witness, ...others]);
+  expect(await reply).toEqual(['+OK']);
+  expect(await ask(witness, 'ACL', 'USERS')).toEqual(['default', 'early']);
+  expect(await ask(primary!, 'ACL', 'USERS')).toEqual(theirUsers);
 });

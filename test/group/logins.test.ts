@@ -13,7 +13,7 @@ import { isLong, longOnly } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { killMembers, nameOf, restart, startMembers } from './members.ts';
+import { claimPorts, killMembers, nameOf, restart, startMember, startMembers } from './members.ts';
 
 const launcher = join(import.meta.dirname, '../../src/launch.sh');
 const sayAt = async (server: Server, ...lines: string[]): Promise<string[]> => await say(await open(server), ...lines);
@@ -130,6 +130,16 @@ test.runIf(isLong)('a member that knows it is cut off accepts logins, and serves
     for (const { pid } of [primary, witness]) process.kill(pid, 'SIGCONT');
   }
   await until('the group serves', async () => (await sayAt(replica, 'AUTH new', 'GET k'))[1] === '$4 data');
+});
+
+test('a member that has not heard of its group changes only the directives that are its own', async () => {
+  const ports = await claimPorts(3);
+  const lone = await startMember(ports[0]!, ports, { 'group-timeout': '100' }, { shards: 1 });
+  for (const change of ['CONFIG SET requirepass lost', 'ACL SETUSER lost', 'ACL DELUSER app']) {
+    expect(await sayAt(lone, change)).toEqual([expect.stringMatching(/^-MASTERDOWN This member is new/)]);
+  }
+  expect(await sayAt(lone, 'CONFIG SET group-settings no', 'ACL SETUSER own')).toEqual(['+OK', '+OK']);
+  await lone.kill();
 });
 
 test('a forgotten password is replaced by the restart of one member with a new one', async () => {

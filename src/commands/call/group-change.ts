@@ -11,8 +11,10 @@ export function wordsOf(call: AnyDoorCall): Uint8Array[] {
   return Array.from({ length: call.argc }, (_, i) => call.bytes(i));
 }
 
-export function hasGroupSettings({ server }: DoorCall): boolean {
-  return server.access.find(memberUser) !== undefined;
+/** Whether the settings in force are a group's, or may still be replaced by a group's. */
+export function hasGroupSettings({ server: { access, config: { values }, group } }: DoorCall): boolean {
+  if (access.find(memberUser) !== undefined) return true;
+  return group === undefined ? values.group.length > 0 && values['group-settings'] !== 'no' : group.awaitsSettings;
 }
 
 /** Calls `change` if this server makes the change itself, as the primary does. Other members send it the command, or `words` in its place. */

@@ -84,6 +84,8 @@ export interface Group {
    * the reply, or with nothing if that of `execute` holds.
    */
   changeSettings(by: Client | undefined, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined>;
+  /** Whether the group has settings, or may have some, and this member has applied none yet. */
+  readonly awaitsSettings: boolean;
   view(): GroupView;
   lastHeard(name: string): LastHeard;
   /**

@@ -6,7 +6,10 @@ import { atStart, groupWide } from './traits.ts';
 export const memberCountMax = 7;
 
 export const groupOptions = {
-  group: seeds({ check: ({ length }) => (length > memberCountMax ? `A group has at most ${memberCountMax} members` : undefined) }, 'member'),
+  group: seeds({
+    denyLoading: true,
+    check: ({ length }) => (length > memberCountMax ? `A group has at most ${memberCountMax} members` : undefined),
+  }, 'member'),
   witness: yesNo(false, atStart),
   'group-name': text('mymaster', { ...groupWide, check: (name) => (/^[\w.-]+$/.test(name) ? undefined : 'A name has letters, digits, dots, hyphens and underscores only') }),
   'group-timeout': integer(1000, 100, 3_600_000, atStart),

@@ -144,6 +144,10 @@ export class GroupNode implements Group {
     return this.#keeper.inherited?.key;
   }
 
+  get awaitsSettings(): boolean {
+    return this.#keeper.awaitsSettings;
+  }
+
   get users(): GroupRoute['users'] {
     const hasOwnUsers = this.key === undefined && this.#host.config.values['group-settings'] === 'no';
     if (hasOwnUsers || this.#situation.primary !== undefined) return 'confirmed';

@@ -54,6 +54,13 @@ export class SettingsKeeper {
     return isSurvivor ? (this.#inherited ??= settings.current()) : undefined;
   }
 
+  /** Only a roster that a primary has written tells whether the group has settings. */
+  get awaitsSettings(): boolean {
+    const { member, settings } = this.#parts;
+    const isUnknown = (member.kept?.roster.epoch ?? 0) === 0 && this.#host.config.values['group-settings'] !== 'no';
+    return settings.applied === '' && (isUnknown || this.#stored() !== undefined);
+  }
+
   /**
    * Returns the settings with which a new group begins, if all its members want some. They are the newest that a
    * survivor has, unless this member brings the keys and is no survivor.
@@ -94,9 +101,12 @@ export class SettingsKeeper {
     const login = by?.who.login;
     let primaryRevision: number | undefined;
     let hasFollowed = false;
+    const wasAwaiting = this.awaitsSettings;
     if (by !== undefined) settings.callers.add(by);
     try {
       for (; ; await delay(retryMs)) {
+        // The group may turn out to leave each member its own settings.
+        if (wasAwaiting && !this.awaitsSettings && settings.applied === '') return void await execute();
         const { state, primary, trouble } = group.view();
         if (state === 'no-majority' || clock.uptimeMs() > endMs) return errorReply(trouble || errors.notLinked(primary!.name));
         if (state !== 'leading' && by?.who.isMember === true) return errorReply(errors.notLeading);
