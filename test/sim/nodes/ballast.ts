@@ -1,7 +1,9 @@
 /** Keys that are written once at the start, so that snapshots, syncs and slot migrations take several steps. They have every family's types. */
 import { commandsOf, samples } from '../../families/samples.ts';
+import { ReplyError } from '../../support/resp-reply.ts';
 import { fail } from '../violation.ts';
-import { ownerOf, type Pair } from './operator.ts';
+import type { Words } from './connection.ts';
+import { ownerOf, type Pair, settle } from './operator.ts';
 import { padded } from './requests.ts';
 import type { Task, World } from './world.ts';
 
@@ -12,12 +14,21 @@ export interface Ballast {
   readonly digests: readonly string[];
 }
 
-export function* loadBallast(world: World, pairs: readonly Pair[]): Task<Ballast> {
-  for (const [group, entries] of ballastOf(world)) yield* ownerOf(pairs, group).primary.insist(['MSET', ...entries.flat()]);
+/** Also returns the roles. If the scheduler disturbs a node meanwhile, these may change, and the load starts over. */
+export function* loadBallast(world: World, pairs: Pair[], isRepeated = false): Task<[Ballast, Pair[]]> {
+  const write = (group: string, command: Words): Task => world.until('answered', function* () {
+    const { primary } = ownerOf(pairs, group);
+    const reply = yield* primary.ask(command);
+    if (world.isDisturbed || (reply !== undefined && !(reply instanceof ReplyError))) return undefined;
+    return `${primary.name} answers ${command[0]} with ${reply?.text}`;
+  });
+  for (const [group, entries] of ballastOf(world)) yield* write(group, ['MSET', ...entries.flat()]);
   const group = world.plan.groups[0]!;
-  for (const command of commandsOf(typesOf(world), 'make', group)) yield* ownerOf(pairs, group).primary.insist(command);
+  if (isRepeated) for (const type of typesOf(world)) yield* write(group, ['DEL', group + type]);
+  for (const command of commandsOf(typesOf(world), 'make', group)) yield* write(group, command);
+  if (world.isDisturbed) return yield* loadBallast(world, yield* settle(world), true);
   const digests = yield* digestsOf(world, pairs);
-  return { loadedMs: world.nowMs, digests };
+  return [{ loadedMs: world.nowMs, digests }, pairs];
 }
 
 export function* checkBallast(world: World, pairs: readonly Pair[], { loadedMs, digests }: Ballast): Task {

@@ -89,8 +89,8 @@ function* story(world: World, lots: readonly Fault[], restMs: number, hasRoutine
   yield* form(world);
   let pairs = yield* settle(world);
   const emptyBytes = yield* usedBytesOf(pairs[0]!.primary);
-  const ballast = yield* loadBallast(world, pairs);
-  pairs = yield* settleAndDefine(world, pairs, true);
+  const [ballast, loadedPairs] = yield* loadBallast(world, pairs);
+  pairs = yield* settleAndDefine(world, loadedPairs, true);
   if (!('requirepass' in plan.directives)) yield* world.passwords.rotate(pairs[0]!.primary);
   const requests = new Requests(world);
   const clients = Array.from({ length: plan.clientCount }, (_, i) => new Client(world, requests, `c${i + 1}`));
