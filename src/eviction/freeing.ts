@@ -48,15 +48,25 @@ export class Freeing {
     return this.#run(limit, false, Way.evict, this.#parts.clock.now() + budgetMs);
   }
 
-  /** Frees memory down to the ceiling, but no more than this thread has added. It takes no way behind `lastWay`. */
+  /**
+   * Frees memory down to the ceiling, but no more than this thread has added. A cold value that wants room counts as
+   * added, so that it can stay after its next read. It takes no way behind `lastWay`.
+   */
   toCeiling(limit: Limit, lastWay: Way): End {
-    return this.#run(limit, true, lastWay, Infinity);
+    limit.grownBytes += limit.wantedRoomBytes;
+    const end = this.#run(limit, true, lastWay, Infinity);
+    limit.grownBytes = Math.max(0, limit.grownBytes - limit.wantedRoomBytes);
+    if (end === End.done || lastWay === Way.evict) limit.wantedRoomBytes = 0;
+    return end;
   }
 
   #run(limit: Limit, stopsAtCeiling: boolean, lastWay: Way, deadlineMs: number): End {
-    for (let steps = 0; limit.isExceeded(); steps++) {
+    // Room is made below the limit, since other commands may take half of the margin before the next read.
+    const roomBytes = stopsAtCeiling && limit.wantedRoomBytes > 0 ? limit.wantedRoomBytes + limit.halfMarginBytes : 0;
+    for (let steps = 0; ; steps++) {
+      if (!limit.isExceeded() && roomBytes === 0) break;
       if (!this.limits.isCurrent(limit)) return End.blocked;
-      const beyondBytes = limit.usedBytes - limit.ceilingBytes;
+      const beyondBytes = limit.usedBytes + roomBytes - limit.ceilingBytes;
       const wantedBytes = stopsAtCeiling ? Math.min(beyondBytes, limit.grownBytes) : limit.usedBytes - limit.bytes;
       if (wantedBytes <= 0) break;
       const way = limit.nextWay();
@@ -70,7 +80,7 @@ export class Freeing {
     return End.done;
   }
 
-  /** Reads cannot wait or be refused, so the cold values that they bring back have to go again by any open way. */
+  /** Commands such as LPOP neither wait nor are refused, so their cold values have to go again by any open way. */
   #stepAside(limit: Limit, blockedWay: Way, wantedBytes: number): boolean {
     const isOpen = (way: Way): boolean => this.#parts.keyspaces.some((keyspace) => limit.offers(keyspace, way));
     const ways = losslessWays.filter((way) => way !== blockedWay && way !== Way.walk && isOpen(way));

@@ -43,6 +43,8 @@ const hotShareOfLimit = 1 / 16;
 const hotShareOfCompressed = 1 / 8;
 /** Tables and collections grow in steps, which may exceed a write's reservation by this much. */
 const growthStepBytes = 64 * 1024;
+/** No room is made for a cold value above this share of the limit. */
+const roomShareMax = 1 / 8;
 
 export interface NodeMemory {
   readonly control: Control;
@@ -81,6 +83,8 @@ export class Limit {
   overdraftBytes = 0;
   /** Whether that has taken memory beyond the margin. It becomes true only between commands. */
   isOverdrawn = false;
+  /** The size of the largest cold value that this thread has read and dropped, until room has been made for it. */
+  wantedRoomBytes = 0;
   /** The largest share of one command in the overdraft. */
   #largestBytes = 0;
   readonly #node: NodeMemory;
@@ -125,7 +129,7 @@ export class Limit {
 
   /** Whether the report of a locked shard has all of its memory. */
   covers(keyspace: Keyspace): boolean {
-    return (this.#reports[keyspace.shard]! >>> wayBits) * unitBytes >= this.bytesIn(keyspace);
+    return this.#reportedBytes(keyspace) >= this.bytesIn(keyspace);
   }
 
   /** Reports all shards for new settings, without their locks. A holder's report that comes between prevails. */
@@ -164,8 +168,24 @@ export class Limit {
     return this.usedBytes > this.bytes;
   }
 
-  isAboveCeiling(): boolean {
-    return this.isExceeded() && this.usedBytes > this.ceilingBytes;
+  /** Whether the command in hand has to free memory: it has taken some above the ceiling, or wants room. */
+  isOwedMemory(): boolean {
+    return this.wantedRoomBytes > 0 || (this.grownBytes > 0 && this.isExceeded() && this.usedBytes > this.ceilingBytes);
+  }
+
+  /**
+   * Whether memory is within half of the margin, with the unreported growth of the locked shards. An inherited ceiling
+   * does not count: on a replica it follows the memory in use upwards.
+   */
+  hasRoomForRead(held: readonly Keyspace[]): boolean {
+    this.isExceeded();
+    let bytes = this.usedBytes;
+    for (const keyspace of held) bytes += Math.max(0, this.bytesIn(keyspace) - this.#reportedBytes(keyspace));
+    return bytes <= this.bytes + this.halfMarginBytes;
+  }
+
+  wantRoom(bytes: number): void {
+    if (bytes <= this.bytes * roomShareMax) this.wantedRoomBytes = Math.max(this.wantedRoomBytes, bytes);
   }
 
   /** Has to be called after a command. One command of any size counts as in execution, and has no other refused. */
@@ -207,6 +227,10 @@ export class Limit {
 
   offers({ shard, cold }: Keyspace, way: Way): boolean {
     return (this.#reports[shard]! & way) !== 0 && (way !== Way.move || cold!.takesMore(this.#node.clock.now()));
+  }
+
+  #reportedBytes({ shard }: Keyspace): number {
+    return (this.#reports[shard]! >>> wayBits) * unitBytes;
   }
 
   #isBeyondMargin(): boolean {

@@ -7,6 +7,7 @@ import { CommandFlag, type ShardCommand } from '../commands/table/command.ts';
 import { execId, flagsOf, Place, placeOf, rows } from '../commands/table/table.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { ColdLoans } from './cold-loans.ts';
 import { ColdUpkeep } from './cold-upkeep.ts';
 import { End, Freeing } from './freeing.ts';
 import { IdleCompression } from './idle-compression.ts';
@@ -24,6 +25,8 @@ const staysInDatabase = Uint8Array.from(flagsOf, (flags, id) => {
 });
 const selectId = rows.indexOf(select);
 const growingWrite = CommandFlag.write | CommandFlag.denyoom;
+/** Such a script has no loans of its own: each of its commands has. */
+const readingScript = CommandFlag.readonly | CommandFlag.no_mandatory_keys;
 
 /** Returns the database whose memory a client's command may change, or `allDatabases`. */
 export function databaseOf(id: number, db: number): number {
@@ -32,6 +35,7 @@ export function databaseOf(id: number, db: number): number {
 
 export class MemoryGuard {
   readonly limits: Limits;
+  readonly loans: ColdLoans;
   readonly #parts: FreeingParts;
   readonly #settings: Float64Array;
   readonly #freeing: Freeing;
@@ -43,6 +47,7 @@ export class MemoryGuard {
     this.#settings = parts.control.settings;
     this.#freeing = new Freeing(parts);
     this.limits = this.#freeing.limits;
+    this.loans = new ColdLoans(this.limits);
   }
 
   // With no lock held.
@@ -95,6 +100,14 @@ export class MemoryGuard {
     return db >= 0 && this.limits.isDatabaseFull(db, this.#isSingleCommand(call)) ? db : -1;
   }
 
+  /** Begins the loans of a read that may meet cold values, and returns whether it is one. */
+  lendsTo(call: Call): boolean {
+    if (this.#settings[Setting.mayHaveCold] === 0 || call.sharesLocks) return false;
+    if ((flagsOf[call.id]! & readingScript) !== CommandFlag.readonly) return false;
+    this.loans.begin(call.heldKeyspaces());
+    return true;
+  }
+
   /** Asserts that the command just executed has not added to memory which this thread had left beyond the margin. */
   assertMargin(call: Call): void {
     const { id } = call;
@@ -115,7 +128,7 @@ export class MemoryGuard {
     for (let i = 0; i < limits.length; i++) {
       const limit = limits[i]!;
       limit.grownBytes += limit.overdraftBytes;
-      if (limit.grownBytes > 0 && limit.isAboveCeiling()) {
+      if (limit.isOwedMemory()) {
         const isOwed = this.#giveBack(call, limit, Way.evict) === End.blocked && this.#isSingleCommand(call);
         // The cold values of a read must not have writes refused that have their reservations.
         const owedBytes = isRead ? Math.min(limit.grownBytes, limit.overdraftBytes) : limit.grownBytes - reservedBytes;
@@ -130,7 +143,7 @@ export class MemoryGuard {
     if (this.#settings[Setting.mayHaveCold] === 0) return;
     const limits = this.#report(call, databaseOf(call.id, call.db));
     for (let i = 0; i < limits.length; i++) {
-      if (limits[i]!.grownBytes > 0 && limits[i]!.isAboveCeiling()) this.#giveBack(call, limits[i]!, Way.move);
+      if (limits[i]!.isOwedMemory()) this.#giveBack(call, limits[i]!, Way.move);
     }
   }
 

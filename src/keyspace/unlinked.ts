@@ -22,6 +22,7 @@ import { chargeTo, nobody, payer } from '../memory/payer.ts';
 import { AddressList } from '../structures/address-list.ts';
 import type { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
+import { ColdOriginals } from './cold-originals.ts';
 import type { CompressedValues } from './compressed-values.ts';
 import { coldFlag, isCompressed, outsideFlag, readColdPlace, setFreeingPosition, typeOf, valueAddress, ValueType } from './entry.ts';
 import type { Kinds } from './kinds.ts';
@@ -54,6 +55,7 @@ export function countedBytes(arena: Arena): number {
 }
 
 export class Unlinked {
+  readonly originals = new ColdOriginals();
   readonly #arena: Arena;
   readonly #table: Table;
   readonly #kinds: Kinds;
@@ -131,6 +133,7 @@ export class Unlinked {
   }
 
   #freeCold(entry: number): true {
+    if (this.originals.spares(entry)) return true;
     if (isCompressed(this.#arena, entry)) this.#stores.compressed.free(valueAddress(this.#arena, entry));
     else this.#stores.cold!.release(readColdPlace(this.#arena, entry, this.#place));
     this.#arena.free(entry, Purpose.entry);

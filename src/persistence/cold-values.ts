@@ -89,12 +89,14 @@ export function comeBack(keyspace: Keyspace, db: number, slot: number, entry: nu
 
 function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number): number {
   const { arena, compressed } = keyspace;
+  const { originals } = keyspace.unlinked;
   const { times, value } = splitColdRecord(readCold(keyspace, entry));
   const restore = isCompressed(arena, entry) && typeOfKey(arena, entry) === ValueType.hash ? restorePackedHash : restoreValue;
   if (isCompressed(arena, entry)) compressed.addTo('decompressions', 1);
   const encoding = encodingOf(arena, entry);
   const { flag } = expiryOwner;
   expiryOwner.flag = arena.i32[entry * 2]! & ownExpiryFlag;
+  if (originals.areKept) originals.list.push({ db, slot, entry });
   try {
     return unnoticed(db, () => {
       const warm = restore(value, {
@@ -105,6 +107,9 @@ function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number):
       setActiveTimes(keyspace, warm, times);
       return warm;
     });
+  } catch (error) {
+    originals.list.pop();
+    throw error;
   } finally {
     expiryOwner.flag = flag;
   }

@@ -197,6 +197,7 @@ export class Executor {
   /** Returns false if memory ran out, which leaves all as it was; `opened` and `position` are where the reply begins. */
   #callHandler(opened: number, position: number): boolean {
     const call = this.#call;
+    const hasLoans = this.#isLimited && this.#parts.memory.lendsTo(call);
     try {
       if (this.#parts.readers.keepsKeys && (flagsOf[call.id]! & mayWrite) !== 0) this.#shard.taps.keep(call);
       payer.db = call.db;
@@ -214,6 +215,8 @@ export class Executor {
       if (isUnreadable) return this.#answerInstead(errors.unreadableValue, opened, position);
       if (this.#stream.opened === opened) this.#reply.pos = position;
       return false;
+    } finally {
+      if (hasLoans) this.#parts.memory.loans.end(call.heldKeyspaces(), changeMark.isSet);
     }
   }
 

@@ -190,7 +190,7 @@ export class ShardDuties {
   #tend(fromMs: number): boolean {
     const shard = this.#shard;
     if (this.#secondsSinceShrink >= ringShrinkSeconds) this.#shrinkRings();
-    const indexed = this.#hasIndexWork() && this.indexes.step();
+    const indexed = this.#hasIndexWork() && this.#stepIndexes();
     const { candidates } = this.#keyspace;
     shard.memory.makeAllCold(this.#keyspace);
     candidates.walkOn();
@@ -209,6 +209,16 @@ export class ShardDuties {
     if (hasToFree) this.#freeUnlinked(fromMs);
     shard.memory.limits.report(this.#keyspace);
     return shard.long.goOn() || hasToFree || candidates.isIncomplete || returned || compressed || tidied || indexed;
+  }
+
+  #stepIndexes(): boolean {
+    const { loans } = this.#shard.memory;
+    loans.begin([this.#keyspace]);
+    try {
+      return this.indexes.step();
+    } finally {
+      loans.end([this.#keyspace], false);
+    }
   }
 
   #hasRecentCommands(nowMs: number): boolean {

@@ -73,6 +73,12 @@ export class DataSet {
     return Array.from({ length: burstLength }, transaction).flat();
   }
 
+  /** Returns short reads of the values under a prefix that may be cold. */
+  coldReads(prefix: string): Words[] {
+    const keys = this.#acknowledged.flatMap((batch) => (batch.valueBytes > smallValueBytes ? batch.keys : []));
+    return keys.filter((key) => key.startsWith(prefix)).map((key) => ['GETRANGE', key, 0, 0]);
+  }
+
   /** Each acknowledged key has its value, unless the policy may have evicted it. */
   *check(pairs: readonly Pair[]): Task {
     const world = this.#world;

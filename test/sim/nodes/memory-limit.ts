@@ -70,6 +70,16 @@ export class MemoryLimit {
     if (excess !== undefined) fail('memory', excess);
   }
 
+  /** Reads keep the margin even if no value can be compressed or go to disk any more. */
+  *checkReads(writeBytes: number, reads: readonly Words[]): Task {
+    if (!this.#movesValues) return;
+    const ways = (yield* this.#node.insist(['CONFIG', 'GET', 'value-compression', 'maxmemory-cold'])) as string[];
+    yield* this.checkUnderLoad(writeBytes, reads);
+    yield* this.#node.insist(['CONFIG', 'SET', 'value-compression', 'no', 'maxmemory-cold', 1]);
+    yield* this.checkUnderLoad(writeBytes, reads);
+    yield* this.#node.insist(['CONFIG', 'SET', ...ways]);
+  }
+
   /** Once clients rest, a policy that evicts brings memory below the limit. */
   checkAtRest(writeBytes: number): Task {
     const marginBytes = this.#policy === 'noeviction' ? this.#marginBytes(writeBytes) : 0;

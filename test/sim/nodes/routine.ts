@@ -63,6 +63,7 @@ export class Routine {
     for (const writer of this.#writers) writer.close();
     if (limit !== undefined) {
       yield* limit.checkAtRest(writerCount * data.writeBytesMax);
+      yield* limit.checkReads(writerCount * data.writeBytesMax, data.coldReads(this.#prefixes[0]!));
       yield* limit.lift();
     }
     yield* noteEffects(world, this.#node);
