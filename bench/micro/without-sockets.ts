@@ -36,8 +36,10 @@ export function services(rules: readonly string[]): DoorServices {
     log: () => undefined, shared: { write: () => undefined },
   });
   access.setUser('worker', rules);
+  const outputLimits = { normal: { hardBytes: 0, softBytes: 0 } };
+  const values = { 'latency-tracking': true, 'latency-target': 50, 'client-output-buffer-limit': outputLimits };
   return {
-    node: { access, config: { values: { 'latency-tracking': true, 'latency-target': 50 } } } as unknown as DoorServices['node'],
+    node: { access, config: { values } } as unknown as DoorServices['node'],
     authenticationRequired: () => false,
     onConnect: (session) => { if (rules.length > 0) session.authenticate(access.find('worker')!); },
     onDisconnect: () => undefined,

@@ -43,8 +43,9 @@ const sleepMs = 2;
 /** A waiter that is woken this often without getting the lock gives up. */
 const sleepsMax = 8;
 
-/** Each lock has a cache line to itself. */
+/** Each lock has a cache line to itself and its readers' flags (shard/shard-flags.ts). */
 const lineWords = 16;
+const flagsWord = 1;
 
 export class ShardLocks {
   readonly owners: ShardOwners;
@@ -122,6 +123,7 @@ export class ShardLocks {
   }
 
   unlock(shard: number, mode: LockMode = exclusive): void {
+    if (mode === exclusive) this.setReadersFlags(shard, 0);
     for (let state: number = mode; ;) {
       const isLast = (state & holders) === mode;
       const next = isLast ? state & (wanted | reserved) : state - mode;
@@ -244,7 +246,16 @@ export class ShardLocks {
     Atomics.add(this.#slowCounts, shard, change);
   }
 
-  // Counts that the lock guards.
+  // Words that the lock guards.
+
+  readersFlags(shard: number): number {
+    return this.#words[shard * lineWords + flagsWord]!;
+  }
+
+  /** Readers may race here, since each one's word is right. */
+  setReadersFlags(shard: number, flags: number): void {
+    this.#words[shard * lineWords + flagsWord] = flags;
+  }
 
   /** Returns the number of long commands that the worker has suspended, or of the writes among them. */
   longCount(shard: number, onlyWrites: boolean): number {

@@ -40,8 +40,10 @@ export class DirectCommands {
     { connection, context, number }: Sender,
     isClients = true,
   ): boolean {
-    const { replies, listens } = session;
-    if (!replies.takesDirect || !mayBeDirect(session, context)) return false;
+    const { replies } = session;
+    const isPlain = isClients && context === session.plainContext;
+    const listens = !isPlain && session.listens;
+    if (!replies.takesDirect || !(isPlain || mayBeDirect(session, context))) return false;
     if (replies.batch !== undefined && listens !== (replies.batch.onlyShard === noShard)) return false;
     if (listens && (contextFlags(context) & (RequestFlag.mayWait | RequestFlag.internal)) !== 0) return false;
     const { batches } = this.#links;
@@ -65,7 +67,7 @@ export class DirectCommands {
     }
 
     this.#links.noteDirect(command);
-    if (isClients && !session.who.isInternal) this.#links.countDirect();
+    if (isPlain || (isClients && !session.who.isInternal)) this.#links.countDirect();
     const isGated = replies.batch?.hasGatedDirect === true || !this.#links.gate.letsLeave(command, shards);
     if (isGated || listens || replies.batch !== undefined) this.#joinBatch(session, shards[0]!, isGated);
     if ((command.end & RunEnd.blocked) === 0) this.#deliver(session);

@@ -13,6 +13,7 @@ import { execId, rows } from '../commands/table/table.ts';
 import * as errors from '../protocol/errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { ParseStatus } from '../protocol/request-parser.ts';
+import { Check, type Checks } from './checks.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
@@ -41,6 +42,7 @@ import type { Step } from './transactions/transaction.ts';
 const subscribes = Uint8Array.from(rows, (row) => Number('listening' in row && 'channels' in row));
 
 export interface DispatcherParts extends CommonParts {
+  readonly checks: Checks;
   readonly rollCall: RollCall;
   readonly judge: Judge;
   readonly local: LocalCommands;
@@ -56,6 +58,7 @@ export interface DispatcherParts extends CommonParts {
 
 export class Dispatcher {
   readonly #parts: DispatcherParts;
+  readonly #checks: Checks;
   readonly #judge: Judge;
   readonly #send: Send;
   #audit: DoorAudit | undefined;
@@ -64,6 +67,7 @@ export class Dispatcher {
 
   constructor(parts: DispatcherParts) {
     this.#parts = parts;
+    this.#checks = parts.checks;
     this.#judge = parts.judge;
     this.#send = parts.send;
   }
@@ -81,14 +85,16 @@ export class Dispatcher {
     this.#begin(session);
     if (!session.isOrdinary) session.judgeOrdinary();
     if (!session.isOrdinary && !session.who.authenticated) parser.authenticated = !this.#parts.services.authenticationRequired();
-    const throttle = this.#parts.throttle.concerns(session) ? this.#parts.throttle : undefined;
-    const prefetch = this.#parts.prefetch.concerns(session) ? this.#parts.prefetch : undefined;
+    const hasChecks = (this.#checks.word & Check.door) !== 0;
+    const throttle = hasChecks && this.#parts.throttle.concerns(session) ? this.#parts.throttle : undefined;
+    const prefetch = hasChecks && this.#parts.prefetch.concerns(session) ? this.#parts.prefetch : undefined;
     while (at < end && this.mayExecute(session) && throttle?.holds(session) !== true) {
       if (prefetch?.holds(session, bytes, at, end) === true) break;
       const status = parser.parseNext(bytes, at, end);
       if (status === ParseStatus.Incomplete) break;
       if (status === ParseStatus.Failed) {
         session.failure = parser.failure;
+        this.#checks.dropClient(session);
         this.#parts.waiting.begin(session, Wait.replies);
         at = end;
         break;
@@ -130,14 +136,18 @@ export class Dispatcher {
   }
 
   #begin(session: Session, context?: number): void {
+    const arePlain = this.#checks.arePlain && session.plainContext >= 0;
+    const isLimited = (this.#checks.word & Check.memoryLimit) !== 0 && this.#parts.control.memory.isLimited;
+    this.#memoryGate = isLimited ? this.#parts.memoryGate : undefined;
+    this.#audit = arePlain ? undefined : this.#parts.services.audit;
+    if (arePlain) return this.#send.begin(session, session.plainContext);
+    this.#checks.dropClient(session);
     session.modes.isMonitored = this.#parts.monitors.areSome;
-    this.#audit = this.#parts.services.audit;
-    this.#memoryGate = this.#parts.control.memory.isLimited ? this.#parts.memoryGate : undefined;
-    this.#send.begin(session, context);
+    return this.#send.begin(session, context);
   }
 
   #execute(session: Session, request: Request): void {
-    const outcome = this.#judge.judge(session, request);
+    const outcome = this.#judge.judge(session, request, this.#checks.arePlain);
     if (this.#memoryGate?.holds(session, request, outcome) === true) return this.#hold(session, request, Wait.memory);
     this.#audit?.note(session, request, outcome, this.#judge.verdict);
     if (outcome !== Outcome.shard) return this.#carryOut(session, request, outcome);
@@ -165,10 +175,12 @@ export class Dispatcher {
 
   /** Does what the judge says, if that is more than to hand the command to a shard. */
   #carryOut(session: Session, request: Request, outcome: Outcome): void {
+    if (outcome === Outcome.shards || outcome === Outcome.shardsDecide) {
+      return this.#sendByKeys(session, request, outcome);
+    }
+    if (!leavesDoorAlone(session, request, outcome)) this.#checks.dropAll();
+    this.#checks.dropClient(session);
     switch (outcome) {
-      case Outcome.shards:
-      case Outcome.shardsDecide:
-        return this.#sendByKeys(session, request, outcome);
       case Outcome.door:
         return this.#executeHere(session, request);
       case Outcome.transaction:
@@ -207,7 +219,9 @@ export class Dispatcher {
     const { sessionArgument, mayWait, mayTakeLong, leavesWatches, awaitsFreeing } = rows[request.id] as ShardCommand;
     // A flush that is short frees its memory at once.
     if (awaitsFreeing !== undefined && this.#send.directly(request, shards, 0)) return this.#endOneCommand(session);
-    if (awaitsFreeing !== undefined && this.#parts.services.main !== undefined) return this.#executeHere(session, request);
+    if (awaitsFreeing !== undefined && this.#parts.services.main !== undefined) {
+      return this.#carryOut(session, request, Outcome.door);
+    }
     const { isSilent } = session.modes;
     const waits = mayWait !== undefined && mayWait(request);
     if (waits && session.wait.isAbandoned) {
@@ -226,6 +240,7 @@ export class Dispatcher {
     if (leavesWatches === true) noteWatches(session, shards, keys, request);
     this.#endOneCommand(session);
     if (!waits) return;
+    this.#checks.dropClient(session);
     const { keyWaits } = this.#parts;
     if (!isDirect) return keyWaits.begin(session, request, shards, this.#send.lastRun, isSilent);
     const { blockedFor } = this.#send;
@@ -399,6 +414,7 @@ export class Dispatcher {
   /** Makes the client wait with the command. */
   #hold(session: Session, request: Request, reason: Wait): void {
     this.#send.closeRun();
+    this.#checks.dropClient(session);
     this.#parts.waiting.begin(session, reason, request.copy());
     // The next turn begins the roll call.
     if (reason === Wait.doors) this.#parts.control.wakeDoor(this.#parts.links.door);
@@ -446,4 +462,11 @@ export class Dispatcher {
     session.endCommand();
     this.#send.begin(session);
   }
+}
+
+/** Whether a command changes nothing but keys and its own client. */
+function leavesDoorAlone({ listens, transaction }: Session, { id }: Request, outcome: Outcome): boolean {
+  if (listens) return false;
+  if (outcome === Outcome.door) return (rows[id] as DoorCommand).needsOnlySession === true;
+  return outcome === Outcome.queue || (outcome === Outcome.transaction && !transaction!.needsDoor);
 }

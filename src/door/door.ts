@@ -12,6 +12,7 @@ import type { Request } from '../protocol/request.ts';
 import type { Connection, ConnectionKind } from '../socket/connection.ts';
 import { DirectConnection } from '../socket/direct-connection.ts';
 import { Agenda } from './agenda.ts';
+import { Checks, type NumberedReads } from './checks.ts';
 import { ClientDefects } from './client-defects.ts';
 import { ClientPause } from './client-pause.ts';
 import { KeyWaits } from './clients/key-waits.ts';
@@ -41,7 +42,7 @@ import { LoneTransaction } from './transactions/lone-transaction.ts';
 import { Turn } from './turn.ts';
 
 export interface DoorParts extends DoorSockets {
-  readonly wire?: (DoorSockets['wire'] & ArrivalTimes) | undefined;
+  readonly wire?: (DoorSockets['wire'] & ArrivalTimes & NumberedReads) | undefined;
   readonly links: Send['links'];
   readonly control: Control;
   /** Counters of what the door executes and refuses. */
@@ -151,12 +152,14 @@ export class Door {
     const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, patience: local.patience });
     const timer = this.timer = new RequestTimer(common, given.wire);
     const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits, timer });
+    const checks = new Checks({ control, links, services, judge, monitors, throttle, wire: given.wire });
     const dispatcher = this.#dispatcher = new Dispatcher({
       ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, rollCall, prefetch: new Prefetch(common, limits),
-      memoryGate: new MemoryGate(common),
+      memoryGate: new MemoryGate(common), checks,
     });
     const turn = this.#turn = new Turn({
       ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, rollCall, timer, soon: given.soon,
+      checks,
     });
     sessions.onChange = this.refusals.onChange = onStricter;
     sessions.door = links.door;

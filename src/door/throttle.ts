@@ -91,6 +91,10 @@ export class Throttle {
     return this.#isOn && !isInternal && !isReplica && !isMember && !isRelayed && !isShared;
   }
 
+  get isOn(): boolean {
+    return this.#isOn;
+  }
+
   get limitsConnections(): boolean {
     return this.#rates.connectionsPerAddress > 0;
   }

@@ -9,6 +9,7 @@
 import { callAt } from '../base/clock.ts';
 import { Figure } from '../channel/door-figures.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
+import { Check, type Checks } from './checks.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
@@ -31,6 +32,7 @@ const pacedBytes = 2 * 1024 * 1024;
 const stalledAfterMs = 100;
 
 export interface TurnParts extends CommonParts {
+  readonly checks: Checks;
   readonly intake: Intake;
   readonly dispatcher: Dispatcher;
   readonly deliveries: Deliveries;
@@ -49,6 +51,7 @@ export class Turn {
   coldReads: ColdReads | undefined;
   readonly #parts: TurnParts;
   readonly #links: ShardLinks;
+  readonly #checks: Checks;
   readonly #intake: Intake;
   readonly #dispatcher: Dispatcher;
   readonly #stats: ShardStats;
@@ -62,6 +65,7 @@ export class Turn {
   constructor(parts: TurnParts) {
     this.#parts = parts;
     this.#links = parts.links;
+    this.#checks = parts.checks;
     this.#intake = parts.intake;
     this.#dispatcher = parts.dispatcher;
     this.#stats = parts.stats;
@@ -102,13 +106,21 @@ export class Turn {
       this.#figures[Figure.receivedBytes]! += end - start;
     }
     if (session.reader !== undefined) return session.reader(bytes.subarray(start, end));
-    this.receive(session, bytes, start, end);
+    this.#checks.beginRead(session);
+    session.lastInteractionMs = this.#checks.arrivalMs;
+    this.#take(session, bytes, start, end);
+    this.#checks.endRead();
     return this.#publishSoon();
   }
 
-  /** Takes what a client has sent. */
+  /** Takes what a client within the process has sent, which may be in the middle of another client's command. */
   receive(session: Session, bytes: Uint8Array, start: number, end: number): void {
+    this.#checks.dropAll();
     session.lastInteractionMs = this.#parts.services.noteArrival();
+    this.#take(session, bytes, start, end);
+  }
+
+  #take(session: Session, bytes: Uint8Array, start: number, end: number): void {
     session.replies.beginTurn();
     // This comes first, so that a direct command with messages for this door does not have the kernel wake it.
     this.plan();
@@ -116,9 +128,11 @@ export class Turn {
       const { timer } = this.#parts;
       const timed = --timer.countdown <= 0 ? timer.begin(session, end - start) : undefined;
       this.#intake.take(session, bytes, start, end);
-      this.#settle(session);
+      if (this.#needsOnlyWrite(session)) this.#write(session);
+      else this.#settle(session);
       if (timed !== undefined) timer.noteTaken(timed);
     } catch (error) {
+      this.#checks.dropAll();
       this.#parts.defects.ofRequest(session, error);
     }
   }
@@ -178,6 +192,7 @@ export class Turn {
    */
   #publishSoon(): void {
     if (!this.#links.hasEnough) return;
+    this.#checks.dropAll();
     this.#links.publish();
     this.#takeReplies();
     this.#parts.agenda.work(this.#goOn);
@@ -258,9 +273,17 @@ export class Turn {
     if (session.wait.held !== undefined && !session.closing && !session.wait.isAlone && this.#parts.waiting.isOver(session)) this.#dispatcher.retry(session);
   }
 
+  /** Whether a plain client has had all its commands answered, and goes on sending. */
+  #needsOnlyWrite({ connection, replies, closing, ended, failure }: Session): boolean {
+    const isOpen = !closing && !ended && failure === undefined && connection.reading;
+    const isAnswered = replies.isSettled && connection.input.length === 0;
+    return (this.#checks.word & ~Check.memoryLimit) === 0 && isOpen && isAnswered;
+  }
+
   /** Decides how a session that was worked on goes on. */
   #settle(session: Session): void {
     const { connection, replies } = session;
+    const isLimited = (this.#checks.word & (Check.client | Check.outputLimit)) !== 0;
     if (session.ended && isWaitGivenUp(session)) return this.#leave(session);
     // Rare: a client has left before its command blocks.
     if (session.wait.isAbandoned && this.#parts.keyWaits.isUnserved(session)) return this.#leave(session);
@@ -272,7 +295,7 @@ export class Turn {
     }
     if (replies.hasHadItsTurn && (connection.input.length > 0 || session.ended)) setImmediate(this.#resume, session);
     if (session.reader === undefined) connection.reading = this.#dispatcher.mayExecute(session) || waitsForOthers(session) || connection.input.length < maxWaitingInputBytes;
-    if (this.#parts.services.outputLimitReached(session)) this.#parts.close(session);
+    if (isLimited && this.#parts.services.outputLimitReached(session)) this.#parts.close(session);
     // What shards answer in this turn leaves with it.
     else if (replies.batch !== undefined && connection.output.hasNews) this.#parts.agenda.resume(session);
     else this.#write(session);

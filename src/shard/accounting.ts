@@ -10,8 +10,12 @@ import { execId, quickArgcOf } from '../commands/table/table.ts';
 import { type CommandUse, countsKeys, countsTime } from './command-use.ts';
 import { Extra } from './executor.ts';
 import type { ShardParts } from './shard-parts.ts';
+import { plainArgcOf } from './work-bound.ts';
 
 const quickPartsMax = 64;
+/** A door times each quick read at most once in this period. The calls in between count with the same duration. */
+const samplePeriodMs = 0.1;
+const sampledBytesMax = 4096;
 
 export class Accounting {
   /** The clock's last reading. */
@@ -31,6 +35,8 @@ export class Accounting {
   readonly #quickParts = new Int32Array(quickPartsMax);
   #quickPartCount = 0;
   #partsFromMs = 0;
+  /** By command: when its last timed call began, and how long it took. Only shared reads need it. */
+  #samples: Float64Array | undefined;
 
   constructor(parts: ShardParts, call: Call, use: CommandUse) {
     this.#parts = parts;
@@ -70,6 +76,31 @@ export class Accounting {
   endOne(): void {
     this.#account(this.#call.id, 1);
     if ((this.extras & countsTime) !== 0) this.#use.countTime();
+  }
+
+  /** The same for a read under shared locks. A quick one with a small reply cannot have been slow, and is sampled. */
+  endSharedRead(): void {
+    const { id, argc, reply } = this.#call;
+    const isQuick = argc <= plainArgcOf[id]! && reply.pos <= sampledBytesMax;
+    if (!isQuick || this.isInternal || !this.isSlowLogCoarse) return this.endOne();
+    const samples = (this.#samples ??= new Float64Array(plainArgcOf.length * 2));
+    const fromMs = this.nowMs;
+    const ageMs = fromMs - samples[id * 2]!;
+    if (ageMs > 0 && ageMs < samplePeriodMs) {
+      this.nowMs += samples[id * 2 + 1]!;
+      return this.#countUntimed(id, Math.round(samples[id * 2 + 1]! * 1e6));
+    }
+    this.endOne();
+    samples[id * 2] = fromMs;
+    samples[id * 2 + 1] = Math.max(0, this.nowMs - fromMs);
+    return undefined;
+  }
+
+  #countUntimed(id: number, ns: number): void {
+    const { stats, callStats = stats, control } = this.#parts;
+    stats.f64[this.counter]! += 1;
+    callStats.countCalls(id, 1, ns);
+    if (control.settings[Setting.latencyTracking] === 1) callStats.countLatency(id, ns, 1);
   }
 
   /**

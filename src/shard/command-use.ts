@@ -54,6 +54,10 @@ export class CommandUse {
     return this.#control.settings[Setting.hotKeys] !== 0;
   }
 
+  get countsAny(): boolean {
+    return this.takesSamples || this.#control.settings[Setting.slotMetrics] !== 0;
+  }
+
   /** Has the next `begin` keep the last draw, since the same command starts over. */
   keepDraw(): void {
     this.#keptShard = this.#shard.index;

@@ -27,6 +27,7 @@ import { needsDisk } from './cold-work.ts';
 import { DirectCommand } from './direct-command.ts';
 import type { LockSet } from './lock-set.ts';
 import type { SuspendedCall } from './script-handover.ts';
+import { ShardFlag, ShardFlags } from './shard-flags.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
 import { isScript, WorkBound } from './work-bound.ts';
@@ -50,6 +51,7 @@ export class DirectExecution {
   readonly #effectBytesMin: number = 0;
   readonly #control: Control;
   readonly #parts: readonly ShardParts[];
+  readonly #flags: ShardFlags;
   /** Stands for the first shard of each command. */
   readonly #shard: Shard;
   /** The shards to lock: the command's own, then others whose logs it depends on, then those of blocked clients. */
@@ -64,6 +66,7 @@ export class DirectExecution {
     this.#door = door;
     this.#control = parts[0]!.control;
     this.#parts = parts;
+    this.#flags = new ShardFlags(parts[0]!);
     this.#shard = shard;
     this.locks = locks;
     this.reply = shard.call.reply;
@@ -148,7 +151,7 @@ export class DirectExecution {
       let attempt: Attempt = Attempt.contended;
       this.#shard.moveTo(this.#parts[shards[0]!]!).pointAt(request, shards, this.command);
       if (locks.lockAll(this.#needed, isShared ? LockMode.shared : LockMode.exclusive)) {
-        attempt = this.#executeLocked(request, shards, isShared);
+        attempt = isShared ? this.#executeShared() : this.#executeExclusive(request, shards);
       }
       if (attempt === Attempt.executed) {
         if (!this.isSuspended) locks.unlockOrKeep(this.#door);
@@ -175,21 +178,33 @@ export class DirectExecution {
     );
   }
 
-  #executeLocked(request: Request, shards: readonly number[], isShared: boolean): Attempt {
+  #executeShared(): Attempt {
+    const { command } = this;
+    const shard = this.#shard;
+    const flags = this.#flags.enter(this.#needed, shard.call.db);
+    if ((flags & ShardFlag.hasLongCommands) !== 0) return Attempt.needsWorker;
+    shard.readClock();
+    if (!this.bound.admitsRead(shard.call, flags)) return Attempt.needsWorker;
+    if (!this.#control.sequence.sharePlaceIfIdle(this.#needed, command, false)) return Attempt.contended;
+    command.isLogged = (flags & ShardFlag.isLogged) !== 0;
+    command.isMarked = false;
+    this.#listLogged();
+    return shard.executeShared(command, this.#door) ? Attempt.executed : Attempt.needsExclusiveLocks;
+  }
+
+  #executeExclusive(request: Request, shards: readonly number[]): Attempt {
     const { command, bound } = this;
     const shard = this.#shard;
-    if (!this.#enterShards(isShared)) return Attempt.needsWorker;
+    if (!this.#enterShards()) return Attempt.needsWorker;
     shard.readClock();
-    // A shared read stops at a cold value, so it need not ask the disk.
-    bound.cold.isPrefetched = isShared || (contextFlags(command.context) & RequestFlag.prefetched) !== 0;
-    const saveWork = isShared ? 0 : shard.saveWork.of(shard.call);
+    bound.cold.isPrefetched = (contextFlags(command.context) & RequestFlag.prefetched) !== 0;
+    const saveWork = shard.saveWork.of(shard.call);
     const isShort = isScript(request.id) ? this.#admitsScript(request, saveWork) : bound.admits(shard.call, saveWork);
     if (!isShort) return Attempt.needsWorker;
     empty(command.awaited);
     if (mayWrite(request) && !this.#skipsChecks && !this.#lockWaitersShards(request, shards)) return Attempt.contended;
-    if (!this.#takePlace(request, isShared)) return Attempt.contended;
+    if (!this.#takePlace(request)) return Attempt.contended;
 
-    if (isShared) return shard.executeShared(command, this.#door) ? Attempt.executed : Attempt.needsExclusiveLocks;
     shard.executeDirect(command);
     if (isScript(request.id)) bound.addTime(command);
     this.#countHeld(command);
@@ -211,19 +226,18 @@ export class DirectExecution {
   }
 
   /** Updates this thread's views of the shards. Returns false if one has a long command, or a log lacks room. */
-  #enterShards(isShared: boolean): boolean {
+  #enterShards(): boolean {
     const { keyspaces, effectWriters, stream, taps } = this.#parts[this.#shard.index]!;
     for (let i = 0; i < this.#logCount && !this.#skipsChecks; i++) {
       const shard = this.#needed[i]!;
       if (this.#control.locks.longCount(shard, false) > 0) return false;
       keyspaces[shard]!.arena.refresh();
-      if (isShared) continue;
       const { log, enabled } = effectWriters[shard]!;
       if (log.tapCount > 0 && !taps.admitDoor(shard)) return false;
       if (enabled && !log.hasRoom(this.#effectBytesMin)) return false;
       if (enabled) log.startOver();
     }
-    if (isShared || stream === undefined) return true;
+    if (stream === undefined) return true;
     stream.takeOver();
     return stream.hasRoom(this.#effectBytesMin);
   }
@@ -252,26 +266,32 @@ export class DirectExecution {
   }
 
   /** The AOF, replicas and indexes need a place of its own for each write. Other commands only read the counter. */
-  #takePlace(request: Request, isShared: boolean): boolean {
+  #takePlace(request: Request): boolean {
     const { sequence, rounds, definitions } = this.#control;
     const { effectWriters, stream, index } = this.#parts[this.#shard.index]!;
     const { command } = this;
     const needed = this.#needed;
     command.isLogged = effectWriters[index]!.enabled;
     command.isMarked = command.isLogged && this.#logCount > 1 && mayWrite(request);
-    const isRecorded = !isShared && (command.isLogged || rounds.isOn || stream?.isOpen || !definitions.isEmpty);
+    const isRecorded = command.isLogged || rounds.isOn || stream?.isOpen || !definitions.isEmpty;
     // A script needs one in case it is suspended.
     const hasPlace =
       isRecorded || isScript(request.id)
         ? sequence.takePlaceIfIdle(needed, this.#door, command)
-        : sequence.sharePlaceIfIdle(needed, command, !isShared);
+        : sequence.sharePlaceIfIdle(needed, command, true);
+    this.#listLogged();
+    return hasPlace;
+  }
+
+  #listLogged(): void {
+    const { command } = this;
+    const needed = this.#needed;
     empty(command.logged);
     command.loggedPlace = 0;
     for (let i = 0; command.isLogged && i < this.#logCount; i++) {
       insertSorted(command.logged, needed[i]!);
-      command.loggedPlace = Math.max(command.loggedPlace, sequence.placeOf(needed[i]!));
+      command.loggedPlace = Math.max(command.loggedPlace, this.#control.sequence.placeOf(needed[i]!));
     }
-    return hasPlace;
   }
 }
 

@@ -125,6 +125,12 @@ export class ReplyStream implements ReplySink {
     this.#runEnd = this.#wrote = 0;
   }
 
+  /** A read under shared locks leaves no effects and no messages, so it needs no end. */
+  beginSharedRead(silent: boolean): void {
+    this.#silent = silent;
+    this.#runEnd = 0;
+  }
+
   /** Notes that the run has left effects, which may be in other shards' logs alone. */
   noteEffects(): void {
     this.#wrote = RunEnd.wrote;

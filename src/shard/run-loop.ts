@@ -128,12 +128,15 @@ export class RunLoop {
 
   /** Executes the command at which the call points, which belongs to no part. */
   executeDirect(command: DirectCommand): void {
-    this.#beginDirect(command);
+    const { reply } = this.#call;
+    this.#beginDirect(command, this.#parts.readers.hasWaiters);
+    this.#stream.beginRun(reply, command.connection, isSilent(command));
     this.#parts.waiters.runInHand = command.number;
     this.#parts.waiters.lockedKeyspaces = command.awaited;
     if (this.#accounting.extras === 0) this.#executor.execute();
     else this.#executor.executeWithExtras();
-    this.#endDirect(command);
+    this.#accounting.endOne();
+    command.end = this.#stream.endDirect(reply, command.number, this.#parts.news.length);
     if (movesAllTheTime) moveEagerly(this.#shard.keyspaces[this.#shard.index]!);
   }
 
@@ -143,17 +146,20 @@ export class RunLoop {
     const { stats, reply } = call;
     const hits = stats.get(Counter.keyspaceHits);
     const misses = stats.get(Counter.keyspaceMisses);
-    this.#beginDirect(command);
+    this.#beginDirect(command, false);
+    this.#stream.beginSharedRead(isSilent(command));
     // A sample of hot keys is counted in the shard.
     call.needsExclusiveLocks = (this.#accounting.extras & ~Extra.waits) !== 0;
     call.sharesLocks = true;
     if (!call.needsExclusiveLocks) this.#executor.executeAllowed();
     call.sharesLocks = false;
     if (!call.needsExclusiveLocks) {
-      this.#endDirect(command);
+      this.#accounting.endSharedRead();
+      if (isSilent(command)) reply.pos = 0;
+      command.end = 0;
       return true;
     }
-    call.needsExclusiveLocks = false;
+    call.needsExclusiveLocks = this.#isPlain = false;
     reply.pos = 0;
     stats.countLookUp(call.db, true, Math.min(0, hits - stats.get(Counter.keyspaceHits)));
     stats.countLookUp(call.db, false, Math.min(0, misses - stats.get(Counter.keyspaceMisses)));
@@ -161,17 +167,16 @@ export class RunLoop {
     return false;
   }
 
-  #beginDirect({ connection, context, number }: DirectCommand): void {
+  /** The call has its database and its time. Mostly the rest of its context is that of the last command. */
+  #beginDirect({ connection, context: clientContext, number }: DirectCommand, hasWaiters: boolean): void {
     const call = this.#call;
-    this.#enter(context | (call.spanBytes > maxRingCommandBytes ? RequestFlag.big << 20 : 0), number);
+    const { use, cold } = this.#parts;
+    const context = clientContext | (call.spanBytes > maxRingCommandBytes ? RequestFlag.big << 20 : 0);
+    const isAlike = this.#isPlain && context === this.#context && contextFlags(context) === 0;
+    if (isAlike && !hasWaiters && !use.countsAny && cold === undefined) this.#executor.begin(false, true);
+    else this.#enter(context, number);
     if (assertsAll) this.#assertKeyIsHeld();
     call.connection = connection;
-    this.#stream.beginRun(call.reply, connection, (contextFlags(context) & RequestFlag.silent) !== 0);
-  }
-
-  #endDirect(command: DirectCommand): void {
-    this.#accounting.endOne();
-    command.end = this.#stream.endDirect(this.#call.reply, command.number, this.#parts.news.length);
   }
 
   /** Reads the clock for the commands since its last reading. The next ones are executed at that time. */
@@ -328,4 +333,8 @@ export class RunLoop {
     this.#placeCount = found;
     ahead.run();
   }
+}
+
+function isSilent({ context }: DirectCommand): boolean {
+  return (contextFlags(context) & RequestFlag.silent) !== 0;
 }

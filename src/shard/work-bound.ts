@@ -19,6 +19,7 @@ import { fieldExpiryFlag, isCold, typeOf, ValueType } from '../keyspace/entry.ts
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
 import { ColdWork, hasSlowValues } from './cold-work.ts';
+import { largestBytesOf, ShardFlag } from './shard-flags.ts';
 
 /** The most work that is short. It takes about as long as a thousand quick commands; to wake a worker and be woken by it takes some hundred. */
 const shortElements = 32_768;
@@ -86,6 +87,20 @@ export class WorkBound {
       if (!(error instanceof UndeclaredKeyError)) throw error;
       this.#elements = Infinity;
     }
+    return this.#elements <= shortElements;
+  }
+
+  /** The same for a read under shared locks. For a quick one, the `flags` of its shards mostly tell enough. */
+  admitsRead(call: Call, flags: number): boolean {
+    const unseenBytes = this.#unseenBytes + Math.max(1, call.argc - 2) * largestBytesOf(flags);
+    const isQuick = call.argc <= plainArgcOf[call.id]! && (flags & ShardFlag.hasExpiringFields) === 0;
+    if (!isQuick || unseenBytes > unseenBytesMax) {
+      this.cold.isPrefetched = true;
+      return this.admits(call);
+    }
+    // Such a read stops at a cold value, and what its client has written is in the flags.
+    this.#unseenBytes = unseenBytes;
+    this.#elements += 1 + Math.floor(call.spanBytes / argumentBytesPerElement);
     return this.#elements <= shortElements;
   }
 

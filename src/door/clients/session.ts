@@ -1,4 +1,5 @@
 /** What the door knows of one client: who it is, its modes, what it waits for, and how far its connection and its transaction are. */
+import { assert, assertsAll } from '../../base/assert.ts';
 import type { User } from '../../acl/user.ts';
 import type { Control } from '../../channel/control.ts';
 import { packContext, RequestFlag } from '../../channel/records.ts';
@@ -70,6 +71,8 @@ export class Session implements Client, ConnectionOwner {
    * subscribed to anything.
    */
   isOrdinary: boolean;
+  /** The `context` of a client that `isPlain` has found plain; -1 after anything that may have changed either. */
+  plainContext = -1;
   /** What the client has queued, from MULTI to EXEC or DISCARD. */
   transaction: Transaction | undefined;
 
@@ -288,7 +291,24 @@ export class Session implements Client, ConnectionOwner {
     return !who.isInternal && !who.isReplaying && !who.isPrimary && !modes.tracksReads;
   }
 
+  /** Whether the client is ordinary, does not listen, and has no mode that the door has to check for each command. */
+  isPlain(): boolean {
+    // Other clients make this one a target.
+    if (this.plainContext < 0 || this.modes.isRedirectTarget) this.plainContext = this.#computePlainContext();
+    if (assertsAll) assert(this.plainContext === this.#computePlainContext(), 'a plain client has not changed');
+    return this.plainContext >= 0;
+  }
+
+  #computePlainContext(): number {
+    const { modes, wait, who } = this;
+    const hasMode = modes.isMonitored || modes.isShown || modes.asking || modes.hasPassingMode || this.listens;
+    const isOwn = !who.isInternal && this.standIn === undefined && this.relay === undefined;
+    const waits = wait.reason !== Wait.nothing || wait.isAlone;
+    return this.isOrdinary && isOwn && !hasMode && !waits ? this.context : -1;
+  }
+
   judgeOrdinary(): void {
+    this.plainContext = -1;
     this.isOrdinary = this.who.authenticated && !this.who.isRestricted && this.transaction === undefined && this.#subscriptions === undefined &&
       this.who.probation === undefined;
   }

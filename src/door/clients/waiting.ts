@@ -46,6 +46,7 @@ export class Waiting {
     this.#clients[reason]!.add(session);
     wait.reason = reason;
     wait.held = held;
+    session.plainContext = -1;
   }
 
   /** Ends a client's wait. It waits for nothing any more. */

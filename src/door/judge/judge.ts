@@ -3,7 +3,7 @@
  * of the keys, and changes none of it: who has to wait, and what is sent where, is for others to carry out.
  *
  * The guards of `judge` stand in the order in which they are asked. Each returns what becomes of the command, or `none`, and then the
- * next is asked. A new guard is a line among them.
+ * next is asked. A new guard is a line among them, and a term of `hasGuards` or of `Session.isOrdinary`.
  */
 import type { ScriptStore } from '../../channel/script-store.ts';
 import { SlotHold } from '../../cluster/slot-table.ts';
@@ -75,17 +75,29 @@ export class Judge {
     this.#rollCall = parts.rollCall;
   }
 
-  judge(session: Session, request: Request): Outcome {
+  /** Whether the door's state may hold up, refuse or forward commands. */
+  get hasGuards(): boolean {
+    const hasLoneTransaction = this.#alone.session !== undefined || this.isExclusive;
+    const isElsewhere = this.forwarding !== undefined || this.#refusals.areSome;
+    return this.isOverdue || hasLoneTransaction || isElsewhere || this.keys.hasGuards;
+  }
+
+  /** `isPlain`: the client is ordinary, the door has no guards, and no script holds a shard up (checks.ts). */
+  judge(session: Session, request: Request, isPlain = false): Outcome {
     return this.#ofName(session, request) ||
-      (this.isOverdue && !session.wait.isAlone ? this.verdict.wait(Wait.door) : Outcome.none) ||
+      (isPlain ? this.#ofArity(session, request) : this.#ofGuards(session, request)) ||
+      this.#ofPlace(session, request, isPlain);
+  }
+
+  #ofGuards(session: Session, request: Request): Outcome {
+    return (this.isOverdue && !session.wait.isAlone ? this.verdict.wait(Wait.door) : Outcome.none) ||
       this.#ofArity(session, request) ||
       (session.isOrdinary ? Outcome.none : this.#ofProbation(session, request)) ||
       // Most clients may do everything, and have neither subscriptions nor a transaction.
       (session.isOrdinary ? Outcome.none : this.#ofRights(session, request) || this.#ofSubscriptions(session, request) || this.#ofOpenTransaction(session, request)) ||
       (this.#alone.session === undefined && !this.isExclusive ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
       (this.forwarding === undefined ? Outcome.none : this.#ofForwarding(session, request, this.forwarding)) ||
-      (this.#refusals.areSome ? this.#ofRefusals(session, request) : Outcome.none) ||
-      this.#ofPlace(session, request);
+      (this.#refusals.areSome ? this.#ofRefusals(session, request) : Outcome.none);
   }
 
   /** Judges a transaction as a whole, as `exec` carries it. */
@@ -217,7 +229,7 @@ export class Judge {
     return outcome === Outcome.none || outcome === Outcome.shardsDecide ? this.verdict.refuseForNow(request.id, text) : outcome;
   }
 
-  #ofPlace(session: Session, request: Request): Outcome {
+  #ofPlace(session: Session, request: Request, isPlain: boolean): Outcome {
     const { id } = request;
     if (placeOf[id] === Place.door || placeOf[id] === Place.container) {
       if (this.#awaitsDoors(session, request)) return this.verdict.wait(Wait.doors);
@@ -225,7 +237,7 @@ export class Judge {
       return this.keys.ofPause(session, request) || Outcome.door;
     }
     const key = singleKeyOf[id]!;
-    if (key !== 0 && !this.keys.followsLinks(flagsOf[id]!)) return this.keys.ofOneKey(session, request, key);
+    if (key !== 0 && !this.keys.followsLinks(flagsOf[id]!)) return this.keys.ofOneKey(session, request, key, isPlain);
     return id === execId ? this.#ofExec(session) : this.keys.ofKeys(session, request);
   }
 

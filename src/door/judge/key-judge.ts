@@ -60,11 +60,16 @@ export class KeyJudge {
     this.#services = services;
   }
 
+  get hasGuards(): boolean {
+    return this.#locks.held !== 0 || this.#pause.mayHold;
+  }
+
   /** Judges a command whose only key is argument `key`, as most are. */
-  ofOneKey(session: Session, request: Request, key: number): Outcome {
+  ofOneKey(session: Session, request: Request, key: number, isPlain: boolean): Outcome {
     const slot = keySlot(request.bytes, request.offset(key), request.length(key));
     request.slot = slot;
-    if (this.#locks.held !== 0 && this.#isLocked(session, request, key, slot)) return this.#verdict.wait(Wait.locks);
+    const isLocked = !isPlain && this.#locks.held !== 0 && this.#isLocked(session, request, key, slot);
+    if (isLocked) return this.#verdict.wait(Wait.locks);
     const shard = this.#shardCount === 1 ? 0 : slot % this.#shardCount;
     if (this.situations !== undefined && this.situations[slot] !== 0) {
       const outcome = this.#ofSlot(session, request, SlotInput.oneKey);
@@ -72,7 +77,7 @@ export class KeyJudge {
       if (outcome !== Outcome.none) return this.#ofMoment(session, request, outcome);
     }
     this.#verdict.shard = shard;
-    return this.#scripts.hasHeldUp || this.#pause.mayHold ? this.#ofMoment(session, request, Outcome.shard) : Outcome.shard;
+    return isPlain ? Outcome.shard : this.#ofMoment(session, request, Outcome.shard);
   }
 
   /** Judges a PUBLISH. Any shard would do, and that of the channel's name keeps the messages of a pipeline in one run. */

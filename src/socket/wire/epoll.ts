@@ -33,6 +33,7 @@ interface News extends Completion {
 }
 
 export class Epoll implements SocketDriver {
+  enterCount = 0;
   readonly name = 'epoll';
   readonly hasOverflown = false;
   readonly buffers: ReceiveBuffers;
@@ -144,6 +145,7 @@ export class Epoll implements SocketDriver {
   }
 
   enter(mayWait: boolean): void {
+    this.enterCount = (this.enterCount + 1) | 0;
     this.submit();
     if (this.#told < this.#newsCount) return;
     const waits = mayWait && this.#stopped.length === 0 && this.#short.length === 0;

@@ -94,6 +94,8 @@ export interface SocketDriver {
   takeShort(take: (position: number, result: number) => void): void;
   /** Whether there are more completions than the queue holds, so that some attempts may come later. */
   readonly hasOverflown: boolean;
+  /** Counts the calls of `enter`, also the driver's own. Only these bring new bytes. */
+  readonly enterCount: number;
 
   /** Gives the driver up, which has no sockets. */
   close(): void;

@@ -51,6 +51,7 @@ const bufferBytes = 16 * 1024;
 const joinedMax = 16;
 
 export class Uring implements SocketDriver {
+  enterCount = 0;
   readonly name = 'io_uring';
   readonly buffers: ReceiveBuffers;
   readonly #ffi: Ffi;
@@ -217,6 +218,7 @@ export class Uring implements SocketDriver {
    * kernel has tried every operation once.
    */
   enter(mayWait: boolean): void {
+    this.enterCount = (this.enterCount + 1) | 0;
     Atomics.store(this.#words, this.#submissionTail, this.#tail);
     let submitted = this.#enter(this.#descriptor, this.#pending, mayWait ? 1 : 0, enterGetEvents);
     for (let tries = 0; submitted < this.#pending && this.#pending > 0; tries++) {

@@ -67,6 +67,8 @@ export class Wire implements ConnectionWire {
   readonly #marker: number;
   readonly #delay = new ReadDelay(() => ringBell(this.#marker));
   #isHandingOut = false;
+  /** Counts completions, and all other work between two of them. */
+  #stepCount = 0;
   /** The number of turns in which sockets were served. */
   turnCount = 0;
   readonly #piece: Piece = { addressLow: 0, addressHigh: 0, length: 0, isPatient: false };
@@ -140,6 +142,12 @@ export class Wire implements ConnectionWire {
   /** The estimated uptime at which the bytes have arrived that a connection is taking now; undefined if none is. */
   get arrivalMs(): number | undefined {
     return this.#isHandingOut ? this.#delay.arrivalMs : undefined;
+  }
+
+  /** Numbers the read that a connection is taking now (door/checks.ts); -1 if none is. */
+  get readNumber(): number {
+    // An `enter` within a step must not look like the next step.
+    return this.#isHandingOut ? (this.#stepCount + 2 * this.#driver.enterCount) & 0x3fff_ffff : -1;
   }
 
   /** Has all sockets read that are readable now, even if Node's loop has work. That takes several turns if they are many. */
@@ -255,7 +263,9 @@ export class Wire implements ConnectionWire {
     const driver = this.#driver;
     const isWhole = !driver.hasOverflown;
     if (isWhole) this.#settleEarly();
+    this.#countStep();
     for (let completion = driver.next(); completion !== undefined; completion = driver.next()) {
+      this.#countStep();
       this.#take(completion);
       // A client that has gone before others sent is forgotten before they are served.
       if (isWhole && this.#ending.size > 0) this.#close();
@@ -264,6 +274,10 @@ export class Wire implements ConnectionWire {
     }
     driver.buffers.publish();
     this.#settle();
+  }
+
+  #countStep(): void {
+    this.#stepCount = (this.#stepCount + 1) | 0;
   }
 
   #take(completion: Completion): void {
@@ -389,6 +403,7 @@ export class Wire implements ConnectionWire {
     for (const connection of this.#ending) {
       if (connection.isReceiving || connection.isSending) continue;
       this.#ending.delete(connection);
+      this.#countStep();
       // The descriptor is given away at once, so the owner hears of it before.
       connection.owner?.onClose();
       this.release(connection);

@@ -17,7 +17,7 @@ import { rows } from '../../../src/commands/table/table.ts';
 import { Broker } from '../../../src/messages/broker.ts';
 import { defaultRequestLimits } from '../../../src/protocol/request-limits.ts';
 import type { DoorServices } from '../../../src/door/door-services.ts';
-import { Door } from '../../../src/door/door.ts';
+import { Door, type DoorParts } from '../../../src/door/door.ts';
 import type { Session } from '../../../src/door/clients/session.ts';
 import type { ShardLinks } from '../../../src/door/shards/shard-links.ts';
 import type { DoorNode } from '../../../src/server/doors/door-node.ts';
@@ -34,6 +34,8 @@ const settlingTurns = 8;
 export interface DoorRigOptions extends Omit<RigNodeOptions, 'clock'> {
   /** Takes over when doors run their turns. It is called before they are made, and returns what stands for `setImmediate` in each. */
   readonly schedule?: (node: RigNode) => (door: number, turn: () => void) => void;
+  /** Makes all reads look as if one system call had brought them. */
+  readonly readsTogether?: boolean;
 }
 
 export class DoorRig {
@@ -44,7 +46,10 @@ export class DoorRig {
   readonly control: Control;
   readonly logControl: LogControl;
   readonly logs: readonly EffectLog[];
-  readonly values = { requirepass: '', databases: 16, 'cluster-enabled': false, 'availability-zone': '' };
+  readonly values = {
+    requirepass: '', databases: 16, 'cluster-enabled': false, 'availability-zone': '',
+    'client-output-buffer-limit': { normal: { hardBytes: 0, softBytes: 0 } },
+  };
   readonly foreign: Session[] = [];
   /** The commands that have met defects. */
   readonly defects: string[] = [];
@@ -56,7 +61,11 @@ export class DoorRig {
   onShownAtOnce: (line: string) => void = () => undefined;
   onNews: (news: NewsReader, door: number) => void = () => undefined;
 
+  readonly #wire: DoorParts['wire'];
+
   constructor(shardCount = 2, options: DoorRigOptions = {}) {
+    let readCount = 0;
+    if (options.readsTogether === true) this.#wire = { get readNumber() { return readCount++; } } as DoorParts['wire'];
     const clock = { now: () => this.nowMs, uptimeMs: () => this.nowMs } as unknown as Clock;
     this.node = new RigNode(shardCount, { ...options, clock });
     this.control = this.node.control;
@@ -113,7 +122,10 @@ export class DoorRig {
       tell: (news: NewsReader) => this.onNews(news, links.door),
     };
     const services = this.#services(node as unknown as Node, links.door);
-    const door = new Door({ links, control, stats, clock, limits: defaultRequestLimits(), services, soon, arrivals: this.arrivals });
+    const door = new Door({
+      links, control, stats, clock, limits: defaultRequestLimits(), services, soon, arrivals: this.arrivals,
+      wire: this.#wire,
+    });
     const news = { broker: undefined, tracking: undefined } as unknown as TaskParts['news'];
     const tasks = makeTasks(node as unknown as DoorNode, { news, forwarding: {} } as TaskParts);
     Object.assign(node, { door, doors: { count: 1, ask: async (name: string, ...args: unknown[]) => [await perform(tasks, name, args)] } });

@@ -1,0 +1,67 @@
+/** The words by which direct commands skip checks are never outdated. */
+import { expect, it, vi } from 'vitest';
+import { Setting } from '../../../src/channel/control.ts';
+import { fullNames } from '../../../src/commands/table/table.ts';
+import { DoorRig } from './door-rig.ts';
+
+function open(readsTogether = true) {
+  const rig = new DoorRig(1, { doorsExecute: true, readsTogether });
+  return { rig, one: rig.connect(), other: rig.connect() };
+}
+
+it.each([
+  [true, 1],
+  [false, 3],
+])('reads share their arrival only if one system call has brought them: %s', (readsTogether, count) => {
+  const { rig, one, other } = open(readsTogether);
+  const noteArrival = vi.spyOn(rig.door.services, 'noteArrival');
+  one.send('GET a');
+  other.send('MULTI', 'SET a 1', 'EXEC');
+  one.send('MGET a b');
+  expect(noteArrival).toHaveBeenCalledTimes(count);
+});
+
+it('a pause holds the rest of its pipeline, and the next client of the same system call', async () => {
+  const { rig, one, other } = open();
+  one.send('SET a 1');
+  other.send('GET a', 'CLIENT PAUSE 1000 WRITE', 'SET a 2');
+  one.send('GET a', 'SET a 3');
+  await rig.drain();
+  expect([one.received, other.received]).toEqual(['+OK\r\n$1\r\n1\r\n', '$1\r\n1\r\n+OK\r\n']);
+});
+
+it("a client's new database and mode hold for its next read, and not for another client's", async () => {
+  const { rig, one, other } = open();
+  for (const line of ['SET a 1', 'SELECT 1', 'EXISTS a', 'CLIENT REPLY SKIP', 'EXISTS a', 'SELECT 0', 'EXISTS a']) {
+    one.send(line);
+    other.send('EXISTS a');
+  }
+  await rig.settle();
+  expect([one.received, other.received]).toEqual(['+OK\r\n+OK\r\n:0\r\n+OK\r\n:1\r\n', ':1\r\n'.repeat(7)]);
+});
+
+it('a read goes to a worker once its value has become large', async () => {
+  const { rig, one, other } = open();
+  one.send('GET a');
+  other.send('SETRANGE a 40000000 x');
+  await rig.drain();
+  one.send('GET a');
+  await rig.settle();
+  expect([one.received.length, one.session.replies.hasQueued]).toEqual(['$-1\r\n'.length, true]);
+});
+
+it.each([
+  ['small', 10, 1],
+  ['large', 10_000, 10],
+])('all reads of a %s value are counted, though not all need be timed', async (_, bytes, timedCount) => {
+  const { rig, one } = open();
+  rig.control.settings[Setting.slowerThanUs] = 10_000;
+  one.send(`SETRANGE a ${bytes} x`);
+  await rig.drain();
+  const stepMs = 2 ** -10;
+  const now = vi.spyOn(rig.door.clock, 'now').mockImplementation(() => (rig.nowMs += stepMs));
+  for (let i = 0; i < 10; i++) one.send('GET a');
+  expect(now).toHaveBeenCalledTimes(10 + timedCount);
+  const { calls, us } = rig.node.shardStats[0]!.calls(fullNames.indexOf('get'));
+  expect([calls, us]).toEqual([10, expect.closeTo(10 * stepMs * 1000, 1)]);
+});
