@@ -80,7 +80,7 @@ export class Freeing {
     return End.done;
   }
 
-  /** Commands such as LPOP neither wait nor are refused, so their cold values have to go again by any open way. */
+  /** Commands such as LPOP do not wait for memory, so their cold values have to go again by any open way. */
   #stepAside(limit: Limit, blockedWay: Way, wantedBytes: number): boolean {
     const isOpen = (way: Way): boolean => this.#parts.keyspaces.some((keyspace) => limit.offers(keyspace, way));
     const ways = losslessWays.filter((way) => way !== blockedWay && way !== Way.walk && isOpen(way));

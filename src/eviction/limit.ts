@@ -201,6 +201,11 @@ export class Limit {
     return this.isFull() || (this.isOverdrawn && heedsOverdraft);
   }
 
+  /** Whether a shard also refuses writes that only need memory to bring a cold value back. */
+  refusesColdValues(): boolean {
+    return this.isExceeded() && this.#isBeyondMargin() && this.isFull();
+  }
+
   /** Whether the exact sum is above the limit, and nothing can be freed. */
   isFull(): boolean {
     if (!this.isExceeded() || this.nextWay() !== Way.none || keepsKeys(this.#node)) return false;

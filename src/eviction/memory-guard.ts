@@ -3,10 +3,13 @@ import { assert, assertsAll } from '../base/assert.ts';
 import { Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
 import { select } from '../commands/connection/connection-state.ts';
-import { CommandFlag, type ShardCommand } from '../commands/table/command.ts';
+import { CommandFlag, leavesValues, type ShardCommand } from '../commands/table/command.ts';
+import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { execId, flagsOf, Place, placeOf, rows } from '../commands/table/table.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
+import { isCold } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { Request } from '../protocol/request.ts';
 import { ColdLoans } from './cold-loans.ts';
 import { ColdUpkeep } from './cold-upkeep.ts';
 import { End, Freeing } from './freeing.ts';
@@ -91,11 +94,12 @@ export class MemoryGuard {
     return this.limits.maxmemory?.refusesWrites(this.#isSingleCommand(call)) === true && !this.#isFromPrimary(call);
   }
 
-  /** Returns the database that a command would add to although it is full, or -1. */
+  /** Returns the database that a command would add to although it is full, or -1. Cold values count too. */
   fullDatabase(call: Call): number {
-    if (call.control.databaseLimits.end === 0 || this.#isFromPrimary(call)) return -1;
+    if (!call.control.checksRoom || this.#isFromPrimary(call)) return -1;
     if (call.id === execId) return this.#fullDatabaseOfParts(call);
     const needsMemory = (flagsOf[call.id]! & CommandFlag.denyoom) !== 0;
+    if (!needsMemory && this.#lacksRoomForColdValue(call)) return call.db;
     const db = namesTarget[call.id] === 1 ? targetOf(call) : needsMemory ? call.db : -1;
     return db >= 0 && this.limits.isDatabaseFull(db, this.#isSingleCommand(call)) ? db : -1;
   }
@@ -183,6 +187,12 @@ export class MemoryGuard {
     return call.nowMs !== 0 && this.#settings[Setting.loneTransaction] === 0;
   }
 
+  /** A write such as LPOP is not refused at the limit. But it keeps the values that it brings back, unlike a read. */
+  #lacksRoomForColdValue(call: Call): boolean {
+    if ((flagsOf[call.id]! & (CommandFlag.write | leavesValues)) !== CommandFlag.write) return false;
+    return this.#isSingleCommand(call) && this.limits.of(call.db).some(refusesColdValues) && namesColdValue(call);
+  }
+
   #isFromPrimary(call: Call): boolean {
     return call.nowMs === 0 && this.#settings[Setting.followsPrimary] === 1;
   }
@@ -201,6 +211,21 @@ export class MemoryGuard {
     this.#fullDb = Math.max(this.#fullDb, this.fullDatabase(call));
     return 0;
   };
+}
+
+function refusesColdValues(limit: Limit): boolean {
+  return limit.refusesColdValues();
+}
+
+function namesColdValue(call: Call): boolean {
+  const [request, keys] = [new Request(), new KeyList()];
+  call.showRequest(request);
+  if (!findKeys(request, keys)) return false;
+  return Array.from({ length: keys.length }, (_, i) => keys.at(i)).some((key) => {
+    const keyspace = call.keyspaceOf(key);
+    const entry = keyspace.find(call.db, call.slotOf(key), call.bytes, call.offset(key), call.length(key));
+    return entry !== 0 && isCold(keyspace.arena, entry);
+  });
 }
 
 /** Translates maxmemory-eviction-tenacity as Redis does: half a millisecond at 10, two minutes at 99. */

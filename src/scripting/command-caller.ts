@@ -268,7 +268,7 @@ export class CommandCaller {
     else if (run.isReadOnly && (flags & mayWrite) !== 0) throw new CallRefusal(errors.readOnly);
     this.#request.slot = this.#keys.slotOf(this.#request, run.slots);
     if (this.journal.isRecording && !this.#isShort()) this.#requireWorker();
-    if (isWrite && !run.allowsOom && this.#call.control.databaseLimits.end !== 0) this.#judgeRoom(run);
+    if (isWrite && !run.allowsOom && this.#call.control.checksRoom) this.#judgeRoom(run);
     if (isWrite && !run.hasWritten) this.#beginWriting(run);
     return this.#answer(run, true);
   }

@@ -47,7 +47,7 @@ export interface Handover {
 export interface CommandHost {
   /** Returns why commands with these CommandFlag bits are refused now; '' if they are not. */
   refusalOfWrite(flags: number): string;
-  /** Returns the database that the command in hand would add to though that is at its own limit, or -1. */
+  /** Returns the database that the command in hand would add to though it has no room, or -1. */
   fullDatabase(): number;
   /** Executes the command that the call points at; what speaks against it has been judged before. */
   executePart(): void;

@@ -63,7 +63,7 @@ function countParts(call: Call): number {
 }
 
 function refusalOfDatabases(call: Call): string {
-  return call.control.databaseLimits.end !== 0 && call.host.fullDatabase() >= 0 ? errors.oom : '';
+  return call.control.checksRoom && call.host.fullDatabase() >= 0 ? errors.oom : '';
 }
 
 /** Ends the client's watches in the shards held. Returns true if one of its keys has been changed, or its time is over. */

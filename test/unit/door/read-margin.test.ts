@@ -80,6 +80,18 @@ describe.each(['disk', 'compression'])('with %s', (way) => {
     expect(coldCount()).toBe(0);
   });
 
+  it.each(['maxmemory', 'database-maxmemory'])('cold keys get no write beyond the margin of %s', async (limit) => {
+    const { ask, closeWays, beyondBytes } = await open(way, limit);
+    closeWays();
+    await ask(...keys.map((key) => `GETEX ${key} EX 100`));
+    expect(beyondBytes()).toBeLessThan(1.5 * valueBytes);
+    const write = 'GETEX k19 EX 100';
+    for (const lines of [[write], ['MULTI', write, 'EXEC'], [`EVAL "redis.call('GETEX', KEYS[1])" 1 k19`]]) {
+      expect(await ask(...lines)).toContain('OOM command not allowed');
+    }
+    expect(await ask('GETEX warm-k0 EX 100', 'EXPIRE k19 100', 'DEL k19')).toMatch(/x\r\n:1\r\n:1\r\n$/);
+  });
+
   it('a value that is larger than the margin stays in memory from its second read on', async () => {
     const { ask, beyondBytes } = await open(way, 'maxmemory');
     const usageAfterRead = async () => Number((await ask(reads[0]!, 'MEMORY USAGE k0')).split(':')[1]);
