@@ -118,6 +118,7 @@ export class ThreadKeeper {
     for (const [i, link] of this.#doors.active.entries()) link.busyShare = doors[i]!;
     return {
       doors, workers, usedBytes: pool.usedBytes,
+      allShardsHeld: sharesOf(before, now, 'allShardsHeld')[0]!,
       stuckCount: workers.filter((_, worker) => locks.isStuck(worker, before.atMs)).length,
       indexes: definitions.isEmpty ? undefined : {
         usedBytes: pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedByPurpose().index, 0), workerCount: locks.owners.indexerCount,
@@ -139,6 +140,7 @@ export class ThreadKeeper {
     return {
       atMs, doors: figures.ofDoors.map((ofDoor) => ofDoor[Figure.busyMs]!),
       workers: stats.map((_, worker) => owners.workerMs(worker, atMs)), shards: stats.map((_, shard) => owners.shardMs(shard, atMs)),
+      allShardsHeld: [stats[0]!.get(Counter.allHeldUs) / 1000],
     };
   }
 
@@ -177,8 +179,9 @@ interface Times {
   readonly doors: readonly number[];
   readonly workers: readonly number[];
   readonly shards: readonly number[];
+  readonly allShardsHeld: readonly [number];
 }
 
-function sharesOf(before: Times, now: Times, kind: 'doors' | 'workers' | 'shards'): number[] {
+function sharesOf(before: Times, now: Times, kind: Exclude<keyof Times, 'atMs'>): number[] {
   return now[kind].map((ms, i) => Math.max(0, Math.min(1, (ms - before[kind][i]!) / Math.max(1, now.atMs - before.atMs))));
 }

@@ -14,6 +14,8 @@ const freeShareMin = 0.65;
 const freeSamples = 3;
 const calmShare = 0.5;
 const calmSamples = 150;
+/** Doors that hold all shards for this share of their work take turns, which costs more than the rest can gain. */
+const serialShareMax = 0.7;
 /** The data for which there is a worker, so that snapshots and expiry keep up. A worker takes a tenth of that. */
 const bytesPerWorker = 256 * 2 ** 20;
 /** The same for files while they are loaded. To start a worker takes about as long as to load half of that. */
@@ -25,6 +27,8 @@ export interface Load {
   /** The share of the last period for which each door, and each worker, was busy. */
   readonly doors: readonly number[];
   readonly workers: readonly number[];
+  /** The share of the period for which the doors' commands have held all shards exclusively. */
+  readonly allShardsHeld?: number;
   /** The number of workers that have been at one command for the whole period. */
   readonly stuckCount: number;
   readonly usedBytes: number;
@@ -61,6 +65,8 @@ export class ThreadRule {
   readonly #doors: Demand;
   readonly #workers: Demand;
   readonly #indexers: Demand;
+  /** The moving average of the time with all shards held, less the most that lets a further door gain. */
+  #serialExcess = 0;
 
   constructor(doorsMax: number, shardCount: number) {
     this.#doors = new Demand(doorsMax);
@@ -68,12 +74,14 @@ export class ThreadRule {
     this.#indexers = new Demand(shardCount);
   }
 
-  decide({ doors, workers, stuckCount, usedBytes, indexes, freeCores }: Load): Decision {
+  decide({ doors, workers, allShardsHeld = 0, stuckCount, usedBytes, indexes, freeCores }: Load): Decision {
     const indexers = indexes === undefined ? 1
       : this.#indexers.next(workers.slice(0, indexes.workerCount), Math.ceil(indexes.usedBytes / bytesPerIndexer) || 1, freeCores);
     // During a slot migration workers execute what doors do otherwise, so there are as many.
     const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, indexers, Math.ceil(usedBytes / bytesPerWorker));
-    const wanted = this.#doors.next(doors, 1, freeCores);
+    const excess = allShardsHeld - serialShareMax * doors.reduce((sum, share) => sum + share, 0);
+    this.#serialExcess += (excess - this.#serialExcess) * newestWeight;
+    const wanted = this.#doors.next(doors, 1, freeCores, this.#serialExcess > 0);
     return { doors: wanted, workers: this.#workers.next(workers, workersMin, freeCores), indexers, moves: this.#balance() };
   }
 
@@ -104,11 +112,12 @@ class Demand {
     this.#most = most;
   }
 
-  next(samples: readonly number[], least: number, freeCores: () => number): number {
+  /** A load that `isSerial` calls for no more than the least. */
+  next(samples: readonly number[], least: number, freeCores: () => number, isSerial = false): number {
     const count = samples.length;
     if (count > this.shares.length) this.#needed.length = this.#free.length = 0;
     this.shares = samples.map((sample, i) => (this.shares[i] ?? 0) * (1 - newestWeight) + sample * newestWeight);
-    const sum = this.shares.reduce((total, share) => total + share, 0);
+    const sum = isSerial ? 0 : this.shares.reduce((total, share) => total + share, 0);
     if (this.#needed.push(Math.max(least, Math.ceil(sum / calmShare))) > calmSamples) this.#needed.shift();
     if (count < this.#most && sum >= count * busyShare) return Math.min(this.#most, Math.max(least, count + Math.min(count, this.#lastingFree(freeCores()))));
     this.#free.length = 0;

@@ -4,12 +4,14 @@ import { type Load, ThreadRule } from '../../../src/server/threads/thread-rule.t
 import recorded from './recorded-loads.json' with { type: 'json' };
 
 /** Plays a load, in cores for each tenth of a second, on doors that share it evenly. Returns their number after each sample. */
-function play(loads: readonly number[], cores = 16): number[] {
+function play(loads: readonly number[], cores = 16, serialShareAt = (_: number) => 0): number[] {
   const rule = new ThreadRule(16, 16);
   let count = 1;
-  return loads.map((load) => {
+  return loads.map((load, i) => {
     const doors = Array<number>(count).fill(Math.min(1, load / count));
-    return (count = rule.decide({ doors, workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => cores - Math.min(load, count) }).doors);
+    const busy = Math.min(load, count);
+    const allShardsHeld = busy * serialShareAt(i);
+    return (count = decide({ doors, allShardsHeld, freeCores: () => cores - busy }, rule).doors);
   });
 }
 
@@ -21,6 +23,12 @@ test('doors double while they are busy, and end 15 seconds after the load', () =
   const counts = play([...seconds(5, 0.05), ...seconds(10, 14), ...seconds(20, 0.05)]);
   expect(changes(counts).slice(0, 4)).toEqual([2, 4, 8, 16]);
   expect([counts.indexOf(2), counts.indexOf(16) < 80, counts[295], counts.at(-1)]).toEqual([56, true, 16, 1]);
+});
+
+test('a load that mostly holds all shards gets one door', () => {
+  expect(changes(play(seconds(30, 1), 16, () => 0.85))).toEqual([]);
+  expect(changes(play(seconds(30, 1), 16, () => 0.5))).toEqual([2]);
+  expect(changes(play(seconds(30, 1), 16, (i) => (i < 50 ? 0 : 0.85)))).toEqual([2, 1]);
 });
 
 test('no door starts without a free core, or for a short burst', () => {
