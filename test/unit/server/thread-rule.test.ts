@@ -4,7 +4,7 @@ import { type Load, ThreadRule } from '../../../src/server/threads/thread-rule.t
 import recorded from './recorded-loads.json' with { type: 'json' };
 
 /** Plays a load, in cores for each tenth of a second, on doors that share it evenly. Returns their number after each sample. */
-function play(loads: readonly number[], cores = 16, serialShareAt = (_: number) => 0): number[] {
+function play(loads: readonly number[], cores = 16, serialShareAt: (i: number) => number = () => 0): number[] {
   const rule = new ThreadRule(16, 16);
   let count = 1;
   return loads.map((load, i) => {
