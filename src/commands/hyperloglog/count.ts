@@ -5,6 +5,7 @@
 import { Int64Words } from '../../base/int64-words.ts';
 import { uint32Range } from '../../base/uint32-range.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
+import { changeMark } from '../../keyspace/change-mark.ts';
 import { setEncoding, StringEncoding, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import * as errors from '../../protocol/errors.ts';
 import { estimateCount, estimateRegisters } from '../../structures/hyperloglog-estimate.ts';
@@ -36,7 +37,7 @@ export const pfcount = shardRow('pfcount', {
 function countOne(call: Call): void {
   const entry = call.findForRead(1);
   if (entry === 0) return call.reply.integer(0);
-  if (!holdsHyperLogLog(call, 1, entry)) return;
+  if (!holdsHyperLogLog(call, 1, entry, false)) return;
   const { arena } = call.keyspaceOf(1);
   const offset = valueOffset(arena, entry);
   setEncoding(arena, entry, StringEncoding.raw);
@@ -44,6 +45,7 @@ function countOne(call: Call): void {
     const estimate = estimateCount(arena.u8, offset, valueLength(arena, entry));
     if (Number.isNaN(estimate)) return call.fail(errors.corruptHyperLogLog);
     setCount(estimate);
+    changeMark.isSet = true;
     setCountAt(arena.u8, offset, count.hi, count.lo);
     logVerbatim(call, 'PFCOUNT', KeyEvent.unnamed);
   } else {
@@ -57,7 +59,7 @@ function countTogether(call: Call): void {
   for (let i = 1; i < call.argc; i++) {
     const entry = call.findForRead(i);
     if (entry === 0) continue;
-    if (!holdsHyperLogLog(call, i, entry)) return;
+    if (!holdsHyperLogLog(call, i, entry, false)) return;
     const { arena } = call.keyspaceOf(i);
     if (!mergeInto(registers, arena.u8, valueOffset(arena, entry), valueLength(arena, entry))) return call.fail(errors.corruptHyperLogLog);
   }

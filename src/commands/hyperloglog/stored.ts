@@ -13,11 +13,11 @@ import { logSet, stringUnder } from '../string/write-string.ts';
 export const draft = new HyperLogLog();
 
 /** Whether the value of key argument `i` is a HyperLogLog; answers with an error if not. */
-export function holdsHyperLogLog(call: Call, i: number, entry: number): boolean {
+export function holdsHyperLogLog(call: Call, i: number, entry: number, willChange = true): boolean {
   const keyspace = call.keyspaceOf(i);
   const { arena } = keyspace;
-  // HyperLogLogs are changed in place, also by commands that only read.
-  changeMark.isSet = true;
+  // HyperLogLogs are changed in place.
+  if (willChange) changeMark.isSet = true;
   if (!call.hasType(keyspace, entry, ValueType.string)) return false;
   if (isHyperLogLog(arena.u8, valueOffset(arena, entry), valueLength(arena, entry))) return true;
   call.fail(errors.notHyperLogLog);

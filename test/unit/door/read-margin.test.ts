@@ -71,6 +71,7 @@ describe.each(['disk', 'compression'])('with %s', (way) => {
       [['MULTI', ...reads, 'EXEC'], replies],
       [[`EVAL_RO ${script} ${keys.length} ${keys.join(' ')}`], replies],
       [['MGET k0 k1 k2 k0'], `$${valueBytes + 1}\r\n${'\0'.repeat(valueBytes)}x\r\n`.repeat(4)],
+      [keys.map((key) => `PFCOUNT ${key}`), 'HyperLogLog string value.\r\n'],
       [['HGET hash f7', 'HLEN hash'], '$1\r\n7\r\n:600\r\n'],
     ] as const) {
       expect((await ask(...lines)).slice(-reply.length)).toBe(reply);
