@@ -39,12 +39,15 @@ export interface ResetIds {
 
 /**
  * Makes the node a primary without slots that is alone again. `hard` also forgets the epochs and takes the new ids. A replica
- * leaves its primary's shard in either case, and so does a primary with a roster. A primary may hold no keys; the caller has to remove those of a replica.
+ * leaves its primary's shard in either case, and so does a primary with a roster or with other nodes in its shard.
+ * A primary may hold no keys; the caller has to remove those of a replica.
  */
 export function resetNode(state: ClusterState, hard: boolean, ids: ResetIds, keyCount: number): Outcome {
   const me = myself(state);
   if (!isReplica(me) && keyCount > 0) return clusterErrors.clusterResetNotEmpty;
-  const fresh = newClusterState(hard ? ids.nodeId : state.myId, hard || isReplica(me) || state.registers?.has(me.shardId) === true ? ids.shardId : me.shardId);
+  const isShared = [...state.nodes.values()].some(({ id, shardId }) => id !== me.id && shardId === me.shardId);
+  const leavesShard = hard || isReplica(me) || isShared || state.registers?.has(me.shardId) === true;
+  const fresh = newClusterState(hard ? ids.nodeId : state.myId, leavesShard ? ids.shardId : me.shardId);
   const flags = myself(fresh).flags | (me.flags & (NodeFlag.noFailover | NodeFlag.witness));
   const alone = withNode(withMyAddress(fresh, me), fresh.myId, { flags, humanName: me.humanName, ...clientAddressOf(me) });
   if (hard) return alone;

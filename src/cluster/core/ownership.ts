@@ -54,7 +54,7 @@ export function takeClaim(core: CoreContext, claimant: NodeInfo, { configEpoch, 
   const isOusted = lostCount > 0 && !core.ownsSlots(mainId) && (core.sync === undefined || claimant.shardId === core.me.shardId);
   // A successor may have a slot that this node has never heard of, or has forgotten in a power failure.
   const isFailover = (claimant.shardId !== '' && claimant.shardId === core.me.shardId) || slotsIn(claimed).length === lostCount;
-  const successorId = isOusted || wasReplica ? successorOf(core, mainId) : undefined;
+  const successorId = isOusted || (wasReplica && !isImporting(core)) ? successorOf(core, mainId) : undefined;
   if (successorId !== undefined) follow(core, successorId);
   else if (isOusted && (core.settings.allowReplicaMigration || isFailover)) follow(core, claimant.id);
   else if (dirty.length > 0) core.outputs.push({ do: 'drop-slots', slots: dirty });
@@ -62,10 +62,14 @@ export function takeClaim(core: CoreContext, claimant: NodeInfo, { configEpoch, 
 
 /** Has a replaced primary follow its successor if its last slot went without a claim, as at the end of a migration. */
 export function followSuccessor(core: CoreContext): void {
-  const { state } = core;
-  if (!core.isPrimary || state.importingFrom.size > 0 || rangesInMoves(state, 'receiving').length > 0) return;
-  const successorId = successorOf(core, state.myId);
+  if (!core.isPrimary || isImporting(core)) return;
+  const successorId = successorOf(core, core.state.myId);
   if (successorId !== undefined) follow(core, successorId);
+}
+
+/** Such a primary may have the only copy of some keys. */
+function isImporting({ isPrimary: leads, state }: CoreContext): boolean {
+  return leads && (state.importingFrom.size > 0 || rangesInMoves(state, 'receiving').length > 0);
 }
 
 /**

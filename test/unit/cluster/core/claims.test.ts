@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { resetNode } from '../../../../src/cluster/epoch-operations.ts';
 import { NodeFlag } from '../../../../src/cluster/node-info.ts';
 import { bitmapOf } from '../../../../src/cluster/slot-bitmap.ts';
 import type { ClusterState } from '../../../../src/cluster/state.ts';
@@ -147,4 +148,17 @@ test('a replaced primary that gives its last slot away follows its successor, on
   play.core.adopt(play.nowMs, { ...play.state, importingFrom: new Map() });
   play.pass(100);
   expect(play.node('a')!.primaryId).toBe(idOf('b'));
+});
+
+test('a primary without slots keeps the keys that it imports when its replica claims a slot', () => {
+  const play = shardLedBy(me, false);
+  play.from('c', 'ping', { ...claims.c, slots: [1, 2, 3] });
+  play.core.adopt(play.nowMs, { ...play.state, importingFrom: new Map([[3, idOf('c')]]) });
+  play.from('b', 'ping', { ...claims.b, slots: [4] });
+  expect(play.node('a')!.primaryId).toBe('');
+});
+
+test('a primary that is reset leaves the shard in which it may have a successor', () => {
+  const state = resetNode(shardLedBy(me, false).state, false, { nodeId: idOf('8'), shardId: idOf('9') }, 0);
+  expect(typeof state === 'string' ? state : state.nodes.get(me)!.shardId).toBe(idOf('9'));
 });
