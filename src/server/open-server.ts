@@ -110,6 +110,11 @@ export async function openServer(
   await listeners.open({ ...values });
   const http = new HttpPort(node, services.guard.access, server.activity);
   await http.open();
+  const relisten = (changed: Config['values'], summary?: string): Promise<void> =>
+    logged(listeners.reconfigure({ ...changed }), logger, summary);
+  config.onChange(['bind'], (changed) => relisten(changed, 'Failed to bind to specified addresses.'));
+  config.onChange(['port', 'tls-port', 'tcp-keepalive', 'max-new-connections-per-cycle'], (now) => relisten(now));
+  config.onChange(['http-port', 'tls-http', 'bind', 'maxclients'], () => logged(http.open(), logger));
   logger.notice(listeningLine(listeners.sockets));
   logger.notice(pageLine(http.sockets, values['tls-http']));
   if (values['cluster-enabled']) {
@@ -137,9 +142,6 @@ export async function openServer(
   door.loading = false;
   logger.writeInBackground();
   if (!values.witness) node.workers.endThreadlessTime();
-  config.onChange(['bind'], (changed) => logged(listeners.reconfigure({ ...changed }), logger, 'Failed to bind to specified addresses.'));
-  config.onChange(['port', 'tls-port', 'tcp-keepalive', 'max-new-connections-per-cycle'], (changed) => logged(listeners.reconfigure({ ...changed }), logger));
-  config.onChange(['http-port', 'tls-http', 'bind', 'maxclients'], () => logged(http.open(), logger));
   const coldFailures = new ColdFailures(pool.keyspaces, logger);
   const everySecond = setInterval(() => {
     const nowMs = clock.now();

@@ -134,6 +134,9 @@ test('a member that loads its data without its file refuses changes that the gro
     expect(await say(client, change)).toEqual([expect.stringMatching(/^-LOADING/)]);
   }
   expect(await say(client, 'CONFIG SET slowlog-max-len 5')).toEqual(['+OK']);
+  const [httpPort] = await claimPorts(1);
+  expect(await say(client, `CONFIG SET http-port ${httpPort}`)).toEqual(['+OK']);
+  expect((await fetch(`http://127.0.0.1:${httpPort}/`)).status).toBe(200);
 });
 
 test.each([
