@@ -7,6 +7,8 @@ type Finding = Problem | false;
 /** A thread that is busy for this share of the time has none to spare. */
 const fullPercent = 90;
 const nearlyFullShare = 0.9;
+/** The rest of maxmemory-cold is reserved for fragmentation. */
+const coldShare = 3 / 4;
 const lagSecondsMax = 10;
 /** An incident is reported for this time. */
 const incidentSeconds = 60;
@@ -78,7 +80,10 @@ function ofConfiguration(info: Fields): Finding[] {
 }
 
 function ofMemory(info: Fields, rejections: readonly string[]): Finding[] {
-  const remedy = 'Raise maxmemory, or choose a maxmemory-policy that finds keys to evict.';
+  const coldBytesMax = Number(info.get('maxmemory_cold'));
+  const isColdFull = coldBytesMax > 0 && Number(info.get('cold_bytes')) >= nearlyFullShare * coldShare * coldBytesMax;
+  const raise = isColdFull ? 'The values on disk have reached maxmemory-cold. Raise it or' : 'Raise';
+  const remedy = `${raise} maxmemory, or choose a maxmemory-policy that finds keys to evict.`;
   if (rejections.includes('OOM')) return [problem('out-of-memory', 'error', 'memory is full', `Writes that need more get OOM. ${remedy}`)];
   const maxBytes = Number(info.get('maxmemory'));
   const countedBytes = Number(info.get('used_memory')) - Number(info.get('mem_not_counted_for_evict') ?? 0);

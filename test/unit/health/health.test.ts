@@ -69,3 +69,9 @@ test('a node of a cluster that cannot save its votes has a problem of its own', 
   const { problems } = healthOf({ info: well.join('\r\n'), cluster: { info: 'cluster_state:ok\r\ncluster_can_vote:0\r\n', nodes: [me, second, third].join('\n') } });
   expect(problems).toMatchObject([{ code: 'node-cannot-vote', scope: 'node' }]);
 });
+
+test.each([[74, true], [10, false]])('full memory with %d of 100 cold bytes names that limit: %s', (bytes, isNamed) => {
+  const lines = ['rejecting_commands:OOM', 'maxmemory_cold:100', `cold_bytes:${bytes}`];
+  const { problems } = healthOf({ info: [...well, ...lines].join('\r\n') });
+  expect(problems[0]!.detail.includes('maxmemory-cold')).toBe(isNamed);
+});
