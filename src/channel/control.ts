@@ -208,6 +208,8 @@ export class Control {
   readonly texts: SharedValue<Readonly<Record<string, string>>>;
   /** Holds SlotMark bits for each slot. */
   readonly slotMarks: Uint8Array;
+  /** Holds 1 for each slot whose keys are only left over from a migration of this node's present or former primary. */
+  readonly leftoverSlots: Uint8Array;
   /** Holds a SlotAccess for each slot. */
   readonly slotAccess: Uint8Array;
   /** Holds 1 at a client's position while a key that it watches has been changed. Shards write it, for CLIENT LIST alone. */
@@ -270,6 +272,7 @@ export class Control {
     this.expirySampleDueMs = layout.floats(shardCount);
     this.settings = layout.floats(settingCount);
     this.slotMarks = layout.bytes(SLOT_COUNT);
+    this.leftoverSlots = layout.bytes(SLOT_COUNT);
     this.slotAccess = layout.bytes(SLOT_COUNT);
     this.brokenWatches = layout.bytes(clientCount);
     this.goneClients = layout.bytes(clientCount);

@@ -47,6 +47,11 @@ export const SlotHold = {
 
 export const HOLDS = SlotHold.writes | SlotHold.all | SlotHold.refuse;
 
+/** Whether another shard of the cluster owns a slot, and this node does not import it. */
+export function isElsewhere(situation: number): boolean {
+  return (situation & ~(HOLDS | CLUSTER_DOWN)) === SlotOwner.other;
+}
+
 /** The slots that are being handed over, and what clients do meanwhile. */
 export interface Handover {
   /** The slots whose writes wait. */

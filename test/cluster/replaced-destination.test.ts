@@ -58,11 +58,17 @@ test('keys that were deleted after a failover during an import do not come back 
   // The test speaks as the source does, so that the import is under way for as long as it takes.
   const say = async (...words: readonly (string | number | Uint8Array)[]): Promise<string> => String(await destination.client.callRaw('CLUSTER', 'SYNCSLOTS', ...words));
   expect(await say('ESTABLISH', taskId, await source.id(), 0, 0)).toBe('+OK\r\n');
-  expect(await say('DATA', taskId, 0, Buffer.concat([kept, deleted].map((key) => encodeRequest('SET', key, 'old'))))).toBe('+OK\r\n');
+  expect(await say('DATA', taskId, 0, Buffer.concat([kept, deleted].map((key) => encodeRequest('HSET', key, 'f', 'v'))))).toBe('+OK\r\n');
   await replica.when('it has the copies', async () => await replica.client.call('DBSIZE') === 2);
   expect(String(await replica.client.call('CLUSTER', 'FAILOVER', 'TAKEOVER'))).toBe('OK');
   await source.sees(replica.port, /^master$/);
   await destination.sees(destination.port, /slave/);
+  const ask = (line: string) => source.client.call(...line.split(' '));
+  await source.client.call('HSET', '{06S}own', 'f', 'v');
+  await source.when('the index is made', async () => await ask('FT.CREATE i SCHEMA f TAG') === 'OK');
+  await source.when('both have built it', async () => /percent_indexed,1\b/.test(String(await ask('FT.INFO i'))));
+  expect(await source.client.call('FT.SEARCH', 'i', '*', 'NOCONTENT')).toEqual([1, '{06S}own']);
+  await source.client.call('DEL', '{06S}own');
 
   expect(String(await source.client.call('SET', kept, 'new'))).toBe('OK');
   await migrate(source, replica, 0, 0);

@@ -35,7 +35,8 @@ export function findMatches(call: Call, filters: readonly Filter[]): Match[] {
     const { key } = series;
     // The index also has the series of other databases, and those that wait to be freed.
     const found = findPeer(call, key);
-    return found?.series.head === head && (call.control.slotMarks[found.slot]! & SlotMark.hidden) === 0 ? [{ key, labels, series }] : [];
+    if (found?.series.head !== head || call.control.leftoverSlots[found.slot] === 1) return [];
+    return (call.control.slotMarks[found.slot]! & SlotMark.hidden) === 0 ? [{ key, labels, series }] : [];
   }));
   return matches.toSorted((a, b) => (a.key < b.key ? -1 : 1));
 }

@@ -13,7 +13,7 @@ import { lockNodesFile } from '../../cluster/nodes-file-lock.ts';
 import { openClusterNode } from '../../cluster/open-cluster-node.ts';
 import type { ReplicationPort } from '../../cluster/replication-port.ts';
 import type { ClusterSettings } from '../../cluster/settings.ts';
-import type { SlotTable } from '../../cluster/slot-table.ts';
+import { isElsewhere, type SlotTable } from '../../cluster/slot-table.ts';
 import { rosterOf } from '../../cluster/sync/register.ts';
 import { myself, replicasOf } from '../../cluster/state.ts';
 import { registerOf } from '../../cluster/sync/register.ts';
@@ -130,11 +130,17 @@ export class Membership {
     this.#lock?.release();
   }
 
-  #take({ situations }: SlotTable): void {
+  #take({ situations, state }: SlotTable): void {
     const { door, config, pool: { control } } = this.#host;
     door.situations = situations;
     const allowsReadsWhenDown = config.values['cluster-allow-reads-when-down'];
     for (let slot = 0; slot < situations.length; slot++) control.slotAccess[slot] = slotAccess(situations[slot]!, allowsReadsWhenDown);
+    // A promoted replica must not delete such keys: if they came one by one, it has the only copies.
+    const follows = isReplica(myself(state));
+    for (let slot = 0; slot < situations.length; slot++) {
+      if (!isElsewhere(situations[slot]!)) control.leftoverSlots[slot] = 0;
+      else if (follows) control.leftoverSlots[slot] = 1;
+    }
   }
 
   #followTable(node: ClusterNode): void {

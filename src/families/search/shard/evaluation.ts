@@ -197,11 +197,12 @@ export function hiddenSlots(control: Control, former?: readonly boolean[]): read
   return Array.from(control.slotMarks, (_, slot) => control.isHidden(slot) || former?.[slot] === true);
 }
 
-/** A key is not found while its slot is hidden by a migration, nor by a user who may not read it. */
+/** A key is not found while its slot is hidden or left over by a migration, nor by a user who may not read it. */
 function visibilityOf(parts: EvaluationParts, reader: string | undefined): (document: number) => boolean {
   const { index: { documents }, control, reader: search, formerlyHidden } = parts;
   const globs = reader === undefined ? undefined : (JSON.parse(reader) as string[]).map((pattern) => new Glob().of(Buffer.from(pattern, 'latin1')));
   const hidden = hiddenSlots(control, formerlyHidden);
-  return (document) => search.sees(document) && hidden?.[documents.word(document, DocumentWord.slot)] !== true
+  const isShown = (slot: number): boolean => hidden?.[slot] !== true && control.leftoverSlots[slot] === 0;
+  return (document) => search.sees(document) && isShown(documents.word(document, DocumentWord.slot))
     && (globs === undefined || globs.some((glob) => glob.matches(documents.arena.u8, documents.keyOffset(document), documents.keyLength(document))));
 }
