@@ -58,7 +58,8 @@ test('keys that were deleted after a failover during an import do not come back 
   // The test speaks as the source does, so that the import is under way for as long as it takes.
   const say = async (...words: readonly (string | number | Uint8Array)[]): Promise<string> => String(await destination.client.callRaw('CLUSTER', 'SYNCSLOTS', ...words));
   expect(await say('ESTABLISH', taskId, await source.id(), 0, 0)).toBe('+OK\r\n');
-  expect(await say('DATA', taskId, 0, Buffer.concat([kept, deleted].map((key) => encodeRequest('HSET', key, 'f', 'v'))))).toBe('+OK\r\n');
+  const copies = [kept, deleted].map((key) => encodeRequest('HSET', key, 'f', 'v'));
+  expect(await say('DATA', taskId, 0, Buffer.concat(copies))).toBe('+OK\r\n');
   await replica.when('it has the copies', async () => await replica.client.call('DBSIZE') === 2);
   expect(String(await replica.client.call('CLUSTER', 'FAILOVER', 'TAKEOVER'))).toBe('OK');
   await source.sees(replica.port, /^master$/);

@@ -159,6 +159,6 @@ test('a primary without slots keeps the keys that it imports when its replica cl
 });
 
 test('a primary that is reset leaves the shard in which it may have a successor', () => {
-  const state = resetNode(shardLedBy(me, false).state, false, { nodeId: idOf('8'), shardId: idOf('9') }, 0);
-  expect(typeof state === 'string' ? state : state.nodes.get(me)!.shardId).toBe(idOf('9'));
+  const reset = resetNode(shardLedBy(me, false).state, false, { nodeId: idOf('8'), shardId: idOf('9') }, 0);
+  expect(typeof reset === 'string' ? reset : reset.nodes.get(me)!.shardId).toBe(idOf('9'));
 });
