@@ -26,6 +26,8 @@ const alone = [
   'test/{generator,acl}/**/*.test.ts', 'test/lua/!(nothing-outlives|queue-calls).test.ts',
   'test/unit/socket/**/*.test.ts', 'test/unit/effects/effect-writer.test.ts',
 ];
+/** Beside other files its servers lack CPU time, and doctor names that in the place of the planted incident. */
+const onQuietHost = isLong ? ['test/doctor/live.test.ts'] : [];
 /** These are run by test/e2e/clients/own-network.test.ts, in a network where they disturb nobody. */
 const elsewhere = process.env['OWN_NETWORK'] === undefined ? ['test/own-network/**'] : [];
 /** A file or folder that the command line names is run, even if only the long run has it otherwise. */
@@ -61,8 +63,12 @@ export default defineConfig({
         name: 'unit', include: ['test/{unit,agreement}/**/*.test.ts'], exclude: [...withTraces, ...alone], isolate: false,
         maxWorkers: busyWorkers, sequence: { groupOrder: 1 },
       } },
-      { extends: true, test: { name: 'servers', include: ['test/!(unit|agreement)/**/*.test.ts', ...withTraces], exclude: [...alone, ...elsewhere], isolate: false } },
+      { extends: true, test: {
+        name: 'servers', include: ['test/!(unit|agreement)/**/*.test.ts', ...withTraces],
+        exclude: [...alone, ...elsewhere, ...onQuietHost], isolate: false,
+      } },
       { extends: true, test: { name: 'process', include: alone } },
+      { extends: true, test: { name: 'quiet', include: onQuietHost, sequence: { groupOrder: 3 } } },
     ],
   },
 });

@@ -24,6 +24,8 @@ const unbroken = [
 /** Where the door calls a command, and what it does in each turn. */
 const caller = /\/src\/door\/local-commands\.ts$/;
 const turn = /\/src\/door\/turn\.ts$/;
+/** A defect at the end of a save of nodes.conf has to end the process, or its slots would be held for ever. */
+const saveGate = /\/src\/cluster\/save-gate\.ts$/;
 
 const attempts = new AsyncLocalStorage<Attempt>();
 /** What happens later in what the last command has begun. */
@@ -66,6 +68,10 @@ if (isMainThread) {
     load(url, context, nextLoad) {
       const loaded = nextLoad(url, context);
       if (caller.test(url)) return { ...loaded, source: replace(String(loaded.source), 'this.#executeRow(call)', (call) => `attempt(call.session.who.name, rows[call.id].isInternal === true, () => ${call})`) };
+      if (saveGate.test(url)) {
+        const code = withCalls(String(loaded.source));
+        return { ...loaded, source: replace(code, 'this.#finish(serial, failure)', (call) => `apart(() => ${call})`) };
+      }
       if (turn.test(url)) {
         const source = ['services.beforeTurn()', 'services.afterReplies()']
           .reduce((text, duty) => replace(text, duty, (call) => `apart(() => ${call})`), String(loaded.source));

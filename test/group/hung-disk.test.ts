@@ -23,7 +23,10 @@ async function startGroup(config: Record<string, string>) {
 }
 
 async function untilReplaced(primary: Server, seenBy: Server) {
-  await until('another member leads', async () => ![undefined, nameOf(primary)].includes((await viewOf(seenBy)).primary?.name));
+  const isReplaced = async () => ![undefined, nameOf(primary)].includes((await viewOf(seenBy)).primary?.name);
+  await until('another member leads', isReplaced).catch((cause) => {
+    throw new Error(`the primary stays:\n${primary.log}\n${seenBy.log}`, { cause });
+  });
 }
 
 it.runIf(canInjectFaults)('replaces a primary whose disk hangs, but not while all disks do', async () => {

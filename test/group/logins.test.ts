@@ -1,5 +1,6 @@
 /** Who can log in at real members that start, apply their files, or survive their group. The tests share one group. */
 import { execFile } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -176,6 +177,12 @@ test.runIf(process.platform === 'linux')('at a terminal, apply lets everybody in
 
 test.runIf(isLong)("a survivor without its roster keeps the group's users, also over further restarts", async () => {
   await sayAt(primary, 'AUTH fresh', 'CONFIG SET requirepass last');
+  // Members write this copy of the settings in the background.
+  const digest = hash('sha256', 'last');
+  for (const { dir, address } of [primary, witness]) {
+    const path = join(dir, `group-${address.port}.applied`);
+    await until('the copy has the password', () => readFileSync(path, 'utf8').includes(digest));
+  }
   await killMembers();
   rmSync(join(primary.dir, `group-${primary.address.port}.json`));
   for (let start = 0; start < 2; start++) {
