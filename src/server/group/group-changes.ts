@@ -78,8 +78,10 @@ export class GroupChanges {
     const { disk } = this.#host;
     const { group, member, replication: { sync } } = this.#parts;
     const { members } = group.view();
+    // A door that hangs in a write may have the replicas' links. By now their statuses tell of disks that hang too.
+    const mayBeSilent = disk.writeWaitMs >= 2 * this.#host.config.values['disk-timeout'];
     const successor = members.find((other) => other.role === 'replica' && other.isInSync && other.isReachable && hasGoodDisk(other)
-      && (!disk.isStalled || sync.primary?.hasFastDisk(other.name) === true));
+      && (!disk.isStalled || sync.primary?.hasFastDisk(other.name, mayBeSilent) === true));
     if (!canElect(members) || successor === undefined) return false;
     this.#host.logger.warning('This member cannot write to its disk, so another one is to lead');
     // Commands in flight cannot be answered, so to clients this has to look like a failure of the primary.

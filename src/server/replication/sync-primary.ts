@@ -104,8 +104,8 @@ export class SyncPrimary {
   }
 
   /** Whether a replica has just said that its disk is not slow. One that waits for its disk says nothing. */
-  hasFastDisk(name: string): boolean {
-    const sinceMs = this.#host.clock.uptimeMs() - this.#term.timeoutMs;
+  hasFastDisk(name: string, mayBeSilent = false): boolean {
+    const sinceMs = mayBeSilent ? -Infinity : this.#host.clock.uptimeMs() - this.#term.timeoutMs;
     return this.#replicas().some(({ syncName, leasedAtMs, hasSlowDisk }) => syncName === name && leasedAtMs > sinceMs && !hasSlowDisk);
   }
 
