@@ -1,15 +1,14 @@
 /** When a thread frees memory (freeing.ts), and which commands it refuses. Each door and each worker has one. */
 import { assert, assertsAll } from '../base/assert.ts';
 import { Setting } from '../channel/control.ts';
+import { keysOf } from '../commands/call/call-keys.ts';
 import type { Call } from '../commands/call/call.ts';
 import { select } from '../commands/connection/connection-state.ts';
 import { CommandFlag, leavesValues, type ShardCommand } from '../commands/table/command.ts';
-import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { execId, flagsOf, Place, placeOf, rows } from '../commands/table/table.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
 import { isCold } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { Request } from '../protocol/request.ts';
 import { ColdLoans } from './cold-loans.ts';
 import { ColdUpkeep } from './cold-upkeep.ts';
 import { End, Freeing } from './freeing.ts';
@@ -218,9 +217,7 @@ function refusesColdValues(limit: Limit): boolean {
 }
 
 function namesColdValue(call: Call): boolean {
-  const [request, keys] = [new Request(), new KeyList()];
-  call.showRequest(request);
-  if (!findKeys(request, keys)) return false;
+  const keys = keysOf(call);
   return Array.from({ length: keys.length }, (_, i) => keys.at(i)).some((key) => {
     const keyspace = call.keyspaceOf(key);
     const entry = keyspace.find(call.db, call.slotOf(key), call.bytes, call.offset(key), call.length(key));

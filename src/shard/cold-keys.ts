@@ -7,7 +7,7 @@ import type { ColdPlace } from '../cold/cold-record.ts';
 import type { ReadRequest } from '../cold/read-queue.ts';
 import type { Call } from '../commands/call/call.ts';
 import { readColdPlace } from '../keyspace/entry.ts';
-import { keysOf } from './call-keys.ts';
+import { keysOf } from '../commands/call/call-keys.ts';
 import { needsDisk } from './cold-work.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Part } from './shard-queue.ts';

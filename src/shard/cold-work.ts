@@ -8,7 +8,7 @@ import { hasLargeCompressed } from '../keyspace/compressed-values.ts';
 import { isCold, isCompressed, isOnDisk, readColdPlace } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
-import { keysOf } from './call-keys.ts';
+import { keysOf } from '../commands/call/call-keys.ts';
 
 /** Commands that are executed together may have so many arguments before their keys are looked up for small compressed values. */
 export const unseenArgumentsMax = 256;

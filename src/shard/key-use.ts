@@ -13,7 +13,7 @@ import type { Call } from '../commands/call/call.ts';
 import { KeyList } from '../commands/table/keys.ts';
 import { execId } from '../commands/table/table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { keysOf } from './call-keys.ts';
+import { keysOf } from '../commands/call/call-keys.ts';
 
 /** To read the clock takes as long as to count, so one count in so many is timed, and stands for all of them. */
 const countsPerTiming = 64;

@@ -7,7 +7,7 @@ import type { Call } from '../commands/call/call.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
 import { hasSlotOnly, rows } from '../commands/table/table.ts';
 import * as clusterErrors from '../protocol/cluster-errors.ts';
-import { keysOf } from './call-keys.ts';
+import { keysOf } from '../commands/call/call-keys.ts';
 
 const tryAgainAnswer = 3;
 

@@ -2,7 +2,7 @@
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf, hasSlotOnly } from '../commands/table/table.ts';
-import { keysOf } from './call-keys.ts';
+import { keysOf } from '../commands/call/call-keys.ts';
 
 /** Notes the keys that a command of such a client has read. */
 export function noteReadKeys(call: Call): void {

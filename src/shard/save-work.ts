@@ -7,7 +7,7 @@ import { expiryFlag, expiryMs, fieldExpiryFlag, isCold, typeOf, ValueType } from
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
-import { keysOf } from './call-keys.ts';
+import { keysOf } from '../commands/call/call-keys.ts';
 import type { ThreadTaps } from './thread-taps.ts';
 import { isScript } from './work-bound.ts';
 

@@ -20,7 +20,7 @@ import type { EffectReader, SharedEffects } from '../effects/shared-effects.ts';
 import { SnapshotReader } from '../effects/snapshot-logs.ts';
 import { doorAsReader, isTapOpen, setTapOpen, type TapHandle } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { keysOf } from './call-keys.ts';
+import { keysOf } from '../commands/call/call-keys.ts';
 import type { DeferredCalls } from './deferred-calls.ts';
 import { SnapshotShare } from './snapshot-share.ts';
 import { TapShare } from './tap-share.ts';

@@ -1,8 +1,8 @@
 /** The keys of the command that a shard is about to execute, or has just executed. */
-import type { Call } from '../commands/call/call.ts';
-import { findKeys, KeyList } from '../commands/table/keys.ts';
-import { singleKeyOf } from '../commands/table/table.ts';
-import { Request } from '../protocol/request.ts';
+import type { Call } from './call.ts';
+import { findKeys, KeyList } from '../table/keys.ts';
+import { singleKeyOf } from '../table/table.ts';
+import { Request } from '../../protocol/request.ts';
 
 const keys = new KeyList();
 const request = new Request();
