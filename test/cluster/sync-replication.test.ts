@@ -73,6 +73,7 @@ beforeAll(async () => {
   const shared = {
     'cluster-enabled': 'yes', 'sync-replication': 'yes', 'cluster-node-timeout': '3000', 'cluster-primaries': '2', 'cluster-replicas': '1', 'save': '',
     'cluster-seeds': ports.map((port) => `127.0.0.1:${port}`).join(' '), 'group-timeout': '3000', 'shards': '2', 'repl-diskless-sync-delay': '0',
+    'io-threads': '1',
   };
   const environment = faultEnvironment();
   for (const [i, port] of ports.entries()) {
@@ -176,6 +177,20 @@ test.runIf(isLong)('a move by MIGRATE goes on between the successors of both end
   await settled();
   expect((await tessera(['status', `127.0.0.1:${source.port}`])).output).toContain('in sync');
   expect((await tessera(['rebalance', `127.0.0.1:${source.port}`, '--by', 'slots'])).output).toContain('Checked');
+}, 120_000);
+
+test.runIf(canInjectFaults && isLong)('a primary whose only door hangs in a write is replaced', async () => {
+  const [primary, replica] = await settled();
+  await say(primary, 'CONFIG', 'SET', 'appendonly', 'yes');
+  await primary.when('it has an AOF', async () => /aof_rewrite_in_progress:0/.test(await say(primary, 'INFO')));
+  for (const node of [primary, replica]) await say(node, 'CONFIG', 'SET', 'disk-timeout', '2000');
+  const repair = inject(primary.server, 'writes-hang');
+  const write = say(primary, 'INCR', key).catch(() => 'closed');
+  await replica.when('it leads', async () => (await say(replica, 'ROLE')).includes('master'));
+  await kill(primary);
+  repair();
+  expect([await write, await countUp() === replica]).toEqual(['closed', true]);
+  await start(primary);
 }, 120_000);
 
 test.skipIf(!hasRedis())('a Redis follows by REPLICAOF, and is not waited for', async () => {

@@ -17,6 +17,7 @@ import { cannotWrite, FailingDisk } from './failing-disk.ts';
 import type { Feed } from './feed.ts';
 import type { Replica } from './replica.ts';
 import type { SyncPrimary } from './sync-primary.ts';
+import type { SyncReplica } from './sync-replica.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'config' | 'clock' | 'disk' | 'door' | 'logger' | 'logControl' | 'cluster' | 'replication' | 'settleWrites'>;
@@ -35,11 +36,29 @@ export class DiskHandOver {
   readonly #failingDisk: FailingDisk;
   /** The replicas that have taken over since the disk began to fail, and when. */
   readonly #heirs = new Map<string, number>();
+  #silentSeconds = 0;
 
   constructor(host: Surroundings, feed: Feed) {
     this.#host = host;
     this.#feed = feed;
     this.#failingDisk = new FailingDisk(host);
+  }
+
+  /**
+   * Has to be called each second. A primary's door that hangs in a write stops the stream, and with it the request to
+   * take over, while the bus still answers. A primary that is well would have dropped its silent replica by now, and
+   * only an in-sync one is elected.
+   */
+  watchPrimary({ isLinked, promisedUntilMs }: SyncReplica): void {
+    const { cluster, clock, config: { values }, disk, logger } = this.#host;
+    if (cluster?.term === undefined) return;
+    const mayLead = !values['cluster-replica-no-failover'] && !disk.isSlow && !cannotWrite(this.#host);
+    this.#silentSeconds = mayLead && isLinked && clock.uptimeMs() > promisedUntilMs ? this.#silentSeconds + 1 : 0;
+    const silentMsMax = Math.max(2 * (values['disk-timeout'] || Infinity), values['cluster-node-timeout']);
+    if (this.#silentSeconds * 1000 <= silentMsMax) return;
+    this.#silentSeconds = 0;
+    if (cluster.failOver('force') !== undefined) return;
+    logger.warning("The primary's stream has stopped, as when its disk hangs, so this replica forces a failover");
   }
 
   async everySecond(primary: SyncPrimary | undefined): Promise<void> {
