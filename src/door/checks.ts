@@ -57,12 +57,15 @@ export class Checks {
     return (this.word & (Check.client | Check.door)) === 0;
   }
 
-  beginRead(session: Session): void {
+  beginRead(): void {
     const read = this.#wire?.readNumber ?? -1;
     if (read !== this.#nextRead) this.#doorBits = this.#computeDoorBits();
     this.#nextRead = read < 0 ? noRead : read + 1;
-    const isPlain = (this.#doorBits & Check.door) === 0 && session.isPlain();
-    this.word = isPlain ? this.#doorBits : this.#doorBits | Check.client;
+    this.word = this.#doorBits | Check.client;
+  }
+
+  beginClient(session: Session): void {
+    if ((this.word & Check.door) === 0 && session.isPlain()) this.word &= ~Check.client;
   }
 
   endRead(): void {

@@ -106,7 +106,7 @@ export class Turn {
       this.#figures[Figure.receivedBytes]! += end - start;
     }
     if (session.reader !== undefined) return session.reader(bytes.subarray(start, end));
-    this.#checks.beginRead(session);
+    this.#checks.beginRead();
     session.lastInteractionMs = this.#checks.arrivalMs;
     this.#take(session, bytes, start, end);
     this.#checks.endRead();
@@ -125,6 +125,7 @@ export class Turn {
     // This comes first, so that a direct command with messages for this door does not have the kernel wake it.
     this.plan();
     try {
+      this.#checks.beginClient(session);
       const { timer } = this.#parts;
       const timed = --timer.countdown <= 0 ? timer.begin(session, end - start) : undefined;
       this.#intake.take(session, bytes, start, end);

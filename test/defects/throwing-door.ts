@@ -22,7 +22,10 @@ const broken = /\/src\/(door|protocol|socket)\/[^]*\.ts$|\/src\/(channel\/ring|s
 /** What handles defects. The steps that it takes are broken. */
 const unbroken = /\/src\/door\/client-defects\.ts$/;
 /** What these functions do concerns all clients. */
-const shared = new Set(['enqueue', 'publish', 'publishSoon', 'tryExecute', 'deliverAll', 'takeAll', 'work', 'plan', 'planTurn', 'soon']);
+const shared = new Set([
+  'enqueue', 'publish', 'publishSoon', 'tryExecute', 'deliverAll', 'takeAll', 'work', 'plan', 'planTurn', 'soon',
+  'beginRead', 'endRead',
+]);
 /** These change numbers alone, and call nothing else before that is done. */
 const sure = new Set(['complete', 'completeOne', 'dropRun']);
 /** The number of calls is told when none has come for this time. */
