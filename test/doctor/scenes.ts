@@ -134,7 +134,8 @@ export const incidents: Readonly<Record<string, Incident>> = {
   'slow-consumer': [
     /^queue-backlog waiting .*list mail.*culprit/,
     fill(20_000, "'RPUSH', 'mail', i"),
-    every(20, 3, () => (serial++ % 3 ? ['LPUSH', 'mail', 1] : ['RPOP', 'mail'])),
+    every(20, 3, () => ['LPUSH', 'mail', 1]),
+    every(20, 1, () => ['RPOP', 'mail']),
   ],
   'missing-acks': [
     /^queue-backlog unacknowledged .*group billing of the stream orders.*XACK/,
