@@ -100,3 +100,22 @@ test.runIf(isLong).each(syncVariants)('a cluster of nodes of which each $name lo
   }
   expect(found).toBe(invariant);
 }, timeoutMs);
+
+test('a forced failover ends for good when the replica learns that it was dropped', async () => {
+  const world = new World({ seed: 1, nodeCount: 3, nodeClass: SyncNode });
+  const [witness, primary, replica] = world.nodes as readonly [SyncNode, SyncNode, SyncNode];
+  startFormed({ nodes: [primary, replica] }, { primaryCount: 1, collides: false });
+  primary.link.write({ [firstMoved]: 1, [keyedSlot]: 1 });
+  witness.start();
+  introduce(witness, primary);
+  await pass(world, 4000);
+  for (const other of [witness, primary]) {
+    world.network.cut(replica, other);
+    world.network.cut(other, replica);
+  }
+  await pass(world, 4000);
+  replica.command('to lead', (node) => node.failOver('force'));
+  world.network.heal();
+  await pass(world, 10_000);
+  expect([primary.serves(keyedSlot), replica.serves(keyedSlot)]).toEqual([true, false]);
+});

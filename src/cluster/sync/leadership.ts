@@ -33,6 +33,9 @@ export function advance(core: CoreContext, sync: SyncState): void {
   sync.isDue = false;
   sync.beganMs ??= core.uptimeMs();
   settleRole(core, sync);
+  // A primary that has dropped this replica is alive. FORCE must not depose it once the replica is in sync again.
+  const isForced = core.manual?.mayStart === true && core.manual.endOffset === undefined;
+  if (isForced && !isInSync(core, sync)) core.manual = undefined;
   const register = myRegister(core);
   if (sync.epoch !== 0n && (register.epoch !== sync.epoch || register.writerId !== core.me.id || isVain(core, sync))) endBid(core, sync);
   const mayBid = sync.epoch === 0n && core.isPrimary && !isYielding(core, sync);

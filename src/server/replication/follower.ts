@@ -96,7 +96,7 @@ export class Follower {
   /** Whether the whole data set of the primary is here and takes the place of the old one. */
   isTakingOver = false;
   /** Whether commands of the primary are being executed. */
-  #isBusy = false;
+  isBusy = false;
   #isToDisconnect = false;
   #acknowledgedOffset = -1;
   readonly #forRest: (() => void)[] = [];
@@ -129,7 +129,7 @@ export class Follower {
   /** Ends the link. A piece of the stream that is being executed is completed first, so that the next link needs no full sync. */
   disconnect(): void {
     this.#connection?.close('its client was closed here');
-    if (this.#isBusy) this.#isToDisconnect = true;
+    if (this.isBusy) this.#isToDisconnect = true;
     else this.#client?.close();
   }
 
@@ -384,7 +384,7 @@ export class Follower {
     if (piece.isQuestion) await takeWholeSlots(this.#parts.host, piece.bytes);
     if (sync !== undefined) sync.executedOffset = history.offset + piece.bytes.length;
     if (piece.isQuestion) this.#acknowledge(connection);
-    this.#isBusy = true;
+    this.isBusy = true;
     try {
       if (!piece.isQuestion) await this.#perform(client, piece, connection);
       history.db = client.db;
@@ -394,7 +394,7 @@ export class Follower {
         feed.pump();
       });
     } finally {
-      this.#isBusy = false;
+      this.isBusy = false;
     }
     if (sync !== undefined && this.#acknowledgedOffset !== history.offset) this.#acknowledge(connection);
     this.#useRest();
@@ -442,7 +442,7 @@ export class Follower {
         reject(error as Error);
       }
     });
-    if (!this.#isBusy && !this.isTakingOver) this.#useRest();
+    if (!this.isBusy && !this.isTakingOver) this.#useRest();
     return promise;
   }
 

@@ -47,17 +47,20 @@ export class DiskHandOver {
   /**
    * Has to be called each second. A primary's door that hangs in a write stops the stream, and with it the request to
    * take over, while the bus still answers. A primary that is well would have dropped its silent replica by now, and
-   * only an in-sync one is elected.
+   * only an in-sync one is elected. A replica that `isBusy` with the stream's commands, or loads, hears nothing anyway.
    */
-  watchPrimary({ isLinked, promisedUntilMs }: SyncReplica): void {
-    const { cluster, clock, config: { values }, disk, logger } = this.#host;
+  watchPrimary({ isLinked, promisedUntilMs }: SyncReplica, isBusy: boolean): void {
+    const { cluster, clock, config: { values }, disk, door, logger } = this.#host;
     if (cluster?.term === undefined) return;
     const mayLead = !values['cluster-replica-no-failover'] && !disk.isSlow && !cannotWrite(this.#host);
-    this.#silentSeconds = mayLead && isLinked && clock.uptimeMs() > promisedUntilMs ? this.#silentSeconds + 1 : 0;
+    // The count goes on when `repl-timeout` closes the silent link, since a hung door accepts no new one.
+    const isListening = (isLinked || this.#silentSeconds > 0) && !isBusy && !door.loading;
+    this.#silentSeconds = mayLead && isListening && clock.uptimeMs() > promisedUntilMs ? this.#silentSeconds + 1 : 0;
     const silentMsMax = Math.max(2 * (values['disk-timeout'] || Infinity), values['cluster-node-timeout']);
     if (this.#silentSeconds * 1000 <= silentMsMax) return;
-    this.#silentSeconds = 0;
-    if (cluster.failOver('force') !== undefined) return;
+    const isRefused = cluster.failOver('force') !== undefined;
+    this.#silentSeconds = isRefused ? 0 : 1;
+    if (isRefused) return;
     logger.warning("The primary's stream has stopped, as when its disk hangs, so this replica forces a failover");
   }
 

@@ -158,7 +158,7 @@ export class Replication implements Commands, StreamSource {
     this.#failover.look();
     this.#intake.everySecond();
     this.sync.everySecond();
-    this.#diskHandOver.watchPrimary(this.sync.replica);
+    this.#diskHandOver.watchPrimary(this.sync.replica, this.follower?.isBusy === true);
     this.#diskHandOver.everySecond(this.sync.primary).catch(this.#host.onFault);
     const isLeading = this.#hasOwnStream();
     if (this.#feed.everySecond(nowMs, isLeading) && !this.sync.isOn) void (this.#feed.isForReadersAlone ? this.beginAnew() : this.#forget());
