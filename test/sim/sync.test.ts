@@ -101,7 +101,7 @@ test.runIf(isLong).each(syncVariants)('a cluster of nodes of which each $name lo
   expect(found).toBe(invariant);
 }, timeoutMs);
 
-test('a forced failover ends for good when the replica learns that it was dropped', async () => {
+test('a failover away from a silent primary is called off when a partition heals', async () => {
   const world = new World({ seed: 1, nodeCount: 3, nodeClass: SyncNode });
   const [witness, primary, replica] = world.nodes as readonly [SyncNode, SyncNode, SyncNode];
   startFormed({ nodes: [primary, replica] }, { primaryCount: 1, collides: false });
@@ -114,7 +114,7 @@ test('a forced failover ends for good when the replica learns that it was droppe
     world.network.cut(other, replica);
   }
   await pass(world, 4000);
-  replica.command('to lead', (node) => node.failOver('force'));
+  replica.command('to lead', (node) => node.failOver('while-silent'));
   world.network.heal();
   await pass(world, 10_000);
   expect([primary.serves(keyedSlot), replica.serves(keyedSlot)]).toEqual([true, false]);

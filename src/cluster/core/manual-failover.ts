@@ -23,7 +23,8 @@ import { replacePrimary, stand, votingMs } from './candidacy.ts';
 import { composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
 
-export type FailoverKind = 'agreed' | 'force' | 'takeover';
+/** `while-silent` is a FORCE that is called off when the primary's synchronous stream runs again. */
+export type FailoverKind = 'agreed' | 'force' | 'while-silent' | 'takeover';
 
 /** Writes are paused for this many times the longest duration of a failover, so that its end is known before they go on. */
 const pauseTime = 2;
@@ -42,6 +43,7 @@ export interface ManualFailover {
   /** When the primary last said that it is paused. */
   heardMs: number;
   mayStart: boolean;
+  readonly needsSilence?: boolean;
 }
 
 /** Begins a failover to this replica, as an operator wants. Returns the text of an error reply, or undefined. */
@@ -51,18 +53,20 @@ export function beginFailover(core: CoreContext, kind: FailoverKind): string | u
   if (primary === undefined) return clusterErrors.failoverWithoutPrimary;
   const link = core.peer(primary.id).outLink;
   if (kind === 'agreed' && (hasFailed(primary) || core.links.get(link)?.isConnected !== true)) return clusterErrors.failoverPrimaryDown;
-  const isOutOfSync = core.sync === undefined ? rosterOf(core.state, primary.id) !== undefined : kind === 'force' && !isInSync(core, core.sync);
+  const isForced = kind === 'force' || kind === 'while-silent';
+  const isOutOfSync =
+    core.sync === undefined ? rosterOf(core.state, primary.id) !== undefined : isForced && !isInSync(core, core.sync);
   if (isOutOfSync && kind !== 'takeover') return clusterErrors.failoverOutOfSync;
   core.candidacy = undefined;
-  core.manual = newFailover(core, '', kind === 'force');
+  core.manual = { ...newFailover(core, '', isForced), needsSilence: kind === 'while-silent' };
   if (kind === 'takeover' && core.sync !== undefined) takeOver(core, core.sync);
   else if (kind === 'takeover') {
     core.log('notice', 'Taking over the master (user request).');
     const epoch = epochAfter(maxEpoch(core.state));
     core.state = { ...core.state, currentEpoch: epoch };
     replacePrimary(core, epoch);
-  } else if (kind === 'force') {
-    core.log('notice', 'Forced failover user request accepted.');
+  } else if (isForced) {
+    if (kind === 'force') core.log('notice', 'Forced failover user request accepted.');
     stand(core);
   } else {
     core.log('notice', 'Manual failover user request accepted.');

@@ -33,9 +33,8 @@ export function advance(core: CoreContext, sync: SyncState): void {
   sync.isDue = false;
   sync.beganMs ??= core.uptimeMs();
   settleRole(core, sync);
-  // A primary that has dropped this replica is alive. FORCE must not depose it once the replica is in sync again.
-  const isForced = core.manual?.mayStart === true && core.manual.endOffset === undefined;
-  if (isForced && !isInSync(core, sync)) core.manual = undefined;
+  // A new lease shows that the primary's stream runs again, as after a partition.
+  if (core.manual?.needsSilence === true && sync.port.isPromised()) core.manual = core.candidacy = undefined;
   const register = myRegister(core);
   if (sync.epoch !== 0n && (register.epoch !== sync.epoch || register.writerId !== core.me.id || isVain(core, sync))) endBid(core, sync);
   const mayBid = sync.epoch === 0n && core.isPrimary && !isYielding(core, sync);

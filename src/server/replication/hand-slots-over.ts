@@ -58,7 +58,7 @@ export class DiskHandOver {
     this.#silentSeconds = mayLead && isListening && clock.uptimeMs() > promisedUntilMs ? this.#silentSeconds + 1 : 0;
     const silentMsMax = Math.max(2 * (values['disk-timeout'] || Infinity), values['cluster-node-timeout']);
     if (this.#silentSeconds * 1000 <= silentMsMax) return;
-    const isRefused = cluster.failOver('force') !== undefined;
+    const isRefused = cluster.failOver('while-silent') !== undefined;
     this.#silentSeconds = isRefused ? 0 : 1;
     if (isRefused) return;
     logger.warning("The primary's stream has stopped, as when its disk hangs, so this replica forces a failover");
