@@ -22,9 +22,11 @@ export interface Load {
 }
 
 export const usualClientCount = 50;
-/** Undoes the `fill` of any load. */
+/** Undoes the `fill` of any load. Before Redis 7, CONFIG SET takes one directive. */
 export const resetCommands: readonly Command[] = [
-  ['CONFIG', 'SET', 'appendonly', 'no', 'maxmemory', 0, 'maxmemory-policy', 'noeviction'],
+  ['CONFIG', 'SET', 'appendonly', 'no'],
+  ['CONFIG', 'SET', 'maxmemory', 0],
+  ['CONFIG', 'SET', 'maxmemory-policy', 'noeviction'],
   ['FLUSHALL'],
 ];
 
@@ -156,7 +158,10 @@ export const usualLoads: readonly Load[] = [
   {
     name: 'full-cache',
     summary: 'a cache at `maxmemory`, half of whose requests are writes',
-    fill: () => [['CONFIG', 'SET', 'maxmemory', '16mb', 'maxmemory-policy', 'allkeys-lru']],
+    fill: () => [
+      ['CONFIG', 'SET', 'maxmemory', '16mb'],
+      ['CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru'],
+    ],
     exchange: mix([1, () => [['GET', item()]]], [1, () => [['SET', item(), text(between(500, 6000)), 'EX', 600]]]),
   },
 ];

@@ -24,7 +24,9 @@ export class MadeUpData {
   constructor({ shapes, keyCount }: Profile, types: ReadonlySet<KeyType>) {
     for (const type of types) {
       const sampled = shapes.filter((shape) => shape.type === type);
-      const wanted = Math.ceil((keyCount * sampled.length) / shapes.length) || assumedKeyCount;
+      // A server that refuses TYPE, or STRLEN and its like, has keys and gives no sample.
+      const estimate = shapes.length === 0 ? keyCount / types.size : (keyCount * sampled.length) / shapes.length;
+      const wanted = Math.ceil(estimate) || assumedKeyCount;
       const keys: Key[] = [];
       let bytes = 0;
       while (keys.length < Math.min(wanted, limits.keyCount / types.size) && bytes < limits.dataBytes / types.size) {

@@ -77,8 +77,10 @@ export function planFor(host: Host, wanted?: readonly number[]): Plan {
   const generatorCpus = (counts: readonly number[]): Cpu[] => others.slice(0, 2 * counts.at(-1)!);
   const bytesOf = (counts: readonly number[]): number => neededBytes(counts, generatorCpus(counts).length);
   const coreCounts = asked.filter((_, i) => bytesOf(asked.slice(0, i + 1)) <= host.freeBytes);
-  const shortage = `about ${formatAmount(bytesOf(asked))} of memory, and ${formatAmount(host.freeBytes)} are available`;
-  if (coreCounts.length < (wanted === undefined ? 1 : asked.length)) throw new CommandError(`it needs ${shortage}`);
+  const shortage = (counts: readonly number[]): string =>
+    `about ${formatAmount(bytesOf(counts))} of memory, and ${formatAmount(host.freeBytes)} are available`;
+  const required = wanted === undefined ? asked.slice(0, 1) : asked;
+  if (coreCounts.length < required.length) throw new CommandError(`it needs ${shortage(required)}`);
 
   const serverCpus = [...own, ...others].slice(0, coreCounts.at(-1));
   const physicalCount = new Set(own.map(({ core }) => core)).size;
@@ -87,7 +89,7 @@ export function planFor(host: Host, wanted?: readonly number[]): Plan {
   const notes = [
     used.length < host.cpus.length && `A CPU quota allows ${used.length} of this host's ${host.cpus.length} cores.`,
     coreCounts.length < asked.length &&
-      `It stops at ${plural(serverCpus.length, 'core')}: going up to ${asked.at(-1)} needs ${shortage}.`,
+      `It stops at ${plural(serverCpus.length, 'core')}: going up to ${asked.at(-1)} needs ${shortage(asked)}.`,
     physicalCount < Math.min(own.length, serverCpus.length) &&
       `Servers with more than ${plural(physicalCount, 'core')} use hyperthreads, which add less than whole cores.`,
     isHostBusy &&

@@ -2,7 +2,8 @@
 import type { Endpoint } from '../connect.ts';
 import { callCounts } from '../move/check.ts';
 import { someKeys } from '../move/key-sample.ts';
-import { Side } from '../move/side.ts';
+import { Side, StartOver } from '../move/side.ts';
+import { CommandError } from '../usage.ts';
 
 const lengthCommands = { string: 'STRLEN', hash: 'HLEN', list: 'LLEN', set: 'SCARD', zset: 'ZCARD', stream: 'XLEN' };
 export type KeyType = keyof typeof lengthCommands;
@@ -65,6 +66,8 @@ export async function readProfile(endpoint: Endpoint): Promise<Profile> {
       missShare: total('keyspace_misses') / (total('keyspace_hits') + total('keyspace_misses')) || 0,
       hasAof: total('aof_enabled') > 0,
     };
+  } catch (error) {
+    throw error instanceof StartOver ? new CommandError(`${error.message}: run it again`) : error;
   } finally {
     source.close();
   }

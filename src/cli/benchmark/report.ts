@@ -14,7 +14,9 @@ export interface LoadResult extends Measured {
 
 export function resultOf(measured: Measured): LoadResult {
   const servers = measured.servers.map((server) => ({ ...server, caveats: caveatsOf(server) }));
-  return { ...measured, servers, verdict: verdictOf(servers) };
+  // Servers with many cores get more clients than the load asks for.
+  const summary = measured.summary.replace(/\d+ clients/, `${measured.clientCount} clients`);
+  return { ...measured, summary, servers, verdict: verdictOf(servers) };
 }
 
 export function loadLines(load: LoadResult, { width, paint }: Terminal): string[] {

@@ -41,7 +41,7 @@ export function verdictOf(servers: readonly Rounds[]): Verdict {
   const verdict = compareRates(ours, peer) ?? compareRates(peer, ours) ?? compareCosts(ours, peer);
   const contenders = [ours, ...servers.filter(({ cores, sharesCores }) => cores > ours.cores && !sharesCores)];
   const isWarm = contenders.every((server) => !caveatsOf(server).includes('warming up'));
-  if (verdict.choice === 'Tessera' || isWarm) return verdict;
+  if (verdict.choice === 'Tessera' || isWarm) return doubtOf(verdict, [ours, peer], servers) ?? verdict;
   return { choice: null, text: 'Undecided: Tessera is not ahead, but was still warming up. Raise --seconds.' };
 }
 
@@ -87,6 +87,21 @@ function compareCosts(ours: Rounds, peer: Rounds): Verdict {
   // A server that waits for the load generator batches less, and so takes more CPU time for each request.
   if (isGeneratorBound(costly)) return { choice: null, text: `No clear winner: ${cost}, but ${rates}.` };
   return { choice: cheap.product, text: `${cheap.product} is the better choice: ${rates}, and ${cost}.` };
+}
+
+/** Returns another verdict if the loser might win on more cores, where noise or the load generator hides its rate. */
+function doubtOf({ choice }: Verdict, [ours, peer]: [Rounds, Rounds], servers: readonly Rounds[]): Verdict | undefined {
+  if (choice === null) return undefined;
+  const [winner, loser] = choice === 'Tessera' ? [ours, peer] : [peer, ours];
+  for (const larger of servers.filter(({ product, cores }) => product === loser.product && cores > loser.cores)) {
+    if (isGeneratorBound(larger)) {
+      return { choice: null, text: `No clear winner: the load generator limits the rate of ${named(larger)}.` };
+    }
+    if (medianRatio(larger.perSecond, winner.perSecond) > noiseRatio) {
+      return { choice: null, text: `No clear winner: ${named(larger)} is ahead, but within noise. Raise --seconds.` };
+    }
+  }
+  return undefined;
 }
 
 function isGeneratorBound(server: Rounds): boolean {

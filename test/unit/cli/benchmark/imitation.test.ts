@@ -45,3 +45,8 @@ test('every list that grows is also trimmed', () => {
   expect(keysOf('RPUSH').size).toBeGreaterThan(50);
   expect(keysOf('LTRIM')).toEqual(keysOf('RPUSH'));
 });
+
+test('a server that gives no sample is imitated with its number of keys, and an empty one with a few', () => {
+  expect(like({ get: 1, hget: 1 }, { shapes: [], keyCount: 500 }).load.fill()).toHaveLength(500);
+  expect(like({ get: 1 }, { shapes: [], keyCount: 0 }).load.fill()).toHaveLength(10);
+});

@@ -40,7 +40,7 @@ test('little memory shortens the default list, and fails a given one', () => {
   const host = { ...hostOf(64), freeBytes: 2 ** 31 };
   expect(planFor(host)).toMatchObject({ coreCounts: [1, 2, 4], notes: [expect.stringContaining('stops at 4 cores')] });
   expect(() => planFor(host, [1, 32])).toThrow('of memory');
-  expect(() => planFor({ ...host, freeBytes: 2 ** 28 })).toThrow('of memory');
+  expect(() => planFor({ ...host, freeBytes: 2 ** 28 })).toThrow('it needs about 860');
 });
 
 test('the peer also gets I/O threads, but never on cores of the load generator', () => {

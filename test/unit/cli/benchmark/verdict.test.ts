@@ -1,6 +1,7 @@
 /** What `tessera benchmark` concludes from its rounds. */
 import { expect, test } from 'vitest';
 import type { Rounds } from '../../../../src/cli/benchmark/measure.ts';
+import { resultOf } from '../../../../src/cli/benchmark/report.ts';
 import { verdictOf } from '../../../../src/cli/benchmark/verdict.ts';
 
 const all = (value: number): number[] => Array.from({ length: 6 }, () => value);
@@ -45,4 +46,21 @@ test('the fastest of each product are compared, on the fewest cores that reach i
 test('Redis does not win while a larger Tessera still compiles', () => {
   const larger = server('Tessera', { cores: 8, compilerShare: all(0.3) });
   expect(verdictOf([server('Tessera', {}), larger, server('Redis', fast)]).choice).toBeNull();
+});
+
+test.each([
+  ['Tessera', 'Redis'],
+  ['Redis', 'Tessera'],
+] as const)('%s does not lose while its rate on more cores is unknown', (product, other) => {
+  const verdictWith = (larger: Partial<Rounds>) =>
+    verdictOf([server(product, {}), server(product, { cores: 4, ...larger }), server(other, fast)]);
+  const undecided = { choice: null, text: expect.stringContaining(`${product} on 4 cores`) };
+  expect(verdictWith({ perSecond: all(350).with(2, 99) })).toEqual(undecided);
+  expect(verdictWith(bound)).toEqual(undecided);
+  expect(verdictWith({ perSecond: all(150).with(2, 99) }).choice).toBe(other);
+});
+
+test("a load's summary has the number of clients that were used", () => {
+  const load = { name: 'blobs', summary: '1 MB and 8 clients', clientCount: 800, pacedPerSecond: 1 };
+  expect(resultOf({ ...load, servers: [server('Tessera', {})] }).summary).toBe('1 MB and 800 clients');
 });
