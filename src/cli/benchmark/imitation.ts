@@ -108,7 +108,11 @@ class Player {
   #next(): Exchange {
     const name = this.#draw(this.#mix.played);
     const key = this.#data.draw(forms.get(name)!.type, this.#random);
-    return pushes.includes(name) ? this.#push(name, key) : [this.#command(name, key)];
+    if (pushes.includes(name)) return this.#push(name, key);
+    // Pops would soon empty a list that gets no pushes.
+    const lists = this.#pushedLists;
+    const isPop = (name === 'lpop' || name === 'rpop') && lists.length > 0;
+    return [this.#command(name, isPop ? lists[this.#random.below(lists.length)]! : key)];
   }
 
   #push(name: string, key: Key): Exchange {

@@ -50,3 +50,9 @@ test('a server that gives no sample is imitated with its number of keys, and an 
   expect(like({ get: 1, hget: 1 }, { shapes: [], keyCount: 500 }).load.fill()).toHaveLength(500);
   expect(like({ get: 1 }, { shapes: [], keyCount: 0 }).load.fill()).toHaveLength(10);
 });
+
+test('pops go to the lists that get pushes', () => {
+  const commands = commandsOf(like({ rpush: 1, lpop: 1 }, { shapes: [{ ...shape, type: 'list' }] }).load).slice(1000);
+  const keysOf = (wanted: string) => new Set(commands.filter(([name]) => name === wanted).map(([, key]) => key));
+  expect(keysOf('LPOP')).toEqual(keysOf('RPUSH'));
+});
