@@ -1,7 +1,7 @@
 /** Applies the checks of all resources (resources/resource.ts) to a watched node, and adds its health problems. */
 import { type HealthFacts, healthOf, worstFirst } from './health.ts';
 import type { LocatedProblem } from './join-problems.ts';
-import type { Level } from './problem.ts';
+import { type Level, needsRepair } from './problem.ts';
 import { buffers } from './resources/buffers.ts';
 import { commands } from './resources/commands.ts';
 import { connections } from './resources/connections.ts';
@@ -36,7 +36,7 @@ const resources = [commands, cpu, locks, memory, keys, queues, disk, connections
 
 export function diagnose(watch: Watch, node: string, cluster?: HealthFacts['cluster']): NodeDiagnosis {
   const result: NodeDiagnosis = {
-    problems: [],
+    problems: gapsOf(watch).map((reason) => unexamined(node, reason)),
     starved: [],
     notes: failoverNotes(watch, node),
     checked: [],
@@ -80,12 +80,29 @@ export function diagnose(watch: Watch, node: string, cluster?: HealthFacts['clus
   return { ...result, problems: worstFirst([...ofHealth, ...result.problems]) };
 }
 
+export function unexamined(node: string, detail: string): LocatedProblem {
+  return {
+    code: 'not-examined',
+    level: 'advice',
+    scope: 'node',
+    node,
+    summary: `${node} could not be examined in full`,
+    detail,
+  };
+}
+
+function gapsOf({ hasRestarted, last }: Watch): string[] {
+  if (hasRestarted) return ['It has restarted during the watch. Its log says why.'];
+  const isEarlier = last.info !== undefined && last.slow !== undefined && last.host === undefined;
+  return isEarlier ? ['It runs an earlier release, whose ACTIVITY lacks some figures.'] : [];
+}
+
 function healthProblems(watch: Watch, node: string, cluster: HealthFacts['cluster']): LocatedProblem[] {
   const facts = { info: watch.last.info ?? '', cluster, before: watch.before };
-  // An error such as a pause may come and go between the first reading and the last.
+  // A pause, an election or a stalled disk may come and go between the first reading and the last.
   const passing = watch.readings
     .flatMap(({ info = '' }) => healthOf({ info }).problems)
-    .filter(({ level }) => level === 'error');
+    .filter(({ level, code }) => needsRepair(level, code));
   const found = [...healthOf(facts).problems, ...findSingleCopy(facts)];
   for (const problem of passing) {
     if (!found.some(({ code }) => code === problem.code))

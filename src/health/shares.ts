@@ -33,7 +33,7 @@ export interface Sender {
 export const scripts = /^(eval|fcall)/;
 /** Much of the time of these commands is spent waiting, while others are served. */
 export const waiting =
-  /^(wait|waitaof|activity|info|save|migrate|(memory|client|config|group|cluster|hotkeys|backup)\|.*)$/;
+  /^(wait|waitaof|activity|info|save|migrate|(memory|client|config|group|cluster|hotkeys|backup)\|(?!usage).*)$/;
 
 /** Returns the item with the largest figure, if that is above 0. */
 export function largest<Item>(items: readonly Item[] | undefined, figure: (item: Item) => number): Item | undefined {

@@ -40,13 +40,17 @@ export class Watch {
   readonly before: Fields;
   readonly info: Fields;
   readonly seconds: number;
+  /** A restart resets the node's clock and counters, so the readings before it are left out. */
+  readonly hasRestarted: boolean;
   survey: Survey | undefined;
   backlogs: readonly Backlog[] | undefined;
   readonly #infos: readonly Fields[];
 
-  constructor(readings: readonly NodeActivity[], members = [readings]) {
+  constructor(all: readonly NodeActivity[], members = [all]) {
+    const readings = sinceLastStart(all);
+    this.hasRestarted = readings.length < all.length;
     this.readings = readings;
-    this.members = members;
+    this.members = members.map(sinceLastStart);
     this.first = readings[0]!;
     this.last = readings.at(-1)!;
     this.#infos = readings.map(({ info = '' }) => fieldsOf(info));
@@ -139,4 +143,8 @@ export class Watch {
 
 export function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
+}
+
+function sinceLastStart(readings: readonly NodeActivity[]): readonly NodeActivity[] {
+  return readings.slice(readings.findLastIndex(({ atMs }, i) => i === 0 || atMs < readings[i - 1]!.atMs));
 }

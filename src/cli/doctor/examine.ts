@@ -1,5 +1,5 @@
 /** Watches all nodes, and has health judge each. A member answers for its whole group, and the nodes of a cluster are asked side by side. */
-import { type Checked, diagnose } from '../../health/diagnose.ts';
+import { type Checked, diagnose, unexamined } from '../../health/diagnose.ts';
 import { type GroupState, groupStateOf } from '../../health/group-state.ts';
 import { fieldsOf } from '../../health/info-fields.ts';
 import { joinProblems, type LocatedProblem } from '../../health/join-problems.ts';
@@ -71,8 +71,7 @@ function ask<Result>({ address, access }: Server, use: (client: Client) => Promi
 }
 
 async function otherNodes(client: Client, { access }: Server): Promise<Server[]> {
-  // ACTIVITY is answered also while a script is BUSY.
-  const info = await client.text('INFO', 'server').catch((error: Error) => (error.message.startsWith('BUSY') ? '' : Promise.reject(error)));
+  const info = await client.text('INFO', 'server').catch(ignoreBusy) ?? '';
   if (!isInCluster(fieldsOf(info))) return [];
   return membersOf(await client.text('CLUSTER', 'NODES'))
     .filter(({ flags }) => !flags.some((flag) => ['myself', 'handshake', 'noaddr', 'fail'].includes(flag)))
@@ -83,7 +82,7 @@ async function examineAt(client: Client, server: Server, seconds: number): Promi
   const { watches, refusal } = await watchNodes(client, seconds);
   const { info } = watches[0]!;
   const nameOf = ({ last }: Watch): string => last.address || server.name;
-  const cluster = isInCluster(info) ? { info: await client.text('CLUSTER', 'INFO'), nodes: await client.text('CLUSTER', 'NODES') } : undefined;
+  const cluster = isInCluster(info) ? await clusterOf(client).catch(ignoreBusy) : undefined;
   const group = groupStateOf(info);
   const surveyed = watches.find(needsSurvey);
   if (surveyed !== undefined) surveyed.survey = await surveyKeys(keyHolder(server, group), surveyed);
@@ -97,6 +96,7 @@ async function examineAt(client: Client, server: Server, seconds: number): Promi
   const gaps = refusal === undefined ? [
     ...silent.map(({ address }) => unexamined(address, 'It has not answered in time, or runs an earlier release.')),
     ...(lacking.length === 0 ? [] : [unexamined(server.name, `Your user also needs ${lacking.join(', ')}.`)]),
+    ...(isInCluster(info) && !cluster ? [unexamined(server.name, 'It is BUSY, and does not show its cluster.')] : []),
     ...(lacksSurvey ? [unexamined(server.name, 'Its data grows, but MEMORY PREFIXES failed or is not allowed.')] : []),
   ] : [unexamined(server.name, `Only its INFO was read, since it refuses ACTIVITY: ${refusal}`)];
   return {
@@ -106,6 +106,15 @@ async function examineAt(client: Client, server: Server, seconds: number): Promi
     notes: found.flatMap(({ notes }, i) => notes.map((text) => ({ node: nameOf(watches[i]!), text }))),
     checked: found.flatMap(({ checked }) => checked),
   };
+}
+
+async function clusterOf(client: Client): Promise<{ info: string; nodes: string }> {
+  return { info: await client.text('CLUSTER', 'INFO'), nodes: await client.text('CLUSTER', 'NODES') };
+}
+
+/** ACTIVITY is answered also while a script is BUSY. */
+function ignoreBusy(error: Error): undefined {
+  if (!error.message.startsWith('BUSY')) throw error;
 }
 
 /** A witness has no keys to survey, so its primary is asked. */
@@ -122,8 +131,4 @@ function isInCluster(info: Watch['info']): boolean {
 function loadOf(watch: Watch, address: string): Diagnosis['nodes'][number] {
   const { count, us } = requestLatencyOf(watch.info, watch.before).total;
   return { address, commandsPerSecond: watch.perSecond('total_commands_processed'), meanUs: count === 0 ? null : Math.round(us / count) };
-}
-
-function unexamined(node: string, detail: string): LocatedProblem {
-  return { code: 'not-examined', level: 'advice', scope: 'node', node, summary: `${node} could not be examined in full`, detail };
 }

@@ -75,7 +75,9 @@ function isFlooded(watch: Watch): boolean {
 }
 
 function monitors(watch: Watch): Measurement | [] {
-  const monitor = watch.last.clients?.notable.find(({ isMonitor }) => isMonitor);
+  const monitor = watch.readings
+    .flatMap(({ clients }) => clients?.notable ?? [])
+    .findLast(({ isMonitor }) => isMonitor);
   if (monitor === undefined) return [];
   return {
     text: `${countText(watch.perSecond('total_commands_processed'), 'command')} a second are copied for MONITOR`,
@@ -127,7 +129,7 @@ function runQueue(watch: Watch): Measurement | [] {
 
 /** The latency of requests does not show a stall, during which they wait unread in the kernel. */
 function stalls(watch: Watch): Measurement | [] {
-  if (watch.last.host === undefined) return [];
+  if (watch.last.host === undefined || watch.now('latency_target_ms') === 0) return [];
   const us = 1000 * watch.increase((_, { host }) => host?.stalledMs ?? NaN);
   return {
     text: us === 0 ? 'no stalls' : `the main thread stood still for ${timeText(us)}`,

@@ -52,14 +52,16 @@ function measure(watch: Watch, code: string, count: number, uses: readonly Comma
   const use = largest(candidates, (each) => Math.min(count, errorsOf(each)) / Math.max(count, errorsOf(each)));
   const isLasting = watch.steps([`errorstat_${code}`, 'count']).filter((step) => step > 0).length > 1;
   const isBroken = use !== undefined && !handshakes.test(use.name) && errorsOf(use) >= (use.calls + use.rejected) / 2;
+  // A user without that right gets NOPERM at each connection, and the library goes on.
+  const ignoredCount = code === 'NOPERM' ? (uses.find(({ name }) => name === 'client|setinfo')?.rejected ?? 0) : 0;
   const isProblem = routine.test(code)
     ? isLasting && (isBroken || share >= routineShare)
     : refusals.test(code) || share >= shareMin || count >= perSecondMin * watch.seconds || (isLasting && isBroken);
   return {
     text: `${count} got ${nameText(code)}, which is ${percentText(share)} of all commands`,
-    finding: count >= countMin && {
+    finding: (count >= countMin || refusals.test(code)) && {
       code: 'commands-failing',
-      level: isProblem ? 'error' : 'note',
+      level: isProblem && count - ignoredCount >= countMin ? 'error' : 'note',
       summary: `commands fail with ${nameText(code)}`,
       cause: sentences(
         use && failuresText(use),

@@ -2,7 +2,7 @@
 import { patternText } from '../../base/name-text.ts';
 import { type Fields, pairsOf, rowsNamed } from '../info-fields.ts';
 import { commandUses, largest, ratio, senderText, topSenderText } from '../shares.ts';
-import type { Watch } from '../watch.ts';
+import { sum, type Watch } from '../watch.ts';
 import { bytesText, countText, durationText, percentText, sentences } from '../wording.ts';
 import { keyCount, persistentCount } from './keys.ts';
 import { burden, type Measurement, megabyte, type Resource } from './resource.ts';
@@ -12,6 +12,8 @@ const shardBytesMax = 16 * 1024 * megabyte;
 /** Growth that matters: four million keys or nearly a gigabyte a day, and 1% of the data in an hour. */
 const [keysPerSecondMin, bytesPerSecondMin, hourlyShareMin] = [50, 10_000, 0.01];
 const hourSeconds = 3600;
+/** A volatile policy frees next to nothing if a smaller share of the keys has an expiry. */
+const volatileShareMin = 0.01;
 const goodHitRate = 0.8;
 const largeKeyBytes = 64 * megabyte;
 /** So many keys are scanned in a fraction of a second. */
@@ -19,7 +21,7 @@ const quickSurveyKeys = 1e6;
 
 export const memory: Resource = {
   name: 'memory',
-  utilization: [data, databases, fullestShard, resident, fragmentation],
+  utilization: [data, unevictable, databases, fullestShard, resident, fragmentation],
   saturation: [eviction, swapping],
   errors: [(watch) => ({ text: `${watch.increase(['errorstat_OOM', 'count'])} OOM errors` })],
   trend: [growth, timeToLimit, scriptCache],
@@ -39,11 +41,36 @@ export function needsSurvey(watch: Watch): boolean {
 export function isGrowing(watch: Watch): boolean {
   if (watch.info.get('role') !== 'master' || watch.before.get('loading') === '1' || makesRoom(watch)) return false;
   const bytesMin = Math.max(bytesPerSecondMin, (hourlyShareMin * watch.now('used_memory')) / hourSeconds);
-  return watch.trend(persistentCount) >= keysPerSecondMin || watch.trend('used_memory') >= bytesMin;
+  return watch.trend(unboundedCount) >= keysPerSecondMin || watch.trend(unboundedBytes) >= bytesMin;
+}
+
+function unboundedCount(info: Fields): number {
+  return persistentCount(new Map([...info].filter(([name]) => !isCacheRow(info, name.replace(/^db/, 'database_')))));
+}
+
+function unboundedBytes(info: Fields): number {
+  const caches = [...info].filter(([name]) => isCacheRow(info, name));
+  return Number(info.get('used_memory')) - sum(caches.map(([, row]) => Number(pairsOf(row).get('used_bytes'))));
+}
+
+/** Whether a field describes a database that evicts any key at a limit of its own. */
+function isCacheRow(info: Fields, name: string): boolean {
+  return name.startsWith('database_') && /\bmax_bytes=[1-9].*\bpolicy=allkeys/.test(info.get(name) ?? '');
+}
+
+/** Returns `maxmemory`, or 0 if the host's memory runs out first. */
+function reachableMaxBytes(watch: Watch): number {
+  return watch.now('maxmemory') < (hostBytesOf(watch) || Infinity) ? watch.now('maxmemory') : 0;
+}
+
+/** `rows` selects databases in INFO keyspace. */
+function findsNothingToEvict({ info }: Watch, policy: string | undefined, rows: RegExp): boolean {
+  const total = (part: string): number => sum(rowsNamed(info, rows).map((row) => Number(row.get(part))));
+  return policy?.startsWith('volatile') === true && total('expires') < volatileShareMin * total('keys');
 }
 
 function makesRoom(watch: Watch): boolean {
-  return watch.now('maxmemory') > 0 && watch.info.get('maxmemory_policy')?.startsWith('allkeys') === true;
+  return reachableMaxBytes(watch) > 0 && watch.info.get('maxmemory_policy')?.startsWith('allkeys') === true;
 }
 
 function heaviestText({ survey }: Watch): string {
@@ -69,12 +96,29 @@ function data(watch: Watch): Measurement {
   };
 }
 
+/** Health does not read the keyspace, and so trusts any policy to make room. */
+function unevictable(watch: Watch): Measurement | [] {
+  const [policy, share] = [watch.info.get('maxmemory_policy'), ratio(watch.now('used_memory'), watch.now('maxmemory'))];
+  if (share < fullShare || watch.info.has('cold_keys') || !findsNothingToEvict(watch, policy, /^db\d+$/)) return [];
+  return {
+    text: `${percentText(share)} of maxmemory is in use, and hardly any key has an expiry`,
+    finding: {
+      code: 'memory-nearly-full',
+      level: 'advice',
+      summary: `${policy} finds too few keys to evict`,
+      remedy: 'Writes get OOM at the limit. Raise maxmemory, give keys an expiry, or choose an allkeys policy.',
+    },
+  };
+}
+
 function databases(watch: Watch): Measurement[] {
   return watch.fields(/^database_\d+$/).flatMap((field) => {
     const [usedBytes, maxBytes] = [watch.now([field, 'used_bytes']), watch.now([field, 'max_bytes'])];
     if (maxBytes === 0) return [];
     const name = field.replace('_', ' ');
-    const refuses = pairsOf(watch.info.get(field)!).get('policy') === 'noeviction';
+    const policy = pairsOf(watch.info.get(field)!).get('policy');
+    const keyspaceRow = new RegExp(`^${field.replace('database_', 'db')}$`);
+    const refuses = policy === 'noeviction' || findsNothingToEvict(watch, policy, keyspaceRow);
     return {
       text: `${name} takes ${bytesText(usedBytes)} of ${bytesText(maxBytes)}`,
       finding: refuses &&
@@ -181,7 +225,7 @@ function swapping(watch: Watch): Measurement | [] {
 }
 
 function growth(watch: Watch): Measurement {
-  const [bytes, keys] = [watch.trend('used_memory'), watch.trend(persistentCount)];
+  const [bytes, keys] = [watch.trend('used_memory'), watch.trend(unboundedCount)];
   const { growing, persistentPerSecond } = watch.survey ?? {};
   const gainsKeys = keys >= keysPerSecondMin;
   // Without a survey, growth may be that of keys that expire.
@@ -210,7 +254,7 @@ function growth(watch: Watch): Measurement {
 
 function timeToLimit(watch: Watch): Measurement | [] {
   if (!isGrowing(watch) || watch.info.has('cold_keys')) return [];
-  const maxBytes = watch.now('maxmemory');
+  const maxBytes = reachableMaxBytes(watch);
   const freeBytes =
     maxBytes > 0 ? maxBytes - watch.now('used_memory') : hostBytesOf(watch) - watch.now('used_memory_rss');
   const seconds = freeBytes / watch.trend('used_memory');

@@ -1,6 +1,6 @@
 /** Doctor's diagnosis of readings that test/doctor/live.test.ts has recorded, and of variations of them. */
 import { expect, test } from 'vitest';
-import type { HostUse } from '../../../src/health/activity.ts';
+import type { HostUse, NodeActivity } from '../../../src/health/activity.ts';
 import { diagnose } from '../../../src/health/diagnose.ts';
 import { Watch } from '../../../src/health/watch.ts';
 import { loadRecording, problemLines } from '../../doctor/recordings.ts';
@@ -27,6 +27,11 @@ test.each(Object.keys({ ...incidents, ...healthyLoads }))('all resources are mea
 type Change = (i: number) => string | Partial<HostUse>;
 
 const evictions = (i: number) => `maxmemory:90000000 evicted_keys:${i} keyspace_hits:${9000 * i}`;
+const nearlyFull = 'used_memory:950000 maxmemory:1000000 maxmemory_policy:volatile-lru';
+const fullDatabase = 'database_1:used_bytes=95,max_bytes=100,policy=volatile-lru';
+const filling = (i: number) => `db1:keys=${900 * i},expires=0 used_memory:${1e7 * i}`;
+const refused = (name: string, count: number) =>
+  `errorstat_NOPERM:count=${count} cmdstat_${name}:rejected_calls=${count}`;
 const slowing = (i: number) => 100 * i + 300 * Math.min(i, 2);
 
 test.each<[string, Change, string[]]>([
@@ -63,15 +68,73 @@ test.each<[string, Change, string[]]>([
   ['a new replica', (i) => (i < 3 ? '' : 'sync_full:1 slave0:ip=a,port=1,state=send_bulk'), []],
   ['a replica that leaves', (i) => (i < 3 ? 'slave0:ip=a,port=1,state=online' : ''), ['replica-lost']],
   ['a silent primary', () => 'master_link_status:up master_last_io_seconds_ago:30', ['primary-silent']],
+  ['a disk that stalls for a while', (i) => `disk_stalled:${Number(i === 2)} disk_holds_replies:1`, ['disk-stalled']],
+  ['a snapshot that fails once', (i) => `rdb_last_bgsave_status:${i === 2 ? 'err' : 'ok'}`, ['snapshot-failed']],
+  ['nothing to evict', () => `${nearlyFull} db1:keys=90000,expires=0`, ['memory-nearly-full']],
+  ['enough to evict', () => `${nearlyFull} db1:keys=90000,expires=50000`, []],
+  ['nothing to evict in a database', () => `${fullDatabase} db1:keys=9,expires=0`, ['database-full']],
+  ['enough to evict in a database', () => `${fullDatabase} db1:keys=9,expires=5`, []],
+  ['a cache that warms up', (i) => `${filling(i)} maxmemory:${1e9} maxmemory_policy:allkeys-lru`, []],
+  [
+    'a database that warms up',
+    (i) => `${filling(i)} database_1:used_bytes=${1e7 * i},max_bytes=${1e9},policy=allkeys-lru`,
+    [],
+  ],
+  [
+    'a cache that outgrows its host',
+    (i) => `used_memory:${1e8 * i} maxmemory:${1e12} maxmemory_policy:allkeys-lru`,
+    ['memory-filling'],
+  ],
+  ['MEMORY USAGE of large keys', (i) => `cmdstat_memory|usage:calls=${9 * i},usec=${2e5 * i}`, ['slow-command']],
+  ['a user without CLIENT SETINFO', (i) => refused('client|setinfo', 2 * i), []],
+  ['a user without HSET', (i) => refused('hset', 2 * i), ['commands-failing']],
 ])('a light load with %s', (_, change, codes) => {
-  const readings = loadRecording('light-load').readings.map((reading, i) => {
-    const changed = change(i);
-    if (typeof changed !== 'string') return { ...reading, host: { ...reading.host!, ...changed } };
-    return { ...reading, cpu: undefined, info: [reading.info, ...changed.split(' ')].join('\r\n') };
-  });
-  expect(diagnose(new Watch(readings), 'node').problems.map(({ code }) => code)).toEqual(codes);
+  expect(codesOf(lightLoad(change))).toEqual(codes);
+});
+
+test('a single refusal gets a note', () => {
+  const { problems, notes } = diagnose(new Watch(lightLoad((i) => refused('hset', Number(i > 2)))), 'node');
+  expect(problems).toEqual([]);
+  expect(notes.join()).toContain('Commands fail with NOPERM');
+});
+
+test('stalls are not called absent while they are not measured', () => {
+  const texts = [50, 0].map((ms) =>
+    JSON.stringify(diagnose(new Watch(lightLoad(() => `latency_target_ms:${ms}`)), '')),
+  );
+  expect(texts.map((text) => text.includes('no stalls'))).toEqual([true, false]);
+});
+
+test.each([1, 2, 7])('a member that has restarted %i readings ago gets no finding from its clock', (count) => {
+  const { readings } = loadRecording('light-load');
+  const earlier = readings.map((reading) => ({ ...reading, atMs: reading.atMs + 1e6 }));
+  expect(problemLines(new Watch([...earlier, ...readings.slice(-count)]))).toEqual([
+    expect.stringMatching(/^not-examined .* has restarted/),
+  ]);
+});
+
+test('an earlier release, which does not list its errors, is not called well', () => {
+  const readings = lightLoad((i) => `total_error_replies:${900 * i}`);
+  expect(codesOf(readings.map((reading) => ({ ...reading, host: undefined })))).toEqual(['not-examined']);
+});
+
+test('a MONITOR that ends during the watch is named', () => {
+  const { readings, last } = loadRecording('monitor');
+  expect(codesOf(readings.with(-1, { ...last, clients: { count: 0, notable: [] } }))).toContain('monitor');
 });
 
 test('a user without INFO is not told that anything was checked', () => {
   expect(diagnose(new Watch([0, 5000].map((atMs) => ({ address: '', atMs }))), 'node').checked).toEqual([]);
 });
+
+function lightLoad(change: Change): NodeActivity[] {
+  return loadRecording('light-load').readings.map((reading, i) => {
+    const changed = change(i);
+    if (typeof changed !== 'string') return { ...reading, host: { ...reading.host!, ...changed } };
+    return { ...reading, cpu: undefined, info: [reading.info, ...changed.split(' ')].join('\r\n') };
+  });
+}
+
+function codesOf(readings: readonly NodeActivity[]): string[] {
+  return diagnose(new Watch(readings), 'node').problems.map(({ code }) => code);
+}
