@@ -104,6 +104,8 @@ export interface ClientActivity extends Caller {
   readonly commandCount?: number;
   readonly subscriptionCount?: number;
   readonly isBlocked?: boolean;
+  /** Whether a reply is due to it. */
+  readonly isUnanswered?: boolean;
   readonly isMonitor?: boolean;
   /** Absent unless it watches keys. `broken`: one has changed, so that EXEC will fail. */
   readonly watch?: 'intact' | 'broken' | undefined;

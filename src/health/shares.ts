@@ -110,6 +110,13 @@ export function topSenderText(watch: Watch, figure: 'commands' | 'bytes'): strin
   return `The busiest client is ${top.text}, with ${rate} a second.`;
 }
 
+/** Readers fill no memory, however much traffic they cause. */
+export function topWriterText(watch: Watch): string | undefined {
+  const perSecond = ({ samples }: Sender): number => sum(samples.map(({ sentBytes }) => sentBytes)) / watch.seconds;
+  const top = largest(sendersOf(watch), perSecond);
+  return top && `The most data comes from ${top.text}, with ${bytesText(perSecond(top))} a second.`;
+}
+
 export function topKeyText({ last }: Watch, figure: 'timeShare' | 'trafficShare'): string | undefined {
   const key = largest(last.hot, (each) => (Math.min(each.timeShare, each.trafficShare) >= 0.2 ? each[figure] : 0));
   const whole = figure === 'timeShare' ? 'execution time' : 'traffic';

@@ -1,6 +1,6 @@
 /** The keyspace: whether reads find their keys, whether expiry keeps up, and whether keys vanish. */
 import { type Fields, rowsNamed } from '../info-fields.ts';
-import { commandUses, largest, ratio, senderText, topSenderText } from '../shares.ts';
+import { commandUses, largest, ratio, senderText } from '../shares.ts';
 import { sum, type Watch } from '../watch.ts';
 import { commandText, countText, durationText, percentText, sentences } from '../wording.ts';
 import { burden, type Measurement, recentSeconds, type Resource } from './resource.ts';
@@ -9,6 +9,7 @@ const expiryShareMax = 0.1;
 const missesPerSecondMin = 100;
 /** A loss of keys matters from this number and this share of all keys. */
 const [lostCountMin, lostShareMin] = [5000, 0.25];
+const lookups = /get|exists|member|range|score/;
 const spreadExpiries = 'Add a random part to expiry times, so that keys do not expire together.';
 
 export const keys: Resource = {
@@ -49,6 +50,7 @@ function misses(watch: Watch): Measurement | [] {
   if (hits + missed === 0) return [];
   const earlierHits = watch.series('keyspace_hits')[0]!;
   const [rate, usual] = [hits / (hits + missed), ratio(earlierHits, earlierHits + watch.series('keyspace_misses')[0]!)];
+  const read = largest(commandUses(watch), ({ name, calls }) => (lookups.test(name) ? calls : 0));
   const hasFallen = earlierHits >= 1000 && rate <= usual / 2 && usual - rate >= 0.2;
   return {
     text: `the hit rate is ${percentText(rate)}, after ${percentText(usual)} so far`,
@@ -57,7 +59,7 @@ function misses(watch: Watch): Measurement | [] {
         code: 'cache-misses',
         level: hasFallen ? 'advice' : 'note',
         summary: 'most reads miss',
-        cause: topSenderText(watch, 'commands'),
+        cause: read && senderText(watch, read.name, read.calls),
         remedy: 'If this is a cache, look for changed key names, a wrong database, short expiries or a flush.',
       },
   };

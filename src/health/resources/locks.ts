@@ -1,6 +1,7 @@
 /** The locks of the shards: how long they are held, who waits for them, and load that cannot spread over them. */
 import { nameText } from '../../base/name-text.ts';
-import type { HotKey } from '../activity.ts';
+import type { ClientActivity, HotKey } from '../activity.ts';
+import { requestLatencyOf } from '../request-latency.ts';
 import {
   commandUses,
   executedCommands,
@@ -14,7 +15,7 @@ import {
   topSenderText,
 } from '../shares.ts';
 import { sum, type Watch } from '../watch.ts';
-import { percentText, sentences } from '../wording.ts';
+import { callerText, commandText, percentText, sentences, timeText } from '../wording.ts';
 import { burden, type Measurement, type Resource } from './resource.ts';
 
 /** Uneven load matters only on a node that executes so many commands a second. */
@@ -28,12 +29,13 @@ const [serialShareNoted, serialShareMax] = [0.01, 0.1];
 const waitShareMax = 0.25;
 /** A watch is seen before its EXEC, so the share of aborted transactions is higher than that of broken watches. */
 const [brokenCountMin, brokenShareMax] = [5, 0.25];
+const unfinishedUsMin = 2e6;
 const shardRows = /^shard\d+$/;
 
 export const locks: Resource = {
   name: 'locks',
   utilization: [scriptsOnAllShards, hotKey, busiestShard],
-  saturation: [lockWaits],
+  saturation: [unfinished, lockWaits],
   errors: [conflicts],
   trend: [],
   largestShare: (watch) =>
@@ -98,8 +100,7 @@ function busiestShard(watch: Watch): Measurement | [] {
   const top = largest(shards, countOf) ?? shards[0]!;
   const share = ratio(countOf(top), sum(shards.map(countOf)));
   const heldShare = watch.timeShare([top, 'held_usec']);
-  // A command over several shards counts for its first one.
-  const isUneven = shards.length > 1 && share >= hotShardShare && watch.increase([top, 'leases']) < countOf(top) / 100;
+  const isUneven = shards.length > 1 && share >= hotShardShare && !countsForOthers(watch, top);
   return {
     text:
       `the busiest shard has ${percentText(share)} of the commands, ` +
@@ -115,6 +116,48 @@ function busiestShard(watch: Watch): Measurement | [] {
           'Keys with the same hash tag share a shard. Use more tags, or none for keys that are not used together.',
       },
   };
+}
+
+/** A command over several shards counts for its first one, and so does each command in such a script or transaction. */
+function countsForOthers(watch: Watch, shard: string): boolean {
+  const wideCount = watch.increase([shard, 'leases']);
+  if (wideCount >= watch.increase([shard, 'commands']) / 100) return true;
+  const uses = executedCommands(watch);
+  const totalUs = sum(uses.map(({ us }) => us));
+  return uses.some(
+    ({ name, calls, us }) => (scripts.test(name) || name === 'exec') && us >= totalUs / 3 && wideCount >= calls / 2,
+  );
+}
+
+/** Counters and logs have a command only once it has ended. */
+function unfinished(watch: Watch): Measurement | [] {
+  const { targetUs, oldest } = requestLatencyOf(watch.info);
+  if (oldest.us < Math.max(unfinishedUsMin, targetUs) || !['shard', 'execution'].includes(oldest.cause)) return [];
+  const client = watch.now('disk_stalled') === 1 || targetUs === 0 ? undefined : likeliestHolder(watch);
+  const isScript = scripts.test(client?.command ?? '');
+  return {
+    text: `a request has held or awaited a lock for ${timeText(oldest.us)}, which the counters do not have yet`,
+    finding: client && {
+      code: isScript ? 'long-script' : 'slow-command',
+      level: 'slow',
+      summary: `a ${isScript ? 'script' : 'command'} has not ended, and holds its shards`,
+      cause: `The likeliest is ${commandText(client.command)} from ${callerText(client)}.`,
+      remedy: isScript
+        ? 'SCRIPT KILL or FUNCTION KILL ends it, unless it has written. Look for an endless loop.'
+        : 'SLOWLOG GET shows it once it has ended. Give each call fewer keys or elements.',
+    },
+  };
+}
+
+/** Waiting times are whole seconds. Among the clients that wait longest, this picks a script, or the rarest command. */
+function likeliestHolder(watch: Watch): ClientActivity | undefined {
+  const unanswered = (watch.info.get('role') === 'master' ? watch.members : [watch.readings])
+    .flatMap((readings) => readings.at(-1)!.clients?.notable ?? [])
+    .filter(({ isUnanswered, isBlocked, idleSeconds }) => isUnanswered && !isBlocked && idleSeconds > 0);
+  const secondsMax = Math.max(...unanswered.map(({ idleSeconds }) => idleSeconds));
+  const longest = unanswered.filter(({ idleSeconds }) => idleSeconds >= secondsMax - 1);
+  const rarity = (command: string): number => 1 / longest.filter((client) => client.command === command).length;
+  return largest(longest, ({ command }) => Number(scripts.test(command)) + rarity(command));
 }
 
 function lockWaits(watch: Watch): Measurement | [] {

@@ -1,7 +1,7 @@
 /** Memory: the limits of the data, of each database and of the host, eviction and swapping, and growth. */
 import { patternText } from '../../base/name-text.ts';
 import { type Fields, pairsOf, rowsNamed } from '../info-fields.ts';
-import { commandUses, largest, ratio, senderText, topSenderText } from '../shares.ts';
+import { commandUses, largest, ratio, senderText, topWriterText } from '../shares.ts';
 import { sum, type Watch } from '../watch.ts';
 import { bytesText, countText, durationText, percentText, sentences } from '../wording.ts';
 import { keyCount, persistentCount } from './keys.ts';
@@ -200,7 +200,7 @@ function eviction(watch: Watch): Measurement {
         `At this rate a key lasts ${durationText(lifeSeconds)}.`,
         reads > 0 && `The hit rate is ${percentText(hits / reads)}.`,
         heaviestText(watch),
-        topSenderText(watch, 'bytes'),
+        topWriterText(watch),
       ),
       remedy: 'Unless this is a cache with a good hit rate, raise maxmemory or database-maxmemory, or store less.',
     },
@@ -270,7 +270,7 @@ function timeToLimit(watch: Watch): Measurement | [] {
       code: 'memory-filling',
       level: seconds < hourSeconds / 4 ? 'advice' : 'note',
       summary: `memory fills up by ${bytesText(watch.trend('used_memory'))} a second`,
-      cause: sentences(heaviestText(watch), topSenderText(watch, 'bytes')),
+      cause: sentences(heaviestText(watch), topWriterText(watch)),
       remedy: 'Stop the writer, shorten expiries, or set maxmemory with a policy that evicts.',
     },
   };

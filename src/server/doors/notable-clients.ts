@@ -27,6 +27,7 @@ export function clientsOf(sessions: readonly Session[], nowMs: number): Clients 
       commandCount: session.commandCount,
       subscriptionCount: names === undefined ? 0 : names.channels.size + names.patterns.size + names.shardChannels.size,
       isBlocked: session.wait.isBlocked || session.blockedBy !== undefined,
+      isUnanswered: !replies.isSettled,
       isMonitor: session.modes.isMonitor,
       watch: session.isWatchBroken ? 'broken' : session.watchedKeys.size > 0 ? 'intact' : undefined,
     };
@@ -60,6 +61,7 @@ function notableOf(clients: readonly ClientActivity[]): ClientActivity[] {
     top(20, ({ sentBytes, receivedBytes, ageSeconds: age }) => (sentBytes + receivedBytes) / (age + 1)),
     top(10, ({ unreadBytes }) => unreadBytes),
     top(10, ({ inputBytes = 0 }) => inputBytes),
+    top(10, (client) => (client.isUnanswered && !client.isBlocked ? client.idleSeconds : 0)),
     top(3, ({ subscriptionCount = 0 }) => subscriptionCount),
     top(3, ({ isMonitor }) => Number(isMonitor)),
     top(20, ({ watch }) => Number(watch !== undefined)),

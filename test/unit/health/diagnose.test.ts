@@ -1,6 +1,6 @@
 /** Doctor's diagnosis of readings that test/doctor/live.test.ts has recorded, and of variations of them. */
 import { expect, test } from 'vitest';
-import type { HostUse, NodeActivity } from '../../../src/health/activity.ts';
+import type { ClientActivity, HostUse, NodeActivity } from '../../../src/health/activity.ts';
 import { diagnose } from '../../../src/health/diagnose.ts';
 import { Watch } from '../../../src/health/watch.ts';
 import { loadRecording, problemLines } from '../../doctor/recordings.ts';
@@ -126,6 +126,56 @@ test('a MONITOR that ends during the watch is named', () => {
 test('a user without INFO is not told that anything was checked', () => {
   expect(diagnose(new Watch([0, 5000].map((atMs) => ({ address: '', atMs }))), 'node').checked).toEqual([]);
 });
+
+test.each([
+  ['eval', /^long-script .* EVAL from .*name culprit.* SCRIPT KILL/],
+  ['sort', /^slow-command .* SORT from .*name culprit/],
+])('%s is named with its client while it still runs', (command, named) => {
+  const waiting = { isUnanswered: true, idleSeconds: 4, command: 'get' };
+  const others = [
+    waiting,
+    waiting,
+    { command: 'eval', idleSeconds: 90 },
+    { ...waiting, isBlocked: true, idleSeconds: 90 },
+  ];
+  const watch = withClients(
+    () => 'oldest_request:usec=4500000,cause=shard',
+    () => [...others, { ...waiting, command, name: 'culprit' }],
+  );
+  expect(problemLines(watch)[0]).toMatch(named);
+});
+
+test.each([
+  ['eval', 500, false],
+  ['exec', 500, false],
+  ['eval', 0, true],
+])('%s with many commands in it, %i times over several shards: a hot shard is %s', (name, wideCount, isHot) => {
+  const readings = lightLoad(
+    (i) =>
+      `total_commands_processed:${3e5 * i} shard0:commands=${3e5 * i},leases=${wideCount * i} ` +
+      `cmdstat_${name}:calls=${500 * i},usec=${2e5 * i}`,
+  );
+  expect(codesOf(readings.map((reading) => ({ ...reading, hot: [] }))).includes('hot-shard')).toBe(isHot);
+});
+
+test('misses are put down to a reader, and evictions to a writer', () => {
+  const watch = withClients(
+    (i) => `evicted_keys:${i} keyspace_misses:${900 * i} cmdstat_get:calls=${900 * i}`,
+    (i) => [
+      { name: 'reader', command: 'get', commandCount: 900 * i, sentBytes: 1e4 * i, receivedBytes: 1e6 * i },
+      { name: 'writer', command: 'set', commandCount: 2000 * i, sentBytes: 1e5 * i },
+    ],
+  );
+  expect(diagnose(watch, 'node').notes).toContainEqual(expect.stringMatching(/^Most reads miss.*name reader/));
+  expect(problemLines(watch)).toEqual([expect.stringMatching(/^evicting .*name writer/)]);
+});
+
+function withClients(change: Change, clientsAt: (i: number) => Partial<ClientActivity>[]): Watch {
+  const readings = lightLoad(change);
+  const usual = { ...readings[0]!.clients!.notable[0]!, isBlocked: false };
+  const notableAt = (i: number) => clientsAt(i).map((client, id) => ({ ...usual, id, ...client }));
+  return new Watch(readings.map((reading, i) => ({ ...reading, clients: { count: 9, notable: notableAt(i) } })));
+}
 
 function lightLoad(change: Change): NodeActivity[] {
   return loadRecording('light-load').readings.map((reading, i) => {
