@@ -2,6 +2,7 @@
 import { type HealthFacts, healthOf, worstFirst } from './health.ts';
 import type { LocatedProblem } from './join-problems.ts';
 import { type Level, needsRepair } from './problem.ts';
+import { waitsForUnnamedNode } from './request-latency.ts';
 import { buffers } from './resources/buffers.ts';
 import { commands } from './resources/commands.ts';
 import { connections } from './resources/connections.ts';
@@ -110,7 +111,7 @@ function healthProblems(watch: Watch, node: string, cluster: HealthFacts['cluste
   }
   return found.map((problem) => {
     const share = resources.find(({ explains }) => explains.includes(problem.code))?.largestShare(watch);
-    return { ...problem, node, evidence: sentences(problem.evidence, share) };
+    return { ...problem, node, evidence: sentences(problem.evidence, !waitsForUnnamedNode(problem) && share) };
   });
 }
 

@@ -14,6 +14,7 @@ const lagSecondsMax = 10;
 const incidentSeconds = 60;
 const certificateDaysMin = 14;
 const seeLog = 'The log of the server says why.';
+const clientsAdvice = 'Close leaked connections, or raise maxclients.';
 const linkAdvice = `Check the primary, the network and masterauth. ${seeLog}`;
 
 export function nodeProblems(info: Fields): Problem[] {
@@ -103,8 +104,10 @@ function ofClients(info: Fields, rejections: readonly string[]): Finding[] {
       'a password in the configuration has no effect', 'The log or "tessera group diff" says which source wins.'),
     rejections.includes('BUSY') && problem('busy-script', 'error', 'a script has been running for too long', 'Clients get BUSY. SCRIPT KILL or FUNCTION KILL ends it.'),
     info.get('paused_reason') === 'client_pause' && problem('paused', 'error', `${paused} paused`, 'They wait until the CLIENT PAUSE is over, or for CLIENT UNPAUSE.'),
-    count >= countMax ? problem('clients-full', 'error', 'there is no room for more clients', 'New connections are rejected. Raise maxclients.')
-      : count >= nearlyFullShare * countMax && problem('clients-nearly-full', 'advice', 'there is hardly room for more clients', 'Raise maxclients.'),
+    count >= countMax ? problem('clients-full', 'error', 'there is no room for more clients',
+      `New connections are rejected. ${clientsAdvice}`)
+      : count >= nearlyFullShare * countMax
+        && problem('clients-nearly-full', 'advice', 'there is hardly room for more clients', clientsAdvice),
   ];
 }
 

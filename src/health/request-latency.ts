@@ -69,6 +69,11 @@ export function latencyProblems(latency: RequestLatency): LatencyProblem[] {
   return [problemOf(cause, `A request has had no reply for ${timeText(us)}, and is still ${phrases[cause]}.`)];
 }
 
+/** Whether requests wait for a node that the problem does not name, such as a replica that has confirmed nothing. */
+export function waitsForUnnamedNode({ summary }: Problem): boolean {
+  return summary.endsWith(phrases.replicas) || summary.endsWith(phrases.forwarding);
+}
+
 function problemsOfAnswered({ targetUs, total, causes, replicas }: RequestLatency): LatencyProblem[] {
   const isSteady = ({ count, us }: Waits): boolean => count >= steadyCountMin && us / count >= steadyShare * targetUs;
   const hasSlow = hasManySlow(total);

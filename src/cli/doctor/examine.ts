@@ -10,6 +10,7 @@ import { hasQueues } from '../../health/resources/queues.ts';
 import type { Watch } from '../../health/watch.ts';
 import { parseAddress } from '../arguments.ts';
 import { type Client, type Endpoint, memberAccess, withClient } from '../connect.ts';
+import { LinkError } from '../link-errors.ts';
 import { firstContact, firstContactReason, reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import { probeQueues } from './probe-queues.ts';
@@ -51,7 +52,7 @@ export async function examine(named: Server, seconds: number): Promise<Diagnosis
   });
   const results = await Promise.all([named, ...others].map((server) =>
     ask(server, (client) => examineAt(client, server, seconds))
-      .catch((error: unknown): Examined => ({ nodes: [], problems: [unexamined(server.name, `It cannot be asked: ${reasonOf(error)}.`)] }))));
+      .catch((error: unknown): Examined => ({ nodes: [], problems: [failureOf(server, error, server === named)] }))));
   const problems = joinProblems(results.flatMap((result) => result.problems), results.flatMap(({ starved = [] }) => starved))
     .map(({ evidence = '', detail, ...problem }) => ({ ...problem, evidence, remedy: detail }));
   const nodes = results.flatMap((result) => result.nodes);
@@ -59,6 +60,15 @@ export async function examine(named: Server, seconds: number): Promise<Diagnosis
     .map(({ node, text }) => (nodes.length > 1 && !text.includes(node) ? `${node}: ${text}` : text));
   const checked = results.flatMap((result) => result.checked ?? []);
   return { isOk: problems.length === 0, seconds, nodes, problems, notes, checked };
+}
+
+/** A node that has never answered may only be out of this host's reach. Its cluster tells if it is down. */
+function failureOf({ name }: Server, error: unknown, hasAnswered: boolean): LocatedProblem {
+  const reason = `It cannot be asked: ${reasonOf(error)}.`;
+  if (!hasAnswered || !(error instanceof LinkError)) return unexamined(name, reason);
+  const remedy = 'See whether it runs or is paused, and read its log. In a group, ask another member.';
+  const summary = `${name} has stopped answering during the watch`;
+  return { ...unexamined(name, remedy), level: 'error', summary, evidence: reason };
 }
 
 function adviceFor(reason: string): string {

@@ -1,6 +1,7 @@
 /** The service as clients see it: how many commands there are, which take long, and which fail. */
 import { nameText } from '../../base/name-text.ts';
 import type { LoggedCommand } from '../activity.ts';
+import { groupStateOf } from '../group-state.ts';
 import { requestLatencyOf } from '../request-latency.ts';
 import { type CommandUse, executedCommands, largest, scripts, senderText, topSenderText, waiting } from '../shares.ts';
 import { sum, type Watch } from '../watch.ts';
@@ -53,7 +54,8 @@ function cost(use: CommandUse, watch: Watch): Measurement | [] {
   const isLong = isCostly(use, slow, watch);
   if (!isLong && (name === 'keys' ? calls : Math.max(replies.length, requests.length)) < repeatsMin) return [];
 
-  const example = replies[0] ?? requests[0] ?? slow[0];
+  const examples = [replies, requests].find(({ length }) => length > 0) ?? slow;
+  const example = examples.find((entry) => !isReplicated(entry, watch)) ?? examples[0];
   const key =
     example === undefined
       ? watch.last.hot?.find((hot) => Math.min(hot.timeShare, hot.trafficShare) >= 0.5)?.name
@@ -62,7 +64,7 @@ function cost(use: CommandUse, watch: Watch): Measurement | [] {
     slow[0] && `The longest took ${timeText(slow[0].figure)}: ${wordsText(slow[0])}.`,
     replies[0] && `The largest reply had ${bytesText(replies[0].figure)}.`,
     requests[0] && `The largest request had ${bytesText(requests[0].figure)}.`,
-    example === undefined ? senderText(watch, name, calls) : `A client that sends it is ${callerText(example.client)}.`,
+    example === undefined ? senderText(watch, name, calls) : originText(example, watch),
   );
   const time = `${timeText(us / calls)} on average and ${percentText(us / watch.seconds / 1e6)} of the time`;
   return {
@@ -73,6 +75,18 @@ function cost(use: CommandUse, watch: Watch): Measurement | [] {
       cause,
     },
   };
+}
+
+/** A replica's logs have its primary as the client. After a failover that may be any member. */
+function isReplicated({ client: { address } }: LoggedCommand, { before }: Watch): boolean {
+  const isMember = groupStateOf(before)?.members.some((member) => member.address === address);
+  return isMember === true || address === `${before.get('master_host')}:${before.get('master_port')}`;
+}
+
+function originText(entry: LoggedCommand, watch: Watch): string {
+  return isReplicated(entry, watch)
+    ? `It was replicated from ${entry.client.address}.`
+    : `A client that sends it is ${callerText(entry.client)}.`;
 }
 
 function kindOf(
@@ -142,7 +156,7 @@ function earlierStall(watch: Watch): Measurement | [] {
       code: 'slow-command',
       level: 'note',
       summary: 'a command took long before the watch',
-      cause: `${callerText(worst.client)} sent ${wordsText(worst)}.`,
+      cause: `${isReplicated(worst, watch) ? 'The primary' : callerText(worst.client)} sent ${wordsText(worst)}.`,
       remedy: 'SLOWLOG GET shows more.',
     },
   };

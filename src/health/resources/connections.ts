@@ -30,7 +30,8 @@ export const connections: Resource = {
   largestShare(watch) {
     const pool = largest(watch.last.clients?.pools, ({ count }) => count);
     return sentences(
-      pool && `${callerText(pool)} has ${countText(pool.count, 'connection')}, ${pool.idleCount} of them idle.`,
+      pool &&
+        `${callerText(pool)} has ${countText(pool.count, 'connection')}, ${pool.idleCount} idle for some seconds.`,
     );
   },
   explains: ['clients-full', 'clients-nearly-full'],

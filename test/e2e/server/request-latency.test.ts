@@ -90,6 +90,15 @@ test('doctor fails if nobody answers', async () => {
   expect(await doctor(`127.0.0.1:${await claimPort()}`)).toMatchObject({ code: 1, isOk: false, error: expect.stringContaining('refused') });
 });
 
+test.runIf(isLong)('doctor names the client of a script that is not BUSY yet', async () => {
+  await client.call('CONFIG', 'SET', 'busy-reply-threshold', 600_000);
+  await other.call('CLIENT', 'SETNAME', 'looping');
+  const script = other.call('EVAL', 'while true do end', 1, 'key');
+  const { problems } = await doctor(`127.0.0.1:${server.address.port}`);
+  await Promise.all([client.call('SCRIPT', 'KILL'), script]);
+  expect(problems[0]).toMatchObject({ code: 'long-script', evidence: expect.stringContaining('name looping') });
+});
+
 test.runIf(isLong)('doctor names a script that does not end, and the rights that its user lacks', async () => {
   await client.call('ACL', 'SETUSER', 'doctor', 'on', '>pass', '+activity', '+info', '+slowlog|get', '+commandlog|get', '+hotkeys|get');
   await client.call('CONFIG', 'SET', 'busy-reply-threshold', 10);

@@ -1,6 +1,6 @@
 /** Doctor against a server that plays a recording back. */
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { examine } from '../../../src/cli/doctor/examine.ts';
 import { loadRecording } from '../../doctor/recordings.ts';
@@ -14,11 +14,20 @@ test('a BUSY script on a cluster node is named, although CLUSTER INFO is refused
     ]);
     return `$${Buffer.byteLength(text)}\r\n${text}\r\n`;
   };
+  const { problems } = await examineBusy((socket) => socket.write(activity()));
+  expect(problems.map(({ code }) => code)).toEqual(['busy-script', 'not-examined']);
+});
+
+test('a server that ends during the watch is an error', async () => {
+  const { problems } = await examineBusy((socket) => socket.destroy());
+  expect(problems).toMatchObject([{ level: 'error', summary: 'node has stopped answering during the watch' }]);
+});
+
+async function examineBusy(onActivity: (socket: Socket) => void) {
   await using server = createServer((socket) => {
-    socket.on('data', (request) => socket.write(request.includes('ACTIVITY') ? activity() : '-BUSY a script runs\r\n'));
+    socket.on('data', (request) => (request.includes('ACTIVITY') ? onActivity(socket) : socket.write('-BUSY\r\n')));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
-  const { problems } = await examine({ name: 'node', address, access: {} }, 0);
-  expect(problems.map(({ code }) => code)).toEqual(['busy-script', 'not-examined']);
-});
+  return await examine({ name: 'node', address, access: {} }, 0);
+}

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { ClientActivity, HostUse, NodeActivity } from '../../../src/health/activity.ts';
 import { diagnose } from '../../../src/health/diagnose.ts';
+import { joinProblems } from '../../../src/health/join-problems.ts';
 import { Watch } from '../../../src/health/watch.ts';
 import { loadRecording, problemLines } from '../../doctor/recordings.ts';
 import { healthyLoads, incidents } from '../../doctor/scenes.ts';
@@ -120,7 +121,9 @@ test('an earlier release, which does not list its errors, is not called well', (
 
 test('a MONITOR that ends during the watch is named', () => {
   const { readings, last } = loadRecording('monitor');
-  expect(codesOf(readings.with(-1, { ...last, clients: { count: 0, notable: [] } }))).toContain('monitor');
+  expect(codesOf(readings.with(readings.length - 1, { ...last, clients: { count: 0, notable: [] } }))).toContain(
+    'monitor',
+  );
 });
 
 test('a user without INFO is not told that anything was checked', () => {
@@ -168,6 +171,24 @@ test('misses are put down to a reader, and evictions to a writer', () => {
   );
   expect(diagnose(watch, 'node').notes).toContainEqual(expect.stringMatching(/^Most reads miss.*name reader/));
   expect(problemLines(watch)).toEqual([expect.stringMatching(/^evicting .*name writer/)]);
+});
+
+const waits = (i: number) => `count=${i},usec=${1e6 * i},slow_count=${i},slow_usec=${1e6 * i}`;
+const stream = (i: number) => `master_repl_offset:${100 * i} slave0:ip=a,port=1,state=online,offset=0`;
+
+test('a replica that has stopped confirming comes before the waits for it, for which no client is blamed', () => {
+  const readings = lightLoad((i) => `requeststat_total:${waits(i)} requeststat_replicas:${waits(i)} ${stream(i)}`);
+  const problems = joinProblems(diagnose(new Watch(readings), 'node').problems);
+  expect(problems.map(({ code }) => code)).toEqual(['replica-lagging', 'slow-requests']);
+  expect(problems[1]!.evidence).toMatch(/waiting for replicas\.$/);
+});
+
+test('a primary is not named as a client of its replica', () => {
+  const watch = loadRecording('large-writes');
+  const { address } = watch.logged('largeRequests')[0]!.client;
+  const link = `master_host:${address.replace(':', '\r\nmaster_port:')}`;
+  const readings = watch.readings.map((reading) => ({ ...reading, info: `${reading.info}\r\n${link}` }));
+  expect(problemLines(new Watch(readings)).join()).toContain(`It was replicated from ${address}.`);
 });
 
 function withClients(change: Change, clientsAt: (i: number) => Partial<ClientActivity>[]): Watch {
