@@ -56,7 +56,9 @@ export const createArguments = {
   'base-port': integer('PORT', 1, portMax, 'port of the first node; the others have the next ones')
     .default(7000)
     .with({ short: 'p' }),
-  shards: integer('N', 1, 128, 'shards of each node').with({ fallback: 'the cores, divided among the nodes' }),
+  shards: integer('N', 1, 128, 'shards of each node').with({
+    fallback: 'from the directive cores, else its share of the host',
+  }),
   tls: flag('clients and nodes use only TLS'),
   'tls-cert-file': text('FILE', "the nodes' certificate").with({ needs: 'tls' }),
   'tls-key-file': text('FILE', 'its private key').with({ needs: 'tls' }),

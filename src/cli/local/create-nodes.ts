@@ -3,14 +3,13 @@ import { accessSync, constants, existsSync, mkdirSync, readdirSync, rmSync, writ
 import { join, resolve } from 'node:path';
 import { makeDirectory } from '../../base/make-directory.ts';
 import { quoteIfNeeded } from '../../base/words.ts';
-import { thisHost } from '../../config/thread-counts.ts';
 import { plural } from '../amounts.ts';
 import { portMax } from '../arguments.ts';
 import type { LocalPlan, TlsFiles } from '../arguments.ts';
 import { addressText } from '../cluster/cluster-view.ts';
 import { checkPorts } from './free-ports.ts';
 import { launch, type Settle } from './launcher.ts';
-import { checkDirectives, confPathIn, hostOf, nodeConfText, readLocalNode } from './local-nodes.ts';
+import { checkDirectives, confPathIn, defaultShardCount, hostOf, nodeConfText, readLocalNode } from './local-nodes.ts';
 import type { Kind, LocalNode, NodeConf, Place } from './local-nodes.ts';
 import { nextSteps } from './next-steps.ts';
 import { reasonOf } from '../reason.ts';
@@ -30,7 +29,7 @@ export async function createNodes(kind: Kind, plan: LocalPlan, places: readonly 
   const directives = requirepass === '' || masterauth !== '' ? plan.directives : [...plan.directives, login];
   checkReadable(tls);
   await checkPorts(kind, host, ports);
-  const shardCount = plan.shardCount ?? Math.max(1, Math.floor(thisHost().cores / places.length));
+  const shardCount = plan.shardCount ?? defaultShardCount(directives, places.length);
   say(`Starting ${plural(places.length, 'node')} with ${plural(shardCount, 'shard')} each in ${dir}`);
   const { nodes, remove } = makeNodes(dir, ports.map((own) => ({ ...own, host, shardCount, tls, directives })));
   const lines = await launch(nodes, settle).catch((error: unknown) => {

@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path';
 import { ConfigFileError } from '../../config/config-error.ts';
 import { Config } from '../../config/config.ts';
 import type { ConfigValues } from '../../config/options.ts';
+import { thisHost } from '../../config/thread-counts.ts';
 import { quoteIfNeeded, splitWords } from '../../base/words.ts';
 import { busPortOffset } from '../arguments.ts';
 import type { TlsFiles } from '../arguments.ts';
@@ -76,13 +77,22 @@ export function nodeConfText(conf: NodeConf, directory: string): string {
 
 ${portLines(port, tls)}${httpPort === undefined ? '' : `\nhttp-port ${httpPort}`}
 bind 127.0.0.1
-shards ${shardCount}
-io-threads 1
+shards ${shardCount}${setsCores(directives) ? '' : '\nio-threads 1'}
 ${membershipLines(conf)}${isWitness ? '\nwitness yes' : ''}
 
 logfile ${logName}
 pidfile ${pidName}
 ${given.length === 0 ? '' : `\n# Given for every node:\n${given.join('\n')}\n`}`;
+}
+
+/** Nodes on one machine share its cores, unless the user says how many each one has. */
+export function defaultShardCount(directives: readonly string[], nodeCount: number): number {
+  if (setsCores(directives)) return loadValues(undefined, directives).shards;
+  return Math.max(1, Math.floor(thisHost().cores / nodeCount));
+}
+
+function setsCores(directives: readonly string[]): boolean {
+  return directives.some((line) => splitWords(line)?.[0]?.toLowerCase() === 'cores');
 }
 
 function membershipLines({ host = '127.0.0.1', busPort, group }: NodeConf): string {

@@ -2,7 +2,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { TlsFiles } from '../../../src/cli/arguments.ts';
-import { checkDirectives, hostOf, nodeConfText, notedPid, readLocalNodes } from '../../../src/cli/local/local-nodes.ts';
+import {
+  checkDirectives, defaultShardCount, hostOf, nodeConfText, notedPid, readLocalNodes,
+} from '../../../src/cli/local/local-nodes.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
 function makeNode(root: string, port: number, directives: readonly string[] = [], tls?: TlsFiles): void {
@@ -19,6 +21,13 @@ describe('the configuration of a node', () => {
       host: '127.0.0.2', port, busPort: port + 1000, kept: 'writes', nodeTimeoutMs: 2000, access: { login: { password: 'a b' } },
       logPath: join(root, String(port), 'tessera.log'), pidPath: join(root, String(port), 'tessera.pid'), nodesPath: join(root, String(port), 'nodes.conf'),
     })));
+  });
+
+  it('has the threads that a given number of cores asks for', () => {
+    const lines = [[], ['CORES "16"']].map((directives) =>
+      nodeConfText({ port: 7000, shardCount: defaultShardCount(directives, 999), tls: undefined, directives }, '/')
+        .match(/^(shards|io-threads).*/gm));
+    expect(lines).toEqual([['shards 1', 'io-threads 1'], ['shards 16']]);
   });
 
   it('needs no password by itself', () => {
