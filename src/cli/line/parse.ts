@@ -41,7 +41,9 @@ export function asksForHelp(words: readonly string[], command?: Command): boolea
   const next = own[own.lastIndexOf('-h') + 1];
   if (next === undefined) return true;
   if (next === '' || own.some((word) => /^(-p|--port\b)/.test(word))) return false;
-  return command === undefined || next.startsWith('-') || !isHost(next) || excludesHost({ command, words });
+  // A mistyped command after an address must not exit with 0 either.
+  if (command === undefined) return !/[.:]|^localhost$/.test(next) || own.at(-1) === next;
+  return next.startsWith('-') || !isHost(next) || excludesHost({ command, words });
 }
 
 /** Returns the request for the command's `run`. Throws UsageError. */

@@ -74,6 +74,10 @@ test('a word that is no command is a configuration file, unless it looks mistype
   expect(await runLine('statsu')).toMatchObject({ code: 1, errors: expect.stringContaining("did you mean 'status'?") });
 });
 
+test('a mistyped command after -h ADDRESS is an error', async () => {
+  expect(await runLine('-h 127.0.0.1 statsu')).toMatchObject({ code: 2, output: '' });
+});
+
 test.each([
   'status %',
   '% status',
