@@ -23,6 +23,7 @@ const administration = new Set(
     .concat(' psync replconf role save slowlog sync activity backup commandlog group hotkeys monitor sentinel')
     .split(' '),
 );
+const keyless = ['ping', 'time', 'select'];
 const [pushes, blockingPops] = [
   ['lpush', 'rpush'],
   ['blpop', 'brpop'],
@@ -38,7 +39,7 @@ export function imitate(profile: Profile): Imitation {
   const calls = [...profile.calls].filter(([name, count]) => count > 0 && !administration.has(name.split('|')[0]!));
   const played = calls.filter(([name]) => forms.has(name));
   const countOf = (...names: string[]): number => totalOf(calls.filter(([name]) => names.includes(name)));
-  if (played.length === 0) {
+  if (played.every(([name]) => keyless.includes(name))) {
     const reason = calls.length === 0 ? 'no calls by applications' : `only ${sharesText(calls, totalOf(calls))}`;
     throw new CommandError(`there is nothing to imitate: INFO commandstats of ${profile.name} has ${reason}`);
   }

@@ -32,6 +32,7 @@ test('it tells what it cannot imitate, and leaves administration out', () => {
   expect(notes[0]).toBe('The load cannot imitate 30% of the commands: EVALSHA 20%, BRPOP 10%.');
   expect(() => like({ info: 3, activity: 9, 'sentinel|masters': 5 })).toThrow('has no calls by applications');
   expect(() => like({ publish: 3 })).toThrow('has only PUBLISH 100%');
+  expect(() => like({ ping: 1 })).toThrow('has only PING 100%');
 });
 
 test('a huge server gives a small data set, and the notes say so', () => {
