@@ -20,6 +20,7 @@ import { CoreContext } from './context.ts';
 import type { CoreParts } from './context.ts';
 import { countReports } from './failure.ts';
 import { beginHandshake } from './handshake.ts';
+import { prepareTimeout } from './lease.ts';
 import { beginFailover, notePaused } from './manual-failover.ts';
 import type { FailoverKind } from './manual-failover.ts';
 import type { CoreLink, Output } from './output.ts';
@@ -143,7 +144,10 @@ export class ClusterCore {
   }
 
   configure(nowMs: number, settings: ClusterSettings): void {
-    this.#step(nowMs, (core) => { core.settings = settings; });
+    this.#step(nowMs, (core) => {
+      prepareTimeout(core, settings.nodeTimeoutMs);
+      core.settings = settings;
+    });
   }
 
   /** Sends a message to every member, or every one of this node's shard, which hands it to its clients. */

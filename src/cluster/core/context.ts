@@ -76,6 +76,8 @@ export class CoreContext {
   minorityMs = 0;
   /** Whether most primaries had been heard within the node timeout at the last tick, and at each message since. */
   hearsMajority = true;
+  /** The lease from before the node timeout was last lowered (lease.ts). */
+  formerLease: { readonly lengthMs: number; readonly untilUptimeMs: number } | undefined;
   /** The time of the last tick; 0 before the first. */
   tickedMs = 0;
   /** The time of the last ping to a node chosen at random. */

@@ -7,8 +7,23 @@
 import type { CoreContext } from './context.ts';
 import type { Peer } from './peer.ts';
 
+/**
+ * Has to be called before the node timeout changes. Pings have gone at the pace of the former timeout, so the lease
+ * keeps its length until the members have had the new timeout to answer.
+ */
+export function prepareTimeout(core: CoreContext, nodeTimeoutMs: number): void {
+  if (nodeTimeoutMs >= core.settings.nodeTimeoutMs) return;
+  core.formerLease = { lengthMs: leaseMs(core), untilUptimeMs: core.uptimeMs() + nodeTimeoutMs };
+}
+
+function leaseMs(core: CoreContext): number {
+  const { formerLease, settings } = core;
+  if (formerLease === undefined || core.uptimeMs() >= formerLease.untilUptimeMs) return settings.nodeTimeoutMs;
+  return Math.max(formerLease.lengthMs, settings.nodeTimeoutMs);
+}
+
 export function hearsMajority(core: CoreContext): boolean {
-  const sinceMs = core.uptimeMs() - core.settings.nodeTimeoutMs;
+  const sinceMs = core.uptimeMs() - leaseMs(core);
   const voters = [...core.voters()];
   return voters.filter((id) => id === core.state.myId || core.peer(id).heardAtUptimeMs >= sinceMs).length > voters.length / 2;
 }
