@@ -24,6 +24,10 @@ const unbroken = [
 /** Where the door calls a command, and what it does in each turn. */
 const caller = /\/src\/door\/local-commands\.ts$/;
 const turn = /\/src\/door\/turn\.ts$/;
+/** These serve all clients, partly under shards' locks, so a defect in them has to end the process. */
+const turnDuties = [
+  'services.beforeTurn()', 'services.afterReplies()', 'this.#links.publish()', 'this.#links.keepUp()',
+];
 /** A defect at the end of a save of nodes.conf has to end the process, or its slots would be held for ever. */
 const saveGate = /\/src\/cluster\/save-gate\.ts$/;
 
@@ -73,7 +77,7 @@ if (isMainThread) {
         return { ...loaded, source: replace(code, 'this.#finish(serial, failure)', (call) => `apart(() => ${call})`) };
       }
       if (turn.test(url)) {
-        const source = ['services.beforeTurn()', 'services.afterReplies()']
+        const source = turnDuties
           .reduce((text, duty) => replace(text, duty, (call) => `apart(() => ${call})`), String(loaded.source));
         return { ...loaded, source };
       }
@@ -84,7 +88,7 @@ if (isMainThread) {
 
 function replace(source: string, call: string, by: (call: string) => string): string {
   if (!source.includes(call)) throw new Error(`the door does not call ${call} any more`);
-  return source.replace(call, by);
+  return source.replaceAll(call, by);
 }
 
 /** Has every function that calls others begin with `noteCall()`. */
