@@ -84,7 +84,7 @@ export const clusterCommands: readonly BrokenCommand[] = [
   { command: 'CLUSTER MIGRATESLOTS SLOTSRANGE 7 9 NODE OTHER', before: ['CLUSTER CANCELSLOTMIGRATIONS'] },
   { command: 'CLUSTER MIGRATION IMPORT 16000 16001', before: ['CLUSTER MIGRATION CANCEL ALL'] },
   { command: 'CLUSTER CANCELSLOTMIGRATIONS' },
-  { command: 'CLUSTER MEET 127.0.0.1 PEER BUS', before: ['CLUSTER MIGRATION CANCEL ALL'] },
+  { command: 'CLUSTER MEET 127.0.0.1 PEER BUS', before: ['CLUSTER MIGRATION CANCEL ALL'], isTriedWhole: true },
   // These end the cluster as it was, so they come last, and nothing is compared.
   { command: 'CLUSTER FORGET OTHER', state: [] },
   { command: 'CLUSTER FLUSHSLOTS', before: ['FLUSHALL'], state: [] },

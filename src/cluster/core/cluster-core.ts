@@ -210,8 +210,12 @@ export class ClusterCore {
   #step(nowMs: number, change: (core: CoreContext) => void): void {
     this.#core.nowMs = nowMs;
     const { state, sync } = this.#core;
-    change(this.#core);
-    this.#core.syncPeers();
+    try {
+      change(this.#core);
+    } finally {
+      // The node goes on after an internal error in a command, so each member must have its peer then too.
+      this.#core.syncPeers();
+    }
     if (sync === undefined) settleAsynchronous(this.#core);
     else if (sync.isDue || state !== this.#core.state) advance(this.#core, sync);
     updateServing(this.#core);
