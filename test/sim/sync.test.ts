@@ -24,8 +24,7 @@ test('turning it on and off while a replica is elected leaves one primary with a
   for (const seed of isLong ? Array(60).keys() : [3, 4, 13]) await expect(simulateSwitching({ seed }), `npm run sim:core -- --switch --seed ${seed} --runs 1`).resolves.toBeDefined();
 }, timeoutMs);
 
-/** The primary goes on alone after its replica has crashed with the data `old`, and then crashes too. */
-async function crashedAfterItsReplica() {
+async function inSyncWithWitness() {
   const world = new World({ seed: 1, nodeCount: 3, nodeClass: SyncNode });
   const [witness, primary, replica] = world.nodes as readonly [SyncNode, SyncNode, SyncNode];
   startFormed({ nodes: [primary, replica] }, { primaryCount: 1, collides: false });
@@ -33,6 +32,12 @@ async function crashedAfterItsReplica() {
   witness.start();
   introduce(witness, primary);
   await pass(world, 4000);
+  return { world, witness, primary, replica };
+}
+
+/** The primary goes on alone after its replica has crashed with the data `old`, and then crashes too. */
+async function crashedAfterItsReplica() {
+  const { world, primary, replica } = await inSyncWithWitness();
   const old = replica.link.last;
   replica.crash();
   replica.link.last = old;
@@ -102,13 +107,7 @@ test.runIf(isLong).each(syncVariants)('a cluster of nodes of which each $name lo
 }, timeoutMs);
 
 test('a failover away from a silent primary is called off when a partition heals', async () => {
-  const world = new World({ seed: 1, nodeCount: 3, nodeClass: SyncNode });
-  const [witness, primary, replica] = world.nodes as readonly [SyncNode, SyncNode, SyncNode];
-  startFormed({ nodes: [primary, replica] }, { primaryCount: 1, collides: false });
-  primary.link.write({ [firstMoved]: 1, [keyedSlot]: 1 });
-  witness.start();
-  introduce(witness, primary);
-  await pass(world, 4000);
+  const { world, witness, primary, replica } = await inSyncWithWitness();
   for (const other of [witness, primary]) {
     world.network.cut(replica, other);
     world.network.cut(other, replica);
