@@ -161,6 +161,8 @@ export const usualLoads: readonly Load[] = [
     fill: () => [
       ['CONFIG', 'SET', 'maxmemory', '16mb'],
       ['CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru'],
+      // About 4,100 values fit. Redis 8.8 may answer OOM while its table grows past 4,096 keys, so it grows earlier.
+      ...some(2000, (i) => ['SET', `small:${i}`, 'v', 'EX', 600]),
     ],
     exchange: mix([1, () => [['GET', item()]]], [1, () => [['SET', item(), text(between(500, 6000)), 'EX', 600]]]),
   },
