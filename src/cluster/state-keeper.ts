@@ -67,7 +67,15 @@ export class StateKeeper {
   /** Saves a state. Of the states that come while the file is busy, only the last is written. */
   save(state: ClusterState, mode: SaveMode, done: OnSaved): void {
     this.#requests.push({ state, mode, done });
-    this.#saveNext();
+    try {
+      this.#saveNext();
+    } catch (error) {
+      // This save would never end, and all later ones would wait for it. So an internal error ends the process, even
+      // if the caller is a command.
+      queueMicrotask(() => {
+        throw error;
+      });
+    }
   }
 
   /** Whether the registers of a state are on the disk. */

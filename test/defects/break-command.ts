@@ -60,8 +60,10 @@ export async function breakCommand({ server, random, pointsMax }: Breaking, { co
         await checkService(other);
         await untilState(look, [former, latter]);
       } catch (error) {
-        problems.push(`${command}, call ${call} of ${callCount}: ${(error as Error).message}`);
-        if (await server.lastWords().then((words) => !words.endsWith('(it runs on)'))) break;
+        const hasEnded = !(await server.lastWords()).endsWith('(it runs on)');
+        const place = server.log.match(/\{broken: .*\}/g)?.at(-1);
+        problems.push(`${command}, call ${call} of ${callCount}: ${(error as Error).message} ${place}`);
+        if (hasEnded) break;
       }
     }
   } catch (error) {

@@ -3,6 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { fullNames, rows } from '../../src/commands/table/table.ts';
 import { isLong } from '../support/long-run.ts';
+import { CLOSED } from '../support/resp-client.ts';
+import { connect } from '../support/start-server.ts';
 import { breakCommand } from './break-command.ts';
 import { startAlone, startInCluster } from './broken-servers.ts';
 import type { BrokenServer } from './broken-servers.ts';
@@ -26,6 +28,17 @@ describe.runIf(isLong).each([
     expect(problems, `seed ${seed}`).toEqual([]);
   }, 300_000);
 });
+
+it.runIf(isLong)('a defect in a save of nodes.conf ends the process, so that no later save waits for it', async () => {
+  const { server, peer } = await startInCluster();
+  const client = await connect(server);
+  await client.call('CLIENT', 'SETNAME', 'throws-in-save:1');
+  client.write('CLUSTER SAVECONFIG\r\n');
+  expect(await client.readReply()).toBe(CLOSED);
+  expect(await server.exited).toBe(1);
+  expect(server.log).toContain('is broken by the test');
+  await Promise.all([server.kill(), peer.kill()]);
+}, 200_000);
 
 it('is tried with each command of the door', () => {
   const tried = [...aloneCommands, ...clusterCommands].map(({ command }) => command.toLowerCase()).concat(others);

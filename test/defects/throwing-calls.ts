@@ -12,6 +12,7 @@ import { functionBodies, withTexts } from './function-bodies.ts';
 
 interface Attempt {
   readonly throwsAt: number;
+  readonly breaksSaves: boolean;
   calls: number;
 }
 
@@ -28,8 +29,8 @@ const turn = /\/src\/door\/turn\.ts$/;
 const turnDuties = [
   'services.beforeTurn()', 'services.afterReplies()', 'this.#links.publish()', 'this.#links.keepUp()',
 ];
-/** A defect at the end of a save of nodes.conf has to end the process, or its slots would be held for ever. */
-const saveGate = /\/src\/cluster\/save-gate\.ts$/;
+/** A defect in a save of nodes.conf has to end the process. Only a client named `throws-in-save:n` causes one. */
+const stateKeeper = /\/src\/cluster\/state-keeper\.ts$/;
 
 const attempts = new AsyncLocalStorage<Attempt>();
 /** What happens later in what the last command has begun. */
@@ -39,20 +40,29 @@ const globals = globalThis as unknown as {
   noteCall: () => void;
   attempt: (name: string, isOfNodes: boolean, execute: () => unknown) => unknown;
   apart: (action: () => void) => void;
+  inSave: (action: () => void) => void;
 };
 
 globals.noteCall = () => {
   const attempt = attempts.getStore();
-  if (attempt !== undefined && ++attempt.calls === attempt.throwsAt) throw new TypeError(`call ${attempt.calls} is broken by the test`);
+  if (attempt === undefined || ++attempt.calls !== attempt.throwsAt) return;
+  const error = new TypeError(`call ${attempt.calls} is broken by the test`);
+  console.log(`{broken: ${error.stack!.match(/(?<=\/src\/)\S+?:\d+/g)?.join(' < ')}}`);
+  throw error;
 };
 
 /** Does something that belongs to no command, even if one has planned the turn. */
 globals.apart = (action) => attempts.exit(action);
 
+globals.inSave = (action) => {
+  const attempt = attempts.getStore();
+  return attempt?.breaksSaves === true ? attempts.run({ ...attempt, calls: 0 }, action) : attempts.exit(action);
+};
+
 globals.attempt = (name, isOfNodes, execute) => {
-  const [, later, at] = /^throws(-later)?:(\d+)$/.exec(name) ?? [];
+  const [, later, inSave, at] = /^throws(-later)?(-in-save)?:(\d+)$/.exec(name) ?? [];
   if (at === undefined) return isOfNodes && begun !== undefined ? attempts.run(begun, execute) : execute();
-  const attempt = { throwsAt: Number(at), calls: later === undefined ? 0 : -Infinity };
+  const attempt = { throwsAt: Number(at), breaksSaves: inSave !== undefined, calls: later || inSave ? -Infinity : 0 };
   begun = later === undefined ? undefined : attempt;
   const end = (): void => {
     const { calls } = attempt;
@@ -72,9 +82,9 @@ if (isMainThread) {
     load(url, context, nextLoad) {
       const loaded = nextLoad(url, context);
       if (caller.test(url)) return { ...loaded, source: replace(String(loaded.source), 'this.#executeRow(call)', (call) => `attempt(call.session.who.name, rows[call.id].isInternal === true, () => ${call})`) };
-      if (saveGate.test(url)) {
+      if (stateKeeper.test(url)) {
         const code = withCalls(String(loaded.source));
-        return { ...loaded, source: replace(code, 'this.#finish(serial, failure)', (call) => `apart(() => ${call})`) };
+        return { ...loaded, source: replace(code, 'this.#saveNext()', (call) => `inSave(() => ${call})`) };
       }
       if (turn.test(url)) {
         const source = turnDuties
