@@ -8,7 +8,7 @@ import type { BrokenCommand } from './break-command.ts';
 const plain = [
   'ACTIVITY',
   'AUTH x', 'ECHO x', 'HELLO 3', 'PING', 'QUIT', 'RESET', 'SELECT 1', 'LASTSAVE', 'INFO everything', 'LOLWUT', 'MONITOR', 'TIME', 'REPLCONF listening-port 5', 'ROLE',
-  'WAIT 1 10', 'WAITAOF 0 0 10', 'ASKING', 'READONLY', 'READWRITE', 'DISCARD', 'MULTI', 'UNWATCH', 'PSUBSCRIBE a*', 'PUNSUBSCRIBE',
+  'WAITAOF 0 0 10', 'ASKING', 'READONLY', 'READWRITE', 'DISCARD', 'MULTI', 'UNWATCH', 'PSUBSCRIBE a*', 'PUNSUBSCRIBE',
   'SSUBSCRIBE a', 'SUBSCRIBE a b', 'SUNSUBSCRIBE', 'UNSUBSCRIBE', 'CLIENT CACHING yes', 'CLIENT CAPA redirect', 'CLIENT GETNAME', 'CLIENT GETREDIR', 'CLIENT HELP',
   'CLIENT ID', 'CLIENT IMPORT-SOURCE off', 'CLIENT INFO', 'CLIENT KILL TYPE pubsub', 'CLIENT LIST', 'CLIENT NO-EVICT on', 'CLIENT NO-TOUCH on', 'CLIENT PAUSE 20 WRITE',
   'CLIENT REPLY on', 'CLIENT SETINFO lib-name x', 'CLIENT SETNAME x', 'CLIENT TRACKING on', 'CLIENT TRACKINGINFO', 'CLIENT UNBLOCK 1', 'CLIENT UNPAUSE', 'OBJECT HELP',
@@ -42,7 +42,9 @@ export const aloneCommands: readonly BrokenCommand[] = [
   { command: index[1]!, before: [index[0]!] },
   ...searches.map((command) => ({ command, before: index })),
   { command: 'CONFIG SET maxmemory 100mb hz 20 notify-keyspace-events KEA', before: ['CONFIG SET maxmemory 0 hz 10 notify-keyspace-events Kg'] },
-  { command: 'CONFIG SET appendonly yes', before: ['CONFIG SET appendonly no'] },
+  // A change of appendonly calls the listeners of WAIT, so a failed WAIT must leave none.
+  { command: 'WAIT 1 10', isTriedWhole: true },
+  { command: 'CONFIG SET appendonly yes', before: ['CONFIG SET appendonly no'], isTriedWhole: true },
   { command: 'CONFIG SET appendonly no', before: ['CONFIG SET appendonly yes'] },
   { command: 'BGREWRITEAOF', before: ['CONFIG SET appendonly yes'] },
   { command: 'BACKUP START', before: ['CONFIG SET appendonly no', 'BACKUP ABORT', 'BACKUP CLEANUP'] },

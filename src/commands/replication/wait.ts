@@ -76,10 +76,9 @@ async function comesAbout(call: DoorCall, timeoutMs: number, isMet: Goal['isMet'
   const outcome = await door.local.patience.wait(session, timeoutMs, {
     isMet,
     whenChanged: (look) => {
-      alsoWhen?.(look);
-      const end = replication.onAcknowledged(look);
       replication.askForAcks();
-      return end;
+      alsoWhen?.(look);
+      return replication.onAcknowledged(look);
     },
   });
   if (outcome === 'unblocked') call.fail(errors.unblocked);

@@ -66,8 +66,8 @@ export class Feed {
   }
 
   append(source: Uint8Array, offset: number, length: number): void {
-    this.history.offset += length;
     this.backlog?.append(source, offset, length);
+    this.history.offset += length;
   }
 
   replicaOf(client: Client): Replica | undefined {
