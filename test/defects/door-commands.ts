@@ -83,10 +83,11 @@ export const clusterCommands: readonly BrokenCommand[] = [
   { command: 'CLUSTER ADDSLOTSRANGE 300 400', before: ['CLUSTER DELSLOTSRANGE 300 400'] },
   { command: 'CLUSTER DELSLOTSRANGE 300 400', before: ['CLUSTER ADDSLOTSRANGE 300 400'] },
   { command: 'CLUSTER SETSLOT 5 NODE OTHER', before: ['CLUSTER SETSLOT 5 NODE SELF'] },
-  { command: 'CLUSTER MIGRATESLOTS SLOTSRANGE 7 9 NODE OTHER', before: ['CLUSTER CANCELSLOTMIGRATIONS'] },
-  { command: 'CLUSTER MIGRATION IMPORT 16000 16001', before: ['CLUSTER MIGRATION CANCEL ALL'] },
-  { command: 'CLUSTER CANCELSLOTMIGRATIONS' },
-  { command: 'CLUSTER MEET 127.0.0.1 PEER BUS', before: ['CLUSTER MIGRATION CANCEL ALL'], isTriedWhole: true },
+  { command: 'CLUSTER MEET 127.0.0.1 PEER BUS', isTriedWhole: true },
+  // A migration may complete before it is cancelled, so the slots are not compared. slot-moves.ts checks their owners.
+  { command: 'CLUSTER MIGRATESLOTS SLOTSRANGE 7 9 NODE OTHER', before: ['CLUSTER CANCELSLOTMIGRATIONS'], state: [] },
+  { command: 'CLUSTER MIGRATION IMPORT 16000 16001', before: ['CLUSTER MIGRATION CANCEL ALL'], state: [] },
+  { command: 'CLUSTER CANCELSLOTMIGRATIONS', before: ['CLUSTER MIGRATION CANCEL ALL'], state: [] },
   // These end the cluster as it was, so they come last, and nothing is compared.
   { command: 'CLUSTER FORGET OTHER', state: [] },
   { command: 'CLUSTER FLUSHSLOTS', before: ['FLUSHALL'], state: [] },
