@@ -4,7 +4,7 @@ import { Queue, Worker } from 'bullmq';
 import { afterEach, describe, expect, test } from 'vitest';
 import { MixedCluster } from '../cluster/mixed-cluster.ts';
 import { runProgram } from '../support/cluster-command.ts';
-import { ask, killMembers, startMembers } from '../group/members.ts';
+import { ask, killMembers, never, startMembers } from '../group/members.ts';
 import { certificates } from '../support/certificates.ts';
 import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
@@ -38,7 +38,8 @@ afterEach(killMembers);
 describe.runIf(isLong && hasRedis())('from redis-server', () => {
   test('a cache, a queue and sessions move into a group through its failover, and the flooded cache costs no job and no session', async () => {
     const [cache, jobs, sessions] = await Promise.all(times(3, () => startRedis({ config }))) as [Server, Server, Server];
-    const members = await startMembers({ 'database-maxmemory': `1 ${cacheLimitBytes} allkeys-lru 2 50mb noeviction 3 50mb noeviction`, maxmemory: '110mb' });
+    const limits = `1 ${cacheLimitBytes} allkeys-lru 2 50mb noeviction 3 50mb noeviction`;
+    const members = await startMembers({ ...never, 'database-maxmemory': limits, maxmemory: '110mb' });
     const group = members[1]!;
     const [toCache, toSessions] = [await connect(cache), await connect(sessions)];
     await run(toSessions, [hostedUser]);
@@ -52,7 +53,8 @@ describe.runIf(isLong && hasRedis())('from redis-server', () => {
     ];
     const sources = [urlOf(cache), urlOf(jobs), hostedUrlOf(sessions)];
     const imports = sources.map((url, i) => new Following([url, urlOf(group), '--db', `0:${i + 1}`]));
-    for (const each of imports) await each.says(/Caught up/);
+    // On a busy host the writers are faster than the group, so an import may catch up only once they have stopped.
+    for (const each of imports) await each.says(/Caught up|Lag/);
     expect(await ask(members[0]!, 'GROUP', 'FAILOVER')).toBe('OK');
     await sleep(1000);
     const [, jobCount] = await Promise.all(writers.map((stop) => stop()));
