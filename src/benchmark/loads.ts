@@ -159,10 +159,11 @@ export const usualLoads: readonly Load[] = [
     name: 'full-cache',
     summary: 'a cache at `maxmemory`, half of whose requests are writes',
     fill: () => [
+      // About 4,100 values fit, and Redis 8.8 may answer OOM while its table grows past 4,096 keys. These keys have it
+      // grow earlier. They precede the limit, since Valkey may still be freeing the previous load's data.
+      ...some(2000, (i) => ['SET', `small:${i}`, 'v', 'EX', 600]),
       ['CONFIG', 'SET', 'maxmemory', '16mb'],
       ['CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru'],
-      // About 4,100 values fit. Redis 8.8 may answer OOM while its table grows past 4,096 keys, so it grows earlier.
-      ...some(2000, (i) => ['SET', `small:${i}`, 'v', 'EX', 600]),
     ],
     exchange: mix([1, () => [['GET', item()]]], [1, () => [['SET', item(), text(between(500, 6000)), 'EX', 600]]]),
   },
