@@ -70,6 +70,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: azure/setup-helm@v5
       - run: npm ci --no-audit --no-fund
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends redis-tools
       # The pods run in namespaces of their own, which Ubuntu allows only with this.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: npm run test:long -- --maxWorkers 1 test/deploy

@@ -1,6 +1,6 @@
 /** Plays the StatefulSet controller, the Services and the DNS for a rendered chart. It has to run in a network of its own (tools.ts). */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, renameSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -23,6 +23,8 @@ export class StatefulSet {
     execFileSync('sh', ['-ec', 'ip link set lo up; ip link add pods up type bridge; ip addr add 10.77.0.1/24 dev pods']);
     execFileSync('sh', [join(root, 'container/install.sh'), this.#image]);
     copyFileSync(process.execPath, join(this.#image, 'usr/local/bin/node'));
+    // The image's redis-cli runs this host's valkey-cli. Without that, pods use the host's redis-cli.
+    if (!existsSync('/usr/bin/valkey-cli')) rmSync(join(this.#image, 'usr/local/bin/redis-cli'));
     this.#publish();
   }
 
