@@ -140,9 +140,11 @@ for way in "${ways[@]}"; do
   upgrade plain auth.existingSecret=misspelled
   helm rollback plain
   for move in auth.existingSecret=mine auth.passwordKey=next; do
-    # No pod becomes ready, so Helm gives up on a rollout that goes on.
-    refused 'UPGRADE FAILED' helm upgrade plain "$chart" --set "$move" --wait --timeout 1s
+    # No pod becomes ready, so Helm gives up on a rollout that goes on. Its hooks have to end within the timeout.
+    former=$(field statefulset/plain-tessera .metadata.generation)
+    refused 'UPGRADE FAILED' helm upgrade plain "$chart" --set "$move" --wait --timeout 8s
     generation=$(field statefulset/plain-tessera .metadata.generation)
+    [ "$generation" -gt "$former" ]
     refused generated-password-is-retired helm rollback plain 1
     [ "$(field statefulset/plain-tessera .metadata.generation)" = "$generation" ]
     kubectl delete secret -l owner=helm,name=plain,status=pending-rollback
