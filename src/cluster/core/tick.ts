@@ -121,7 +121,10 @@ function watch(core: CoreContext, id: string): void {
   const isStuck = link !== undefined && sinceMs(link.createdMs) > nodeTimeoutMs && peer.pingSentMs !== 0 &&
     sinceMs(peer.pingSentMs) > nodeTimeoutMs / 2 && sinceMs(peer.dataReceivedMs) > nodeTimeoutMs / 2;
   if (isStuck) core.closeLink(link.id);
-  if (peer.outLink !== 0 && peer.pingSentMs === 0 && sinceMs(peer.pongReceivedMs) > nodeTimeoutMs / 2) sendPing(core, peer.outLink, 'ping');
+  // Gossip advances the time of the last pong, but only a voter's own messages renew the lease (lease.ts).
+  const unheardMs = core.voters().has(id) ? core.uptimeMs() - peer.heardAtUptimeMs : 0;
+  const isPingDue = Math.max(sinceMs(peer.pongReceivedMs), unheardMs) > nodeTimeoutMs / 2;
+  if (peer.outLink !== 0 && peer.pingSentMs === 0 && isPingDue) sendPing(core, peer.outLink, 'ping');
   if (peer.pingSentMs === 0) return;
   const silentMs = Math.min(sinceMs(peer.pingSentMs), sinceMs(peer.dataReceivedMs));
   if (silentMs > nodeTimeoutMs) suspect(core, id);
