@@ -21,13 +21,22 @@ afterEach(async () => {
 const pairs: readonly (readonly [Kind, Kind])[] = [['tessera', 'tessera'], ...(hasValkey ? [['tessera', 'valkey'], ['valkey', 'tessera']] as const : [])];
 
 test.each(pairs)('a %s that stops has a %s lead, which has every write', async (primaryKind, replicaKind) => {
-  cluster = await MixedCluster.start([primaryKind, 'tessera', 'tessera', replicaKind], { 'cluster-node-timeout': String(nodeTimeoutMs) });
+  const config = { 'cluster-node-timeout': String(nodeTimeoutMs), 'enable-debug-command': 'yes' };
+  cluster = await MixedCluster.start([primaryKind, 'tessera', 'tessera', replicaKind], config);
   await cluster.create(3);
   const [primary, , , replica] = cluster.members as [ClusterMember, ClusterMember, ClusterMember, ClusterMember];
   const primaryId = await primary.id();
+  // Without pongs the primary's handshake does not end, so the replica tells its id before the primary knows it.
+  // Valkey reconnects after a fraction of its own timeout.
+  await primary.client.call('CONFIG', 'SET', 'cluster-node-timeout', '10000');
+  await primary.client.call('DEBUG', 'CLOSE-CLUSTER-LINK-ON-PACKET-DROP', '1');
+  await primary.client.call('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', '1');
   await replica.client.call('CLUSTER', 'MEET', '127.0.0.1', String(primary.port), String(primary.options.config!['cluster-port']));
   await replica.when('the primary is known', async () => (await replica.nodes()).some(({ id, flags }) => id === primaryId && flags === 'master'));
   expect(String(await replica.client.call('CLUSTER', 'REPLICATE', primaryId))).toBe('OK');
+  await primary.when('it has refused the id', async () =>
+    /cmdstat_replconf:.*failed_calls=[1-9]/.test(String(await primary.client.call('INFO', 'commandstats'))));
+  await primary.client.call('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', '-1');
   await replica.when('the link to the primary is up', async () => (await replica.client.callRaw('INFO', 'replication')).includes('master_link_status:up'));
   // There is only one election, for which the replica and all voters have to know each other.
   for (const member of cluster.members) {

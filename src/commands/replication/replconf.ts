@@ -74,8 +74,9 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
     const { cluster } = call.server;
     const nodeId = call.latin1(i);
     if (cluster === undefined) return call.fail(clusterDisabled);
-    if (!cluster.state.nodes.has(nodeId)) return call.fail(clusterUnknownNode(nodeId));
+    // A new replica may be ahead of its handshake on the cluster bus, and Valkey's does not tell its id again.
     introduce(call, { nodeId });
+    if (!cluster.state.nodes.has(nodeId)) call.fail(clusterUnknownNode(nodeId));
   });
 
 export const replconf = doorRow('replconf', {

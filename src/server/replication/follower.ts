@@ -234,7 +234,7 @@ export class Follower {
     // Servers other than Valkey refuse this, which does no harm.
     await ask(connection, 'REPLCONF', 'version', valkeyVersion);
     const { cluster } = this.#parts.host;
-    if (cluster !== undefined) await ask(connection, 'REPLCONF', 'SET-CLUSTER-NODE-ID', cluster.state.myId);
+    if (cluster !== undefined) await tellNodeId(connection, cluster.state.myId);
     const answer = sync === undefined ? '+OK' : await ask(connection, 'REPLCONF', ...sync.introduction);
     // Any other server at this address would replace the data here with its own.
     if (answer !== '+OK') throw new Error(`it is not the elected primary (${answer.slice(1)})`);
@@ -477,6 +477,14 @@ async function writeAll(file: FileHandle, pieces: readonly Buffer[]): Promise<vo
   const { bytesWritten } = await file.writev(pieces);
   // A disk that is nearly full takes a part of the bytes. Writing the rest tells what is wrong.
   if (bytesWritten < wantedBytes) await file.writeFile(Buffer.concat(pieces).subarray(bytesWritten));
+}
+
+/** Valkey takes a new replica's id only after their handshake on the cluster bus, and needs it to hand slots over. */
+async function tellNodeId(connection: PrimaryConnection, id: string): Promise<void> {
+  for (let tries = 0; tries < 30; tries++) {
+    if (!(await ask(connection, 'REPLCONF', 'SET-CLUSTER-NODE-ID', id)).startsWith('-ERR Unknown node')) return;
+    await delay(100);
+  }
 }
 
 async function ask(connection: PrimaryConnection, ...words: readonly string[]): Promise<string> {
