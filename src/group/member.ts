@@ -119,6 +119,11 @@ export class Member {
     return name === this.#parts.name ? { status: this.status(), silentTicks: 0 } : this.#peers.get(name) ?? { silentTicks: this.#ageTicks };
   }
 
+  /** Returns the last status of each other member that it has heard, including those that were removed since. */
+  lastStatuses(): Status[] {
+    return Array.from(this.#peers.values(), ({ status }) => status);
+  }
+
   /** Returns the statuses of the members that answer and can vote, this one's too. */
   voters(): Status[] {
     return this.members.map((name) => (name === this.#parts.name ? this.status() : this.statusOf(name)))

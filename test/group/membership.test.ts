@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
+import { notPrimary } from '../../src/protocol/forward-errors.ts';
 import { tessera } from '../archive/support.ts';
 import { certificates } from '../support/certificates.ts';
 import { isLong } from '../support/long-run.ts';
@@ -30,10 +31,15 @@ it('makes a running server the first primary, and replaces a member, while a cli
   expect(await ask(first, 'CONFIG', 'SET', 'group', listOf([a, b, c]))).toBe('OK');
   expect((await settled([first, second!, third!]))[0]).toBe(first);
 
+  const removedRun = /run_id:(\w+)/.exec(String(await ask(third!, 'INFO', 'server')))![1]!;
   await third!.kill();
   expect((await ask(first, 'GROUP', 'ADD', nameAt(d)) as ReplyError).text).toMatch(/^ERR Can't add .*ECONNREFUSED/);
   expect(await ask(first, 'GROUP', 'REMOVE', nameAt(a))).toEqual(new ReplyError('ERR The primary cannot be removed. Use GROUP FAILOVER first'));
   expect(await ask(first, 'GROUP', 'REMOVE', nameAt(c))).toBe('OK');
+  // A member that has not noticed its removal checks logins against outdated users.
+  expect(await ask(first, 'ACL', 'SETUSER', 'job', 'on', '>new', '+@all')).toBe('OK');
+  const relay = ['CLIENT', 'RELAY', removedRun, '1', 'job', 'name', '0', '2', '0', '0'];
+  expect(await ask(first, ...relay)).toEqual(new ReplyError(notPrimary));
   const fourth = await startMember(d, [a, b, d], never);
   await until('it waits to be added', async () => (await viewOf(fourth)).trouble.includes(`GROUP ADD ${nameAt(d)}`));
   expect(await ask(first, 'GROUP', 'ADD', nameAt(d))).toBe('OK');

@@ -49,14 +49,13 @@ export class LoginCutoffs {
     return this.#requiredRevision;
   }
 
-  /** Returns the run ids of the members that lack a change which may have been answered. */
+  /** Returns the run ids of the members, and removed members, that lack a change which may have been answered. */
   outdatedRuns(): string[] {
-    const { member, settings, calls } = this.#parts;
+    const { member, settings } = this.#parts;
     const runs = new Set(Object.keys(settings.cutoffs?.uptimesMs ?? {}));
     runs.delete(this.#host.runId);
-    for (const name of member.members.filter((other) => other !== calls.me)) {
-      const { status } = member.lastStatusOf(name);
-      if (status?.appliedRevision === undefined) continue;
+    for (const status of member.lastStatuses()) {
+      if (status.appliedRevision === undefined) continue;
       if (status.appliedRevision < this.#requiredRevision) runs.add(status.run);
       else runs.delete(status.run);
     }

@@ -63,8 +63,10 @@ function* add(world: World, isWitness: boolean): Task {
 }
 
 function* remove(world: World, node: Node): Task {
+  node.unawareUntilMs = Infinity;
   yield* askPrimary(world, (primary) => [...(primary === node ? [['GROUP', 'FAILOVER']] : []), ['GROUP', 'REMOVE', nameOf(node)]], /not a member/);
   node.isRemoved = true;
+  node.unawareUntilMs = world.nowMs + world.plan.timeoutMs;
 }
 
 /** Asks whoever leads until the last command succeeds, or fails with `done`, which says that an earlier try has. */

@@ -27,6 +27,8 @@ export class Node {
   readonly isWitness: boolean;
   /** Whether it is a member no longer. */
   isRemoved = false;
+  /** Until when it may have been removed without knowing it. */
+  unawareUntilMs = 0;
   process: Process | undefined;
   isReady = false;
   /** How long it stays down after its next end. */

@@ -88,13 +88,19 @@ export class Passwords {
     }
     this.#intruders.add(connection);
     if (password !== '') yield* connection.call([['AUTH', password]]);
+    let isReadOnly = false;
     for (let pauseMs = 5; !this.#isStopped && !connection.isOver; pauseMs = Math.min(1000, 2 * pauseMs)) {
       const key = `${world.scheduler.pick(world.plan.groups)}secret`;
       const commands = world.scheduler.pick<Words[]>([[['GET', key]], [['DEL', key]], [['READONLY'], ['GET', key]]]);
+      // No change waits for a removed member. Like one that is cut off, it serves its own copy until it notices.
+      isReadOnly ||= commands.length > 1;
+      const mayRead = isReadOnly && commands[0]![0] !== 'DEL' && world.nowMs < node.unawareUntilMs;
       const reply = (yield* connection.call(commands))[commands.length - 1];
       if (reply === undefined) break;
       const login = password === '' ? 'without a password' : `with the retired ${password}`;
-      if (!(reply instanceof ReplyError)) fail('passwords', `${node.name} serves ${commands.join(' ')} ${login}`);
+      if (!(reply instanceof ReplyError) && !mayRead) {
+        fail('passwords', `${node.name} serves ${commands.join(' ')} ${login}`);
+      }
       world.used.add('users');
       yield* world.sleep(pauseMs);
     }
