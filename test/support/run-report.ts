@@ -7,7 +7,7 @@ import type { Reporter, TestCase, TestModule, TestSuite, Vitest } from 'vitest/n
 
 export interface RunReport {
   passedCount: number;
-  /** The names of failed tests, and of files and suites that failed outside their tests. */
+  /** Failed tests with their errors, and the names of files and suites that failed outside their tests. */
   readonly failed: string[];
   readonly skipped: { readonly file: string; readonly reason: string }[];
 }
@@ -28,7 +28,7 @@ export default class RunReporter implements Reporter {
         const result = test.result();
         if (result.state === 'passed') report.passedCount++;
         else if (result.state === 'skipped') report.skipped.push({ file, reason: result.note ?? reasonOf(test) });
-        else report.failed.push(`${file} > ${test.fullName}`);
+        else report.failed.push(`${file} > ${test.fullName}: ${result.errors?.[0]?.message.slice(0, 300)}`);
       }
     }
     writeFileSync(this.#path, JSON.stringify(report));
