@@ -106,8 +106,8 @@ class Listener {
     if (!kind.endsWith('message')) return this.#confirm(kind, name);
     if (`${subscription?.prefix}message` !== kind) fail('messages', `${this.inbox.name} gets a ${kind} for ${name}, to which it is not subscribed`);
     const [channel, text] = reply.slice(-2) as [string, string];
-    // A mark has further events when its slot moves.
-    if (channel.startsWith('__keyspace') && ['del', 'restore'].includes(text)) return true;
+    // A mark has further events when its slot moves. CLUSTER MIGRATESLOTS sends strings by SET, as Valkey does.
+    if (channel.startsWith('__keyspace') && ['del', 'restore', 'set'].includes(text)) return true;
     const token = (markToken.exec(channel) ?? markToken.exec(text))?.[1] ?? tokenOf(text)!;
     this.inbox.messages.push({ subscription: subscription!, token });
     this.#world.note(this.inbox.name, `gets ${token} for ${name}`);
