@@ -42,7 +42,7 @@ interface Cost {
 const [pipeline, warmUpRounds] = [64, 2];
 const { clientCount, valueBytes } = usualLoad;
 /** Threads of which a host with more cores has more, and V8's helpers. */
-const scalingThreads = /^(door|worker|node-V8|V8)/;
+const scalingThreads = /^(door|shard|node-V8|V8)/;
 
 const ask = (server: Server, ...words: Word[]): Promise<string> => withClient(server, async (client) => String(await client.callRaw(...words)));
 const sending = (test: Load['test'], to = 0, load: (server: Server) => Partial<Load> = () => ({})): Case['send'] =>
