@@ -37,8 +37,7 @@ describe.runIf(hasRedis()).each<[string, Readonly<Record<string, string>>, Start
     expect(String(await follower.client.call('CLUSTER', 'REPLICATE', primaryId))).toBe('OK');
     await follower.when('the link to the primary is up', async () => (await follower.client.callRaw('INFO', 'replication')).includes('master_link_status:up'));
     for (const member of members) await member.sees(follower.port, replica);
-    // A member that has only heard of a replica does not know the replica's primary yet.
-    await members[2]!.when('the replica is known whole', async () => (await members[2]!.nodes()).some((node) => node.port === follower.port && node.primaryId === primaryId && node.isLinked));
+    await cluster.converge();
   }, 120_000);
 
   test('two of three primaries make the replica the owner of its primary\'s slots', async () => {

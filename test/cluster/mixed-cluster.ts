@@ -90,12 +90,21 @@ export class MixedCluster {
   async create(count = this.members.length, ...options: readonly string[]): Promise<string> {
     const addresses = this.members.slice(0, count).map(({ port }) => `127.0.0.1:${port}`);
     const output = await redisCli('--cluster', 'create', ...addresses, '--cluster-yes', ...options);
-    for (const member of this.members.slice(0, count)) {
-      await member.isUp();
-      // Messages only go to nodes to which there is a connection.
-      await member.when('it is connected to all others', async () => (await member.nodes()).every(({ isLinked }) => isLinked));
-    }
+    for (const member of this.members.slice(0, count)) await member.isUp();
+    await this.converge(count);
     return output;
+  }
+
+  /**
+   * Waits until the first `count` members are all connected, and agree on who replicates whom. Knowing a node is not
+   * mutual: a new replica that all others list may know only its primary, and could then never ask for votes.
+   */
+  async converge(count = this.members.length): Promise<void> {
+    await until('all nodes know each other and their roles', async () => {
+      const views = await Promise.all(this.members.slice(0, count).map((member) => member.nodes()));
+      const roles = new Set(views.map((nodes) => nodes.map(({ id, primaryId }) => id + primaryId).toSorted().join()));
+      return roles.size === 1 && views.flat().every(({ isLinked }) => isLinked);
+    }, patienceMs);
   }
 
   async stop(): Promise<void> {

@@ -41,7 +41,7 @@ describe.runIf(isLong && hasRedis())('a partition', () => {
       '--cluster', 'add-node', `127.0.0.1:${replica.port}`, `127.0.0.1:${first.port}`, '--cluster-slave', '--cluster-master-id', await lostRedis.id(),
     );
     await replica.when('it follows', async () => (await replica.client.callRaw('INFO', 'replication')).includes('master_link_status:up'));
-    for (const member of cluster.members) await member.sees(replica.port, /^(?:myself,)?slave$/);
+    await cluster.converge();
     // Only now, since a handshake that takes longer is given up for good, and the proxies may be slow.
     for (const { client } of cluster.members) {
       expectOk(await client.callRaw('CONFIG', 'SET', 'cluster-node-timeout', '2000'));

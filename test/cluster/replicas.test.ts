@@ -23,6 +23,7 @@ describe.runIf(hasRedis())('in a cluster of redis-server and Tessera', () => {
     ({ members } = cluster);
     await cluster.create(3);
     for (const [index, member] of members.slice(3).entries()) await join(member, members[index]!);
+    await cluster.converge();
   }, 180_000);
 
   afterAll(async () => {
@@ -36,10 +37,6 @@ describe.runIf(hasRedis())('in a cluster of redis-server and Tessera', () => {
     await member.when('the primary is known', async () => (await member.nodes()).some((node) => node.id === id && node.flags === 'master'));
     expect(String(await member.client.call('CLUSTER', 'REPLICATE', id))).toBe('OK');
     await isLinked(member);
-    // Some hear first from others that it is a replica, and then from itself of whom.
-    for (const each of members.slice(0, 3)) {
-      await each.when('the replica is known whole', async () => (await each.nodes()).some((node) => node.port === member.port && node.primaryId === id && node.isLinked));
-    }
   }
 
   const values = Array.from({ length: 100 }, (_, i) => `value ${i}`);
