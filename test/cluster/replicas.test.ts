@@ -30,15 +30,6 @@ describe.runIf(hasRedis())('in a cluster of redis-server and Tessera', () => {
     await cluster.stop();
   });
 
-  /** Adds a replica, and waits until it has the data. */
-  async function join(member: ClusterMember, of: ClusterMember): Promise<void> {
-    const id = await of.id();
-    await member.client.call('CLUSTER', 'MEET', '127.0.0.1', String(of.port), String(of.options.config!['cluster-port']));
-    await member.when('the primary is known', async () => (await member.nodes()).some((node) => node.id === id && node.flags === 'master'));
-    expect(String(await member.client.call('CLUSTER', 'REPLICATE', id))).toBe('OK');
-    await isLinked(member);
-  }
-
   const values = Array.from({ length: 100 }, (_, i) => `value ${i}`);
 
   test('messages of a shard reach its clients at both nodes, whichever of the two they are sent to', async () => {
@@ -110,4 +101,12 @@ async function fill(member: ClusterMember, tag: string): Promise<void> {
 async function valuesOf(member: ClusterMember, tag: string): Promise<string[]> {
   const keys = Array.from({ length: 100 }, (_, i) => `{${tag}}${i}`);
   return ((await member.client.call('MGET', ...keys)) as unknown[]).map(String);
+}
+
+/** Adds a replica, and waits until it has the data. */
+async function join(member: ClusterMember, of: ClusterMember): Promise<void> {
+  await member.client.call('CLUSTER', 'MEET', '127.0.0.1', String(of.port), String(of.options.config!['cluster-port']));
+  await member.sees(of.port, /^master$/);
+  expect(String(await member.client.call('CLUSTER', 'REPLICATE', await of.id()))).toBe('OK');
+  await isLinked(member);
 }
