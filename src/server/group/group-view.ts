@@ -67,5 +67,8 @@ export function viewOf({ member, me }: Viewed, name: string, { state, trouble, p
       lagBytes: other === primary ? 0 : lags[other],
     };
   });
-  return { name, me, state, trouble, epoch: roster?.epoch ?? 0, primary: members.find(({ role }) => role === 'primary'), members };
+  // A member may follow a new primary before it has saved that one's roster. A handover goes by the primary's epoch.
+  const followed = state === 'following' ? member.statusOf(primary!)?.kept?.roster : undefined;
+  const epoch = Math.max(roster?.epoch ?? 0, followed?.epoch ?? 0);
+  return { name, me, state, trouble, epoch, primary: members.find(({ role }) => role === 'primary'), members };
 }

@@ -1,9 +1,9 @@
-/** When a member that has lost its file may vote again. */
+/** A member whose file is lost or not saved yet: when it may vote again, and what it says meanwhile. */
 import { expect, it } from 'vitest';
 import { Member } from '../../../src/group/member.ts';
 import type { Kept } from '../../../src/group/status.ts';
 import { timeoutTicks } from '../../../src/replication/in-sync.ts';
-import { situationOf } from '../../../src/server/group/group-view.ts';
+import { situationOf, viewOf } from '../../../src/server/group/group-view.ts';
 
 const list = ['a:1', 'b:1', 'c:1', 'd:1', 'e:1'];
 const roster = { origin: 'a:1 b:1 c:1', epoch: 1, version: 1, primary: 'a:1', members: list.slice(0, 3), witnesses: [], inSync: [] };
@@ -43,6 +43,15 @@ it.each([
   member.hear({ ...other, kept: { ...kept, roster: { ...kept.roster, ...change } } });
   const { trouble } = situationOf({ member, me: 'c:1', failureOf: () => '' });
   expect(trouble).toBe(`MASTERDOWN This member is new to the group, and waits for ${awaited}`);
+});
+
+it('follows a new primary in the new epoch while it still saves the roster', () => {
+  const member = memberNamed('c:1', { epoch: 2, votedFor: 'b:1', roster }, roster.members, false);
+  const kept = { epoch: 2, votedFor: 'b:1', roster: { ...roster, epoch: 2, primary: 'b:1' } };
+  member.hear({ ...memberNamed('b:1', kept, roster.members).status(), role: 'leading' });
+  const viewed = { member, me: 'c:1', failureOf: () => '' };
+  expect(member.kept!.roster.epoch).toBe(1);
+  expect(viewOf(viewed, 'group', situationOf(viewed))).toMatchObject({ primary: { name: 'b:1' }, epoch: 2 });
 });
 
 function memberNamed(name: string, kept: Kept | undefined, given = list, saves = true): Member {
