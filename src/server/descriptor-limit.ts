@@ -10,7 +10,9 @@ import { doorThreadCount } from './doors/door-count.ts';
  * or one for sockets.
  */
 const ownFiles = 48;
-const filesPerThread = 8;
+const filesPerShard = 8;
+/** A door keeps eight, and tests its driver on a pair of sockets as it starts. All doors may start at once. */
+const filesPerDoor = 10;
 /** Segments of values that are on disk. */
 const coldFilesPerShard = 128;
 /** `group` may be one name for all members. */
@@ -63,5 +65,6 @@ export function hasFilesForThreads(values: ConfigValues, filesMax: number, clien
 
 function reservedFiles(values: ConfigValues): number {
   const { shards, 'cold-directory': coldDirectory } = values;
-  return ownFiles + (coldDirectory === '' ? 0 : coldFilesPerShard * shards) + filesPerThread * (shards + doorThreadCount(values));
+  const ofShard = filesPerShard + (coldDirectory === '' ? 0 : coldFilesPerShard);
+  return ownFiles + ofShard * shards + filesPerDoor * doorThreadCount(values);
 }
