@@ -72,12 +72,18 @@ test('subscribers of all members miss no message, and those that listen to Senti
   const watchers = [await openEach('SUBSCRIBE +switch-master'), await openEach('PSUBSCRIBE *-master')] as const;
   const publisher = await open(servers[2]!);
   const run = { isOver: false, count: 0 };
-  const publishing = (async () => { while (!run.isOver) await publisher.call('PUBLISH', 'news', run.count++); })();
+  const publishing = (async () => {
+    while (!run.isOver) expect(await say(publisher, `PUBLISH news ${run.count++}`)).toEqual([':3']);
+  })();
   const names = await Promise.all((await handOver()).map(async (server) => (await viewOf(server)).me));
   await handOver();
   run.isOver = true;
   await publishing;
-  for (const client of subscribers) for (let i = 0; i < run.count; i++) expect(await next(client)).toBe(`*3 $7 message $4 news $${String(i).length} ${i}`);
+  for (const [member, client] of subscribers.entries()) {
+    for (let i = 0; i < run.count; i++) {
+      expect(await next(client), `member ${member}`).toBe(`*3 $7 message $4 news $${String(i).length} ${i}`);
+    }
+  }
   const text = `mymaster ${names.join(' ')}`.replaceAll(':', ' ');
   for (const client of watchers.flat()) expect(await next(client)).toContain(`$14 +switch-master $${text.length} ${text}`);
 });
