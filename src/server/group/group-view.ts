@@ -68,6 +68,7 @@ export function viewOf({ member, me }: Viewed, name: string, { state, trouble, p
     };
   });
   // A member may follow a new primary before it has saved that one's roster. A handover goes by the primary's epoch.
+  // If that changed later, it would look like a new term, and subscribers would leave a primary that still publishes.
   const followed = state === 'following' ? member.statusOf(primary!)?.kept?.roster : undefined;
   const epoch = Math.max(roster?.epoch ?? 0, followed?.epoch ?? 0);
   return { name, me, state, trouble, epoch, primary: members.find(({ role }) => role === 'primary'), members };
