@@ -32,6 +32,7 @@ export interface ThreadRun {
 
 /** More threads would mostly sleep, and the server would pay for waking them. */
 const threadsPerServerCore = 2;
+const patienceSeconds = 60;
 
 export class GeneratorPool {
   readonly #threads: readonly Piscina[];
@@ -46,7 +47,8 @@ export class GeneratorPool {
 
   /** Replaces all clients by `clientCount` new ones for each server. That has to be at least one for each thread. */
   async connect(servers: readonly Target[], shared: SharedExchanges, clientCount: number): Promise<void> {
-    await Promise.all(
+    await allWithin(
+      patienceSeconds,
       this.#threads.map((thread, i) => {
         const targets = servers
           .filter((server) => i < this.#threadCount(server))
@@ -66,7 +68,8 @@ export class GeneratorPool {
   run(server: Target, seconds: number, perSecond?: number): Promise<ThreadRun[]> {
     const count = this.#threadCount(server);
     const task: RunTask = { port: server.port, seconds, perSecond: perSecond && perSecond / count };
-    return Promise.all(this.#threads.slice(0, count).map((thread) => thread.run(task) as Promise<ThreadRun>));
+    const runs = this.#threads.slice(0, count).map((thread) => thread.run(task) as Promise<ThreadRun>);
+    return allWithin(Math.ceil(seconds) + patienceSeconds, runs);
   }
 
   /** Stop the servers first: a thread that blocks on a socket cannot end. */
@@ -77,4 +80,11 @@ export class GeneratorPool {
   #threadCount({ cores }: Target): number {
     return Math.min(this.#threads.length, threadsPerServerCore * cores);
   }
+}
+
+/** A thread that blocks on the socket of a frozen server cannot give up by itself. */
+function allWithin<T>(seconds: number, tasks: readonly Promise<T>[]): Promise<T[]> {
+  const late = Promise.withResolvers<never>();
+  const timer = setTimeout(() => late.reject(new Error(`no reply within ${seconds} s`)), seconds * 1000);
+  return Promise.race([Promise.all(tasks), late.promise]).finally(() => clearTimeout(timer));
 }

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { linuxFfi } from '../../../src/base/ffi.ts';
 import { readText } from '../../../src/base/host-limits.ts';
 import { isAlive } from '../../../src/base/is-alive.ts';
@@ -136,5 +136,23 @@ describe.runIf(linuxFfi())('tessera benchmark', () => {
     expect(await client.call('GET', 'sent')).toBe(
       String([...full, ...paced].reduce((sum, { count }) => sum + count, 0)),
     );
+  });
+
+  test.runIf(isLong).each(['a login', 'a large write'])('gives up on a server that freezes before %s', async (step) => {
+    await client.call('CONFIG', 'SET', 'requirepass', 'other');
+    const target = { port: source.address.port, password: 'other', cores: 1 };
+    const pool = new GeneratorPool([allowedCpus()[0]!]);
+    const logIn = () => pool.connect([target], shareExchanges([roundTrip([['EXISTS', 'k'.repeat(2e7)]])]), 1);
+    onTestFinished(() => {
+      vi.useRealTimers();
+      process.kill(source.pid, 'SIGCONT');
+      return pool.close();
+    });
+    await logIn();
+    process.kill(source.pid, 'SIGSTOP');
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    const blocked = step === 'a login' ? logIn() : pool.run(target, 0.1);
+    vi.advanceTimersByTime(61_000);
+    await expect(blocked).rejects.toThrow(/^no reply within 6[01] s$/);
   });
 });
