@@ -28,6 +28,8 @@ function headLine({ name, isWell, primary, members, epoch }: GroupStatus): Part[
 
 function rowOf({ address, role, condition, lagBytes, figures }: MemberStatus): StretchCell[] {
   const style = ['unreachable', 'cannot vote', 'cannot write'].includes(condition) ? 'red' : condition === 'not in sync' ? 'yellow' : 'green';
+  // The others count a dead member as reachable for group-timeout.
+  if (figures === null && style === 'green') return [address, role, ['yellow', `${condition}?`]];
   const lag = role === 'replica' && lagBytes !== null ? formatAmount(lagBytes) : '';
   const about: StretchCell[] = [condition === 'leads' ? ['bold', address] : address, role, [style, condition], lag];
   if (figures === null) return about;

@@ -92,6 +92,11 @@ test('a member that has died in sync is not counted as a copy', () => {
   expect(drawGroup(status, { width: 100, paint: (_, text) => text })[0]).toBe('● Group degraded · shop · 3 members · 1 of 2 copies in sync · epoch 2');
 });
 
+test('the state of a member that cannot be asked is drawn as doubtful', () => {
+  const lines = drawGroup(statusWith({ 'a:1': 'Connection refused' }), { width: 100, paint: (_, text) => text });
+  expect(lines[3]).toBe('  a:1     primary  leads?');
+});
+
 test('a server that has not been added yet is told so', () => {
   expect(statusWith({ 'c:1': answerOf('d:1') })).toMatchObject({ isWell: false, problems: ["d:1 is not among the group's members"] });
 });
