@@ -135,6 +135,10 @@ class RequestConnection extends DirectConnection {
     this.#below = below;
   }
 
+  override get isHttp(): boolean {
+    return true;
+  }
+
   override get heldBytes(): number {
     const { requestBytes, socket } = this.#client;
     // What the door has read of the request counts there.

@@ -46,6 +46,10 @@ export abstract class Connection {
     this.certifiedNames = certifiedNames;
   }
 
+  get isHttp(): boolean {
+    return false;
+  }
+
   /** The memory that is held for the client outside of `input` and `output`, such as the body of an HTTP request. */
   get heldBytes(): number {
     return 0;

@@ -60,6 +60,14 @@ export class GroupRouter implements Router {
   }
 
   obstacleOf(session: Session, request: Request): Wait | string {
+    const obstacle = this.#obstacleOf(session, request);
+    const isOutage = typeof obstacle === 'string' && obstacle.startsWith('MASTERDOWN');
+    if (!isOutage || subscriptionChangeOf[request.id]?.isEnd !== false || session.connection.isHttp) return obstacle;
+    this.listeners.awaitPrimary(session);
+    return Wait.primary;
+  }
+
+  #obstacleOf(session: Session, request: Request): Wait | string {
     const { id } = request;
     const { standing, handover } = this.#primary.route;
     const relay = this.listeners.relayOf(session);

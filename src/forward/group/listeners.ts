@@ -10,6 +10,7 @@ import type { Client } from '../../commands/call/client.ts';
 import { DoorCall } from '../../commands/call/door-call.ts';
 import { track } from '../../commands/connection/client-tracking.ts';
 import type { Session } from '../../door/clients/session.ts';
+import { Wait } from '../../door/clients/wait.ts';
 import { Message } from '../../messages/message.ts';
 import { MessageEncoder } from '../../messages/message-encoder.ts';
 import { SubscriptionKind, Subscriptions } from '../../messages/subscriptions.ts';
@@ -26,6 +27,8 @@ export class Listeners {
   readonly #primary: Primary;
   /** The subscriptions by which stranded clients are told of the new primary. */
   readonly #stranded = new WeakMap<Session, Subscriptions>();
+  /** For clients whose SUBSCRIBE waits for a primary: the number of their commands before it. */
+  readonly #waitingAt = new WeakMap<Session, number>();
 
   constructor(primary: Primary) {
     this.#primary = primary;
@@ -41,6 +44,22 @@ export class Listeners {
       this.#signalRoleEnd(session, stopsLeading);
       if (session.relay?.isMoving === true) this.#signalRoute(session.relay as Relay);
     }
+  }
+
+  /**
+   * Closes a client unless a primary takes its SUBSCRIBE in time. It gets no error: libraries subscribe again after a
+   * lost connection, but after an error they stay connected and hear nothing.
+   */
+  awaitPrimary(session: Session): void {
+    const { after, waitMsMax } = this.#primary.parts;
+    const { commandCount } = session;
+    if (this.#waitingAt.get(session) === commandCount) return;
+    this.#waitingAt.set(session, commandCount);
+    after(waitMsMax, () => {
+      const isWaiting = session.wait.reason === Wait.primary && session.commandCount === commandCount;
+      if (isWaiting && !session.connection.isClosed) this.#close(session);
+      this.#waitingAt.delete(session);
+    });
   }
 
   async awaitMoved(): Promise<void> {
