@@ -33,6 +33,7 @@ export const healthSections = ['clients', 'memory', 'persistence', 'replication'
 
 /** Problems that may have another one as their cause. They come behind the others of their level, in this order. */
 const symptoms = [
+  'growing-key',
   'commands-failing', 'cache-misses', 'slow-command', 'lock-contention', 'cpu-starved', 'process-stalled',
   'slow-requests', 'slow-forwarding', 'doors-busy', 'shards-busy', 'main-thread-busy', 'not-examined',
 ];

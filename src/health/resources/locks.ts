@@ -23,6 +23,7 @@ const perSecondMin = 1000;
 /** A key is hot with these shares. Its time comes from few samples, so it only confirms the traffic. */
 const [hotTrafficShare, hotTimeShare] = [0.3, 0.25];
 const keyless = /^(ping|publish|multi|exec|select|auth|hello|info|client\|.*)$/;
+const queueCommands = /push|pop|lmove|^x(add|read|ack)/;
 const hotShardShare = 0.8;
 /** Shares of the time for which scripts lock all shards: for a note, and for a problem. */
 const [serialShareNoted, serialShareMax] = [0.01, 0.1];
@@ -76,14 +77,18 @@ function scriptsOnAllShards(watch: Watch): Measurement | [] {
 function hotKey(watch: Watch): Measurement | [] {
   const key = hotKeyOf(watch);
   if (key === undefined) return [];
+  // All jobs of a queue pass through one key.
+  const isQueue = queueCommands.test(executedCommands(watch)[0]?.name ?? '');
   return {
     text: `one key has ${percentText(key.timeShare)} of the time and ${percentText(key.trafficShare)} of the traffic`,
     finding: {
       code: 'hot-key',
-      level: burden(watch),
+      level: isQueue && !watch.isSlow ? 'note' : burden(watch),
       summary: `the key ${nameText(key.name)} is hot`,
       cause: sentences(topCommandText(watch), topSenderText(watch, 'commands')),
-      remedy: 'Cache it in the clients (CLIENT TRACKING), or split it: the writes to one key use one core at most.',
+      remedy: isQueue
+        ? 'A queue in one key uses one core at most. Split it if it needs more.'
+        : 'Cache it in the clients (CLIENT TRACKING), or split it: the writes to one key use one core at most.',
     },
   };
 }

@@ -12,6 +12,7 @@ const shardBytesMax = 16 * 1024 * megabyte;
 /** Growth that matters: four million keys or nearly a gigabyte a day, and 1% of the data in an hour. */
 const [keysPerSecondMin, bytesPerSecondMin, hourlyShareMin] = [50, 10_000, 0.01];
 const hourSeconds = 3600;
+const weekSeconds = 7 * 24 * hourSeconds;
 /** A volatile policy frees next to nothing if a smaller share of the keys has an expiry. */
 const volatileShareMin = 0.01;
 const goodHitRate = 0.8;
@@ -230,12 +231,14 @@ function growth(watch: Watch): Measurement {
   const gainsKeys = keys >= keysPerSecondMin;
   // Without a survey, growth may be that of keys that expire.
   const isUnbounded = gainsKeys || (persistentPerSecond ?? 0) >= Math.max(bytesPerSecondMin, bytes / 4);
+  // A database gains keys too, but neither doubles in an hour nor fills the memory in a week.
+  const isModest = bytes > 0 && bytes * hourSeconds < watch.now('used_memory') && secondsToLimit(watch) > weekSeconds;
   return {
     text: bytes === 0 ? 'the size of the data has no steady trend' : `the data grows by ${bytesText(bytes)} a second`,
     finding: isGrowing(watch) &&
       isUnbounded && {
         code: growing?.keyCount === 1 ? 'growing-key' : 'growing-prefix',
-        level: 'advice',
+        level: isModest && gainsKeys && growing?.keyCount !== 1 ? 'note' : 'advice',
         summary:
           growing === undefined
             ? 'data without expiry piles up'
@@ -252,12 +255,16 @@ function growth(watch: Watch): Measurement {
   };
 }
 
-function timeToLimit(watch: Watch): Measurement | [] {
-  if (!isGrowing(watch) || watch.info.has('cold_keys')) return [];
+function secondsToLimit(watch: Watch): number {
   const maxBytes = reachableMaxBytes(watch);
   const freeBytes =
     maxBytes > 0 ? maxBytes - watch.now('used_memory') : hostBytesOf(watch) - watch.now('used_memory_rss');
-  const seconds = freeBytes / watch.trend('used_memory');
+  return freeBytes / watch.trend('used_memory');
+}
+
+function timeToLimit(watch: Watch): Measurement | [] {
+  if (!isGrowing(watch) || watch.info.has('cold_keys')) return [];
+  const [maxBytes, seconds] = [reachableMaxBytes(watch), secondsToLimit(watch)];
   if (!(seconds > 0 && seconds < 24 * hourSeconds)) return [];
   // Keys with an expiry stop piling up after one lifetime, and a volatile policy evicts them.
   const ttlSeconds = Math.max(...watch.fields(/^db\d+$/).map((db) => watch.now([db, 'avg_ttl']) / 1000));

@@ -33,6 +33,7 @@ const fullDatabase = 'database_1:used_bytes=95,max_bytes=100,policy=volatile-lru
 const filling = (i: number) => `db1:keys=${900 * i},expires=0 used_memory:${1e7 * i}`;
 const refused = (name: string, count: number) =>
   `errorstat_NOPERM:count=${count} cmdstat_${name}:rejected_calls=${count}`;
+const gaining = (i: number, bytes: number) => `db1:keys=${100 * i},expires=0 used_memory:${bytes + 1000 * i}`;
 const slowing = (i: number) => 100 * i + 300 * Math.min(i, 2);
 
 test.each<[string, Change, string[]]>([
@@ -55,6 +56,9 @@ test.each<[string, Change, string[]]>([
     (i) => `db1:keys=${slowing(i)},expires=0 total_commands_processed:${slowing(i)}`,
     ['growing-prefix'],
   ],
+  ['a database that grows modestly', (i) => `${gaining(i, 1e8)} maxmemory:${2e9}`, []],
+  ['the same growth near the limit', (i) => `${gaining(i, 1e8)} maxmemory:${2e8}`, ['growing-prefix']],
+  ['the same growth from next to nothing', (i) => `${gaining(i, 1e6)} maxmemory:${2e9}`, ['growing-prefix']],
   ['rejected connections', (i) => `rejected_connections:${i}`, ['connections-rejected']],
   ['evicted clients', (i) => `evicted_clients:${i}`, ['clients-evicted']],
   ['oversized requests', (i) => `client_query_buffer_limit_disconnections:${i}`, ['input-limit']],

@@ -43,6 +43,8 @@ test.each<[string, string[], Partial<NodeActivity>, string[]]>([
   ],
   ['a large hash', ['cmdstat_hgetall:calls=200,usec=800000'], {}, ['large-read']],
   ['the only key of a quiet server', ['total_commands_processed:500'], { hot }, []],
+  ['a busy queue', ['total_commands_processed:9000', 'cmdstat_lpush:calls=9000,usec=9000'], { hot }, []],
+  ['a busy counter', ['total_commands_processed:9000', 'cmdstat_incr:calls=9000,usec=9000'], { hot }, ['hot-key']],
   ['a hot key that slows others', ['total_commands_processed:500000', ...allFor('shard', stall, 'requeststat')], { hot }, ['hot-key', 'slow-requests']],
   ['a large reply on its way', [], { clients: behind(false) }, []],
   ['unread messages', [], { clients: behind(true) }, ['client-not-reading']],
