@@ -9,6 +9,11 @@ import { failureText, UsageError } from './usage.ts';
 
 /** `argv` has the words after `tessera`. Resolves with the exit code, or undefined if the words are for a server. */
 export async function runCommand(argv: readonly string[], terminal = processTerminal()): Promise<number | undefined> {
+  // A server's configuration file may have this name.
+  if (argv[0] === 'help' && !existsSync('help')) {
+    const topic = commands.some(({ name }) => name.split(' ')[0] === argv[1]) ? argv.slice(1, 3) : [];
+    return await runCommand([...topic.filter((word) => !word.startsWith('-')), '--help'], terminal);
+  }
   const invocation = findCommand(commands, argv);
   if (invocation === undefined) return explain(argv, terminal);
   const { command, words } = invocation;

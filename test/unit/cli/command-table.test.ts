@@ -23,6 +23,10 @@ test.each(commands)('the row of $name is consistent, and its help has every opti
 
 test.each([
   ['--help', '[/path'],
+  ['help', '[/path'],
+  ['help me', '[/path'],
+  ['help keys', 'keys SERVER'],
+  ['help group add', 'group add SERVER MEMBER'],
   ['--help me', '[/path'],
   ['-h', '[/path'],
   ['-h status', '[/path'],
