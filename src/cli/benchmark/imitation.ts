@@ -64,7 +64,7 @@ export function imitate(profile: Profile): Imitation {
   });
   const total = totalOf(calls);
   const missedShare = totalOf(missed) / total;
-  const coverage = `The load cannot imitate ${percent(missedShare)} of the commands: ${sharesText(missed, total)}.`;
+  const coverage = `Of the commands, ${percent(missedShare)} cannot be imitated: ${sharesText(missed, total)}.`;
   return {
     load: {
       name: `a load like ${profile.name}`,

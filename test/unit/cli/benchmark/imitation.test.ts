@@ -29,7 +29,7 @@ test('commands keep their proportions and sizes, also with transactions and bloc
 
 test('it tells what it cannot imitate, and leaves administration out', () => {
   const { notes } = like({ get: 50, evalsha: 20, lpush: 10, brpop: 20, info: 900, 'config|get': 7 });
-  expect(notes[0]).toBe('The load cannot imitate 30% of the commands: EVALSHA 20%, BRPOP 10%.');
+  expect(notes[0]).toBe('Of the commands, 30% cannot be imitated: EVALSHA 20%, BRPOP 10%.');
   expect(() => like({ info: 3, activity: 9, 'sentinel|masters': 5 })).toThrow('has no calls by applications');
   expect(() => like({ publish: 3 })).toThrow('has only PUBLISH 100%');
   expect(() => like({ ping: 1 })).toThrow('has only PING 100%');
