@@ -52,7 +52,9 @@ export async function measureLoad(load: Load, { servers, pool, onStep }: Rig, en
     byTurns(servers, roundCount, (server) => {
       onStep(`${load.name}: ${step}`);
       for (const other of servers) other.setIdle(other !== server);
-      return measure(server);
+      return measure(server).catch((cause: Error) => {
+        throw new Error(`the server "${server.contestant.name}" fails under ${load.name}: ${cause.message}`, { cause });
+      });
     });
   const secondsOf = (share: number): number => Math.max(turnSecondsMin, roundSeconds * share);
 

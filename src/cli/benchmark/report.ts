@@ -43,7 +43,7 @@ export function loadLines(load: LoadResult, { width, paint }: Terminal): string[
 export function legendLines(loads: readonly LoadResult[]): string[] {
   const used = new Set(loads.flatMap(({ servers }) => servers.flatMap((server) => server.caveats)));
   return [
-    'A request is one round trip. Figures are medians of the rounds, and ± is half their range.',
+    'A request is one round trip. Figures and ratios are medians of the rounds, and ± is half their range.',
     'noise: the rates differ by less than 5%, or the same server did not win every round',
     ...Array.from(used, (caveat) => `${caveat}: ${caveats[caveat]}`),
   ];
