@@ -162,5 +162,7 @@ function prints(output: string, shown: string): boolean {
 
 /** Returns a line without what differs between runs: ids, figures, bars, and the width of columns. */
 function shapeOf(line: string): string {
-  return line.replaceAll(/\b[\da-f]{8}\b|\d[\d.]*[BkKMG]?|[█▓▒░·]+/g, '#').replaceAll(/ +/g, ' ').trim();
+  // The version of a build with uncommitted changes has a second hash.
+  const varying = /\b[\da-f]{8}(?:\.[\da-f]{8})?\b|\d[\d.]*[BkKMG]?|[█▓▒░·]+/g;
+  return line.replaceAll(varying, '#').replaceAll(/ +/g, ' ').trim();
 }
