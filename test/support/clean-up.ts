@@ -2,6 +2,7 @@
 import { flushCompileCache } from 'node:module';
 import { configureGlobal } from 'fast-check';
 import { afterAll, afterEach, expect } from 'vitest';
+import { chargeTo, nobody } from '../../src/memory/payer.ts';
 import { seed } from '../unit/base/seed.ts';
 import { cleanUp } from './at-exit.ts';
 import { endLoans } from './server-pool.ts';
@@ -11,6 +12,8 @@ import { varyThreadsOf } from './thread-mix.ts';
 // Without a seed, fast-check would try other values in each run.
 configureGlobal({ seed });
 varyThreadsOf(expect.getState().testPath!, seed);
+// The last command of the file before may have named a database that this file's keyspaces lack.
+chargeTo(nobody);
 afterAll(() => endLoans().finally(cleanUp));
 // Node would write its cache only at exit, and until then each process would compile all sources for itself.
 afterAll(() => flushCompileCache());
