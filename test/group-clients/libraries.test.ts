@@ -119,7 +119,7 @@ test('without a majority clients get an error that says so', async () => {
   const client = await open(servers[2]!);
   await Promise.all(servers.slice(0, 2).map((server) => server.kill()));
   await until('the witness has noticed', async () => (await viewOf(servers[2]!)).state === 'no-majority');
-  expect(await say(client, 'SET a 1', 'MULTI', 'GET a', 'EXEC', 'SUBSCRIBE news', 'SENTINEL GET-MASTER-ADDR-BY-NAME mymaster')).toEqual([
+  expect(await say(client, 'SET a 1', 'MULTI', 'GET a', 'EXEC', 'PUBLISH news a', 'SENTINEL GET-MASTER-ADDR-BY-NAME mymaster')).toEqual([
     expect.stringMatching(/^-.*majority/), '+OK', '+QUEUED', expect.stringMatching(/^-.*majority/), expect.stringMatching(/^-.*majority/), '*-1',
   ]);
 });
