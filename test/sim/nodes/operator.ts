@@ -48,9 +48,10 @@ function* formCluster({ nodes }: World): Task {
 /** Waits until every node serves, all agree on roles and slots, and replicas have caught up. That ends the time in which writes may be lost. */
 export function* settle(world: World): Task<Pair[]> {
   let pairs: Pair[] = [];
+  const overdueMs = world.nowMs + patienceMs / 2;
   yield* world.until('convergence', function* () {
     const [fromMs, lossCount, endCount] = [world.nowMs, world.losses.length, world.endCount];
-    const found = yield* survey(world);
+    const found = yield* survey(world, fromMs > overdueMs);
     if (typeof found === 'string') return found;
     if (world.losses.length > lossCount || world.endCount !== endCount || !world.nodes.every(({ isReady }) => isReady)) return 'nodes keep failing';
     pairs = found;
@@ -69,7 +70,7 @@ export function* settle(world: World): Task<Pair[]> {
 }
 
 /** Returns the pairs, or what is not well yet. */
-function* survey(world: World): Task<Pair[] | string> {
+function* survey(world: World, isOverdue: boolean): Task<Pair[] | string> {
   const primaries: Node[] = [];
   const replicas = new Map<Node, Node>();
   for (const node of world.nodes) {
@@ -84,6 +85,7 @@ function* survey(world: World): Task<Pair[] | string> {
   }
   if (world.plan.topology === 'group') return yield* surveyGroup(world);
   if (world.plan.topology === 'pair') yield* keepRoles(world, primaries);
+  if (isOverdue && world.plan.topology === 'cluster') yield* reuniteShards(world, primaries);
   if (primaries.length !== Math.ceil((world.nodes.length - world.plan.witnessCount) / 2)) return `the primaries are ${primaries.map(({ name }) => name).join(', ')}`;
   const pairs = primaries.map((primary): Pair => ({ primary, replica: replicas.get(primary), id: '', slots: [] }));
   for (const { primary, replica } of world.plan.topology === 'single' ? [] : pairs) {
@@ -108,6 +110,25 @@ function* replaceLesserPrimary(world: World, replica: Node): Task {
   world.record('CLUSTER FAILOVER TAKEOVER', replica.name);
   world.allowLoss('crash', 0);
   yield* replica.ask(['CLUSTER', 'FAILOVER', 'TAKEOVER']);
+}
+
+/**
+ * A primary that has taken a slot, and is replaced before its replica hears of that, keeps this slot alone.
+ * docs/cluster.md has the operator move it to the successor.
+ */
+function* reuniteShards(world: World, primaries: readonly Node[]): Task {
+  const { faults } = world.scheduler;
+  if (!faults.has('slot moved whole') || !faults.has('election after a failure')) return;
+  for (const node of primaries) {
+    const [, slot] = /myself.* connected (\d+)$/m.exec(String(yield* node.ask(['CLUSTER', 'NODES']))) ?? [];
+    if (slot === undefined) continue;
+    const shardId = yield* node.ask(['CLUSTER', 'MYSHARDID']);
+    for (const other of primaries) {
+      if (other === node || (yield* other.ask(['CLUSTER', 'MYSHARDID'])) !== shardId) continue;
+      const id = String(yield* other.ask(['CLUSTER', 'MYID']));
+      yield* node.ask(['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', id]);
+    }
+  }
 }
 
 /** Outside a cluster the roles of the next start are the operator's affair, and so is a FAILOVER that a crash has cut short. */
