@@ -25,7 +25,8 @@ export async function dropSlots(door: Door, slots: readonly number[], mayGoOn: (
         restedMs = performance.now();
       }
       const step = slots.slice(at, at + slotsPerStep).filter(mayGoOn);
-      const isDone = step.length === 0 || (door.writeRefusal === '' && (await dropSome(client, step).catch((error: unknown) => {
+      const isWritable = door.writeRefusal === '';
+      const isDone = step.length === 0 || (isWritable && (await dropSome(client, step, mayGoOn).catch((error: unknown) => {
         // A client whose writes cannot be written to the logs is disconnected.
         if (door.writeRefusal === '') throw error;
         client.close();
@@ -44,10 +45,14 @@ function newClient(door: Door): InternalClient {
 }
 
 /** Deletes some keys of each slot. Returns true when the slots have no more. */
-async function dropSome(client: InternalClient, slots: readonly number[]): Promise<boolean> {
+async function dropSome(
+  client: InternalClient, slots: readonly number[], mayGoOn: (slot: number) => boolean,
+): Promise<boolean> {
   const questions = slots.map((slot) => encodeRequest('CLUSTER', 'GETKEYSINSLOT', `${slot}`, `${keysPerCommand}`));
   const found = (await client.executeAll(Buffer.concat(questions))) as Buffer[][];
-  const deletions = found.filter((keys) => keys.length > 0).map((keys) => encodeRequest('DEL', ...keys));
+  // The node may have become a replica meanwhile, whose primary would never learn of the deletion.
+  const deletions = found.filter((keys, i) => keys.length > 0 && mayGoOn(slots[i]!))
+    .map((keys) => encodeRequest('DEL', ...keys));
   if (deletions.length > 0) await client.executeAll(Buffer.concat(deletions));
   return found.every((keys) => keys.length < keysPerCommand);
 }
