@@ -2,18 +2,16 @@
  * Finds what belongs to the scripts in use by the bytes with which requests name them: a digest, or the whole text. To make a string
  * for each call takes longer than most scripts.
  */
+import { cachedArgumentBytesMax, cachedArgumentCount } from '../base/capacities.ts';
 import { copyOf } from '../base/copy-bytes.ts';
 
-const places = 256;
-/** The longest argument that is kept. */
-const keptBytes = 16 * 1024;
 /** About the number of bytes that decide about an argument's place. */
 const samples = 8;
 const nothing = new Uint8Array(0);
 
 export class ArgumentCache<Value> {
-  readonly #arguments: Uint8Array[] = Array.from({ length: places }, () => nothing);
-  readonly #values: (Value | undefined)[] = Array.from({ length: places }, () => undefined);
+  readonly #arguments: Uint8Array[] = Array.from({ length: cachedArgumentCount }, () => nothing);
+  readonly #values: (Value | undefined)[] = Array.from({ length: cachedArgumentCount }, () => undefined);
   #generation = 0;
   #changeCount = 0;
 
@@ -28,7 +26,7 @@ export class ArgumentCache<Value> {
 
   /** Keeps a value, perhaps in the place of another argument's. */
   set(bytes: Uint8Array, offset: number, length: number, value: Value): void {
-    if (length > keptBytes) return;
+    if (length > cachedArgumentBytesMax) return;
     const place = placeOf(bytes, offset, length);
     this.#arguments[place] = copyOf(bytes, offset, offset + length);
     this.#values[place] = value;
@@ -51,5 +49,5 @@ function placeOf(bytes: Uint8Array, offset: number, length: number): number {
   const step = Math.max(1, Math.floor(length / samples));
   let hash = length;
   for (let i = 0; i < length; i += step) hash = (Math.imul(hash, 31) + bytes[offset + i]!) | 0;
-  return (hash ^ (hash >>> 12)) & (places - 1);
+  return (hash ^ (hash >>> 12)) & (cachedArgumentCount - 1);
 }

@@ -9,6 +9,7 @@
  *
  * A set of doors is a word with the bit `1 << door`. With more than 32 doors several share a bit, and get messages that they have no use for.
  */
+import { audienceListBytesMax, audiencePlacesMax } from '../base/capacities.ts';
 import { MurmurHash64A } from '../base/murmur-hash64a.ts';
 import type { Layout } from './layout.ts';
 import { SequenceLock } from './sequence-lock.ts';
@@ -38,12 +39,10 @@ const interestsAt = 128;
 const tableWord = (interestsAt + 4 * doorsMax) / 4;
 const entryWords = 4;
 const placesMin = 1 << 6;
-const placesMax = 1 << 22;
 /** The owner of the entry that has a name's place in the list. That of a door's entry is its number and 1. */
 const listOwner = doorsMax + 1;
-const listAt = (tableWord + placesMax * entryWords) * 4;
+const listAt = (tableWord + audiencePlacesMax * entryWords) * 4;
 const listHeadBytes = 16;
-const listBytesMax = 16 * 1024 * 1024;
 
 export class Audience {
   /** The doors of the clients that were counted last. */
@@ -56,7 +55,7 @@ export class Audience {
 
   /** Memory is taken as names come. */
   constructor(layout: Layout) {
-    this.#words = layout.words((listAt + listBytesMax) / 4);
+    this.#words = layout.words((listAt + audienceListBytesMax) / 4);
     this.#bytes = Buffer.from(this.#words.buffer, this.#words.byteOffset, this.#words.byteLength);
     this.#lock = new SequenceLock(this.#words);
   }
@@ -93,7 +92,7 @@ export class Audience {
   hasRoom(topic: Topic, names: readonly string[]): boolean {
     const words = this.#words;
     const bytes = isListed(topic) ? names.reduce((sum, name) => sum + sizeOf(name.length), 0) : 0;
-    return words[entriesWord]! + names.length * 2 <= placesMax * 0.75 && words[listBytesWord]! - words[unusedBytesWord]! + bytes <= listBytesMax;
+    return words[entriesWord]! + names.length * 2 <= audiencePlacesMax * 0.75 && words[listBytesWord]! - words[unusedBytesWord]! + bytes <= audienceListBytesMax;
   }
 
   /** Sets how many clients of a door have a name. Throws if another door has taken the last room since `hasRoom`. */
@@ -127,8 +126,8 @@ export class Audience {
     if (this.nameCount(listed) === 0 || (listed === Topic.pattern && matches === undefined)) return count;
     const words = this.#words;
     const channel = matches === undefined ? bytes : bytes.subarray(offset, offset + length);
-    for (let at = listAt, end = listAt + Math.min(words[listBytesWord]!, listBytesMax); at < end;) {
-      const textLength = words[at / 4 + 1]! & (listBytesMax - 1);
+    for (let at = listAt, end = listAt + Math.min(words[listBytesWord]!, audienceListBytesMax); at < end;) {
+      const textLength = words[at / 4 + 1]! & (audienceListBytesMax - 1);
       const text = at + listHeadBytes;
       const fits = words[at / 4] === listed &&
         (matches?.(this.#bytes, text, textLength, channel) ?? (textLength <= length && this.#isAt(text, bytes, offset, textLength)));
@@ -177,7 +176,7 @@ export class Audience {
 
   #put(hi: number, lo: number, owner: number, value: number): void {
     const words = this.#words;
-    if (words[entriesWord]! > this.#mask() / 2 && this.#mask() < placesMax - 1) this.#grow();
+    if (words[entriesWord]! > this.#mask() / 2 && this.#mask() < audiencePlacesMax - 1) this.#grow();
     const at = this.#find(hi, lo, owner);
     if (words[at + 1] === 0) {
       if (words[entriesWord] === this.#mask()) throw new Error('there is no room for another channel');
@@ -218,8 +217,8 @@ export class Audience {
   #list(topic: Topic, text: Uint8Array, hi: number, lo: number): void {
     const words = this.#words;
     const bytes = sizeOf(text.length);
-    if (words[listBytesWord]! + bytes > listBytesMax) this.#compact();
-    if (words[listBytesWord]! + bytes > listBytesMax) throw new Error('there is no room for another pattern');
+    if (words[listBytesWord]! + bytes > audienceListBytesMax) this.#compact();
+    if (words[listBytesWord]! + bytes > audienceListBytesMax) throw new Error('there is no room for another pattern');
     const at = listAt + words[listBytesWord]!;
     this.#put(hi, lo, listOwner, at);
     words.set([topic, text.length, hi, lo], at / 4);

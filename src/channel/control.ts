@@ -11,6 +11,7 @@
  * the announcement, so no wake-up is lost and an awake thread is never notified.
  */
 import { ringBell } from '../base/bell.ts';
+import { allowanceBytes, clientCountMax, userLinesBytes } from '../base/capacities.ts';
 import { shareMovedTime } from '../base/clock.ts';
 import { SLOT_COUNT } from '../base/crc16.ts';
 import { type EvictionPolicy, evictionPolicies } from '../base/eviction-policy.ts';
@@ -183,11 +184,7 @@ const DoorState = {
   notified: 2,
 } as const;
 export const settingCount = 112;
-/** The most clients. A process may have so many files open where nobody has changed Linux's limit. */
-export const clientCount = 1 << 20;
-const allowanceBytes = 1024 * 1024;
 const textsBytes = 128 * 1024;
-const userLinesBytes = 16 * 1024 * 1024;
 
 export class Control {
   readonly buffer: SharedArrayBuffer;
@@ -274,19 +271,19 @@ export class Control {
     this.slotMarks = layout.bytes(SLOT_COUNT);
     this.leftoverSlots = layout.bytes(SLOT_COUNT);
     this.slotAccess = layout.bytes(SLOT_COUNT);
-    this.brokenWatches = layout.bytes(clientCount);
-    this.goneClients = layout.bytes(clientCount);
-    this.doorOfClient = layout.bytes(clientCount);
+    this.brokenWatches = layout.bytes(clientCountMax);
+    this.goneClients = layout.bytes(clientCountMax);
+    this.doorOfClient = layout.bytes(clientCountMax);
     this.scripts = new ScriptStore(layout);
     this.definitions = new DefinitionStore(layout);
     this.texts = new SharedValue(layout, textsBytes, {});
     this.audience = new Audience(layout);
-    this.claims = layout.words(clientCount);
-    this.pendingReads = layout.words(clientCount);
-    this.trackedKeys = new TrackedKeys(layout, doorCount, clientCount);
+    this.claims = layout.words(clientCountMax);
+    this.pendingReads = layout.words(clientCountMax);
+    this.trackedKeys = new TrackedKeys(layout, doorCount, clientCountMax);
     this.figures = new DoorFigures(layout, doorCount);
     this.allowances = layout.words(allowanceBytes / 4);
-    this.userOfClient = layout.words(clientCount);
+    this.userOfClient = layout.words(clientCountMax);
     this.userLines = new SharedValue<readonly string[]>(layout, userLinesBytes, []);
     this.audit = new AuditQueue(layout);
     this.hotKeysOf = layout.each(shardCount, (ofShard) => hotKeyUsers.map(() => new HotKeys(ofShard)));

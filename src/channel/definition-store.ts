@@ -2,6 +2,7 @@
  * The definitions of the node's indexes, as all threads see them. What a
  * definition means beyond its prefixes is the affair of the family that has indexes (families/family.ts).
  */
+import { definitionsBytes } from '../base/capacities.ts';
 import type { Layout } from './layout.ts';
 import { SharedValue } from './shared-value.ts';
 
@@ -18,9 +19,6 @@ interface Definitions {
   /** The prefixes of all, each once. */
   readonly prefixes: readonly string[];
 }
-
-/** The address space that is reserved. Memory is taken as definitions come. */
-const definitionsBytes = 16 * 1024 * 1024;
 
 export class DefinitionStore {
   readonly #lastId: Int32Array;

@@ -5,6 +5,7 @@
  *   int32 words: [0] changes of the bits, ever   [4 .. 15] a bit for each of the first functions that doors run
  */
 import { assert } from '../base/assert.ts';
+import { librariesBytes } from '../base/capacities.ts';
 import { ArgumentCache } from './argument-cache.ts';
 import type { Layout } from './layout.ts';
 import { SharedValue } from './shared-value.ts';
@@ -43,8 +44,6 @@ const firstShortWord = 4;
 const wordCount = 16;
 const shardsMax = 128;
 const runningBytes = 8192;
-/** The address space that is reserved. Memory is taken as libraries come. */
-export const librariesBytes = 15 * 1024 * 1024;
 
 export class FunctionStore {
   readonly #words: Int32Array;

@@ -8,6 +8,7 @@
  *   int32   bytes of the first text          int32   bytes of the second          int32   the doors that it is for (audience.ts)
  *   the texts
  */
+import { newsKeptBytes } from '../base/capacities.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import { integerLength, writeInteger } from '../base/decimal.ts';
 import { withRoom } from '../base/with-room.ts';
@@ -37,7 +38,6 @@ const headBytes = 16;
 const colon = 0x3a;
 const comma = 0x2c;
 const firstBytes = 4096;
-const retainedBytes = 64 * 1024;
 
 interface Arguments {
   readonly argc: number;
@@ -155,7 +155,7 @@ export class NewsWriter {
     this.length = this.someDoors = 0;
     this.commonDoors = -1;
     this.takesFields = false;
-    if (this.#bytes.length <= retainedBytes) return;
+    if (this.#bytes.length <= newsKeptBytes) return;
     this.#bytes = new Uint8Array(firstBytes);
     this.#words = new Int32Array(this.#bytes.buffer);
   }

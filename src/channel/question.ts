@@ -5,6 +5,8 @@
  *   int32 words: [0] 1 once the reply is there   [1] its bytes
  *   then the reply, for which the door makes the memory grow
  */
+import { answerFirstBytes, answerKeptBytes } from '../base/capacities.ts';
+
 export interface Question {
   readonly kind: 'question';
   /** The command's place in the table, and its arguments. */
@@ -18,9 +20,6 @@ export interface Question {
 }
 
 const headBytes = 8;
-const firstBytes = 64 * 1024;
-/** The size up to which the memory is kept for the next question. */
-const retainedBytes = 1024 * 1024;
 /** The most bytes of a reply. It is address space that is reserved, not memory. */
 export const answerBytesMax = 256 * 1024 * 1024;
 
@@ -34,14 +33,15 @@ export class Questioner {
 
   /** Returns the reply to a command. */
   ask(command: Omit<Question, 'kind' | 'answer'>): Uint8Array {
-    const answer = this.#answer ??= new SharedArrayBuffer(firstBytes, { maxByteLength: headBytes + answerBytesMax });
+    const maxByteLength = headBytes + answerBytesMax;
+    const answer = this.#answer ??= new SharedArrayBuffer(answerFirstBytes, { maxByteLength });
     const head = new Int32Array(answer, 0, 2);
     head[0] = 0;
     this.#send({ kind: 'question', ...command, answer });
     Atomics.wait(head, 0, 0);
     const reply = new Uint8Array(head[1]!);
     reply.set(new Uint8Array(answer, headBytes, reply.length));
-    if (answer.byteLength > retainedBytes) this.#answer = undefined;
+    if (answer.byteLength > answerKeptBytes) this.#answer = undefined;
     return reply;
   }
 }

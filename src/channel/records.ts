@@ -201,13 +201,5 @@ export const commandArgc = (head: number): number => head >>> 16;
 /** Returns the index of the first command of the run at `run`. */
 export const firstCommandOf = (i32: Int32Array, run: number): number => run + runWord.shards + i32[run + runWord.shardCount]!;
 
-/**
- * A command with more arguments or bytes than these does not go through the ring: from about 256 KB on it is cheaper to hand its memory over
- * than to copy it.
- */
+/** A command with more arguments does not go through the ring, nor one with more than `maxRingCommandBytes`. */
 export const maxRingArguments = 0x7fff;
-export const maxRingCommandBytes = 256 * 1024;
-/** The most runs in a batch. A part's marks for the replication stream have to fit into half of their ring (effects/stream-log.ts). */
-export const maxBatchRuns = 4000;
-/** The most parts that a door has in a lane. */
-export const maxLaneParts = 8192;

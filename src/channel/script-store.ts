@@ -13,6 +13,7 @@
  * these go, and a new generation begins.
  */
 import { assert } from '../base/assert.ts';
+import { scriptRecordsBytes } from '../base/capacities.ts';
 import { copyOf } from '../base/copy-bytes.ts';
 import { crypto } from '../base/lazy-modules.ts';
 import { ArgumentCache } from './argument-cache.ts';
@@ -79,8 +80,6 @@ const firstJsonWord = 1040;
 const jsonWords = 16;
 const kindBit = ScriptKind.function;
 const headWords = 4096;
-/** The address space that is reserved. Memory is taken as texts come. */
-export const recordsBytes = 64 * 1024 * 1024;
 const digestBytes = 40;
 const traitsAt = 40;
 const lengthAt = 44;
@@ -102,7 +101,7 @@ export class ScriptStore {
 
   constructor(layout: Layout) {
     this.#words = layout.words(headWords);
-    this.#records = layout.text(recordsBytes);
+    this.#records = layout.text(scriptRecordsBytes);
     this.functions = new FunctionStore(layout);
   }
 

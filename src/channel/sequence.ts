@@ -9,11 +9,11 @@
  * Messages need one order for all doors too, and must not wait for a slow shard. So they have ranks (position.ts).
  */
 import { assert } from '../base/assert.ts';
+import { maxLaneParts } from '../base/capacities.ts';
 import type { Layout } from './layout.ts';
 import { OrderedFloats, readAfterAtomic } from './memory-order.ts';
 import { PlaceCounter } from './place-counter.ts';
 import { placeBehind, rankOfPart } from './position.ts';
-import { maxLaneParts } from './records.ts';
 
 export const Horizon = {
   /** The first batch that has a client's commands on several shards, and is not wholly executed. */

@@ -6,9 +6,8 @@
  * key, or finds that it has it already. So a count is never less than the keys in the door's table and the reads on their way there.
  */
 import { assert, assertsAll } from '../base/assert.ts';
+import { trackedHashBits } from '../base/capacities.ts';
 import type { Layout } from './layout.ts';
-
-const hashBits = 18;
 
 export class TrackedKeys {
   /** Holds at a caching client's position the door that keeps its keys: that of the client who is told of changes. */
@@ -17,7 +16,7 @@ export class TrackedKeys {
   readonly #doorCount: number = 0;
 
   constructor(layout: Layout, doorCount: number, clientCount: number) {
-    this.#counts = layout.words(doorCount << hashBits);
+    this.#counts = layout.words(doorCount << trackedHashBits);
     this.doorOfReader = layout.bytes(clientCount);
     this.#doorCount = doorCount;
   }
@@ -49,7 +48,7 @@ export class TrackedKeys {
   }
 
   #rowAt(hash: number): number {
-    return (Math.imul(hash, 0x9e3779b1) >>> (32 - hashBits)) * this.#doorCount;
+    return (Math.imul(hash, 0x9e3779b1) >>> (32 - trackedHashBits)) * this.#doorCount;
   }
 }
 

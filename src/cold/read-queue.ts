@@ -7,9 +7,8 @@
  *
  *   words      see `Word`; then what was asked for: file, offset, length and client
  */
-const queueLength = 4096;
-/** The others are for files to be closed. */
-const readsMax = queueLength / 2;
+import { coldQueueLength } from '../base/capacities.ts';
+
 const Word = { asked: 0, taken: 16 } as const;
 const firstEntry = 32;
 const entryWords = 4;
@@ -35,7 +34,7 @@ export class ReadQueue {
   longestReadMs = 0;
 
   static memory(): SharedArrayBuffer {
-    return new SharedArrayBuffer((firstEntry + queueLength * entryWords) * 4);
+    return new SharedArrayBuffer((firstEntry + coldQueueLength * entryWords) * 4);
   }
 
   /** `wake` is called behind each request, for the door to see it. */
@@ -48,7 +47,9 @@ export class ReadQueue {
   ask({ file, offset, length, number }: Readonly<ReadRequest>): boolean {
     const words = this.#words;
     const asked = words[Word.asked]!;
-    if (((asked - Atomics.load(words, Word.taken)) | 0) >= (length === toClose ? queueLength : readsMax)) return false;
+    // Half of the entries are kept for files to be closed.
+    const entriesMax = length === toClose ? coldQueueLength : coldQueueLength / 2;
+    if (((asked - Atomics.load(words, Word.taken)) | 0) >= entriesMax) return false;
     const at = entryAt(asked);
     words[at] = file;
     words[at + 1] = offset;
@@ -86,5 +87,5 @@ export class ReadQueue {
 }
 
 function entryAt(position: number): number {
-  return firstEntry + (position & (queueLength - 1)) * entryWords;
+  return firstEntry + (position & (coldQueueLength - 1)) * entryWords;
 }

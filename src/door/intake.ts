@@ -2,13 +2,10 @@
  * Keeps what clients have sent and may not be executed yet in their input buffers: half a command, or whole ones that have to
  * wait. What can be executed where it was read into is not copied.
  */
-import { maxRingCommandBytes } from '../channel/records.ts';
+import { completedBytes, maxRingCommandBytes } from '../base/capacities.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { DoorServices } from './door-services.ts';
 import type { Session } from './clients/session.ts';
-
-/** The least number of bytes by which half a command is completed at a time: more are copied in vain, fewer cost more steps. */
-const completedBytes = 4 * 1024;
 
 export class Intake {
   readonly #dispatcher: Dispatcher;

@@ -5,6 +5,7 @@
  *
  * Nothing depends on it but time: a value that is missing after all is read in place.
  */
+import { prefetchedBytesMax } from '../base/capacities.ts';
 import { contextDb } from '../channel/records.ts';
 import { leavesValues } from '../commands/table/command.ts';
 import { arityOf, execId, flagsOf, lookupForClient, Place, placeOf } from '../commands/table/table.ts';
@@ -15,8 +16,6 @@ import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
 import { KeyHomes } from './judge/key-homes.ts';
 
-/** The most bytes that are looked through at a time. */
-const lookedBytes = 64 * 1024;
 const asterisk = 0x2a;
 
 export class Prefetch {
@@ -40,7 +39,7 @@ export class Prefetch {
     const { wait, replies } = session;
     if (wait.prefetched > 0 || replies.forwarded !== undefined) return false;
     const parser = this.#parser;
-    const last = Math.min(end, start + lookedBytes);
+    const last = Math.min(end, start + prefetchedBytesMax);
     let hasAsked = false;
     parser.reset();
     this.#parts.send.closeRun();

@@ -15,7 +15,8 @@
  *
  * A defect stops nobody else: a run counts only once it is closed.
  */
-import { maxBatchRuns, maxRingArguments, maxRingCommandBytes, packContext, RequestFlag, Trait } from '../channel/records.ts';
+import { maxBatchRuns, maxRingCommandBytes, pipelinedMax, sharedArgcMax } from '../base/capacities.ts';
+import { maxRingArguments, packContext, RequestFlag, Trait } from '../channel/records.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
 import { isShortScript } from '../commands/call/extent.ts';
 import { CommandFlag } from '../commands/table/command.ts';
@@ -41,12 +42,8 @@ const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.reado
 
 /** With about so many commands behind it, a command is queued: a batch looks their keys up together, and has one place in files and streams. */
 const deepPipeline = 8;
-/** Shorter pipelines are queued too once a turn has had so many of their commands, since they fill a batch together. */
-const pipelinedMax = 32;
 /** So many commands behind one over several shards stay direct. The next such command would wait for their batch. */
 const ungroupedMax = 256;
-/** A command with more arguments shares its batch with no other client. */
-const sharedArgcMax = 1024;
 /** So many long waits count as one. */
 const longWaitsInOne = 4;
 /** A short command waits so often for its shards before it is queued. */

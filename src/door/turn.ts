@@ -6,6 +6,7 @@
  *
  * A wake-up from a worker or the log thread starts a turn of its own.
  */
+import { maxWaitingInputBytes, pacedBytes } from '../base/capacities.ts';
 import { callAt } from '../base/clock.ts';
 import { Figure } from '../channel/door-figures.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
@@ -25,10 +26,7 @@ import type { ColdReads } from './shards/cold-reads.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
 
-/** The most bytes that are read of a client whose shards have work enough. */
-const maxWaitingInputBytes = 64 * 1024;
-/** A client with so many bytes of large replies to read has its next commands put off, unless it has taken nothing for so long. */
-const pacedBytes = 2 * 1024 * 1024;
+/** A client that has taken none of its replies for so long is not paced. */
 const stalledAfterMs = 100;
 
 export interface TurnParts extends CommonParts {

@@ -10,6 +10,7 @@
  * (replication/batch-order.ts).
  */
 import { assert, assertsAll } from '../base/assert.ts';
+import { streamMarksMax } from '../base/capacities.ts';
 import { placeBehind } from '../channel/position.ts';
 import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
@@ -22,9 +23,6 @@ const setWord = 2;
 const takenWord = 16;
 const firstMark = 32;
 const markWords = 6;
-const marksMax = 8192;
-/** The last mark that was taken stays, since it tells where the next one's bytes begin. */
-const untakenMax = marksMax - 1;
 const waitMs = 20;
 
 /** Plain data and shared memory. */
@@ -48,7 +46,7 @@ export class StreamLog {
   static create(capacityBytes: number, logControl: LogControl, reader: LogReader): StreamLog {
     const log = EffectLog.create(capacityBytes, logControl, reader);
     log.words[LogWord.enabled] = 1;
-    return new StreamLog(log, new SharedArrayBuffer((firstMark + marksMax * markWords) * 4), reader);
+    return new StreamLog(log, new SharedArrayBuffer((firstMark + streamMarksMax * markWords) * 4), reader);
   }
 
   static attach({ log, marks }: StreamLogHandle, reader: LogReader): StreamLog {
@@ -89,7 +87,7 @@ export class StreamLog {
 
   /** Whether a reader that polls has to be woken all the same. */
   get isFilling(): boolean {
-    return this.markCount >= marksMax / 4 || this.log.freeBytes < this.log.capacityBytes / 2;
+    return this.markCount >= streamMarksMax / 4 || this.log.freeBytes < this.log.capacityBytes / 2;
   }
 
   markMoment(place: number, moment: number): void {
@@ -101,7 +99,7 @@ export class StreamLog {
     const marks = this.#marks;
     const { words } = this.log;
     const count = marks[setWord]!;
-    if (((count - marks[takenWord]!) | 0) >= untakenMax) this.#waitForRoom();
+    if (((count - marks[takenWord]!) | 0) >= untakenMax()) this.#waitForRoom();
     if (assertsAll) assert(placeBehind(place) >= this.placeAt(count - 1), 'effects go to replicas in the order of their batches');
     const at = wordOf(count);
     marks[at] = words[LogWord.head]!;
@@ -123,7 +121,7 @@ export class StreamLog {
 
   /** Whether so many bytes of effects can be written without waiting for the reader. */
   hasRoom(bytes: number): boolean {
-    return this.log.freeBytes > bytes && this.markCount < marksMax / 2;
+    return this.log.freeBytes > bytes && this.markCount < streamMarksMax / 2;
   }
 
   // Readers.
@@ -155,7 +153,7 @@ export class StreamLog {
   take(mark: number, position: number): void {
     if (mark === this.#marks[takenWord]) return;
     assert(((this.published - mark) | 0) >= 0 && ((mark - this.#marks[takenWord]!) | 0) > 0, 'effects are taken once, and only when published');
-    const wasFull = this.markCount >= untakenMax;
+    const wasFull = this.markCount >= untakenMax();
     this.log.setConsumed(position);
     Atomics.store(this.#marks, takenWord, mark);
     if (wasFull) Atomics.notify(this.#marks, takenWord);
@@ -163,13 +161,18 @@ export class StreamLog {
 
   #waitForRoom(): void {
     this.#publish();
-    while (this.markCount >= untakenMax) {
+    while (this.markCount >= untakenMax()) {
       this.#reader.interrupt();
       Atomics.wait(this.#marks, takenWord, this.#marks[takenWord]!, waitMs);
     }
   }
 }
 
+/** The last mark that was taken stays, since it tells where the next one's bytes begin. */
+function untakenMax(): number {
+  return streamMarksMax - 1;
+}
+
 function wordOf(mark: number): number {
-  return firstMark + (mark & (marksMax - 1)) * markWords;
+  return firstMark + (mark & (streamMarksMax - 1)) * markWords;
 }

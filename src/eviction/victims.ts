@@ -5,6 +5,7 @@
  * shards, each by its share of the candidates, and keeps the lowest fifth of the whole. So shards choose as one cache,
  * and each lock serves several keys. A victim that is used or deleted before its turn is passed over.
  */
+import { victimsMax } from '../base/capacities.ts';
 import { keySlot } from '../base/crc16.ts';
 import { Setting, SlotMark } from '../channel/control.ts';
 import { allDatabases, List } from '../keyspace/candidates.ts';
@@ -19,8 +20,7 @@ import type { Limits } from './limits.ts';
 import { Ranking } from './ranking.ts';
 import type { FreeingParts } from './shard-access.ts';
 
-/** A round chooses at most so many victims, and this share of the candidates. */
-const victimsMax = 128;
+/** A round chooses at most this share of the candidates. */
 const victimShare = 1 / 64;
 /** The most victims of a database that was drawn among others with different policies. */
 const victimsOfDrawMax = 8;

@@ -4,6 +4,7 @@
  * A link that has an owner also carries messages.
  */
 import { assert } from '../base/assert.ts';
+import { linkCompactedCount, linkCopiedBytesMax } from '../base/capacities.ts';
 import { guarded } from '../base/guarded.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
@@ -67,10 +68,6 @@ export const noPassword = /without any password/;
 
 const PUSH = 0x3e;
 const ARRAY = 0x2a;
-/** Up to this size a write is a copy, and the buffer is used again. */
-const copiedBytesMax = 64 * 1024;
-/** The number of answered commands from which on the queue is moved to the start of its arrays. */
-const compactedCount = 4096;
 const nobody: Waiter = { onPiece: () => true, onReply() {}, onLoss() {} };
 
 export class Link {
@@ -202,7 +199,7 @@ export class Link {
     const number = this.#numbers[this.#head]!;
     this.#waiters[this.#head++] = nobody;
     this.quietSeconds = 0;
-    if (this.isIdle || (this.#head >= compactedCount && this.#head * 2 >= this.#tail)) this.#compact();
+    if (this.isIdle || (this.#head >= linkCompactedCount && this.#head * 2 >= this.#tail)) this.#compact();
     if (bytes[start] === MINUS && bytes.toString('latin1', start + 1, start + 9) === 'NOSCRIPT') this.scripts.clear();
     return waiter.onReply(number, bytes, start, end);
   }
@@ -241,7 +238,7 @@ export class Link {
     const sink = this.#sink;
     if (this.#head === this.#sent) this.#noteProgress();
     this.#sent = this.#tail;
-    if (sink.pendingBytes > 0) this.#socket!.send(sink.pendingBytes > copiedBytesMax ? sink.take() : Buffer.from(sink.peek()));
+    if (sink.pendingBytes > 0) this.#socket!.send(sink.pendingBytes > linkCopiedBytesMax ? sink.take() : Buffer.from(sink.peek()));
     sink.clear();
     if (this.#isEnding) this.#socket!.endSending();
   };

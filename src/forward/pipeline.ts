@@ -8,6 +8,7 @@
  * without a reply, as if it had been connected to that node itself: an error would say that the write did not happen.
  */
 import { assert, assertsAll } from '../base/assert.ts';
+import { forwardedBytesMax, forwardedDeferredBytes, forwardedReportBytes } from '../base/capacities.ts';
 import type { Forwarded } from '../door/clients/forwarded.ts';
 import type { Session } from '../door/clients/session.ts';
 import { Wait } from '../door/clients/wait.ts';
@@ -32,11 +33,6 @@ export interface PipelineParts extends ForwarderParts {
 }
 
 const pooledCountMax = 256;
-/** The size of its commands from which on a pipeline takes no more. */
-const requestBytesMax = 1024 * 1024;
-/** The door looks at a client whenever so many bytes have come for it, to write them and to apply the limit on its output. */
-const reportedBytes = 64 * 1024;
-const deferredBytesMax = 16 * 1024;
 /** About what a command takes beside its bytes. */
 const entryBytes = 128;
 
@@ -94,7 +90,7 @@ export class Pipeline implements Forwarded, Waiter {
 
   get defersOutput(): boolean {
     const { session } = this;
-    return !this.isRelayed && !this.#hasExchanges && this.#isSmooth && session?.subscriptions === undefined && (session?.connection.output.pendingBytes ?? Infinity) < deferredBytesMax;
+    return !this.isRelayed && !this.#hasExchanges && this.#isSmooth && session?.subscriptions === undefined && (session?.connection.output.pendingBytes ?? Infinity) < forwardedDeferredBytes;
   }
 
   begin(session: Session, link: Link | undefined): this {
@@ -108,7 +104,7 @@ export class Pipeline implements Forwarded, Waiter {
 
   /** Whether a further command may be sent on a link before the others are answered. Without a link, whether it may on any. */
   takes(id: number, link?: Link): boolean {
-    const hasRoom = this.#isSmooth && this.#count < this.session!.replies.window && this.requestBytes < requestBytesMax;
+    const hasRoom = this.#isSmooth && this.#count < this.session!.replies.window && this.requestBytes < forwardedBytesMax;
     return hasRoom && ((link !== undefined && link === this.link) || (!this.#hasWrites && isReadOf[id] === 1));
   }
 
@@ -216,7 +212,7 @@ export class Pipeline implements Forwarded, Waiter {
       this.earlyBytes += length;
     }
     this.#unreportedBytes += length;
-    if (this.#unreportedBytes < reportedBytes) return;
+    if (this.#unreportedBytes < forwardedReportBytes) return;
     this.#unreportedBytes = 0;
     this.parts.door.resume(session);
   }

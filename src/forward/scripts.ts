@@ -2,6 +2,7 @@
  * Clients take it that a script stays known as long as their connection lasts, and some cannot recover from NOSCRIPT in a transaction. So a node
  * keeps the scripts that it passes on in its own store, which all its doors share, and gives them to the nodes that are to run them.
  */
+import { givenScriptsMax } from '../base/capacities.ts';
 import { crypto } from '../base/lazy-modules.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
 import { traitsOfText } from '../commands/scripting/rows.ts';
@@ -17,8 +18,6 @@ const textAt = Uint8Array.from(fullNames, (name) => (name === 'eval' || name ===
 /** For EVALSHA and its kind, the id of the command that takes the text instead; else -1. */
 const evalOf = Int16Array.from(fullNames, (name) => (name.startsWith('evalsha') ? fullNames.indexOf(name.replace('sha', '')) : -1));
 const flushId = fullNames.indexOf('script|flush');
-/** The most scripts of which a link remembers that the other node has them. A node may forget older ones. */
-const givenCountMax = 500;
 
 /** Keeps the script of a command that is passed on, if it has one. */
 export function noteScript(store: ScriptStore, request: Request): void {
@@ -32,7 +31,7 @@ export function noteScript(store: ScriptStore, request: Request): void {
 /** Returns the call of a script as a shared link has to carry it: with the text, if the other node has not been given that. */
 export function withScriptOnce(door: Door, session: Session, request: Request, { scripts: given }: Link): Request {
   if (evalOf[request.id]! < 0 || given.get(request.text(1)) === door.scripts.generation) return request;
-  if (given.size >= givenCountMax) given.clear();
+  if (given.size >= givenScriptsMax) given.clear();
   const whole = withScriptText(door, session, request);
   if (whole !== request) given.set(request.text(1), door.scripts.generation);
   return whole;

@@ -8,6 +8,7 @@
  * anything that may allocate.
  */
 import { assert } from '../base/assert.ts';
+import { arenaGrowthPages } from '../base/capacities.ts';
 import { refuseHugePages, wantHugePages } from '../base/system-memory.ts';
 import {
   CAPACITY_PAGES, descriptorOf, DESCRIPTORS, DESCRIPTOR_WORDS, EMPTY_BINS, FIRST_PAGE, FREE_RUNS, HELD_BINS, HELD_PAGES, HUGE, KIND,
@@ -17,7 +18,6 @@ import {
 import { BIN_COUNT, binOf } from './size-classes.ts';
 import { bufferOf, type WasmMemory } from './wasm-memory.ts';
 
-const GROWTH_PAGES = 1024;
 const hugeFromPages = 1024;
 
 export class SharedPages {
@@ -216,7 +216,7 @@ export class SharedPages {
     if (pages <= capacity) return true;
     const max = this.i32[MAX_PAGES]!;
     if (pages > max) return false;
-    const goal = Math.min(max, Math.max(pages, capacity + GROWTH_PAGES));
+    const goal = Math.min(max, Math.max(pages, capacity + arenaGrowthPages));
     if (!tryGrow(this.memory, goal - capacity) && !tryGrow(this.memory, pages - capacity)) return false;
     this.#makeViews();
     this.i32[CAPACITY_PAGES] = this.#viewPages;

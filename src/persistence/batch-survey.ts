@@ -3,6 +3,7 @@
  * logs has its whole part. Ids ascend in a log and a crash takes only its end, so one number tells which parts a log has, and one for each
  * shard which parts it expects of others.
  */
+import { landmarkBytes } from '../base/capacities.ts';
 import type { Files } from './files.ts';
 import { type LogPosition, MarkStream } from './mark-stream.ts';
 import type { OwnPlan } from './recovery-plan.ts';
@@ -28,8 +29,6 @@ export interface Landmark extends LogPosition {
   /** As in the survey, up to and with this one. */
   readonly named: Float64Array;
 }
-
-const landmarkBytes = 4 << 20;
 
 /** Surveys the shard's share of the logs. A single log is tied to no other, and is not read. Throws PersistenceError. */
 export function surveyShard(files: Files, plan: OwnPlan, shard: number): BatchSurvey[] {

@@ -2,12 +2,12 @@
  * The part of a file that is in memory: the item being read, from its beginning, and what was read ahead. It grows with an
  * item that is larger than a chunk, and shrinks again, unless its reader lets go of what it has passed.
  */
+import { fileWindowBytes } from '../base/capacities.ts';
 import type { Files } from './files.ts';
 import { PersistenceError } from './persistence-error.ts';
 
-const chunkBytes = 1 << 20;
-/** The largest item that fits, since offsets are int32. */
-const maxItemBytes = 2 ** 31 - 1 - chunkBytes;
+/** The largest item that fits, with a megabyte that is read ahead, since offsets are int32. */
+const maxItemBytes = 2 ** 31 - 1 - 2 ** 20;
 
 /** Thrown where the file ends inside an item; caught by whoever reads items. */
 export const endOfFile = Symbol('end of file');
@@ -29,7 +29,7 @@ export class FileWindow {
   #filled = 0;
 
   /** Reads the file at `path`. Close it after use. */
-  constructor(files: Files, path: string, chunk = chunkBytes) {
+  constructor(files: Files, path: string, chunk = fileWindowBytes) {
     this.#files = files;
     this.path = path;
     this.#file = files.open(path, 'read');
@@ -75,7 +75,7 @@ export class FileWindow {
   }
 
   skip(count: number): void {
-    if (this.onPassed !== undefined && count > chunkBytes) return this.#skipInChunks(count);
+    if (this.onPassed !== undefined && count > fileWindowBytes) return this.#skipInChunks(count);
     this.need(count);
     this.at += count;
     return undefined;
@@ -86,7 +86,7 @@ export class FileWindow {
     if (from >= this.#bufferOffset) return target.set(this.bytes.subarray(from - this.#bufferOffset, this.at), targetAt);
     for (let position = from; position < this.offset;) {
       const at = targetAt + position - from;
-      const piece = target.subarray(at, at + Math.min(chunkBytes, this.offset - position));
+      const piece = target.subarray(at, at + Math.min(fileWindowBytes, this.offset - position));
       const read = this.#files.read(this.#file, piece, 0, piece.length, position);
       if (read === 0) throw endOfFile;
       position += read;
@@ -98,7 +98,7 @@ export class FileWindow {
   need(count: number): void {
     if (this.#filled - this.at >= count) return;
     if (this.offset + count > this.#endOffset) throw endOfFile;
-    if (this.onPassed !== undefined && this.at - this.itemStart + count > chunkBytes) {
+    if (this.onPassed !== undefined && this.at - this.itemStart + count > fileWindowBytes) {
       this.onPassed(this.bytes, this.itemStart, this.at - this.itemStart);
       this.itemStart = this.at;
     }
@@ -130,7 +130,7 @@ export class FileWindow {
 
   #skipInChunks(count: number): void {
     if (this.offset + count > this.#endOffset) throw endOfFile;
-    for (let left = count; left > 0; left -= chunkBytes) this.skip(Math.min(left, chunkBytes));
+    for (let left = count; left > 0; left -= fileWindowBytes) this.skip(Math.min(left, fileWindowBytes));
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Reads the keys of a file in RDB format, some at a time, and hands each on. */
+import { loadStepBytes } from '../base/capacities.ts';
 import { keySlot } from '../base/crc16.ts';
 import { shrinkRing } from '../base/system-memory.ts';
 import type { FileWindow } from './file-window.ts';
@@ -10,8 +11,6 @@ export interface KeyTarget {
   put(found: FoundKey): void;
 }
 
-/** A step of a load reads about so many bytes, which takes a fraction of a millisecond. */
-export const stepBytes: number = 32 * 1024;
 /** A payload of more bytes has pages of its own, which are given back at once: a thread that only loads may not collect garbage for long. */
 const largePayloadBytes = 2 ** 20;
 
@@ -34,7 +33,7 @@ export class KeyLoader {
   /** Returns false at the end of the keys. Throws PersistenceError. */
   step(): boolean {
     const found = this.#found;
-    for (const endOffset = this.#window.offset + stepBytes; this.#window.offset < endOffset;) {
+    for (const endOffset = this.#window.offset + loadStepBytes; this.#window.offset < endOffset;) {
       if (!this.#file.nextPlain(found)) return this.#loadOther();
       if (this.#isAlive(found.expiresAt)) this.#handOn();
     }

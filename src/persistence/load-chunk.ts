@@ -10,10 +10,10 @@
  *
  * A record is named by its offset in units of 8 bytes.
  */
+import { loadSectionsMax, loadStepBytes } from '../base/capacities.ts';
 import { copyBytes, copyOf } from '../base/copy-bytes.ts';
 import { shrinkRing } from '../base/system-memory.ts';
 import { WordCopier } from '../base/word-copier.ts';
-import { stepBytes } from './key-loader.ts';
 import { FoundKey } from './rdb/found-key.ts';
 import type { Effect, ReplayTarget } from './recovery.ts';
 
@@ -41,7 +41,6 @@ const Flag = { isBlessed: 1, hasInt64Expiry: 2 } as const;
 const keyHeadBytes = 64;
 /** A chunk has room for this much more than it is meant to take, so that only a large value makes it grow. */
 export const slackBytes: number = 2 * 2 ** 20;
-const sectionsMax = 256;
 const copiedBytesMax = 2 ** 30;
 /** So many keys are looked up together. */
 const recordsPerStep = 32;
@@ -85,7 +84,7 @@ export class ChunkWriter implements ReplayTarget {
   }
 
   get isFull(): boolean {
-    return this.#next * 8 >= this.#fullBytes || this.#sections.length >= sectionsMax;
+    return this.#next * 8 >= this.#fullBytes || this.#sections.length >= loadSectionsMax;
   }
 
   /** Begins a chunk in memory of more than `slackBytes`, unless one is begun. */
@@ -233,7 +232,7 @@ export class ChunkReader {
   #lookAhead(prefetch: KeyPrefetch, countMax: number): number {
     const { i32, f64, u8 } = this.#views;
     let record = this.next;
-    for (let count = 0, bytes = 0; record !== 0 && count < countMax && bytes < stepBytes; count++) {
+    for (let count = 0, bytes = 0; record !== 0 && count < countMax && bytes < loadStepBytes; count++) {
       const at = record * 2;
       if (i32[at + Word.kind] === Kind.key) {
         prefetch.add(i32[at + Word.db]!, i32[at + KeyWord.slot]!, u8, record * 8 + keyHeadBytes, i32[at + KeyWord.keyBytes]!);

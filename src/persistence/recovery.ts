@@ -10,13 +10,14 @@
  * changed, each log is read into chunks for all shards (load-chunk.ts). The logs then stay as they are, and the caller writes a new
  * generation (generation.ts).
  */
+import { loadStepBytes } from '../base/capacities.ts';
 import { keySlot } from '../base/crc16.ts';
 import { AofStream, type TornTail } from './aof-stream.ts';
 import { checkFile } from './checksums.ts';
 import type { FileJob } from './file-job.ts';
 import type { Files } from './files.ts';
 import { checkIncrement } from './increment-check.ts';
-import { type KeyLoader, type KeyTarget, stepBytes } from './key-loader.ts';
+import type { KeyLoader, KeyTarget } from './key-loader.ts';
 import type { StorePlan } from './load-dump.ts';
 import { LoadProgress } from './load-progress.ts';
 import type { LogTarget } from './generation.ts';
@@ -140,7 +141,7 @@ export class LogLoad {
     if (this.#keys?.step() === true) return undefined;
     this.#keys = undefined;
     const stream = this.#stream;
-    for (const endBytes = stream.readBytes + stepBytes; stream.readBytes < endBytes;) {
+    for (const endBytes = stream.readBytes + loadStepBytes; stream.readBytes < endBytes;) {
       if (!stream.next()) return { log: this.#log, torn: stream.torn, checked: stream.checked, isEmpty: this.#isEmpty };
       this.#isEmpty = false;
       this.#apply(stream);

@@ -4,9 +4,9 @@
  * any more: V8 collects its whole heap for each 64 MB of new blocks, which takes longer than to fill them.
  */
 import { assert } from '../base/assert.ts';
+import { backlogBlockBytes } from '../base/capacities.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 
-const blockBytes = 128 * 1024;
 const spareBlocksMax = 64;
 
 export class Backlog {
@@ -32,14 +32,14 @@ export class Backlog {
   }
 
   get usedBytes(): number {
-    return this.#blocks.length * blockBytes;
+    return this.#blocks.length * backlogBlockBytes;
   }
 
   append(source: Uint8Array, offset: number, length: number): void {
     for (let from = offset, left = length; left > 0;) {
-      const at = (this.end - this.#origin) % blockBytes;
-      if (at === 0 && this.end - this.#origin === this.usedBytes) this.#blocks.push(this.#spare.pop() ?? Buffer.allocUnsafeSlow(blockBytes));
-      const piece = Math.min(left, blockBytes - at);
+      const at = (this.end - this.#origin) % backlogBlockBytes;
+      if (at === 0 && this.end - this.#origin === this.usedBytes) this.#blocks.push(this.#spare.pop() ?? Buffer.allocUnsafeSlow(backlogBlockBytes));
+      const piece = Math.min(left, backlogBlockBytes - at);
       copyBytes(this.#blocks.at(-1)!, at, source, from, piece);
       this.end += piece;
       from += piece;
@@ -51,16 +51,16 @@ export class Backlog {
   read(position: number, bytesMax: number): Buffer {
     assert(position >= this.#origin && position <= this.end, 'the backlog keeps what is still read');
     const distance = position - this.#origin;
-    const at = distance % blockBytes;
-    return this.#blocks[Math.floor(distance / blockBytes)]!.subarray(at, Math.min(blockBytes, at + bytesMax, at + this.end - position));
+    const at = distance % backlogBlockBytes;
+    return this.#blocks[Math.floor(distance / backlogBlockBytes)]!.subarray(at, Math.min(backlogBlockBytes, at + bytesMax, at + this.end - position));
   }
 
   /** Notes that bytes before `position` are not needed any more. */
   release(position: number): void {
     this.#start = Math.max(this.#start, Math.min(position, this.end));
-    const count = Math.floor((this.#start - this.#origin) / blockBytes);
+    const count = Math.floor((this.#start - this.#origin) / backlogBlockBytes);
     if (count === 0) return;
     this.#spare.push(...this.#blocks.splice(0, count).slice(0, spareBlocksMax - this.#spare.length));
-    this.#origin += count * blockBytes;
+    this.#origin += count * backlogBlockBytes;
   }
 }

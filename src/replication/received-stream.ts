@@ -5,6 +5,7 @@
  *
  * The bytes are kept in shared memory, where shards can execute them.
  */
+import { receivedFirstBytes, receivedPieceBytes } from '../base/capacities.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import { noteGarbage } from '../base/large-garbage.ts';
 import { memoryReturn, wantHugePages } from '../base/system-memory.ts';
@@ -16,9 +17,6 @@ import { internalRequestLimits } from '../protocol/request-limits.ts';
 const multi = wordBytes('multi');
 const exec = wordBytes('exec');
 const select = wordBytes('select');
-/** A piece ends behind the command with which it becomes longer than this. */
-export const pieceBytes = 2 * 1024 * 1024;
-const initialBytes = 64 * 1024;
 /** Memory beyond this, which larger transactions have needed, is given back. */
 const keptBytesMax = 16 * 1024 * 1024;
 /** Offsets in the memory are int32. */
@@ -58,7 +56,7 @@ export interface Piece<Routing> {
 
 export class ReceivedStream<Routing = never> {
   readonly #parser = new RequestParser(internalRequestLimits);
-  #bytes = sharedBytes(initialBytes);
+  #bytes = sharedBytes(receivedFirstBytes);
   /** The bytes from `#start` to `#end` have come and are in no piece yet. Up to `#parsed` they are whole commands. */
   #start = 0;
   #parsed = 0;
@@ -92,7 +90,7 @@ export class ReceivedStream<Routing = never> {
     const router = this.#router;
     let wholeTo = this.#start;
     if (this.#parsed === wholeTo) router?.begin();
-    while (wholeTo - this.#start < pieceBytes) {
+    while (wholeTo - this.#start < receivedPieceBytes) {
       if (router !== undefined) this.#skim(router);
       if (!this.#isInTransaction) wholeTo = this.#parsed;
       const status = this.#parser.parseNext(this.#bytes, this.#parsed, this.#end);
@@ -122,7 +120,7 @@ export class ReceivedStream<Routing = never> {
   }
 
   #skim(router: Router<Routing>): void {
-    const end = this.#isInTransaction ? this.#end : Math.min(this.#end, this.#start + pieceBytes);
+    const end = this.#isInTransaction ? this.#end : Math.min(this.#end, this.#start + receivedPieceBytes);
     const to = router.skim(this.#bytes, this.#start, this.#parsed, end);
     if (to > this.#parsed) this.#parser.reset();
     this.#parsed = to;

@@ -1,4 +1,5 @@
 /** A command that a script puts together from Lua values, in buffers that serve one after the other. */
+import { madeCommandKeptBytes } from '../base/capacities.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
 import { countCopied } from '../lua/countdown.ts';
 import { putText } from '../lua/text-bytes.ts';
@@ -6,8 +7,6 @@ import type { LuaValue } from '../lua/value.ts';
 import { Request } from '../protocol/request.ts';
 
 const firstBytes = 16 * 1024;
-/** The size beyond which the buffer is given back. */
-const retainedBytes = 1024 * 1024;
 
 export class MadeCommand {
   /** The command as everything else reads it, once it has ended. */
@@ -57,7 +56,7 @@ export class MadeCommand {
 
   /** Gives back what a large command has taken. */
   release(): void {
-    if (this.#bytes.length > retainedBytes) this.request.bytes = this.#bytes = new Uint8Array(firstBytes);
+    if (this.#bytes.length > madeCommandKeptBytes) this.request.bytes = this.#bytes = new Uint8Array(firstBytes);
   }
 
   #putText(text: string): void {

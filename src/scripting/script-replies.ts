@@ -1,4 +1,5 @@
 /** The replies to a script's commands. A door keeps them all for the journal, and a worker only the newest. */
+import { scriptReplyKeptBytes } from '../base/capacities.ts';
 import type { ResultUse } from '../lua/call-forms.ts';
 import type { LuaValue } from '../lua/value.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -12,8 +13,6 @@ const PLUS = 0x2b;
 /** The most bytes of an integer reply that is passed on: a sign and 15 digits between a colon and a line end. */
 const passedIntegerBytes = 19;
 const firstBytes = 16 * 1024;
-/** The size beyond which the buffer is given back. */
-const retainedBytes = 1024 * 1024;
 
 export class ScriptReplies {
   bytes: Uint8Array = new Uint8Array(firstBytes);
@@ -24,7 +23,7 @@ export class ScriptReplies {
 
   /** Has to be called when a script is over. */
   end(): void {
-    if (this.bytes.length <= retainedBytes) return;
+    if (this.bytes.length <= scriptReplyKeptBytes) return;
     this.bytes = new Uint8Array(firstBytes);
     // The reader still points into the large buffer.
     this.#reader = new ReplyReader();
@@ -57,7 +56,7 @@ export class ScriptReplies {
   #canPass(): boolean {
     const { bytes } = this;
     const type = bytes[this.#start];
-    if (bytes.length > retainedBytes) return false;
+    if (bytes.length > scriptReplyKeptBytes) return false;
     if (type === COLON) return this.length - this.#start <= passedIntegerBytes;
     return type === PLUS || (type === DOLLAR && bytes[this.#start + 1] !== MINUS);
   }

@@ -1,4 +1,5 @@
 /** EVAL and its kind, and SCRIPT: finds scripts by their text or digest, compiles them, and has them run. */
+import { compiledScriptsMax } from '../base/capacities.ts';
 import { crypto } from '../base/lazy-modules.ts';
 import { ArgumentCache } from '../channel/argument-cache.ts';
 import { ScriptTrait } from '../channel/script-store.ts';
@@ -13,8 +14,6 @@ import { type CompiledScript, ScriptEngine } from './script-engine.ts';
 import { ScriptRefusal } from '../commands/scripting/script-flags.ts';
 import { ScriptExecutor, type ScriptsParts, type SuspendedScript } from './script-executor.ts';
 
-/** The most compiled scripts that a thread keeps. */
-const compiledMax = 2000;
 const asyncWord = wordBytes('async');
 const syncWord = wordBytes('sync');
 
@@ -122,7 +121,7 @@ export class Scripts implements ScriptRunner {
 
   #compiled(digest: string, text: string): CompiledScript {
     const script = this.#engine.compile(digest, text);
-    if (this.#byDigest.size >= compiledMax) this.#forgetAll();
+    if (this.#byDigest.size >= compiledScriptsMax) this.#forgetAll();
     this.#byDigest.set(digest, script);
     return script;
   }

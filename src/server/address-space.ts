@@ -2,6 +2,7 @@
  * Divides the address space that `ulimit -v` allows. V8 aborts the process if a thread or a heap finds no room, also long after the
  * start, so the shards reserve only what is left when those have theirs.
  */
+import { arenaBytesMax, threadReservedBytes } from '../base/capacities.ts';
 import { hostLimits } from '../base/host-limits.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { type DoorSettings, doorThreadCount } from './doors/door-count.ts';
@@ -11,8 +12,6 @@ type ThreadCounts = Pick<ConfigValues, 'shards'> & DoorSettings;
 const megabyte = 2 ** 20;
 /** What Node and the main thread reserve. */
 const processBytes = 1400 * megabyte;
-/** What another thread reserves with base/thread-limits.ts, its heap and its rings included. */
-const threadBytes = 420 * megabyte;
 /** The thread for the append-only files, which CONFIG SET can start, and those for two snapshots at a time. */
 const laterThreadCount = 3;
 /** A shard's log of effects. */
@@ -22,7 +21,6 @@ const laneBytes = 6 * megabyte;
 /** The share of what is left that is for data. The rest is for the buffers of clients, replicas and snapshots. */
 const dataShare = 0.5;
 const arenaBytesMin = 64 * megabyte;
-const arenaBytesMax = 16 * 1024 * megabyte;
 
 /** Returns how many bytes of data a shard can hold. */
 export function arenaBytes(counts: ThreadCounts, limitBytes = hostLimits().addressSpaceBytes): number {
@@ -48,5 +46,5 @@ export function addressSpaceWarnings(counts: ThreadCounts, limitBytes = hostLimi
 function ownBytes(counts: ThreadCounts): number {
   const { shards } = counts;
   const doorThreads = doorThreadCount(counts);
-  return processBytes + shards * (logBytes + doorThreads * laneBytes) + threadBytes * (shards + doorThreads + laterThreadCount);
+  return processBytes + shards * (logBytes + doorThreads * laneBytes) + threadReservedBytes * (shards + doorThreads + laterThreadCount);
 }

@@ -5,6 +5,7 @@
 import { join, resolve } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import type { Piscina } from 'piscina';
+import { effectLogBytes } from '../base/capacities.ts';
 import { Clock } from '../base/clock.ts';
 import { fileChangesEnded } from '../base/durable-file.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
@@ -38,8 +39,6 @@ import { followSettings } from './settings.ts';
 import { listeningLine, pageLine } from './start-lines.ts';
 import { TlsConfiguration } from './tls-configuration.ts';
 
-/** The size of each shard's log of effects that are not written yet. A shard waits when it is full. */
-const effectLogBytes = 64 * 1024 * 1024;
 /** The time beyond shutdown-timeout that a busy machine may need to notice that it is over. */
 const spareMs = 10_000;
 /** How long an election may take when a replica is to have the slots, with some time to spare. */

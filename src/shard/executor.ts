@@ -3,7 +3,7 @@
  * handler's place when memory runs out or the handler has a defect.
  */
 import { assert, assertsAll } from '../base/assert.ts';
-import { maxRingCommandBytes } from '../channel/records.ts';
+import { maxRingCommandBytes } from '../base/capacities.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { Call } from '../commands/call/call.ts';

@@ -5,6 +5,7 @@
  * Where the walk is stands in the log (effects/tap.ts): under a lease another thread goes on with it. Entries move between two steps, so the
  * key that is being written in parts is named by its hash, which no other key of its slot has.
  */
+import { walkStepBytes, walkStepKeys } from '../base/capacities.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import { endWalk, isWalkOver, PartWord, readWalk, setWalk, type TapOptions, type WalkPlace } from '../effects/tap.ts';
 import { fieldExpiryFlag, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
@@ -17,9 +18,6 @@ import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
 import type { SavedKeys } from './saved-keys.ts';
 
-/** A step ends after so many keys or so, or with the bucket in which it has come to so many bytes. */
-const stepKeys = 64;
-const stepBytes = 64 * 1024;
 /** A value of more bytes or blocks is written in parts. */
 const [wholeBytesMax, wholeBlocksMax] = [512 * 1024, 16_384];
 
@@ -51,8 +49,8 @@ export class KeyWalk {
   readonly #place: WalkPlace = { database: 0, slot: 0, position: 0 };
   /** The entries of some buckets; for each bucket where its entries end among them, and the position behind it. */
   readonly #found = new AddressList();
-  readonly #bucketEnds = new Int32Array(stepKeys);
-  readonly #bucketPositions = new Float64Array(stepKeys);
+  readonly #bucketEnds = new Int32Array(walkStepKeys);
+  readonly #bucketPositions = new Float64Array(walkStepKeys);
   readonly #bucket = new AddressList();
   #startPosition = 0;
 
@@ -87,7 +85,7 @@ export class KeyWalk {
     const place = this.#place;
     readWalk(this.#log, place);
     this.#startPosition = this.#output.position;
-    for (let keys = 0; keys < stepKeys && !this.#isStepOver; keys += this.#found.length + 1) {
+    for (let keys = 0; keys < walkStepKeys && !this.#isStepOver; keys += this.#found.length + 1) {
       if (!this.#findKeys(place)) {
         this.#output.end();
         return endWalk(this.#log);
@@ -108,7 +106,7 @@ export class KeyWalk {
   }
 
   get #isStepOver(): boolean {
-    return this.isWithinKey || ((this.#output.position - this.#startPosition) | 0) >= stepBytes;
+    return this.isWithinKey || ((this.#output.position - this.#startPosition) | 0) >= walkStepBytes;
   }
 
   #writePart(): void {
@@ -143,7 +141,7 @@ export class KeyWalk {
     found.clear();
     let next = place.position;
     let buckets = 0;
-    while (next < scanEnd && found.length < stepKeys && buckets < stepKeys) {
+    while (next < scanEnd && found.length < walkStepKeys && buckets < walkStepKeys) {
       next = this.#source.scanSlot(place.database, place.slot, next, found);
       this.#bucketEnds[buckets] = found.length;
       this.#bucketPositions[buckets++] = next;

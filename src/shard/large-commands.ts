@@ -1,6 +1,6 @@
 /** Looks for commands whose requests or replies are so large that they are logged. */
+import { maxRingCommandBytes } from '../base/capacities.ts';
 import { Setting } from '../channel/control.ts';
-import { maxRingCommandBytes } from '../channel/records.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';

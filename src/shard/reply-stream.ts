@@ -6,20 +6,18 @@
  * and what they answer is dropped.
  */
 import { assert } from '../base/assert.ts';
+import { maxBatchRuns, replyRecordBytesMax, replyRecordBytesMin } from '../base/capacities.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import { empty } from '../base/empty.ts';
 import type { Control } from '../channel/control.ts';
 import { NewsWriter } from '../channel/news.ts';
-import { maxBatchRuns, ReplyFlag, ReplyKind, replyWord, requestWord, RunEnd, runEndBits, Trait } from '../channel/records.ts';
+import { ReplyFlag, ReplyKind, replyWord, requestWord, RunEnd, runEndBits, Trait } from '../channel/records.ts';
 import type { Ring } from '../channel/ring.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Part } from './shard-queue.ts';
 
-/** A record opens with this much room at least, and with `maxRecordBytes` at most. */
-const minRecordBytes = 8 * 1024;
-const maxRecordBytes = 256 * 1024;
 const headBytes = replyWord.body * 4;
 /** How long a worker, and a door, wait for room before they look again. */
 const [workerWaitMs, doorWaitMs] = [100, 1];
@@ -113,7 +111,7 @@ export class ReplyStream implements ReplySink {
     this.#traits = part.traits;
     this.#runsLeft = part.word(requestWord.runs);
     this.#endCount = 0;
-    this.#open(writer, minRecordBytes);
+    this.#open(writer, replyRecordBytesMin);
   }
 
   /** Begins the replies of a run, which stay empty if `silent`. */
@@ -238,7 +236,7 @@ export class ReplyStream implements ReplySink {
     const ring = this.#ring;
     let done = 0;
     do {
-      const pieceBytes = Math.min(length - done, maxRecordBytes);
+      const pieceBytes = Math.min(length - done, replyRecordBytesMax);
       const at = this.#reserve(headBytes + pieceBytes);
       copyBytes(ring.u8, at * 4 + headBytes, bytes, start + done, pieceBytes);
       done += pieceBytes;
@@ -256,13 +254,13 @@ export class ReplyStream implements ReplySink {
       this.#sentBytes += writer.pos - this.#runStart;
       writer.pos = this.#runStart;
       if (isGone && mayAbandon()) throw replyAbandoned;
-      if (writer.end - writer.pos >= minRecordBytes) return;
+      if (writer.end - writer.pos >= replyRecordBytesMin) return;
     }
     // Commands before this one may be acknowledged here. Those of a multi-shard batch are acknowledged at its end.
     if ((this.#traits & Trait.multiShard) === 0) this.#parts.shard.deferred.seal(this.effects.log);
     this.#close(writer, hasMessages() ? ReplyFlag.beforeNews : 0);
     control.wakeDoor(this.#door);
-    this.#open(writer, Math.max(minRecordBytes, Math.min(neededBytes, maxRecordBytes)));
+    this.#open(writer, Math.max(replyRecordBytesMin, Math.min(neededBytes, replyRecordBytesMax)));
   }
 
   #takeRank(): void {
@@ -316,7 +314,7 @@ export class ReplyStream implements ReplySink {
     this.opened++;
     writer.bytes = this.#ring.u8;
     writer.pos = this.#payloadByte;
-    writer.end = index * 4 + Math.max(bytes, Math.min(this.#ring.roomAfterReserve(), maxRecordBytes)) - tailBytes;
+    writer.end = index * 4 + Math.max(bytes, Math.min(this.#ring.roomAfterReserve(), replyRecordBytesMax)) - tailBytes;
   }
 
   /** Returns the index of a record of `bytes`, once the door has made room for it. */

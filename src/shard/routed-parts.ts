@@ -7,6 +7,7 @@
  *
  * Workers share the hashing and never wait for each other: one that finds a home missing works it out too, and writes the same word.
  */
+import { routedStretch } from '../base/capacities.ts';
 import { keySlot } from '../base/crc16.ts';
 import { commandArgc, maxRingArguments, requestWord, RoutedRun, runWord } from '../channel/records.ts';
 import type { WorkerParts } from './shard-parts.ts';
@@ -15,8 +16,6 @@ import { Part } from './shard-queue.ts';
 export const indexWord = { unanswered: 0, count: 1, hashed: 2, bytesOffset: 3, entries: 4 } as const;
 export const entryWord = { context: 0, transaction: 1, head: 2, pairs: 3 } as const;
 export const slotBits = 14;
-/** A worker takes so many commands at a time to hash, and to execute. */
-const stretch = 256;
 const runHeadWords = runWord.shards + 2;
 
 export class RoutedParts {
@@ -45,8 +44,8 @@ export class RoutedParts {
     this.part.i32[requestWord.firstRun] = requestWord.shards;
     this.part.i32[requestWord.bytesOffset] = index[indexWord.bytesOffset]!;
     this.#next = 0;
-    for (let from = 0; (from = Atomics.add(index, indexWord.hashed, stretch)) < count;) {
-      for (let i = from; i < Math.min(count, from + stretch); i++) homeOf(index, posted.u8, i, this.#shardCount);
+    for (let from = 0; (from = Atomics.add(index, indexWord.hashed, routedStretch)) < count;) {
+      for (let i = from; i < Math.min(count, from + routedStretch); i++) homeOf(index, posted.u8, i, this.#shardCount);
     }
     return index;
   }
@@ -63,7 +62,7 @@ export class RoutedParts {
       const entry = index[index.length - 2 - i * 2]!;
       const pairWords = commandArgc(index[entry + entryWord.head]!) * 2;
       if (index[entry + entryWord.transaction] === transaction) i32[last + runWord.connection] = 1;
-      if (runs === stretch || run + runHeadWords + pairWords > i32.length) break;
+      if (runs === routedStretch || run + runHeadWords + pairWords > i32.length) break;
       transaction = index[entry + entryWord.transaction]!;
       i32[run + runWord.connection] = i32[run + runWord.base] = i32[run + runWord.shardCount] = 0;
       i32[run + runWord.context] = index[entry + entryWord.context]!;

@@ -5,9 +5,10 @@
  * looked up ahead across runs, and the clock is read once for a stretch of equal quick commands, whichever clients have sent them.
  */
 import { assert, assertsAll } from '../base/assert.ts';
+import { maxRingCommandBytes } from '../base/capacities.ts';
 import { keySlot } from '../base/crc16.ts';
 import {
-  commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, maxRingCommandBytes, RequestFlag, requestWord, runWord, Trait,
+  commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, RequestFlag, requestWord, runWord, Trait,
 } from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { NewsWriter } from '../channel/news.ts';

@@ -12,15 +12,13 @@
  * All queues have the batches in one order, so the oldest batch never waits for a lock that a later one holds.
  */
 import { assert } from '../base/assert.ts';
+import { partsInRowMax } from '../base/capacities.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { requestWord, Trait } from '../channel/records.ts';
 import type { ShardLocks } from '../channel/shard-locks.ts';
 import type { DeferredCalls } from './deferred-calls.ts';
 import type { Shard } from './shard.ts';
 import type { Part } from './shard-queue.ts';
-
-/** The most parts that a thread executes before it sees to its other work. */
-const partsMax = 256;
 
 export interface RunnerParts {
   readonly control: Control;
@@ -88,7 +86,7 @@ export class Runner {
       this.#executeMultiShard(shard, index);
       this.#passOnAll();
     }
-    for (let left = skipsQueue ? 0 : partsMax; ; left--) {
+    for (let left = skipsQueue ? 0 : partsInRowMax; ; left--) {
       if (shard.isMidway) return this.#park(shard);
       if (this.#deferred.hasWakeUps && !this.#wakeUnlocked(index)) return false;
       if (left === 0 || !this.#isNextAlone(shard)) break;
@@ -122,7 +120,7 @@ export class Runner {
   }
 
   #passOnAll(): void {
-    this.#partsLeft = partsMax;
+    this.#partsLeft = partsInRowMax;
     while (this.#held.length > 0) this.#passOn(this.#held.pop()!);
   }
 

@@ -8,6 +8,7 @@
  * wait-order.ts lets the earliest write do so. One whose command also writes to a key of a shard that is not held, or to keys
  * that are locked, is left to the door, which sends for both shards; until then nobody behind it is served.
  */
+import { waiterKeptBytes } from '../base/capacities.ts';
 import type { Clock } from '../base/clock.ts';
 import { empty } from '../base/empty.ts';
 import { keySlot } from '../base/crc16.ts';
@@ -48,7 +49,6 @@ interface Ready {
 }
 
 const noType = -1;
-const keptBytes = 64 * 1024;
 const buffer: ReplySink = { makeRoom: growBuffer };
 
 export class Waiters implements KeyWaits {
@@ -157,7 +157,7 @@ export class Waiters implements KeyWaits {
     }
     empty(this.#messages);
     this.#used = 0;
-    if (this.#bytes.length > keptBytes) this.#bytes = new Uint8Array(0);
+    if (this.#bytes.length > waiterKeptBytes) this.#bytes = new Uint8Array(0);
   }
 
   #standInLine(waits: readonly KeyWait[]): void {

@@ -6,6 +6,7 @@
  * make any command long, and are counted here: the bytes of large strings and elements, and fields whose time is over, which go when a command
  * meets their key. A shard knows whether it has either, so keys are looked up only where it does. Cold values add their own (cold-work.ts).
  */
+import { shortElements } from '../base/capacities.ts';
 import { Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
 import { bytesPerElement, copiedBytesPerElement, elementsToRead, measuredBlocks, removedElement } from '../commands/call/extent.ts';
@@ -21,8 +22,6 @@ import { Request } from '../protocol/request.ts';
 import { ColdWork, hasSlowValues } from './cold-work.ts';
 import { largestBytesOf, ShardFlag } from './shard-flags.ts';
 
-/** The most work that is short. It takes about as long as a thousand quick commands; to wake a worker and be woken by it takes some hundred. */
-const shortElements = 32_768;
 const elementsOfArgument = 8;
 const largeWriteBytes = 4096;
 /** The bytes of arguments that count as an element, since they may be hashed or compared, and are copied. */

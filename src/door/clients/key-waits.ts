@@ -5,6 +5,7 @@
  *
  *   sent to its shards -> answered, or told to wait -> answered by a shard, or ended here; then the shards forget the wait
  */
+import { waitKeptBytes } from '../../base/capacities.ts';
 import { callAt } from '../../base/clock.ts';
 import { claimOf, releasedClaim } from '../../channel/control.ts';
 import type { ShardCommand } from '../../commands/table/command.ts';
@@ -19,9 +20,6 @@ import type { KeyWait } from './key-wait.ts';
 import type { Session } from './session.ts';
 import type { Patience } from './patience.ts';
 import { Wait } from './wait.ts';
-
-/** The longest command whose copy is kept after its wait. */
-const keptBytesMax = 1024;
 
 /** What shards are to be told about a client's wait. */
 interface Errand {
@@ -62,7 +60,7 @@ export class KeyWaits {
   note(session: Session, request: Request, shards: readonly number[], run: number, isSilent: boolean): void {
     const { wait } = session;
     const copy = wait.lastBlocking?.equals(request) === true ? wait.lastBlocking : request.copy();
-    if (copy.next <= keptBytesMax) wait.lastBlocking = copy;
+    if (copy.next <= waitKeptBytes) wait.lastBlocking = copy;
     wait.keys = { run, request: copy, shards: shards.slice(), isSilent, untilMs: 0, decision: undefined, isLeft: false, isOver: false };
   }
 

@@ -3,22 +3,12 @@
  * message is no reply to a command: it leaves at once, but never in the middle of a reply.
  */
 import { assert, assertsAll } from '../../base/assert.ts';
+import { initialWindow, maxLocalBytes, maxWindow, windowReplyBytes } from '../../base/capacities.ts';
 import { copyOf } from '../../base/copy-bytes.ts';
 import type { Chunk } from '../../socket/chunk-pool.ts';
 import type { Batch } from '../shards/batch.ts';
 import { type ChunkReceiver, nobody } from '../shards/part-replies.ts';
 import type { Forwarded } from './forwarded.ts';
-
-/** The most bytes with which the door itself may answer in one turn, before the client's further commands are put off. */
-const maxLocalBytes = 1024 * 1024;
-/** The size of a batch's replies above which a client's window becomes narrower. */
-const windowBytes = 1024 * 1024;
-/**
- * How many commands of one client a batch takes: at first, and at most. The door does not know how long replies will be, so the number doubles
- * with each batch whose replies were small enough. So a client that never reads costs bounded memory.
- */
-const initialWindow = 64;
-const maxWindow = 1024;
 
 export class Replies implements ChunkReceiver {
   /** The batch in which the client has commands that are not answered, and their number. */
@@ -213,12 +203,12 @@ export class Replies implements ChunkReceiver {
   /** Counts a direct command, whose reply had so many bytes. */
   countDirect(replyBytes: number): void {
     if (this.batch !== undefined) this.commands++;
-    else if (this.areLarge || replyBytes * initialWindow > windowBytes) this.#fitWindow(1, replyBytes);
+    else if (this.areLarge || replyBytes * initialWindow > windowReplyBytes) this.#fitWindow(1, replyBytes);
   }
 
   #fitWindow(commands: number, replyBytes: number): void {
     // V8 would compile a division that has come out even so far for integers, and discard the code later.
-    const fitting = Math.max(1, Math.floor((windowBytes * commands + 0.5) / Math.max(1, replyBytes)));
+    const fitting = Math.max(1, Math.floor((windowReplyBytes * commands + 0.5) / Math.max(1, replyBytes)));
     this.window = Math.min(fitting, maxWindow, this.window * 2) | 0;
   }
 

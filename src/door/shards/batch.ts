@@ -5,6 +5,7 @@
  *   open -> queued -> answered, part by part -> delivered, client by client -> used again
  */
 import { assert, assertsAll } from '../../base/assert.ts';
+import { keptLocalBytes } from '../../base/capacities.ts';
 import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
 import { withRoom } from '../../base/with-room.ts';
@@ -42,8 +43,6 @@ export type Progress = (typeof Progress)[keyof typeof Progress];
  */
 const segmentWords = 3;
 const [local, chunk, awaited, ranked] = [-1, -2, -3, -4];
-/** Memory for the door's replies is kept up to this size. */
-const keptLocalBytes = 256 * 1024;
 /** A client's words: its position, or -1 once it is done; its next segment; the end of its segments; and the shard that ranks its replies, or -1. */
 const clientWords = 4;
 

@@ -5,10 +5,11 @@
  * fits, wherever the ring begins anew. A full lane stops the commands for its shard and nobody else.
  */
 import { assert } from '../../base/assert.ts';
+import { maxLaneParts, pooledBatchesMax } from '../../base/capacities.ts';
 import { empty } from '../../base/empty.ts';
 import type { Control } from '../../channel/control.ts';
 import { placeBehind } from '../../channel/position.ts';
-import { maxLaneParts, PartState, requestWord, Trait } from '../../channel/records.ts';
+import { PartState, requestWord, Trait } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
 import { QueuedWrites } from '../../eviction/queued-writes.ts';
 import { giveSharedMemoryBack } from '../../socket/input-memory.ts';
@@ -16,8 +17,6 @@ import { Batch } from './batch.ts';
 import { PartBuilder } from './part-builder.ts';
 import { PartReplies } from './part-replies.ts';
 
-/** The number of objects of each kind that are kept for later batches, beside those for two batches over all shards. */
-const pooledCount = 64;
 /** The traits that the empty parts of a multi-shard batch take from the coordinator's. */
 const sharedTraits = Trait.slow | Trait.behindLong | Trait.behindLongWrites;
 
@@ -297,6 +296,6 @@ export class Batches {
   }
 
   #isWanted(pool: readonly unknown[]): boolean {
-    return pool.length < pooledCount + this.#rings.length * 2;
+    return pool.length < pooledBatchesMax + this.#rings.length * 2;
   }
 }

@@ -2,6 +2,7 @@
  * Collects one shard's part of a batch while the door reads its clients, and then writes it into the lane as one record (channel/records.ts).
  * The bytes of a run are copied as a whole, and each command adds a few words that say where its arguments lie.
  */
+import { maxRunBytes, partKeptBytes } from '../../base/capacities.ts';
 import { copyAligned } from '../../base/copy-bytes.ts';
 import { withRoom } from '../../base/with-room.ts';
 import { WordCopier } from '../../base/word-copier.ts';
@@ -10,10 +11,6 @@ import type { Ring } from '../../channel/ring.ts';
 import type { Request } from '../../protocol/request.ts';
 
 const initialBytes = 1024;
-/** Memory up to this size is kept for the next part. */
-const keptBytes = 256 * 1024;
-/** A run ends when it has reached this size, so that the door looks for room again. */
-const maxRunBytes = 32 * 1024;
 const noBytes = new Uint8Array(0);
 
 /** The client whose commands a run holds, and how they are to be executed. */
@@ -125,7 +122,7 @@ export class PartBuilder {
   clear(): boolean {
     this.traits = this.runs = this.#wordCount = this.#byteCount = 0;
     this.#source = noBytes;
-    return this.#wordBytes.length + this.#bytes.length <= keptBytes * 2;
+    return this.#wordBytes.length + this.#bytes.length <= partKeptBytes * 2;
   }
 
   #growWords(needed: number): void {

@@ -2,6 +2,7 @@
  * Empties a door's reply rings: replies go to their batches, and other messages into one list in the order of their ranks. It calls nobody, so
  * it can be done at any time, also while this thread executes.
  */
+import { slabBytes } from '../../base/capacities.ts';
 import { copyBytes } from '../../base/copy-bytes.ts';
 import type { Control } from '../../channel/control.ts';
 import { comparePositions, distance, isPlaceOfBatch } from '../../channel/position.ts';
@@ -12,9 +13,6 @@ import type { Batch } from './batch.ts';
 import type { Batches } from './batches.ts';
 import type { PartReplies } from './part-replies.ts';
 import { Verdict } from './reply-verdict.ts';
-
-/** Small messages are copied into pieces of memory of this size. */
-const slabBytes = 64 * 1024;
 
 /** What a shard has for a client beside the replies to a batch. With `batch` it stands for the replies to a client that gets push messages. */
 export interface ShardMessage {

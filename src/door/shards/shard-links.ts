@@ -4,6 +4,7 @@
  * Short commands of all clients share a batch if each is for one shard. Any other batch is one client's, so that nobody
  * else has to wait for it before a reply can leave.
  */
+import { effectBytesMin, privateBatchesMax, sharedBytesMax, sharedCommandsMax } from '../../base/capacities.ts';
 import type { Clock } from '../../base/clock.ts';
 import { empty } from '../../base/empty.ts';
 import { claimOf, type Control, Setting } from '../../channel/control.ts';
@@ -28,13 +29,8 @@ import { Batches } from './batches.ts';
 import { ReplyGate } from './reply-gate.ts';
 import { ReplyRings } from './reply-rings.ts';
 import type { ShardLink } from './shard-link.ts';
-import { effectBytesMin, isShortPart } from './short-work.ts';
+import { isShortPart } from './short-work.ts';
 
-/** A shared batch takes no further client once it has so many commands or bytes, which stay in the processor's cache. */
-const sharedCommandsMax = 1024;
-const sharedBytesMax = 128 * 1024;
-/** Workers begin before the end of a turn once there are so many private batches for them. */
-const privateBatchesMax = 8;
 /** A shard counts as busy when it has been at one part for so long. */
 const busyAfterMs = 10;
 

@@ -1,4 +1,5 @@
 /** Makes the shared memory of the shards, and is the main thread's view of it. */
+import { initialArenaBytes, replyRingBytes, requestRingBytes } from '../../base/capacities.ts';
 import { Clock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/system-random.ts';
 import { Control } from '../../channel/control.ts';
@@ -16,10 +17,6 @@ import type { StreamHandle } from '../../shard/stream-output.ts';
 import { type CommandReport, ThreadShards } from '../../shard/thread-shards.ts';
 import { linksOf, type PostToWorker, type ShardLink } from './shard-link.ts';
 
-const requestRingBytes = 4 * 1024 * 1024;
-const replyRingBytes = 2 * 1024 * 1024;
-/** V8 collects garbage soon after a thread has got 64 MB of memory outside its heap. A start with up to three shards does without that. */
-const initialArenaBytes = 16 * 1024 * 1024;
 export interface PoolOptions {
   readonly databaseCount: number;
   readonly maxArenaBytes: number;

@@ -1,12 +1,11 @@
 /** Tells whether a part of a batch is short (shard/work-bound.ts), so that a door executes it itself. */
+import { effectBytesMin } from '../../base/capacities.ts';
 import { commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../../channel/records.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { unseenArgumentsMax } from '../../shard/cold-work.ts';
 import type { Shard } from '../../shard/shard.ts';
 import { isPlain, plainArgcOf, WorkBound } from '../../shard/work-bound.ts';
 
-/** The free bytes that an effect log needs, since a door does not wait for the log thread. */
-export const effectBytesMin = 4 * 1024 * 1024;
 const bound = new WorkBound();
 
 /** Judges the first part in the queue of a shard whose lock this thread holds. */

@@ -5,13 +5,12 @@
  *   record word  1  the client   2  the number of bytes   3  the number of envelopes before them   4…  the bytes
  */
 import type { MessagePort } from 'node:worker_threads';
+import { mailboxRingBytes } from '../../base/capacities.ts';
 import { copyBytes, copyOf } from '../../base/copy-bytes.ts';
 import type { MemoryRange } from '../../base/system-memory.ts';
 import { Ring } from '../../channel/ring.ts';
 import { wakingLate } from '../../socket/late-wakes.ts';
 
-const ringBytes = 1024 * 1024;
-const pieceBytes = ringBytes / 4;
 const headBytes = 16;
 
 type Envelope<Letter> = (Letter | [client: number, bytes: Uint8Array])[];
@@ -36,7 +35,7 @@ export interface MailboxParts<Letter> {
 }
 
 export function mailboxEnds({ port1, port2 }: Readonly<Record<'port1' | 'port2', MessagePort>>): [MailboxEnd, MailboxEnd] {
-  const [one, other] = [Ring.create(ringBytes).memory, Ring.create(ringBytes).memory];
+  const [one, other] = [Ring.create(mailboxRingBytes).memory, Ring.create(mailboxRingBytes).memory];
   return [{ port: port1, outgoing: one, incoming: other }, { port: port2, outgoing: other, incoming: one }];
 }
 
@@ -70,11 +69,11 @@ export class Mailbox<Out extends object, In extends object> {
     const ring = this.#outgoing;
     ring.startOver();
     for (let from = offset, piece = 0; from < offset + length; from += piece) {
-      piece = Math.min(offset + length - from, pieceBytes);
+      piece = Math.min(offset + length - from, mailboxRingBytes / 4);
       const at = this.#envelope.length === 0 ? ring.reserve(headBytes + piece) : -1;
       if (at < 0) {
         this.#envelope.push([client, copyOf(bytes, from, from + piece)]);
-        if (piece === pieceBytes) this.flush();
+        if (piece === mailboxRingBytes / 4) this.flush();
         continue;
       }
       ring.i32[at + 1] = client;

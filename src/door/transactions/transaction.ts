@@ -2,6 +2,7 @@
  * The commands that a client has queued since MULTI, kept as the one EXEC that brings them to the shards (exec-request.ts).
  * Those that the door executes itself, or needs the client's state for, make steps of their own.
  */
+import { transactionKeptBytes } from '../../base/capacities.ts';
 import { empty } from '../../base/empty.ts';
 import type { DoorCommand } from '../../commands/table/command.ts';
 import { Place, placeOf, rows } from '../../commands/table/table.ts';
@@ -37,7 +38,6 @@ export const isForDoor = Uint8Array.from(rows, (row, id) =>
 /** Ended transactions whose memory the next ones use. */
 const pool: Transaction[] = [];
 const pooledTransactions = 16;
-const pooledBytes = 16 * 1024;
 
 export class Transaction {
   /** Whether a command was refused, so that EXEC will be, too. */
@@ -66,7 +66,7 @@ export class Transaction {
 
   /** Takes back a transaction that nobody needs any more. */
   end(): void {
-    if (pool.length === pooledTransactions || this.#exec.capacityBytes > pooledBytes) return;
+    if (pool.length === pooledTransactions || this.#exec.capacityBytes > transactionKeptBytes) return;
     this.isBroken = this.needsDoor = this.isCrossed = false;
     this.home = Home.any;
     this.slot = 0;

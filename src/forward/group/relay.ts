@@ -6,6 +6,7 @@
  * has kept something for it (client-table.ts). Otherwise its next command opens another link.
  */
 import { assert } from '../../base/assert.ts';
+import { relayPendingBytesMax } from '../../base/capacities.ts';
 import { execId, fullNames } from '../../commands/table/table.ts';
 import type { RemoteWatch, SessionRelay } from '../../door/clients/forwarded.ts';
 import { noteConfirmed, type SubscriptionChange, subscriptionChangeOf } from './remote-subscriptions.ts';
@@ -26,8 +27,6 @@ import { type ClientEvent, type ClientState, type Kept, type MoveAction, phaseOf
 import { cachingId, prepareId, selectId, trackingId, trackingModeOf, trackingWords, watchId } from './places.ts';
 import type { Primary } from './primary.ts';
 
-/** Replies are not read while the client has yet to take so many bytes. */
-const pendingBytesMax = 1024 * 1024;
 /** The links of clients that have gone are kept for the next ones, which saves short-lived clients a connection each. */
 const spareCountMax = 32;
 const publishId = fullNames.indexOf('publish');
@@ -222,7 +221,7 @@ export class Relay implements SessionRelay, LinkOwner {
   followFlow(): void {
     const { connection: { output, input }, wait, replies } = this.#session;
     // Only an output that keeps chunks back tells when the client has read. One large write may end without a word.
-    const isBehind = output.pendingBytes >= pendingBytesMax && output.queuedChunks > 0;
+    const isBehind = output.pendingBytes >= relayPendingBytesMax && output.queuedChunks > 0;
     this.link?.setReading(!isBehind || replies.forwarded === undefined || wait.held !== undefined || input.length > 0);
   }
 

@@ -5,13 +5,11 @@
  * and no lane does while the output has no room. Other chunks wait in their logs, which stops the walks. Commands never wait for the output,
  * though they have to save keys before they change them: from a log that becomes full, chunks are moved into a spool.
  */
+import { mergedBytesAtOnce } from '../../base/capacities.ts';
 import { copyBytes } from '../../base/copy-bytes.ts';
 import type { EffectLog } from '../../effects/effect-log.ts';
 import { chunkHeaderBytes, goesOnFlag, partFlag } from '../rdb/piece-writer.ts';
 import type { Spool, Spooled } from './spool.ts';
-
-/** The bytes of chunks that are handed on from one source before all logs are looked at again. */
-const bytesAtOnce = 128 * 1024;
 
 export interface ChunkOutput {
   readonly hasRoom: boolean;
@@ -82,7 +80,7 @@ export class ChunkMerger {
 
   #takeSpooled(): boolean {
     let bytes = 0;
-    while (bytes < bytesAtOnce && this.#output.hasRoom) {
+    while (bytes < mergedBytesAtOnce && this.#output.hasRoom) {
       const lane = this.#open ?? this.#lanes.find(({ isEmpty }) => !isEmpty);
       if (lane === undefined || lane.isEmpty) break;
       const chunk = this.#spool.take(lane.shift());
@@ -95,7 +93,7 @@ export class ChunkMerger {
   #takeLogged({ log, records, parts }: Source): boolean {
     const { consumed, written } = log;
     const isFull = log.freeBytes < log.capacityBytes / 4;
-    for (let left = isFull ? Infinity : bytesAtOnce; left > 0;) {
+    for (let left = isFull ? Infinity : mergedBytesAtOnce; left > 0;) {
       const length = this.#peek(log, written);
       if (length === 0) break;
       const lane = (this.#chunk.readUInt32LE(4) & partFlag) === 0 ? records : parts;

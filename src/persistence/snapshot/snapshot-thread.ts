@@ -3,6 +3,7 @@
  * on taking from the shards however slow the receiver is: only the walks through keys that do not change wait for it (chunk-merger.ts).
  */
 import type { MessagePort } from 'node:worker_threads';
+import { snapshotPausingBytes } from '../../base/capacities.ts';
 import { Control } from '../../channel/control.ts';
 import { EffectLog, type EffectLogHandle } from '../../effects/effect-log.ts';
 import { loseSnapshot, SnapshotLoss, SnapshotReader, SnapshotWord } from '../../effects/snapshot-logs.ts';
@@ -49,8 +50,6 @@ export interface SnapshotOutput {
   abandon(): Promise<void>;
 }
 
-/** The file does not go on while more bytes than this are still to be handed on. */
-const pausingBytes = 2 * 2 ** 20;
 const sleepMs = 100;
 const shortSleepMs = 2;
 
@@ -94,7 +93,7 @@ class Intake {
 
   /** Resolves when everything is taken in, or the snapshot is lost. */
   async take(encoder: SnapshotEncoder, output: SnapshotOutput, spool: Spool): Promise<SnapshotLoss> {
-    const hasRoom = (): boolean => output.pendingBytes <= pausingBytes;
+    const hasRoom = (): boolean => output.pendingBytes <= snapshotPausingBytes;
     const merger = new ChunkMerger(this.#logs, spool, { get hasRoom() { return hasRoom(); }, take: (chunk) => encoder.take(chunk) });
     for (;;) {
       const lost = this.#logs.find((log) => log.isLost);

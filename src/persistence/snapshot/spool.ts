@@ -3,8 +3,7 @@
  * a name. Where that file cannot be written they all stay in memory. Either way they are at most what the snapshot still lacks.
  */
 import { closeSync, ftruncateSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
-
-const memoryBytesMax = 16 * 2 ** 20;
+import { spoolBytesMax } from '../../base/capacities.ts';
 
 /** A chunk that is kept: its bytes, or their place in the file. */
 export type Spooled = Buffer | { readonly offset: number; readonly length: number };
@@ -26,7 +25,7 @@ export class Spool {
 
   put(chunk: Buffer): Spooled {
     const { length } = chunk;
-    if (this.#memoryBytes + length > memoryBytesMax && this.#write(chunk)) return { offset: this.#fileBytes - length, length };
+    if (this.#memoryBytes + length > spoolBytesMax && this.#write(chunk)) return { offset: this.#fileBytes - length, length };
     this.#memoryBytes += length;
     return Buffer.from(chunk);
   }

@@ -5,6 +5,7 @@
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import { type LogSize, type Mark, partName, type SegmentHeader, segmentName, type SnapshotHeader, snapshotName } from '../../archive/objects.ts';
 import type { Vault } from '../../archive/vault.ts';
+import { archiveMarksMax, archiveObjectBytes } from '../../base/capacities.ts';
 import type { Backlog } from '../../replication/backlog.ts';
 import type { Host } from '../host.ts';
 import { idleBytesMax, stepMs, type Tape } from './tape.ts';
@@ -35,9 +36,6 @@ export interface UploadedSnapshot {
   readonly bytes: number;
 }
 
-/** The most bytes in one object, before they are compressed. Half as many are uploaded without waiting for the interval. */
-const objectBytes = 16 * 2 ** 20;
-const marksPerSegmentMax = 10_000;
 const copiedPerTurnBytes = 2 ** 20;
 const lookMs = 20;
 /** What a primary says to its replicas without changing anything. */
@@ -111,7 +109,7 @@ export class Uploader {
   isDue(flushTo: number): boolean {
     const { host: { clock, config: { values } }, tape } = this.#parts;
     const waitingBytes = this.#backlog!.end - this.#done.offset;
-    if (this.#done.offset < Math.max(flushTo, this.#awaitedTo) || waitingBytes >= Math.min(objectBytes, values['archive-buffer-size']) / 2) return true;
+    if (this.#done.offset < Math.max(flushTo, this.#awaitedTo) || waitingBytes >= Math.min(archiveObjectBytes, values['archive-buffer-size']) / 2) return true;
     const isChanged = this.waitingSinceMs() !== undefined;
     if (this.hasSettings && JSON.stringify(tape.slots) === JSON.stringify(this.#done.slots)) {
       // While keys move between shards, a restore has to know up to when each of them is whole.
@@ -130,9 +128,9 @@ export class Uploader {
     const committedTo = commitOffset();
     const waiting = tape.marks.filter(({ offset, atMs }) => offset <= committedTo && (offset > done.offset || (offset === done.offset && atMs > done.atMs)));
     if (waiting.length === 0 || this.isOver) return false;
-    const marks = waiting.slice(0, marksPerSegmentMax).filter(({ offset }) => offset <= done.offset + objectBytes)
+    const marks = waiting.slice(0, archiveMarksMax).filter(({ offset }) => offset <= done.offset + archiveObjectBytes)
       .map((mark) => ({ ...mark, atMs: Math.max(mark.atMs, done.atMs) }));
-    const end = marks.at(-1) ?? { ...done, offset: done.offset + objectBytes };
+    const end = marks.at(-1) ?? { ...done, offset: done.offset + archiveObjectBytes };
     const header: SegmentHeader = {
       marks: marks.map((mark, i) => (mark.settings === (marks[i - 1]?.settings ?? '') ? { ...mark, settings: undefined } : mark)),
       isGrounded: this.isGrounded, log: marks.length === waiting.length ? logSize() : undefined,
@@ -183,7 +181,7 @@ export class Uploader {
    */
   async #copy(from: number, to: number): Promise<boolean> {
     for (let [offset, restedAt] = [from, from]; offset < to;) {
-      if (offset - restedAt >= copiedPerTurnBytes && this.#backlog!.end - from <= objectBytes) {
+      if (offset - restedAt >= copiedPerTurnBytes && this.#backlog!.end - from <= archiveObjectBytes) {
         restedAt = offset;
         await nextTurn();
         if (this.isOver) return false;
@@ -218,5 +216,5 @@ async function* inParts(blocks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
 }
 
 function sharedBytes(): Buffer {
-  return Buffer.from(new SharedArrayBuffer(objectBytes));
+  return Buffer.from(new SharedArrayBuffer(archiveObjectBytes));
 }

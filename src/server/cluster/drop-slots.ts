@@ -3,11 +3,11 @@
  * record them and no shard is kept busy for long. While the logs cannot be written, the deletion waits.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { droppedKeysAtOnce } from '../../base/capacities.ts';
 import type { Door } from '../../door/door.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { InternalClient } from '../doors/internal-client.ts';
 
-const keysPerCommand = 100;
 /** The number of slots that are looked through together; most have few keys. */
 const slotsPerStep = 32;
 /** The work after which the deletion rests for about as long, since clients come first. */
@@ -48,11 +48,11 @@ function newClient(door: Door): InternalClient {
 async function dropSome(
   client: InternalClient, slots: readonly number[], mayGoOn: (slot: number) => boolean,
 ): Promise<boolean> {
-  const questions = slots.map((slot) => encodeRequest('CLUSTER', 'GETKEYSINSLOT', `${slot}`, `${keysPerCommand}`));
+  const questions = slots.map((slot) => encodeRequest('CLUSTER', 'GETKEYSINSLOT', `${slot}`, `${droppedKeysAtOnce}`));
   const found = (await client.executeAll(Buffer.concat(questions))) as Buffer[][];
   // The node may have become a replica meanwhile, whose primary would never learn of the deletion.
   const deletions = found.filter((keys, i) => keys.length > 0 && mayGoOn(slots[i]!))
     .map((keys) => encodeRequest('DEL', ...keys));
   if (deletions.length > 0) await client.executeAll(Buffer.concat(deletions));
-  return found.every((keys) => keys.length < keysPerCommand);
+  return found.every((keys) => keys.length < droppedKeysAtOnce);
 }

@@ -3,6 +3,7 @@
  * a client. As in redis-server, nothing expires meanwhile and maxmemory does not hold. A command that is answered with an error
  * failed on the server that logged it too, so the failure is logged and loading goes on.
  */
+import { foreignChunkBytes } from '../../base/capacities.ts';
 import type { Logger } from '../../base/logger.ts';
 import { Setting } from '../../channel/control.ts';
 import { quoteWord } from '../../base/words.ts';
@@ -23,7 +24,6 @@ export interface LoadingHost extends Pick<Host,
   | 'setting'
 > {}
 
-const chunkBytes = 32 * 1024;
 /** Failed commands beyond this number are only counted. */
 const failuresShownMax = 20;
 
@@ -38,7 +38,7 @@ export async function loadThroughDoor(server: LoadingHost, stream: AofStream): P
     for (let isMore = true; isMore;) {
       isMore = stream.next();
       if (isMore) requests.add(stream);
-      if (isMore && requests.byteCount < chunkBytes) continue;
+      if (isMore && requests.byteCount < foreignChunkBytes) continue;
       const { commands, bytes } = requests.take();
       const replies = await client.executeAll(bytes);
       for (const [i, reply] of replies.entries()) if (reply instanceof Error) failures.note(commands[i]!, reply.message);

@@ -3,6 +3,7 @@
  * (persistence/load-chunk.ts). While it reads on, each shard stores its records of the chunks before, on whichever worker is free.
  * The main thread only passes the orders on.
  */
+import { loadShareBytes } from '../../base/capacities.ts';
 import { type Chunk, releaseChunk, type Section, slackBytes } from '../../persistence/load-chunk.ts';
 import type { DumpReport, StorePlan } from '../../persistence/load-dump.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
@@ -19,8 +20,6 @@ import { openSource } from './chunk-sources.ts';
 /** What is needed of the node. */
 export type LoadHost = Pick<Host, 'door' | 'noteDefect' | 'pool' | 'workers'>;
 
-/** An order costs about as much as to store a tenth of these bytes. */
-const shareBytes = 512 * 1024;
 const chunkBytesMax = 16 * 2 ** 20;
 /** So many chunks are being filled or stored at once. */
 const chunkCount = 3;
@@ -50,7 +49,7 @@ export class ParallelLoad {
    * stores any more.
    */
   async run<Report extends DumpReport | LogReport>(source: LoadSource, reader = 0, beforeRead?: (at: number) => Promise<void>): Promise<Report> {
-    const bytes = Math.min(chunkBytesMax, (this.#stored.length + 1) * shareBytes) + slackBytes;
+    const bytes = Math.min(chunkBytesMax, (this.#stored.length + 1) * loadShareBytes) + slackBytes;
     const buffers: { readonly memory: SharedArrayBuffer; free?: Promise<unknown> }[] = [];
     let outcome: ReadOutcome = { chunk: undefined, readBytes: 0, report: undefined };
     const chunks = await openSource(this.#host, source, reader);

@@ -5,6 +5,7 @@
  */
 import { dirname, join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
+import { snapshotLogBytes } from '../../base/capacities.ts';
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { noteDroppedRings, shrinkRing } from '../../base/system-memory.ts';
 import { bytesOfLogs, EffectLog, headerBytes } from '../../effects/effect-log.ts';
@@ -22,8 +23,6 @@ import { SnapshotThreads } from '../threads/snapshot-threads.ts';
 /** What is needed of the node to take snapshots. */
 export interface SnapshotsHost extends Pick<Host, 'workers' | 'doors' | 'version' | 'config' | 'clock' | 'pool' | 'logControl' | 'order'> {}
 
-/** The size of each shard's log for one snapshot. The walk through the keys fills half of it at most. The rest is for keys that are about to change. */
-const logBytes = 2 * 2 ** 20;
 /** The size of the log of a shard whose keys are left out. A rewrite of the AOF takes a snapshot of each shard alone. */
 const unusedLogBytes = 4096;
 /** The most snapshots that can be under way. Each has a thread of its own. */
@@ -134,7 +133,7 @@ export class Snapshots {
     const reader = new SnapshotReader();
     const logs = pool.links.map((_, shard) => {
       const isLeftOut = (options.shard ?? shard) !== shard;
-      const log = EffectLog.create(isLeftOut ? unusedLogBytes : logBytes, logControl, reader);
+      const log = EffectLog.create(isLeftOut ? unusedLogBytes : snapshotLogBytes, logControl, reader);
       if (isLeftOut) endWalk(log);
       return log;
     });

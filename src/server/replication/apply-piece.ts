@@ -1,4 +1,5 @@
 /** Executes a piece of a primary's stream. However large it is, this thread goes on with its other work in between. */
+import { parsedBytesMax } from '../../base/capacities.ts';
 import { isGroupMember, Setting } from '../../channel/control.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { followsLinks } from '../../commands/table/command.ts';
@@ -8,10 +9,6 @@ import type { Host } from '../host.ts';
 import type { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
 import type { Routing } from './routing.ts';
 import { multiId, selectId } from './stream-router.ts';
-
-/** The most bytes that this thread parses in one turn, and that it copies. */
-const parsedBytesMax = 1024 * 1024;
-export const copiedBytesMax = 4 * 1024 * 1024;
 
 /** Begins within the call, and resolves when the piece is executed and saved. Rejects if it cannot be. */
 export async function applyPiece({ pool, stats }: Pick<Host, 'pool' | 'stats'>, client: ReplayClient, { bytes, routing }: Piece<Routing>): Promise<void> {

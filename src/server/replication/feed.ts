@@ -5,6 +5,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { assert } from '../../base/assert.ts';
+import { feedPieceBytes, feedWaitingBytesMax } from '../../base/capacities.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { ReplicaFigures } from '../../observe/replication-figures.ts';
@@ -14,9 +15,6 @@ import type { History } from '../../replication/history.ts';
 import { Replica, type SendingHost } from './replica.ts';
 import type { StreamReader } from './stream-source.ts';
 
-/** The most bytes that a replica is given at once, and that may wait for it outside of the backlog. */
-const pieceBytes = 64 * 1024;
-const waitingBytesMax = 1024 * 1024;
 /** The time after which the feed tries again while a replica does not keep up. */
 const slowLookMs = 2;
 
@@ -200,8 +198,8 @@ export class Feed {
         replica.note = undefined;
       }
       if (replica.position >= backlog.end) return true;
-      if (session.connection.output.pendingBytes >= waitingBytesMax) return false;
-      const bytes = backlog.read(replica.position, Math.min(pieceBytes, (replica.note?.position ?? Infinity) - replica.position));
+      if (session.connection.output.pendingBytes >= feedWaitingBytesMax) return false;
+      const bytes = backlog.read(replica.position, Math.min(feedPieceBytes, (replica.note?.position ?? Infinity) - replica.position));
       replica.position += bytes.length;
       this.#host.stats.add(Counter.replicationBytesOut, bytes.length);
       door.push(session, bytes);

@@ -9,6 +9,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { streamCopiedBytesMax } from '../../base/capacities.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { Arrival } from '../../persistence/arrival.ts';
@@ -20,7 +21,7 @@ import { loginWords } from '../../socket/node-connection.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
 import { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
-import { applyPiece, copiedBytesMax, inSlices } from './apply-piece.ts';
+import { applyPiece, inSlices } from './apply-piece.ts';
 import type { Feed } from './feed.ts';
 import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts';
 import type { Routing } from './routing.ts';
@@ -389,7 +390,7 @@ export class Follower {
       if (!piece.isQuestion) await this.#perform(client, piece, connection);
       history.db = client.db;
       if (feed.backlog !== undefined) feed.backlog.wholeFrom = history.offset + piece.bytes.length;
-      await inSlices(piece.bytes, copiedBytesMax, (slice) => {
+      await inSlices(piece.bytes, streamCopiedBytesMax, (slice) => {
         feed.append(slice, 0, slice.length);
         feed.pump();
       });

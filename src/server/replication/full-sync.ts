@@ -5,6 +5,7 @@
 import { createReadStream } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { syncWaitingBytesMax } from '../../base/capacities.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { randomHexId } from '../../base/random-hex.ts';
@@ -24,7 +25,6 @@ export interface DataSet {
 
 type Surroundings = Pick<Host, 'logger' | 'persistence' | 'pool'>;
 
-const waitingBytesMax = 1024 * 1024;
 const lookMs = 1;
 
 const libraryOpcode = 245;
@@ -126,7 +126,7 @@ class Pace {
   isBehind(replica: Replica): boolean {
     const { clock, config: { values }, logger, door } = this.#host;
     const { output } = replica.session.connection;
-    if (!isOpen(replica) || output.pendingBytes <= waitingBytesMax) return false;
+    if (!isOpen(replica) || output.pendingBytes <= syncWaitingBytesMax) return false;
     const { backlogBytes } = output;
     const atMs = clock.now();
     const seen = this.#seen.get(replica);

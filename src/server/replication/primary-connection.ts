@@ -4,9 +4,9 @@
  */
 import { isIP, type OnReadOpts, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
+import { primaryWaitingBytesMax, receivedPieceBytes } from '../../base/capacities.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
-import { pieceBytes } from '../../replication/received-stream.ts';
 import { openNodeSocket } from '../../socket/node-connection.ts';
 import { isSourceRefused } from '../../socket/source-address.ts';
 import { closeSocket } from '../../socket/tls-settings.ts';
@@ -35,7 +35,6 @@ export interface PrimarySource {
 }
 
 const lineBytesMax = 64 * 1024;
-const waitingBytesMax = 4 * 1024 * 1024;
 /** The size of the memory for one read. Less than an eighth of that is copied out of it. */
 const readBytes = 256 * 1024;
 /** Reads seldom fill their memory, so those of one piece take much more than it has. */
@@ -47,7 +46,7 @@ const keepAliveMs = 15_000;
  */
 const [fastBytes, sampleMs, gatherMsMax] = [800 * 1024, 100, 40];
 /** So much is gathered, which leaves room in the piece for a stream that gets faster. */
-const gatheredBytes = pieceBytes * 0.8;
+const gatheredBytes = (): number => receivedPieceBytes * 0.8;
 /** The longest wait for the rest of a round, which may be a large value. */
 const restMs = 2;
 
@@ -181,7 +180,7 @@ export class PrimaryConnection {
     while (this.#chunks.length === 0) await this.#news();
     const chunk = this.#chunks.shift()!;
     this.#waitingBytes -= chunk.length;
-    if (this.#waitingBytes < waitingBytesMax / 2 && this.#socket.isPaused()) this.#socket.resume();
+    if (this.#waitingBytes < primaryWaitingBytesMax / 2 && this.#socket.isPaused()) this.#socket.resume();
     return chunk;
   }
 
@@ -199,7 +198,7 @@ export class PrimaryConnection {
     const [sample, nowMs] = [this.#sample, this.#now()];
     if (Math.abs(nowMs - sample.atMs) >= sampleMs) this.#beginSample(sample.bytes / Math.abs(nowMs - sample.atMs));
     const leftMs = Math.ceil(Math.min(this.#gatherMs, this.#gatheredMs + this.#gatherMs - nowMs));
-    if (leftMs > 0 && this.#waitingBytes < gatheredBytes) {
+    if (leftMs > 0 && this.#waitingBytes < gatheredBytes()) {
       this.#socket.pause();
       await delay(leftMs);
       this.#socket.resume();
@@ -211,7 +210,7 @@ export class PrimaryConnection {
   /** Waits for bytes. If they end within a line, the rest of what the primary has sent is on its way, and gets a moment to come. */
   async gatherRound(): Promise<void> {
     while (!this.hasMore) await this.#news();
-    const isWhole = (): boolean => this.#chunks.at(-1)!.at(-1) === 0x0a || this.#waitingBytes >= gatheredBytes || !this.isOpen;
+    const isWhole = (): boolean => this.#chunks.at(-1)!.at(-1) === 0x0a || this.#waitingBytes >= gatheredBytes() || !this.isOpen;
     if (isWhole()) return;
     const late = delay(restMs, true);
     while (!isWhole()) if (await Promise.race([this.#news(), late]) === true) return;
@@ -223,7 +222,7 @@ export class PrimaryConnection {
   }
 
   #beginSample(bytesPerMs: number): void {
-    this.#gatherMs = bytesPerMs * sampleMs < fastBytes ? 0 : Math.min(gatherMsMax, gatheredBytes / bytesPerMs);
+    this.#gatherMs = bytesPerMs * sampleMs < fastBytes ? 0 : Math.min(gatherMsMax, gatheredBytes() / bytesPerMs);
     this.#sample.atMs = this.#now();
     this.#sample.bytes = 0;
   }
@@ -251,7 +250,7 @@ export class PrimaryConnection {
     this.#sample.bytes += chunk.length;
     this.#chunks.push(chunk);
     this.#waitingBytes += chunk.length;
-    if (this.#waitingBytes >= waitingBytesMax) this.#socket.pause();
+    if (this.#waitingBytes >= primaryWaitingBytesMax) this.#socket.pause();
     this.#wake?.();
   }
 }

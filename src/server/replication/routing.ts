@@ -4,6 +4,7 @@
  * Neither it nor the commands go through a lane. A shard's part has one empty run, whose number names the routing, and the worker is posted
  * the two shared memories when they are new to it.
  */
+import { hashedHereMax } from '../../base/capacities.ts';
 import { noteGarbage } from '../../base/large-garbage.ts';
 import { type BigRequest, RequestFlag, RoutedRun, Trait } from '../../channel/records.ts';
 import { flagsOf } from '../../commands/table/table.ts';
@@ -15,8 +16,6 @@ import { entryWord, homeOf, indexWord, slotBits } from '../../shard/routed-parts
 const initialWords = 1024;
 /** An index that a large transaction has made longer than this is not used again. */
 const keptWords = 1024 * 1024;
-/** To hash the keys of so many commands takes less time than to wake a worker that has none of them. */
-const hashedHereMax = 128;
 const noRequest = new Request();
 const traits = Trait.routed | Trait.slow | Trait.writes | Trait.behindLongWrites;
 

@@ -1,5 +1,6 @@
 /** The stream of what this node's own clients change. It is merged from the logs that all shards write for it. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { doorLogBytes, streamLogBytes } from '../../base/capacities.ts';
 import { Horizon } from '../../channel/sequence.ts';
 import { doorAsStreamReader, StreamLog } from '../../effects/stream-log.ts';
 import { StreamMerger, type StreamSink } from '../../replication/stream-merger.ts';
@@ -8,9 +9,6 @@ import { orderBatches } from './order-batches.ts';
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doors' | 'door' | 'clock' | 'workers'>;
 
-/** The size of each shard's log of what the door has not taken yet. The shard waits while it is full. */
-const logBytes = 16 * 1024 * 1024;
-const doorLogBytes = 2 * 1024 * 1024;
 /**
  * A stream that grows by so many bytes in this time is taken by a timer. A turn of this thread costs as much as some hundred commands, and one of
  * each replica too.
@@ -43,7 +41,7 @@ export class ShardStream {
   static async open(host: Surroundings, target: StreamTarget): Promise<ShardStream> {
     const { pool, logControl } = host;
     const create = (bytes: number): StreamLog => StreamLog.create(bytes, logControl, doorAsStreamReader(pool.control));
-    const logs = pool.links.map(() => create(logBytes));
+    const logs = pool.links.map(() => create(streamLogBytes));
     const doorLogs = Array.from({ length: pool.control.doorCount }, () => create(doorLogBytes));
     const stream = new ShardStream(host, logs, doorLogs, target);
     const handle = { number: ++openedCount, logs: logs.map((log) => log.handle), doorLogs: doorLogs.map((log) => log.handle) };

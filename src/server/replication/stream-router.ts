@@ -5,6 +5,7 @@
  * A piece is one batch, which others see whole or not at all. So neither the order of the stream nor a transaction needs the shards to wait for
  * each other. Only PUBLISH and writes on one shard can be routed. A piece with anything else is left to the door, and is kept short.
  */
+import { routedBytesMin, routedCommandsMin } from '../../base/capacities.ts';
 import { maxRingArguments, packContext, RequestFlag } from '../../channel/records.ts';
 import { CommandFlag } from '../../commands/table/command.ts';
 import { arityOf, execId, flagsOf, fullNames, lookup, lookupSubcommand, Place, placeOf, rows, singleKeyOf } from '../../commands/table/table.ts';
@@ -14,9 +15,6 @@ import type { Request } from '../../protocol/request.ts';
 import type { Router } from '../../replication/received-stream.ts';
 import { entryWord, homeOfKey, slotBits } from '../../shard/routed-parts.ts';
 import { Routing, writeEntry } from './routing.ts';
-/** Fewer commands are not worth waking the workers for, unless they have so many bytes. */
-const routedCommandsMin = 64;
-const routedBytesMin = 64 * 1024;
 
 export const [multiId, selectId] = [fullNames.indexOf('multi'), fullNames.indexOf('select')];
 /** Its channel stands in for a key. */

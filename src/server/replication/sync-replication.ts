@@ -9,6 +9,7 @@
  *   replica.promisedUntilMs    before which it must not stand. After a start it has to wait a timeout, since it has forgotten its promise
  */
 import { assert } from '../../base/assert.ts';
+import { gatheringBytes } from '../../base/capacities.ts';
 import type { ClientFilter } from '../../commands/call/doors.ts';
 import * as errors from '../../protocol/replication-errors.ts';
 import type { Evidence } from '../../replication/reach.ts';
@@ -33,8 +34,6 @@ export interface SyncParts {
   readonly tellDoor: () => void;
 }
 
-/** A stream is fast if replicas' last answer and those that they owe are for so many bytes together. */
-const gatheringBytes = 32 * 1024;
 const ordinaryClients: ClientFilter = {
   ids: undefined, skipsMe: undefined, tests: ['primary', 'replica'].map((value) => ({ name: 'type', value, excludes: true })),
 };

@@ -6,6 +6,7 @@
  * A client that shards send something unasked moves only while the main thread holds all shards, and both doors have delivered all that has come.
  */
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { movedClientBytesMax } from '../../base/capacities.ts';
 import { copyOf } from '../../base/copy-bytes.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
@@ -33,8 +34,6 @@ export interface MoversParts {
 
 type MovableConnection = DirectConnection | WireConnection;
 
-/** A client stays for now if it has more than so many bytes of input, output or queued commands. */
-const bytesMax = 64 * 1024;
 /** Caching clients stay for now if their door tracks more keys, since all have to be looked at. */
 const trackedKeysMax = 100_000;
 
@@ -114,7 +113,7 @@ export class Movers {
   #isMovable(session: Session): boolean {
     const { connection, who, modes, transaction, listens: isListener } = session;
     const isLeaving = connection.isClosed || session.closing || session.ended || session.failure !== undefined;
-    const isLarge = Math.max(connection.input.length, connection.output.pendingBytes, transaction?.byteLength ?? 0) > bytesMax;
+    const isLarge = Math.max(connection.input.length, connection.output.pendingBytes, transaction?.byteLength ?? 0) > movedClientBytesMax;
     // Other doors would show a monitor nothing while it is in no door.
     const hasTies = modes.isMonitor || modes.isRedirectTarget || modes.staysInDoor || modes.fieldsets !== undefined || session.remoteWatch !== undefined ||
       (session.relay !== undefined && (session.relay.isBound || session.relay.isMoving || isListener)) ||

@@ -1,5 +1,6 @@
 /** Measures the load of doors and workers, and carries out what thread-rule.ts decides. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { movedClientsMax } from '../../base/capacities.ts';
 import { FreeCores } from '../../base/free-cores.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
@@ -17,8 +18,6 @@ type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault
 /** Only clients that have sent or taken something within this time take load along. */
 const recentMs = 1500;
 const samplesPerSecond = 1000 / samplePeriodMs;
-/** So many clients move at a time, which takes the main thread and both doors a few milliseconds. */
-const movedMax = 100;
 /** Clients get so many milliseconds to have their replies. Those that listen get as many again, in which no door takes up commands. */
 const movingMs = 10;
 
@@ -160,8 +159,8 @@ export class ThreadKeeper {
 
   /** Moves a share of a door's clients. Those that are not ready in time stay. */
   async #move(from: DoorLink, to: () => DoorLink, share: number, activeMs: number): Promise<void> {
-    for (let left = from.now('chooseMovers', [share, activeMs]) as number; left > 0 && !this.#isStopped; left -= movedMax) {
-      from.now('holdMovers', [movedMax]);
+    for (let left = from.now('chooseMovers', [share, activeMs]) as number; left > 0 && !this.#isStopped; left -= movedClientsMax) {
+      from.now('holdMovers', [movedClientsMax]);
       const target = to();
       for (let waitedMs = 0, outcome = 'waiting'; outcome !== 'done' && waitedMs < (outcome === 'listening' ? 2 : 1) * movingMs; waitedMs++) {
         if (waitedMs === movingMs && !this.#host.door.links.hasBusyShard) this.#doors.hold(true);

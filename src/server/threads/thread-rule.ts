@@ -4,6 +4,7 @@
  * More threads start when those that run are three quarters busy and the host has a free core. Some end when fewer would have been less than half
  * busy for 15 seconds. Between those two nothing changes, so the number does not flap.
  */
+import { calmSamples } from '../../base/capacities.ts';
 
 export const samplePeriodMs = 100;
 /** The weight of the newest sample. A thread that turns fully busy counts as busy after half a second. */
@@ -13,7 +14,6 @@ const busyShare = 0.75;
 const freeShareMin = 0.65;
 const freeSamples = 3;
 const calmShare = 0.5;
-const calmSamples = 150;
 /** Doors that hold all shards for this share of their work take turns, which costs more than the rest can gain. */
 const serialShareMax = 0.7;
 /** The data for which there is a worker, so that snapshots and expiry keep up. A worker takes a tenth of that. */

@@ -1,7 +1,8 @@
 /** Pipelines over real sockets: door commands among shards' commands, silence, pauses, and how connections end. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { maxRingCommandBytes } from '../../../src/base/capacities.ts';
 import { Random } from '../../../src/base/random.ts';
-import { maxRingArguments, maxRingCommandBytes } from '../../../src/channel/records.ts';
+import { maxRingArguments } from '../../../src/channel/records.ts';
 import { sized } from '../../support/long-run.ts';
 import { seed } from '../../unit/base/seed.ts';
 import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';

@@ -1,6 +1,7 @@
 /** What a seed draws before anything runs: the nodes, their directives and buffer sizes, and how hard the load and the timing are. */
-import type { Sizes } from '../platform/program.ts';
+import type { Capacities } from '../platform/platform.ts';
 import type { Scheduler } from '../platform/scheduler.ts';
+import { drawCapacities } from './capacities.ts';
 import { type Configuration, drawConfiguration, featureNames, policyNames, unevenData } from './configuration.ts';
 import { userDirectives } from './passwords.ts';
 
@@ -26,7 +27,7 @@ export interface Plan extends Configuration {
   /** The share by which a clock may be fast or slow. */
   readonly drift: number;
   readonly directives: Directives;
-  readonly sizes: Sizes;
+  readonly capacities: Capacities;
   /** The prefixes of keys. A command stays within one, which in a cluster is a hash tag. */
   readonly groups: readonly string[];
   readonly clientCount: number;
@@ -102,9 +103,6 @@ function drawDetails(scheduler: Scheduler, configuration: Configuration): Plan {
   const subscriberCount = pick(0, 0, 0, 1, 2, 3);
   const hasKeyEvents = scheduler.chance(subscriberCount > 0 ? 0.6 : 0.15);
   const forwards = isCluster && scheduler.chance(0.4);
-  const effectLogBytes = pick(4 * kilobyte, 64 * kilobyte, 256 * kilobyte, megabyte);
-  const streamLogBytes = pick(4 * kilobyte, 64 * kilobyte, 512 * kilobyte);
-  const replyRingBytes = pick(128 * kilobyte, 512 * kilobyte);
   const directives: Directives = {
     'socket-driver': 'node',
     databases: 4,
@@ -147,20 +145,7 @@ function drawDetails(scheduler: Scheduler, configuration: Configuration): Plan {
     timeoutMs,
     drift: isSynchronous ? pick(0.001, 0.04) : 0.001,
     directives,
-    sizes: {
-      effectLogBytes,
-      doorEffectBytes: Math.min(effectLogBytes, streamLogBytes) / 2,
-      requestRingBytes: megabyte,
-      replyRingBytes,
-      replyRecordBytes: replyRingBytes / 8,
-      arenaBytes: pick(1, 2, 2) * megabyte,
-      snapshotLogBytes: 256 * kilobyte,
-      spoolBytes: pick(kilobyte, 16 * megabyte),
-      walkStepBytes: pick(256, 64 * kilobyte),
-      streamLogBytes,
-      calmSamples: 150,
-      migrationWindowBytes: pick(4, 128) * kilobyte,
-    },
+    capacities: drawCapacities(scheduler),
     groups: has('one-hash-tag') ? ['{a}'] : isCluster ? ['{a}', '{b}', '{c}', '{d}', '{f}'] : [''],
     clientCount: 2 + scheduler.random.below(5),
     keysOfKind: 2,
@@ -195,11 +180,11 @@ function drawSteadyPlan(scheduler: Scheduler): Plan {
     ...plan,
     isSteady: true,
     directives: { ...plan.directives, 'auto-aof-rewrite-min-size': '64mb', maxmemory: 0, databases: 3 },
-    sizes: {
-      ...plan.sizes,
+    capacities: {
+      ...plan.capacities,
       effectLogBytes: logBytes,
       streamLogBytes: logBytes,
-      doorEffectBytes: logBytes / 2,
+      effectBytesMin: logBytes / 2,
       replyRingBytes: 2 * megabyte,
       // Simulated threads have no load, so the doors would end.
       calmSamples: 10_000,

@@ -27,7 +27,7 @@ export const plantedBugs: Record<string, PlantedBug> = {
     topology: 'single',
     faults: ['BGSAVE', 'kill -9'],
     needs: (plan) =>
-      !hasAof(plan) && plan.hasLastingNoise && plan.sizes.walkStepBytes! < 1000 && plan.ballastCount >= 200,
+      !hasAof(plan) && plan.hasLastingNoise && plan.capacities.walkStepBytes < 1000 && plan.ballastCount >= 200,
   },
   'sync-after-a-failed-one-is-believed': { topology: 'single', faults: ['failed syncs'], needs: hasAof },
   'checksums-are-not-compared': { topology: 'group', faults: ['flipped bits'], needs: hasAof },
@@ -40,7 +40,7 @@ export const plantedBugs: Record<string, PlantedBug> = {
   'door-waits-for-itself': {
     topology: 'pair',
     faults: ['BGSAVE'],
-    needs: ({ sizes, valueBytesMax }) => valueBytesMax > sizes.streamLogBytes!,
+    needs: ({ capacities, valueBytesMax }) => valueBytesMax > capacities.streamLogBytes,
   },
   'import-never-answers-its-source': { topology: 'cluster', faults: ['slot moved whole', 'CLUSTER FAILOVER'] },
 

@@ -1,6 +1,7 @@
 /** All that one seed plays with: the nodes, the network between them, the history of the clients, and the trace. */
 import { Random } from '../../../src/base/random.ts';
 import { Network } from '../platform/network.ts';
+import { capacities } from '../platform/platform.ts';
 import type { Site } from '../platform/process.ts';
 import { statePrefix } from '../platform/rare-states.ts';
 import type { Realms } from '../platform/realm.ts';
@@ -77,7 +78,7 @@ export class World implements Site {
       this.#invertedMs = this.nowMs;
       this.causes.plant('stalled thread');
     };
-    realms.sizes = this.plan.sizes;
+    Object.assign(capacities, this.plan.capacities);
     for (let left = this.plan.nodeCount; left > 0; left--) this.addNode(left <= this.plan.witnessCount);
   }
 

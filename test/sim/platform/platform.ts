@@ -6,6 +6,7 @@ import { EventEmitter } from 'node:events';
 import { constants } from 'node:os';
 import * as path from 'node:path';
 import { deserialize, serialize } from 'node:v8';
+import * as realCapacities from '../../../src/base/capacities.ts';
 import { dateNow, promise, timerPromises, timers, uptimeMs } from './clock.ts';
 import { workingDirectory } from './disk.ts';
 import { filePromises, files, fillRandom, LockedFile } from './files.ts';
@@ -31,6 +32,10 @@ const performance = { now: uptimeMs, nodeTiming: { uvMetricsInfo: { loopCount: 0
 export const environment: Record<string, string> = {
   TESSERA_ASSERT_ALL: 'yes', TESSERA_MOVE_BLOCKS: 'yes', TESSERA_SUSPEND_SCRIPTS: 'yes',
 };
+
+export type Capacities = Record<keyof typeof realCapacities, number>;
+/** Takes the place of src/base/capacities.ts. Each seed puts its own values in. */
+export const capacities: Capacities = { ...realCapacities };
 
 const simulatedProcess = {
   platform: 'simulated', arch: 'x64', version: 'v26.0.0', versions: { node: '26.0.0' }, execPath: '/usr/bin/node', env: environment, argv: [],
@@ -113,6 +118,7 @@ const modules: Record<string, unknown> = {
   worker_threads: workerThreads,
   piscina: { Piscina },
   loop: loops,
+  capacities,
 
   crypto: { hash, timingSafeEqual, randomBytes: (length: number) => fillRandom(Buffer.alloc(length)) },
 };

@@ -1,6 +1,6 @@
 /**
  * Bundles the sources for the simulator. Each chunk becomes a function that is given its globals and its imports, so that the program can reach
- * nothing but the platform. The sources are changed in four ways only: the constants of `sizes` and `reserves` get other values, a realm can
+ * nothing but the platform. The sources are changed in four ways only: the table of capacities is the seed's, a realm can
  * save and restore the variables of modules, locks and rare states are counted, and a bug may be switched on.
  */
 import { globSync } from 'node:fs';
@@ -9,40 +9,8 @@ import { rolldown } from 'rolldown';
 import { switchOn } from './bug-switches.ts';
 import { countStates } from './rare-states.ts';
 
-/** The constants that a seed may draw anew, by file. */
-export const sizes = {
-  effectLogBytes: 'src/server/open-server.ts#effectLogBytes',
-  doorEffectBytes: 'src/door/shards/short-work.ts#effectBytesMin',
-  requestRingBytes: 'src/door/shards/shard-pool.ts#requestRingBytes',
-  replyRingBytes: 'src/door/shards/shard-pool.ts#replyRingBytes',
-  replyRecordBytes: 'src/shard/reply-stream.ts#maxRecordBytes',
-  arenaBytes: 'src/door/shards/shard-pool.ts#initialArenaBytes',
-  snapshotLogBytes: 'src/server/persistence/snapshots.ts#logBytes',
-  spoolBytes: 'src/persistence/snapshot/spool.ts#memoryBytesMax',
-  walkStepBytes: 'src/shard/key-walk.ts#stepBytes',
-  streamLogBytes: 'src/server/replication/shard-stream.ts#logBytes',
-  migrationWindowBytes: 'src/server/cluster/slot-migration/export-job.ts#windowBytes',
-  calmSamples: 'src/server/threads/thread-rule.ts#calmSamples',
-} as const;
-export type Sizes = Partial<Record<keyof typeof sizes, number>>;
-
-/** The constants that are smaller in all seeds. A real node reserves this memory and hardly touches it, but V8 collects its whole heap for each 64 MB of it. */
-const reserves: Readonly<Record<string, number>> = {
-  'src/channel/control.ts#clientCount': 1024,
-  'src/channel/audience.ts#placesMax': 1024,
-  'src/channel/audience.ts#listBytesMax': 16_384,
-  'src/channel/tracked-keys.ts#hashBits': 6,
-  'src/channel/control.ts#allowanceBytes': 4096,
-  'src/channel/script-store.ts#recordsBytes': 2 ** 20,
-  'src/channel/function-store.ts#librariesBytes': 65_536,
-  'src/channel/definition-store.ts#definitionsBytes': 65_536,
-  'src/channel/control.ts#userLinesBytes': 65_536,
-  'src/server/address-space.ts#threadBytes': 0,
-  'src/server/address-space.ts#arenaBytesMax': 2 ** 29,
-  'src/memory/shared-pages.ts#GROWTH_PAGES': 16,
-  // Simulated clients are too slow for long pieces of the replication stream.
-  'src/server/replication/stream-router.ts#routedCommandsMin': 2,
-};
+/** The files of src/base in whose place the platform has a module. */
+const replacedFile = /\/(loop|capacities)\.ts$/;
 
 /** The classes of modules' scratch objects that point at what they last worked on, and so keep dead nodes reachable. Each thread gets new ones. */
 const scratchClasses = [
@@ -76,7 +44,7 @@ export async function buildProgram(bug?: string): Promise<Program> {
     transform: { define: { 'import.meta.url': "'file:///tessera/src/base/bundle.js'", 'import.meta.dirname': "'/tessera/src/base'" } },
     plugins: [{
       name: 'simulator',
-      resolveId: (id) => (id.endsWith('/loop.ts') ? { id: 'loop', external: true } : null),
+      resolveId: (id) => (replacedFile.test(id) ? { id: replacedFile.exec(id)![1]!, external: true } : null),
       transform: (code, id) => (id.includes('node_modules') ? null : prepare(id.slice(root.length), code, bug)),
     }],
   });
@@ -86,37 +54,19 @@ export async function buildProgram(bug?: string): Promise<Program> {
   return new Map(output.flatMap((chunk) => (chunk.type === 'chunk' ? [[chunk.fileName, new Script(`${head}${bindImports(chunk.code)}\n})`, { filename: chunk.fileName })]] : [])));
 }
 
-/** Makes constants of a chunk's classes and imports, which V8 can inline. The bundler reads each import through a getter, which only `sizes` need. */
+/** Makes constants of a chunk's classes and imports, which V8 can inline. The bundler reads each import through a getter. */
 function bindImports(chunk: string): string {
-  const live = Object.values(sizes).map((place) => place.split('#')[1]);
   const bindings = new Map<string, Set<string>>();
   const bound = chunk.replaceAll(/^var (?=[\w$]+ = class)/gm, 'const ').replaceAll(/\b(require_[\w$]+)\.([\w$]+)/g, (text, from: string, name: string) => {
-    if (live.includes(name)) return text;
     bindings.set(from, (bindings.get(from) ?? new Set<string>()).add(` const ${from}$${name} = ${text};`));
     return `${from}$${name}`;
   });
   return bound.replaceAll(/^const (require_[\w$]+) = require\(.*/gm, (line, from: string) => line + [...bindings.get(from) ?? []].join(''));
 }
 
-function replaceOnce(source: string, pattern: RegExp, replace: (text: string) => string, complaint: string): string {
-  if (source.match(pattern)?.length !== 1) throw new Error(complaint);
-  return source.replace(pattern, replace);
-}
-
 function prepare(path: string, source: string, bug: string | undefined): string {
   let code = countStates(bug === undefined ? source : switchOn(source, bug));
-  const redeclare = (place: string, change: (declaration: string) => string): string | undefined => {
-    const [file, name] = place.split('#');
-    if (file !== path) return undefined;
-    code = replaceOnce(code, new RegExp(`(?<=^|^export )const ${name} = [^;]+;`, 'gm'), change,
-      `${path} no longer has the constant ${name}. Put its new name into test/sim/platform/program.ts.`);
-    return name;
-  };
-  for (const [place, value] of Object.entries(reserves)) redeclare(place, (declaration) => declaration.replace(/=[^]*/, `= ${value};`));
-  const added = Object.entries(sizes).flatMap(([size, place]) => {
-    const name = redeclare(place, (declaration) => declaration.replace('const', 'let'));
-    return name === undefined ? [] : [`simulator.size('${size}', (value) => { ${name} = value; });`];
-  });
+  const added: string[] = [];
   // A variable that is declared without a value is a cache, and may stay.
   const variables = Array.from(code.matchAll(/^(?:export )?let (\w+)\b[^;\n]* = /gm), ([, name]) => `simulator.variable(${name}, (value) => { ${name} = value; });`);
   const collections = Array.from(code.matchAll(/^const (\w+) = new (?:Map|Set)(?:<.*>)?\(\);/gm), ([, name]) => `simulator.collection(${name});`);

@@ -3,7 +3,7 @@
  * code takes longer than most seeds do, so a realm serves one thread after another, and its modules' variables are restored in between.
  */
 import { constants, createContext, Script } from 'node:vm';
-import { globalNames, type Program, type Sizes } from './program.ts';
+import { globalNames, type Program } from './program.ts';
 import { running } from './scheduler.ts';
 
 /** All that the program can reach outside itself. */
@@ -67,7 +67,6 @@ const nothing = new Script('');
 export class Realms {
   readonly program: Program;
   readonly platform: Platform;
-  sizes: Sizes = {};
   /** The prototypes of the promises of realms whose thread was killed in the middle of a task. Their rejections mean nothing. */
   readonly killed = new Set<unknown>();
   readonly #free = new Map<string, Realm[]>();
@@ -80,9 +79,7 @@ export class Realms {
   take(role: string): Realm {
     const free = this.#free.get(role) ?? [];
     this.#free.set(role, free);
-    const realm = free.pop() ?? new Realm(this, free);
-    realm.resize();
-    return realm;
+    return free.pop() ?? new Realm(this, free);
   }
 }
 
@@ -94,7 +91,6 @@ export class Realm {
   readonly #functions: ReadonlyMap<string, (...args: unknown[]) => void>;
   readonly #chunks = new Map<string, Exports>();
   readonly #restorers: (() => void)[] = [];
-  readonly #resizers: (() => void)[] = [];
   /** The collections of the modules that are being loaded, which other modules may still fill. */
   readonly #collections: (Map<unknown, unknown> | Set<unknown>)[] = [];
   #depth = 0;
@@ -114,10 +110,6 @@ export class Realm {
 
   runMicrotasks(): void {
     nothing.runInContext(this.#context);
-  }
-
-  resize(): void {
-    for (const resize of this.#resizers) resize();
   }
 
   release(): void {
@@ -158,14 +150,6 @@ export class Realm {
     countLocks: (call: (words: Int32Array, word: number) => void, change: number) => (words: Int32Array, word: number) => {
       call(words, word);
       running().lockCount += change;
-    },
-    size: (name: keyof Sizes, set: (value: number) => void) => {
-      const resize = (): void => {
-        const value = this.#realms.sizes[name];
-        if (value !== undefined) set(value);
-      };
-      this.#resizers.push(resize);
-      resize();
     },
   };
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { FunctionStore, librariesBytes, type StoredLibrary } from '../../../src/channel/function-store.ts';
+import { librariesBytes } from '../../../src/base/capacities.ts';
+import { FunctionStore, type StoredLibrary } from '../../../src/channel/function-store.ts';
 import { twoViews } from './two-views.ts';
 
 const twoStores = () => twoViews((layout) => new FunctionStore(layout));

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { recordsBytes, ScriptKind, ScriptStore, ScriptTrait } from '../../../src/channel/script-store.ts';
+import { scriptRecordsBytes } from '../../../src/base/capacities.ts';
+import { ScriptKind, ScriptStore, ScriptTrait } from '../../../src/channel/script-store.ts';
 import { twoViews } from './two-views.ts';
 
 const digestOf = (n: number): string => String(n).padStart(40, '0');
@@ -38,7 +39,7 @@ test('the oldest evaluated scripts go, loaded ones stay', () => {
 
 test('evaluated scripts make room; what does not fit beside loaded ones is refused', () => {
   const [store] = twoStores();
-  const text = 'x'.repeat(recordsBytes * 0.4);
+  const text = 'x'.repeat(scriptRecordsBytes * 0.4);
   expect(store.add(digestOf(1), { text, traits: 0 })).toBe(true);
   expect(store.add(digestOf(2), { text, traits: ScriptTrait.loaded })).toBe(true);
   expect(store.add(digestOf(3), { text, traits: ScriptTrait.loaded })).toBe(true);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { maxLaneParts } from '../../../src/channel/records.ts';
+import { maxLaneParts } from '../../../src/base/capacities.ts';
 import { Horizon, Sequence } from '../../../src/channel/sequence.ts';
 import { twoViews } from './two-views.ts';
 

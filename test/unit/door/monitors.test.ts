@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
+import { maxRingCommandBytes } from '../../../src/base/capacities.ts';
 import { Interest } from '../../../src/channel/audience.ts';
-import { maxRingCommandBytes } from '../../../src/channel/records.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
 import { DoorRig } from './door-rig.ts';
 

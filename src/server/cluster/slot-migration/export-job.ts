@@ -2,6 +2,7 @@
  * Carries out what the task of a migration's source asks for: talks to the destination, taps the slots that move and sends what
  * the shards give, holds back writers, and deletes the keys that have moved.
  */
+import { migrationPieceBytes, migrationWindowBytes, tapBytes } from '../../../base/capacities.ts';
 import { SLOT_COUNT } from '../../../base/crc16.ts';
 import { guarded } from '../../../base/guarded.ts';
 import { noteGarbage } from '../../../base/large-garbage.ts';
@@ -21,12 +22,6 @@ import { MigrationLink } from './migration-link.ts';
 import { internalError, takeStep } from './task-steps.ts';
 import type { TaskLink } from './task-link.ts';
 import { ValkeyLink } from './valkey-link.ts';
-
-/** The size of each shard's log of keys and changes that the door has not sent yet. */
-const tapBytes = 4 * 1024 * 1024;
-const pieceBytes = 128 * 1024;
-/** When more bytes than this are sent and not applied yet, the walk through the keys waits. */
-const windowBytes = 128 * 1024;
 
 let jobCount = 0;
 
@@ -134,7 +129,7 @@ export class ExportJob {
     const { control } = this.#host.server.pool;
     for (const [shard, tap] of this.#taps.entries()) {
       while (this.#mayTake(tap)) {
-        const piece = takeFromTap(tap, pieceBytes);
+        const piece = takeFromTap(tap, migrationPieceBytes);
         if (piece === undefined) return;
         this.#unappliedBytes += piece.length;
         if (isWritingKeys(tap)) this.#keyBytes += piece.length;
@@ -165,7 +160,7 @@ export class ExportJob {
   }
 
   #mayTake(tap: EffectLog): boolean {
-    return !isTapEmpty(tap) && (this.#unappliedBytes < windowBytes || tap.freeBytes < tap.capacityBytes / 4);
+    return !isTapEmpty(tap) && (this.#unappliedBytes < migrationWindowBytes || tap.freeBytes < tap.capacityBytes / 4);
   }
 
   /** Tells the task how far the stream is. */
