@@ -24,6 +24,7 @@ import { defectOf, isDataWhole } from './defects.ts';
 import type { EffectReaders } from './effect-readers.ts';
 import type { MemoryGuard } from '../eviction/memory-guard.ts';
 import { reservedBytesOf } from '../eviction/queued-writes.ts';
+import { assertHeldDataStays, forbiddenRemovals } from './held-data.ts';
 import { logsOrdinarySizes, reportIfLarge } from './large-commands.ts';
 import { freeAllUnlinked } from './memory-limit.ts';
 import { redirectMoving } from './moving-slot.ts';
@@ -147,11 +148,13 @@ export class Executor {
     const position = this.#reply.pos;
     const written = this.#stream.written(this.#reply);
     changeMark.isSet = this.#hasParts = false;
+    const removals = assertsAll ? forbiddenRemovals(call) : 0;
     while (!this.#callHandler(opened, position)) {
       if (this.#stream.opened === opened && freeAllUnlinked(call.heldKeyspaces())) continue;
       call.fail(errors.oom);
       break;
     }
+    if (assertsAll && !this.#hasParts) assertHeldDataStays(call, removals);
     if (call.needsExclusiveLocks) return;
     const { stats } = this.#shard;
     if (call.failed) stats.countFailed(call.id);

@@ -10,10 +10,10 @@ import type { Clock } from '../base/clock.ts';
 import { Setting, type Control } from '../channel/control.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
-import { expireFields, fieldsPerEvent } from '../commands/call/expire-fields.ts';
+import { expireFields, fieldsPerEvent, isOwnExpiryOver } from '../commands/call/expire-fields.ts';
 import { fieldsClass } from '../effects/key-events.ts';
 import { DueRange } from '../keyspace/due-times.ts';
-import { expiryMs, fieldExpiryFlag, ownExpiryFlag } from '../keyspace/entry.ts';
+import { expiryMs, fieldExpiryFlag } from '../keyspace/entry.ts';
 import { slotCount, type Keyspace } from '../keyspace/keyspace.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
@@ -135,15 +135,14 @@ export class ExpiryCycle {
     let atMs = keyspace.dueTimes.timeOf(entry);
     let fields = 0;
     if (atMs <= call.nowMs) {
-      const isOver = call.isExpired(keyspace, entry);
-      const isFollowing = this.#isFollowing();
-      if (isOver && (isFollowing ? (keyspace.arena.i32[entry * 2]! & ownExpiryFlag) !== 0 : !this.#goesInParts(entry))) {
-        // A pause of clients that has just begun keeps the key.
+      // A pause of clients may have begun during this run.
+      const isHeld = this.#isFollowing() || call.isDataHeld;
+      if (isHeld ? isOwnExpiryOver(call, keyspace, entry) : call.isExpired(keyspace, entry) && !this.#goesInParts(entry)) {
         if (call.expire(keyspace, range.slot, entry, range.db)) return 0;
-      } else if (!isFollowing) {
+      } else if (!isHeld) {
         fields = expireFields(call, range.db, range.slot, entry, fieldsPerEvent);
       }
-      atMs = isFollowing ? call.nowMs + putOffMs : keyspace.dueTimes.timeOf(entry);
+      atMs = isHeld ? call.nowMs + putOffMs : keyspace.dueTimes.timeOf(entry);
     }
     // Buckets also hold keys of the neighbouring ranges.
     if (atMs < this.#earliestMs && (range.count === 1 || range.has(keyspace.hashOfEntry(entry)))) this.#earliestMs = atMs;

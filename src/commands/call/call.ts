@@ -20,7 +20,7 @@ import { type Control, Setting } from '../../channel/control.ts';
 import { commandArgc, commandId } from '../../channel/records.ts';
 import { countReceivers } from '../../messages/count-receivers.ts';
 import { clockAfterUse } from './clock-after-use.ts';
-import { afterUpkeep, expireKey, needsUpkeep } from './expire-fields.ts';
+import { afterUpkeep, expireKey, isOwnExpiryOver, needsUpkeep } from './expire-fields.ts';
 import type { CommandHost } from './command-host.ts';
 import { CommandFlag, leavesValues } from '../table/command.ts';
 import { CommandKeys, knownArgumentsMax } from '../../keyspace/command-keys.ts';
@@ -437,14 +437,19 @@ export class Call {
     return (keyspace.arena.i32[entry * 2]! & fieldExpiryFlag) !== 0 && keyspace.expiringKindOf(entry).isOver(entry, this.nowMs);
   }
 
-  /** Whether what is over stays where it is: clients are paused, and the command only reads. */
+  /** Whether only writes change the data: the node follows a primary, or its clients are paused. */
+  get isDataHeld(): boolean {
+    return this.control.settings[Setting.pausedUntilMs]! > this.#nowMs;
+  }
+
+  /** Whether what is over stays where it is. */
   get isExpiryHeldBack(): boolean {
-    return this.control.settings[Setting.pausedUntilMs]! > this.#nowMs && (this.#flagsOf[this.id]! & CommandFlag.write) === 0;
+    return this.isDataHeld && (this.#flagsOf[this.id]! & CommandFlag.write) === 0;
   }
 
   /** Removes an expired entry and leaves its DEL as an effect. Returns false if that is held back. */
   expire(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): boolean {
-    if (this.isExpiryHeldBack && !this.#isOwn(keyspace, entry)) return false;
+    if (this.isExpiryHeldBack && !isOwnExpiryOver(this, keyspace, entry)) return false;
     expireKey(this, db, slot, entry, this.#isKeyOver(keyspace, entry));
     return true;
   }
@@ -471,11 +476,6 @@ export class Call {
 
   #holds(shard: number): boolean {
     return shard === this.#own || this.participants.length === this.#keyspaces.length || this.#isHeld[shard] === 1;
-  }
-
-  /** Whether this node follows a primary that knows nothing of the key's expiry. */
-  #isOwn({ arena }: Keyspace, entry: number): boolean {
-    return (arena.i32[entry * 2]! & ownExpiryFlag) !== 0 && this.control.settings[Setting.followsPrimary] === 1;
   }
 
   #isKeyOver({ arena }: Keyspace, entry: number): boolean {

@@ -1,14 +1,16 @@
 /**
  * Removing keys, the fields of a hash and the members of a set whose time is over: as a command meets the key, so that no command ever sees
  * one of them, and by the expiry cycle. They leave as DEL, HDEL and SREM. What is said of fields here holds for members too.
+ * Where a read must leave them, it hides them (overdue-fields.ts).
  */
+import { Setting } from '../../channel/control.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { ChangedKey } from '../../effects/changed-key.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { chargeTo } from '../../keyspace/accounts.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
 import {
-  coldFlag, expiryFlag, expiryMs, fieldExpiryFlag, keyLength, keyOffset, typeOf, ValueType,
+  coldFlag, expiryFlag, expiryMs, fieldExpiryFlag, keyLength, keyOffset, ownExpiryFlag, typeOf, ValueType,
 } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { comeBack } from '../../persistence/cold-values.ts';
@@ -39,8 +41,18 @@ export function afterUpkeep(call: Call, db: number, slot: number, entry: number,
     call.expire(keyspace, slot, entry, db);
     return 0;
   }
-  if ((keyspace.arena.i32[entry * 2]! & fieldExpiryFlag) !== 0) expireFields(call, db, slot, entry, Infinity);
+  // Bug switch replica-read-deletes-field: false.
+  const keepsFields = call.isExpiryHeldBack;
+  if (!keepsFields && (keyspace.arena.i32[entry * 2]! & fieldExpiryFlag) !== 0) {
+    expireFields(call, db, slot, entry, Infinity);
+  }
   return (flags & leavesValues) === 0 ? comeBack(keyspace, db, slot, entry) : entry;
+}
+
+/** Whether a key's time is over, and this node follows a primary that knows nothing of that expiry. */
+export function isOwnExpiryOver(call: Call, { arena }: Keyspace, entry: number): boolean {
+  if ((arena.i32[entry * 2]! & ownExpiryFlag) === 0 || call.control.settings[Setting.followsPrimary] !== 1) return false;
+  return expiryMs(arena, entry) <= call.nowMs;
 }
 
 /**

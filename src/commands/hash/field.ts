@@ -1,4 +1,5 @@
 /** Single fields, named by an argument, of the hash at key argument 1. */
+import { isOverdue } from '../../keyspace/hashes/field-record.ts';
 import { NewField } from '../../keyspace/hashes/new-field.ts';
 import type { Call } from '../call/call.ts';
 import { replyElement } from '../call/element.ts';
@@ -7,7 +8,9 @@ const given = new NewField();
 
 /** Whether the hash, if there is one, has the field that argument `i` names; it is read then. */
 export function hasField(call: Call, entry: number, i: number): boolean {
-  return entry !== 0 && call.keyspaceOf(1).hashes.find(entry, call.bytes, call.offset(i), call.length(i));
+  if (entry === 0) return false;
+  const { hashes } = call.keyspaceOf(1);
+  return hashes.find(entry, call.bytes, call.offset(i), call.length(i)) && !isOverdue(hashes.expiryMs, call.nowMs);
 }
 
 /** Answers with the value of the field that argument `i` names, or nil (false); `entry` may be 0. */
@@ -22,7 +25,8 @@ export function replyValueOf(call: Call, entry: number, i: number): boolean {
 export function replyValuesOf(call: Call, entry: number, first: number): void {
   const { hashes } = call.keyspaceOf(1);
   for (let i = first, from = 0; i < call.argc; i++) {
-    if (entry !== 0 && hashes.find(entry, call.bytes, call.offset(i), call.length(i), from)) {
+    const isFound = entry !== 0 && hashes.find(entry, call.bytes, call.offset(i), call.length(i), from);
+    if (isFound && !isOverdue(hashes.expiryMs, call.nowMs)) {
       from = hashes.foundAt;
       replyElement(call, hashes.value);
     } else {

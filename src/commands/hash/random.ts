@@ -1,4 +1,5 @@
 /** HRANDFIELD: fields by chance, each as likely as any other. */
+import { isOverdue } from '../../keyspace/hashes/field-record.ts';
 import type { Hashes } from '../../keyspace/hashes/hashes.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import type { Call } from '../call/call.ts';
@@ -6,6 +7,7 @@ import { wrongTypeEntry } from '../call/collection.ts';
 import { readDrawCount, refusesDraws } from '../call/draw-count.ts';
 import { replyElement } from '../call/element.ts';
 import { Extent } from '../call/extent-kinds.ts';
+import { liveLength, liveRecordDrawer, overdueCount } from '../call/overdue-fields.ts';
 import { findHash } from './key.ts';
 import { shardRow } from './family.ts';
 
@@ -24,7 +26,7 @@ export const hrandfield = shardRow('hrandfield', {
     if (entry === wrongTypeEntry) return;
     if (entry === 0) return call.reply.nil();
     const { hashes } = call.keyspaceOf(1);
-    hashes.readRandom(entry, call.random);
+    readLive(call, hashes, entry);
     replyElement(call, hashes.field);
   },
 });
@@ -38,7 +40,7 @@ function replySeveral(call: Call): void {
   if (refusesDraws(call, count)) return;
   const withValues = call.argc === 4;
   const { hashes } = call.keyspaceOf(1);
-  const size = hashes.length(entry);
+  const size = liveLength(call, call.keyspaceOf(1), entry);
   const replied = count < 0 ? -count : Math.min(count, size);
   call.reply.array(withValues && call.reply.resp === 2 ? replied * 2 : replied);
   if (count < 0) replyRepeated(call, hashes, entry, replied, withValues);
@@ -48,10 +50,19 @@ function replySeveral(call: Call): void {
 
 /** Answers with `count` draws, of which any may bring a field again. */
 function replyRepeated(call: Call, hashes: Hashes, entry: number, count: number, withValues: boolean): void {
+  const keyspace = call.keyspaceOf(1);
+  const hidesRecords = hashes.isTable(entry) && overdueCount(call, keyspace, entry) > 0;
+  const draw = hidesRecords ? liveRecordDrawer(call, keyspace, entry, count) : undefined;
   for (let left = count; left > 0; left--) {
-    hashes.readRandom(entry, call.random);
+    if (draw === undefined) readLive(call, hashes, entry);
+    else hashes.readRecord(draw());
     replyField(call, hashes, withValues);
   }
+}
+
+function readLive(call: Call, hashes: Hashes, entry: number): void {
+  do hashes.readRandom(entry, call.random);
+  while (isOverdue(hashes.expiryMs, call.nowMs));
 }
 
 /** Distinct fields of a table that has many more: drawn until there are enough. */
@@ -60,8 +71,9 @@ function replyDrawn(call: Call, hashes: Hashes, entry: number, count: number, wi
   while (drawn.size < count) {
     const record = hashes.randomRecord(entry, call.random);
     if (drawn.has(record)) continue;
-    drawn.add(record);
     hashes.readRecord(record);
+    if (isOverdue(hashes.expiryMs, call.nowMs)) continue;
+    drawn.add(record);
     replyField(call, hashes, withValues);
   }
 }
@@ -70,8 +82,9 @@ function replyDrawn(call: Call, hashes: Hashes, entry: number, count: number, wi
 function replyPassed(call: Call, hashes: Hashes, entry: number, count: number, withValues: boolean): void {
   let wanted = count;
   hashes.startWalk(entry);
-  for (let left = hashes.length(entry); wanted > 0; left--) {
-    hashes.nextField();
+  for (let left = liveLength(call, call.keyspaceOf(1), entry); wanted > 0; left--) {
+    do hashes.nextField();
+    while (isOverdue(hashes.expiryMs, call.nowMs));
     if (call.random.below(left) >= wanted) continue;
     wanted--;
     replyField(call, hashes, withValues);

@@ -1,7 +1,8 @@
-/** HGET, HMGET, HEXISTS, HSTRLEN, HLEN, HGETALL, HKEYS and HVALS. Fields whose time is over are gone before. */
+/** HGET, HMGET, HEXISTS, HSTRLEN, HLEN, HGETALL, HKEYS and HVALS. */
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import { Extent } from '../call/extent-kinds.ts';
+import { liveLength } from '../call/overdue-fields.ts';
 import { hasField, replyValueOf, replyValuesOf } from './field.ts';
 import { findHash } from './key.ts';
 import { Part, replyAll } from './reply-all.ts';
@@ -51,7 +52,7 @@ export const hlen = shardRow('hlen', {
   since: '2.0.0', summary: 'Tells how many fields a hash has.', syntax: 'HLEN key',
   execute(call) {
     const entry = findHash(call);
-    if (entry !== wrongTypeEntry) call.reply.integer(entry === 0 ? 0 : call.keyspaceOf(1).hashes.length(entry));
+    if (entry !== wrongTypeEntry) call.reply.integer(liveLength(call, call.keyspaceOf(1), entry));
   },
 });
 

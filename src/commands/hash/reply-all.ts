@@ -1,5 +1,5 @@
 /** All fields or values of a hash, or both, into a reply: past the general walk, for most elements are short and every step counts. */
-import { recordValueLength, recordValueOffset } from '../../keyspace/hashes/field-record.ts';
+import { isOverdue, recordValueLength, recordValueOffset } from '../../keyspace/hashes/field-record.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
@@ -9,6 +9,7 @@ import { ListpackValue } from '../../structures/listpack-value.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { replyElement } from '../call/element.ts';
+import { overdueCount } from '../call/overdue-fields.ts';
 
 /** Which elements of each field; bits. */
 export const Part = { field: 1, value: 2, both: 3 } as const;
@@ -21,12 +22,22 @@ const found = new AddressList();
 export function replyAll(call: Call, entry: number, part: Part): void {
   const keyspace = call.keyspaceOf(1);
   const { hashes } = keyspace;
-  const size = entry === 0 ? 0 : hashes.length(entry);
+  const overdue = entry === 0 ? 0 : overdueCount(call, keyspace, entry);
+  const size = entry === 0 ? 0 : hashes.length(entry) - overdue;
   if (part === Part.both) call.reply.map(size);
   else call.reply.array(size);
   if (entry === 0) return;
-  if (hashes.isTable(entry)) replyTable(call, keyspace, entry, part);
+  if (overdue > 0) replyLive(call, keyspace, entry, part);
+  else if (hashes.isTable(entry)) replyTable(call, keyspace, entry, part);
   else replyListpack(call, keyspace.arena.u8, hashes.listpackOffset(entry), hashes.isWide(entry) ? 3 : 2, part);
+}
+
+function replyLive(call: Call, { hashes }: Keyspace, entry: number, part: Part): void {
+  for (hashes.startWalk(entry); hashes.nextField();) {
+    if (isOverdue(hashes.expiryMs, call.nowMs)) continue;
+    if ((part & Part.field) !== 0) replyElement(call, hashes.field);
+    if ((part & Part.value) !== 0) replyElement(call, hashes.value);
+  }
 }
 
 /** `width`: elements a field, of which the third is never wanted. */

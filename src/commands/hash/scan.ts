@@ -2,6 +2,7 @@
  * HSCAN. The cursor is a position in the order of the fields' hashes, so a field that is there from the
  * first call to the last is returned, whatever comes and goes; a small hash is returned at once.
  */
+import { isOverdue } from '../../keyspace/hashes/field-record.ts';
 import type { Hashes } from '../../keyspace/hashes/hashes.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
@@ -89,6 +90,7 @@ function walkAll(call: Call, hashes: Hashes, entry: number, options: FieldScan):
 
 /** The number of elements that went into the reply for the field that was read last. */
 function replyIfMatched(call: Call, hashes: Hashes, { match, hasValues }: FieldScan): number {
+  if (isOverdue(hashes.expiryMs, call.nowMs)) return 0;
   if (match !== 0) {
     const { bytes, offset, length } = elementText(hashes.field);
     if (!matchesPattern(call, match, bytes, offset, length)) return 0;

@@ -1,6 +1,7 @@
 /**
  * PFCOUNT: the estimate of one HyperLogLog, or of several together. That of one is kept in its header,
- * which is a change to the key: it is an effect, though the command counts as a read.
+ * which is a change to the key: it is an effect, though the command counts as a read. So it is not kept where a
+ * read must change nothing: on a replica, unless the primary sends the command, and while clients are paused.
  */
 import { Int64Words } from '../../base/int64-words.ts';
 import { uint32Range } from '../../base/uint32-range.ts';
@@ -40,11 +41,13 @@ function countOne(call: Call): void {
   if (!holdsHyperLogLog(call, 1, entry, false)) return;
   const { arena } = call.keyspaceOf(1);
   const offset = valueOffset(arena, entry);
-  setEncoding(arena, entry, StringEncoding.raw);
+  const keepsEstimate = call.nowMs === 0 || !call.isDataHeld;
+  if (keepsEstimate) setEncoding(arena, entry, StringEncoding.raw);
   if (isCountStale(arena.u8, offset)) {
     const estimate = estimateCount(arena.u8, offset, valueLength(arena, entry));
     if (Number.isNaN(estimate)) return call.fail(errors.corruptHyperLogLog);
     setCount(estimate);
+    if (!keepsEstimate) return replyInt64Words(call.reply, count);
     changeMark.isSet = true;
     setCountAt(arena.u8, offset, count.hi, count.lo);
     logVerbatim(call, 'PFCOUNT', KeyEvent.unnamed);

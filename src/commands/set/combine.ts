@@ -3,6 +3,7 @@
  * builds its result beside the data set and puts it in place at once, so that it is all or nothing.
  */
 import { KeyEvent } from '../../effects/key-events.ts';
+import { changeMark } from '../../keyspace/change-mark.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import * as errors from '../../protocol/errors.ts';
@@ -131,6 +132,8 @@ function replyResult(call: Call, fill: Fill): void {
     replyAll(call, keyspace.sets, result);
   } finally {
     keyspace.discard(result);
+    // The result was no key.
+    changeMark.isSet = false;
   }
 }
 

@@ -78,7 +78,7 @@ function ttlRow(name: string, what: string, unitMs: number, isRelative: boolean)
 /** Seconds are rounded up. */
 function timeOf(call: Call, entry: number, i: number, unitMs: number, fromMs: number): number {
   const { sets } = call.keyspaceOf(1);
-  if (entry === 0 || !sets.has(entry, readMember(call, i, member))) return noMember;
+  if (entry === 0 || !sets.hasLive(entry, readMember(call, i, member), call.nowMs)) return noMember;
   const atMs = sets.expiryOf(entry, member);
   return atMs === 0 ? noExpiry : Math.ceil((atMs - fromMs) / unitMs);
 }

@@ -9,12 +9,15 @@ import type { Sets } from '../../keyspace/sets/sets.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
+import { liveLength } from '../call/overdue-fields.ts';
 
 export interface Operand {
   readonly sets: Sets;
   /** The set's entry, or 0 for a key that is not there. */
   readonly entry: number;
   readonly size: number;
+  /** Members whose time is over by then do not count. */
+  readonly nowMs: number;
 }
 
 /** Looks at a member, which is good until the next one is visited. Returns false when it has seen enough. */
@@ -28,8 +31,8 @@ export function readOperands(call: Call, first: number, end: number): Operand[] 
   for (let i = first; i < end; i++) {
     const entry = findCollection(call, i, ValueType.set);
     if (entry === wrongTypeEntry) return undefined;
-    const { sets } = call.keyspaceOf(i);
-    operands.push({ sets, entry, size: entry === 0 ? 0 : sets.length(entry) });
+    const keyspace = call.keyspaceOf(i);
+    operands.push({ sets: keyspace.sets, entry, size: liveLength(call, keyspace, entry), nowMs: call.nowMs });
   }
   return operands;
 }
@@ -55,9 +58,9 @@ export function eachOnlyInFirst([first, ...rest]: readonly Operand[], visit: Vis
 }
 
 /** Visits the members of one set; false if the visitor has seen enough. */
-export function each({ sets, entry }: Operand, visit: Visit): boolean {
+export function each({ sets, entry, nowMs }: Operand, visit: Visit): boolean {
   if (entry === 0) return true;
-  for (cursor.start(sets, entry); cursor.next();) if (!visit(cursor.member)) return false;
+  for (cursor.start(sets, entry, nowMs); cursor.next();) if (!visit(cursor.member)) return false;
   return true;
 }
 
@@ -69,8 +72,8 @@ export function isFirstSmall([first, ...others]: readonly Operand[]): boolean {
   return Math.floor(lookUps / 2) <= steps;
 }
 
-function has({ sets, entry }: Operand, member: ListpackValue): boolean {
-  return entry !== 0 && sets.has(entry, member);
+function has({ sets, entry, nowMs }: Operand, member: ListpackValue): boolean {
+  return entry !== 0 && sets.hasLive(entry, member, nowMs);
 }
 
 /** Whether all sets but the first have a member. */

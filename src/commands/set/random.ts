@@ -10,6 +10,7 @@ import { beginEffect, logDelete, noteChange, removeEmptied } from '../log-change
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { readDrawCount, refusesDraws } from '../call/draw-count.ts';
+import { liveLength, liveRecordDrawer, overdueCount } from '../call/overdue-fields.ts';
 import { findForRemoval, logMember, replyMember } from './members.ts';
 import { replyAll } from './read.ts';
 import { shardRow } from './family.ts';
@@ -104,7 +105,7 @@ function replyChosen(call: Call, entry: number, count: number): void {
   if (entry === 0 || count === 0) return call.reply.array(0);
   if (refusesDraws(call, count)) return;
   const { sets } = call.keyspaceOf(1);
-  const size = sets.length(entry);
+  const size = liveLength(call, call.keyspaceOf(1), entry);
   call.reply.array(Math.min(Math.abs(count), count < 0 ? Infinity : size));
   if (count < 0) replyDrawn(call, entry, -count);
   else if (count >= size) replyAll(call, sets, entry);
@@ -113,9 +114,12 @@ function replyChosen(call: Call, entry: number, count: number): void {
 }
 
 function replyDrawn(call: Call, entry: number, count: number): void {
-  const { sets } = call.keyspaceOf(1);
+  const keyspace = call.keyspaceOf(1);
+  const { sets } = keyspace;
+  const draw = overdueCount(call, keyspace, entry) > 0 ? liveRecordDrawer(call, keyspace, entry, count) : undefined;
   for (let left = count; left > 0; left--) {
-    sets.draw(entry, call.random, member);
+    if (draw === undefined) sets.draw(entry, call.random, member);
+    else sets.readRecord(draw(), member);
     replyMember(call, member);
   }
 }
@@ -125,7 +129,7 @@ function replyDistinct(call: Call, sets: Sets, entry: number, count: number): vo
   const drawn = new Set<number>();
   while (drawn.size < count) {
     const place = sets.draw(entry, call.random, member);
-    if (drawn.has(place)) continue;
+    if (drawn.has(place) || sets.isRecordOverdue(entry, place, call.nowMs)) continue;
     drawn.add(place);
     replyMember(call, member);
   }
@@ -134,7 +138,7 @@ function replyDistinct(call: Call, sets: Sets, entry: number, count: number): vo
 /** Walks through the set once, taking each member with the odds of those still wanted among those still to come (Knuth's algorithm S). */
 function replySample(call: Call, sets: Sets, entry: number, count: number, size: number): void {
   let [wanted, left] = [count, size];
-  for (cursor.start(sets, entry); wanted > 0 && cursor.next(); left--) {
+  for (cursor.start(sets, entry, call.nowMs); wanted > 0 && cursor.next(); left--) {
     if (call.random.below(left) >= wanted) continue;
     replyMember(call, cursor.member);
     wanted--;

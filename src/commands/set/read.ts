@@ -8,6 +8,7 @@ import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { Extent } from '../call/extent-kinds.ts';
+import { liveLength } from '../call/overdue-fields.ts';
 import { matchesPattern, readCursor, ScanOptions } from '../call/scan-arguments.ts';
 import { memberText, readMember, replyMember } from './members.ts';
 import { shardRow } from './family.ts';
@@ -22,7 +23,7 @@ export const scard = shardRow('scard', {
   since: '1.0.0', summary: 'Counts the members of a set.', syntax: 'SCARD key',
   execute(call) {
     const entry = findCollection(call, 1, ValueType.set);
-    if (entry !== wrongTypeEntry) call.reply.integer(entry === 0 ? 0 : call.keyspaceOf(1).sets.length(entry));
+    if (entry !== wrongTypeEntry) call.reply.integer(liveLength(call, call.keyspaceOf(1), entry));
   },
 });
 
@@ -55,7 +56,7 @@ export const smembers = shardRow('smembers', {
     const entry = findCollection(call, 1, ValueType.set);
     if (entry === wrongTypeEntry) return;
     const { sets } = call.keyspaceOf(1);
-    call.reply.set(entry === 0 ? 0 : sets.length(entry));
+    call.reply.set(liveLength(call, call.keyspaceOf(1), entry));
     if (entry !== 0) replyAll(call, sets, entry);
   },
 });
@@ -82,11 +83,12 @@ export const sscan = shardRow('sscan', {
 
 /** Answers with every member, without the header. */
 export function replyAll(call: Call, sets: Sets, entry: number): void {
-  for (cursor.start(sets, entry); cursor.next();) replyMember(call, cursor.member);
+  for (cursor.start(sets, entry, call.nowMs); cursor.next();) replyMember(call, cursor.member);
 }
 
 function replyPresence(call: Call, entry: number, i: number): void {
-  call.reply.integer(entry !== 0 && call.keyspaceOf(1).sets.has(entry, readMember(call, i, member)) ? 1 : 0);
+  const isThere = entry !== 0 && call.keyspaceOf(1).sets.hasLive(entry, readMember(call, i, member), call.nowMs);
+  call.reply.integer(isThere ? 1 : 0);
 }
 
 /**
@@ -99,7 +101,7 @@ function replyPage(call: Call, entry: number, from: number, options: ScanOptions
   call.reply.array(2);
   call.reply.bulkInteger(next === scanEnd ? 0 : next);
   const deferred = call.reply.arrayDeferred();
-  const count = sets.isTable(entry) ? replyRecords(call, sets, options.match) : replyCompact(call, sets, entry, options.match);
+  const count = (sets.isTable(entry) ? replyRecords : replyCompact)(call, sets, entry, options.match);
   call.reply.closeArray(deferred, count);
 }
 
@@ -112,9 +114,10 @@ function collectRecords(sets: Sets, entry: number, from: number, count: number):
   return position;
 }
 
-function replyRecords(call: Call, sets: Sets, match: number): number {
+function replyRecords(call: Call, sets: Sets, entry: number, match: number): number {
   let count = 0;
   for (let i = 0; i < found.length; i++) {
+    if (sets.isRecordOverdue(entry, found.at(i), call.nowMs)) continue;
     sets.readRecord(found.at(i), member);
     if (replyIfMatching(call, match, member)) count++;
   }

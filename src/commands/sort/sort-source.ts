@@ -8,15 +8,15 @@ import { ListpackValue } from '../../structures/listpack-value.ts';
 const element = new ListpackValue();
 const setCursor = new SetCursor();
 
-/** Adds all elements. Lists and sorted sets have them in their order. */
-export function loadAll(keyspace: Keyspace, entry: number, out: ByteStrings): void {
+/** Adds all elements that are live at `nowMs`. Lists and sorted sets have them in their order. */
+export function loadAll(keyspace: Keyspace, entry: number, nowMs: number, out: ByteStrings): void {
   const length = keyspace.kindOf(entry).length(entry);
   out.expect(length, keyspace.kindOf(entry).usedBytes(entry));
   if (typeOf(keyspace.arena, entry) !== ValueType.set) {
     loadRange(keyspace, entry, { index: 0, count: length, isBackwards: false }, out);
     return;
   }
-  setCursor.start(keyspace.sets, entry);
+  setCursor.start(keyspace.sets, entry, nowMs);
   while (setCursor.next()) add(setCursor.member, out);
 }
 

@@ -8,6 +8,7 @@ import { ByteStrings } from '../../structures/byte-strings.ts';
 import { typeOf, ValueType } from '../../keyspace/entry.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
+import { liveLength } from '../call/overdue-fields.ts';
 import { oneKey } from '../table/key-specs.ts';
 import { byBytes, byStrings, byWeight, ordered } from './order.ts';
 import { lookUp } from './sort-lookup.ts';
@@ -72,7 +73,7 @@ function isSortable(type: number): boolean {
 /** Sorts the elements of a key. Returns undefined if a weight is no number. */
 function sortEntry(call: Call, entry: number, request: SortRequest): Sorted | undefined {
   const keyspace = call.keyspaceOf(1);
-  const length = entry === 0 ? 0 : keyspace.kindOf(entry).length(entry);
+  const length = liveLength(call, keyspace, entry);
   const isSet = entry !== 0 && typeOf(keyspace.arena, entry) === ValueType.set;
   const { first, count } = limits(request, length);
   if (request.isUnsorted && !isSet) {
@@ -80,7 +81,7 @@ function sortEntry(call: Call, entry: number, request: SortRequest): Sorted | un
     if (count > 0) loadRange(keyspace, entry, { index: isBackwards ? length - 1 - first : first, count, isBackwards }, elements);
     return { order: Array.from({ length: count }, (_, i) => i), first: 0, count };
   }
-  if (entry !== 0) loadAll(keyspace, entry, elements);
+  if (entry !== 0) loadAll(keyspace, entry, call.nowMs, elements);
   // A set has no order, but what is stored, or given to a script, must not depend on that.
   if (request.isUnsorted && request.destination === 0 && !call.isMade) return { order: Array.from({ length }, (_, i) => i), first, count };
   const by = request.isUnsorted ? undefined : request.by;

@@ -1,6 +1,7 @@
 /** ZUNION, ZINTER, ZDIFF, their STOREs, and ZINTERCARD. */
 import { parseDouble } from '../../base/parse-double.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
+import { changeMark } from '../../keyspace/change-mark.ts';
 import type { SortedSets } from '../../keyspace/sorted-sets/sorted-sets.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
@@ -121,6 +122,8 @@ function replyDraft(call: Call, i: number, draft: number, hasScores: boolean): v
   beginMembers(call, keyspace.sortedSets.length(draft), hasScores);
   for (let on = cursor.moveTo(draft, 0); on; on = cursor.next()) replyMember(call, cursor, hasScores);
   keyspace.discard(draft);
+  // The draft was no key.
+  changeMark.isSet = false;
 }
 
 /** Reads the arguments. Returns undefined after an error reply. */

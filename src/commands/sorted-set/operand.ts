@@ -1,10 +1,12 @@
 /** The inputs of ZUNION and its likes: sorted sets, sets, whose members all have the score 1, and keys that are not there. */
 import { typeOf, ValueType } from '../../keyspace/entry.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import type { SortedSets } from '../../keyspace/sorted-sets/sorted-sets.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
+import { liveLength } from '../call/overdue-fields.ts';
 
 /** A member and its score, which are good until the next one is visited. */
 export interface ScoredMember {
@@ -65,17 +67,19 @@ class SetOperand extends Operand {
   override readonly size: number;
   readonly #sets: Sets;
   readonly #entry: number;
+  readonly #nowMs: number;
   readonly #wanted = new ListpackValue();
 
-  constructor(sets: Sets, entry: number) {
+  constructor(call: Call, keyspace: Keyspace, entry: number) {
     super();
-    this.#sets = sets;
+    this.#sets = keyspace.sets;
     this.#entry = entry;
-    this.size = sets.length(entry);
+    this.#nowMs = call.nowMs;
+    this.size = liveLength(call, keyspace, entry);
   }
 
   override each(visit: Visit): void {
-    const cursor = new SetCursor().start(this.#sets, this.#entry);
+    const cursor = new SetCursor().start(this.#sets, this.#entry, this.#nowMs);
     const digits: Uint8Array = new Uint8Array(LONGEST_INTEGER);
     const shown = { bytes: digits, offset: 0, length: 0, score: SET_SCORE };
     while (cursor.next()) {
@@ -89,7 +93,7 @@ class SetOperand extends Operand {
 
   override scoreOf({ bytes, offset, length }: ScoredMember): number {
     this.#wanted.setBytes(bytes, offset, length);
-    return this.#sets.has(this.#entry, this.#wanted) ? SET_SCORE : Number.NaN;
+    return this.#sets.hasLive(this.#entry, this.#wanted, this.#nowMs) ? SET_SCORE : Number.NaN;
   }
 }
 
@@ -111,8 +115,9 @@ export function findOperands(call: Call, first: number, count: number): Operand[
 function findOperand(call: Call, i: number): Operand | undefined {
   const entry = call.findForRead(i);
   if (entry === 0) return new AbsentOperand();
-  const { arena, sets, sortedSets } = call.keyspaceOf(i);
+  const keyspace = call.keyspaceOf(i);
+  const { arena, sortedSets } = keyspace;
   const type = typeOf(arena, entry);
   if (type === ValueType.zset) return new SortedSetOperand(sortedSets, entry);
-  return type === ValueType.set ? new SetOperand(sets, entry) : undefined;
+  return type === ValueType.set ? new SetOperand(call, keyspace, entry) : undefined;
 }

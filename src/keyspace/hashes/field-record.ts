@@ -135,6 +135,11 @@ export function recordExpiry(i32: Int32Array, record: number): number {
   return i32[record * 2 + 3]! * uint32Range + (i32[record * 2 + 2]! >>> 0);
 }
 
+/** Whether the time of a field is over. `expiryMs` is 0 if the field has none. */
+export function isOverdue(expiryMs: number, nowMs: number): boolean {
+  return expiryMs !== 0 && expiryMs <= nowMs;
+}
+
 export function hasExpiryRoom(i32: Int32Array, record: number): boolean {
   const head = i32[record * 2]!;
   const longWords = (head & LONG_KEY) === LONG_KEY ? 1 : 0;

@@ -268,7 +268,7 @@ export class Hashes implements ExpiringKind {
     return true;
   }
 
-  /** Reads a field drawn uniformly into `field` and `value`. The hash has fields. */
+  /** Reads a field drawn uniformly into `field`, `value` and `expiryMs`. The hash has fields. */
   readRandom(entry: number, random: Random): void {
     const addr = valueAddress(this.#arena, entry);
     if (this.#isTable(entry)) {
@@ -278,6 +278,7 @@ export class Hashes implements ExpiringKind {
     const p = this.#compact.seek(addr, random.below(this.length(entry)), this.#width(entry));
     this.#compact.read(addr, p, this.field);
     this.#compact.read(addr, this.#compact.next(addr, p), this.value);
+    this.expiryMs = this.#compact.expiry(addr, p, this.#width(entry));
   }
 
   /** The address of a record of a hash that is a table, drawn uniformly: for drawing fields only once. */

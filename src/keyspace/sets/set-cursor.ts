@@ -18,8 +18,12 @@ export class SetCursor {
   #at = 0;
   /** The hash position of a table's next records. */
   #position = 0;
+  /** Members that expire up to this time are left out; -Infinity if there are none. */
+  #hiddenUntilMs = -Infinity;
 
-  start(sets: Sets, entry: number): this {
+  /** The walk leaves out the members whose time is over at `nowMs`. */
+  start(sets: Sets, entry: number, nowMs = 0): this {
+    this.#hiddenUntilMs = nowMs !== 0 && sets.earliestExpiry(entry) <= nowMs ? nowMs : -Infinity;
     this.#sets = sets;
     this.#entry = entry;
     this.#isTable = sets.isTable(entry);
@@ -36,13 +40,17 @@ export class SetCursor {
       this.#at = sets.nextCompact(this.#entry, this.#at, this.member);
       return this.#at !== 0;
     }
-    while (this.#at === this.#records.length) {
-      if (this.#position === scanEnd) return false;
-      this.#records.clear();
-      this.#at = 0;
-      this.#position = sets.walkTable(this.#entry, this.#position, this.#records);
-    }
-    sets.readRecord(this.#records.at(this.#at++), this.member);
+    let record: number;
+    do {
+      while (this.#at === this.#records.length) {
+        if (this.#position === scanEnd) return false;
+        this.#records.clear();
+        this.#at = 0;
+        this.#position = sets.walkTable(this.#entry, this.#position, this.#records);
+      }
+      record = this.#records.at(this.#at++);
+    } while (this.#hiddenUntilMs > 0 && sets.isRecordOverdue(this.#entry, record, this.#hiddenUntilMs));
+    sets.readRecord(record, this.member);
     return true;
   }
 }

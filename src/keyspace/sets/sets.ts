@@ -20,6 +20,7 @@ import { Listpack } from '../../structures/listpack.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import { beginChange } from '../change-mark.ts';
 import { encodingOf, freeingPosition, setEncoding, setFreeingPosition, setValueAddress, valueAddress } from '../entry.ts';
+import { isOverdue } from '../hashes/field-record.ts';
 import { ExpiringMembers } from './expiring-members.ts';
 import { MemberTable } from './member-table.ts';
 import { SetCursor } from './set-cursor.ts';
@@ -216,6 +217,16 @@ export class Sets implements ExpiringKind {
     if (!this.#mayExpire(entry)) return 0;
     const { bytes, offset, length } = this.#spell(member);
     return this.#expiring.expiry(valueAddress(this.#arena, entry), bytes, offset, length);
+  }
+
+  /** Whether the set has a member whose time is not over. */
+  hasLive(entry: number, member: ListpackValue, nowMs: number): boolean {
+    return this.has(entry, member) && !isOverdue(this.expiryOf(entry, member), nowMs);
+  }
+
+  /** Whether the time of a record of a set that is a table is over. */
+  isRecordOverdue(entry: number, record: number, nowMs: number): boolean {
+    return this.#mayExpire(entry) && isOverdue(this.#expiring.recordExpiry(record), nowMs);
   }
 
   /** Lets a member, which there is, expire at a time; never for 0. Throws ArenaFullError. */

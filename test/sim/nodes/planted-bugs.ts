@@ -13,6 +13,7 @@ export interface PlantedBug {
 }
 
 const hasAof = (plan: Plan): boolean => plan.directives['appendonly'] === 'yes';
+const hasFieldExpiry = (plan: Plan): boolean => plan.features.includes('field-expiry');
 const withSubscribers: PlantedBug = { topology: 'steady', faults: [], needs: features.subscribers };
 
 export const plantedBugs: Record<string, PlantedBug> = {
@@ -34,6 +35,9 @@ export const plantedBugs: Record<string, PlantedBug> = {
   'offset-kept-on-a-full-disk': { topology: 'pair', faults: ['SHUTDOWN FORCE on a full disk'], needs: hasAof },
   'cluster-state-is-not-synced': { topology: 'cluster', faults: ['power loss'] },
   'resumed-script-writes-twice': { topology: 'steady', faults: [] },
+
+  // Replicas.
+  'replica-read-deletes-field': { topology: 'pair', faults: [], needs: hasFieldExpiry },
 
   // Progress.
   'idle-door-refuses-writes': { topology: 'single', faults: ['start on a full disk'] },
