@@ -8,7 +8,7 @@
  *             10  chains of a kind     11  first and 12  last line of the queue     13  lines, and 14  those with `anyChange`
  *             17  waits of clients that also wait in other shards
  *   line          LineWord, then the key
- *   wait          WaitWord, then a pair of byte offset and length for each argument, then their bytes
+ *   wait          WaitWord, then a pair of offset in the wait and length for each argument, then their bytes
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { compareBytes } from '../base/compare-bytes.ts';
@@ -250,6 +250,11 @@ export class Waits {
     return this.#arena.i32[wait * 2 + word]!;
   }
 
+  /** Returns the bytes of a wait. The offsets of its arguments count from there: those in the arena need over 32 bits. */
+  bytesOf(wait: number): Uint8Array {
+    return this.#arena.u8.subarray(wait * 8, wait * 8 + this.#arena.capacityBytes(wait));
+  }
+
   setCalled(wait: number): void {
     this.#arena.i32[wait * 2 + WaitWord.called] = 1;
   }
@@ -325,14 +330,14 @@ export class Waits {
     i32[at + WaitWord.spans] = spans ? 1 : 0;
     i32[at + WaitWord.id] = id;
     i32[at + WaitWord.argc] = words.length;
-    let offset = (at + WaitWord.args + words.length * 2) * 4;
+    let offset = (WaitWord.args + words.length * 2) * 4;
     for (let i = 0; i < words.length; i++) {
       const word = words[i]!;
       const length = typeof word === 'number' ? from.length(word) : word.length;
       i32[at + WaitWord.args + i * 2] = offset;
       i32[at + WaitWord.args + i * 2 + 1] = length;
-      if (typeof word === 'number') copyBytes(u8, offset, from.bytes, from.offset(word), length);
-      else copyBytes(u8, offset, word, 0, length);
+      if (typeof word === 'number') copyBytes(u8, wait * 8 + offset, from.bytes, from.offset(word), length);
+      else copyBytes(u8, wait * 8 + offset, word, 0, length);
       offset += length;
     }
   }

@@ -237,14 +237,14 @@ export class Waiters implements KeyWaits {
 
   /** Makes the request the command about the first of these keys, or about all if they are streams. */
   #load(all: readonly Ready[]): void {
-    const { keyspace, keyspace: { waits, arena }, wait } = all[0]!;
+    const { keyspace, keyspace: { waits }, wait } = all[0]!;
     const request = this.#request;
     request.id = waits.word(wait, WaitWord.id);
     request.argc = waits.word(wait, WaitWord.argc);
     request.slot = slotOf(keyspace, waits.word(wait, WaitWord.line));
     if (request.argc * 2 > request.args.length) request.args = withRoom(request.args, request.argc * 2);
     for (let word = 0; word < request.argc * 2; word++) request.args[word] = waits.word(wait, WaitWord.args + word);
-    request.bytes = arena.u8;
+    request.bytes = waits.bytesOf(wait);
     if (all.length === 1 || waits.word(wait, WaitWord.type) !== ValueType.stream) return;
     // A command about one stream ends with its key and an id.
     const keyAt = request.argc - 2;
@@ -317,9 +317,9 @@ function accepts(waits: Waits, wait: number, type: number): boolean {
   return type === waits.word(wait, WaitWord.type) || waits.word(wait, WaitWord.anyChange) === 1;
 }
 
-function argumentOf({ keyspace: { waits, arena }, wait }: Ready, i: number): Uint8Array {
+function argumentOf({ keyspace: { waits }, wait }: Ready, i: number): Uint8Array {
   const offset = waits.word(wait, WaitWord.args + i * 2);
-  return arena.u8.subarray(offset, offset + waits.word(wait, WaitWord.args + i * 2 + 1));
+  return waits.bytesOf(wait).subarray(offset, offset + waits.word(wait, WaitWord.args + i * 2 + 1));
 }
 
 function slotOf({ waits, arena }: Keyspace, line: number): number {
