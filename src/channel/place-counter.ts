@@ -32,6 +32,12 @@ export class PlaceCounter {
     this.#lock = layout.words(1);
   }
 
+  /** Prepares new memory. */
+  format(lastPlace: number): void {
+    this.#checkpoint[0] = lastPlace;
+    this.#word[0] = lastPlace << 1;
+  }
+
   /** The last place at the time of this thread's last call. */
   get seenPlace(): number {
     const checkpoint = this.#checkpoint[0]!;

@@ -28,6 +28,11 @@ export function distance(number: number, from: number): number {
   return (number - from) | 0;
 }
 
+/** Returns the number of the run after another. It is never 0, which stands for no run. */
+export function runAfter(number: number): number {
+  return (number + 1) | 0 || 1;
+}
+
 /** Returns the place of what a shard does between the part at `place` and its next. */
 export function placeBehind(place: number): number {
   return place + 0.5;

@@ -20,6 +20,7 @@
  * Rings may lie in one buffer. They then share its views, which stay in the processor's cache while a thread goes from ring to ring.
  */
 import { assert } from '../base/assert.ts';
+import { firstCount } from '../base/head-start.ts';
 import { type MemoryRange, shrinkRing } from '../base/system-memory.ts';
 
 const tailWord = 0;
@@ -36,7 +37,14 @@ export function ringMemory(capacities: readonly number[]): MemoryRange[] {
   const lengths = capacities.map((bytes) => dataWord * 4 + bytes);
   const buffer = new SharedArrayBuffer(lengths.reduce((sum, bytes) => sum + bytes, 0));
   let end = 0;
-  return lengths.map((byteLength) => ({ buffer, byteOffset: (end += byteLength) - byteLength, byteLength }));
+  const ranges = lengths.map((byteLength) => ({ buffer, byteOffset: (end += byteLength) - byteLength, byteLength }));
+  const first = firstCount('ringGranule');
+  for (const { byteOffset } of first === 0 ? [] : ranges) {
+    const words = new Int32Array(buffer, byteOffset, dataWord);
+    words[tailWord] = words[headWord] = first;
+    words[shiftWord] = -first;
+  }
+  return ranges;
 }
 
 export class Ring {
@@ -49,6 +57,7 @@ export class Ring {
   /** The index of the ring's first word. */
   readonly #base: number = 0;
   readonly #mask: number = 0;
+  readonly #firstPosition: number = firstCount('ringGranule');
   readonly #side: 'producer' | 'consumer';
   /** The position up to which this side has written or read. The other side learns of it later. */
   #position: number = 0;
@@ -87,7 +96,7 @@ export class Ring {
 
   /** Whether nothing has been published, so that the ring has taken no memory. That also holds for a moment when its positions wrap. */
   get isUnused(): boolean {
-    return this.i32[this.#base + tailWord] === 0;
+    return this.i32[this.#base + tailWord] === this.#firstPosition;
   }
 
   // Producer side.

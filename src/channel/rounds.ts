@@ -11,6 +11,7 @@
  * Rounds are odd numbers that wrap around, so 0 stands for no stamp.
  */
 import type { Clock } from '../base/clock.ts';
+import { firstCount } from '../base/head-start.ts';
 import { floatsOver, type Layout } from './layout.ts';
 import { OrderedFloats } from './memory-order.ts';
 
@@ -69,8 +70,8 @@ export class Rounds {
   // The main thread.
 
   turnOn(): void {
-    this.#i32[openWord] = 1;
-    this.#i32[releasedWord] = -1;
+    this.#i32[openWord] = firstCount('round') | 1;
+    this.#i32[releasedWord] = this.#i32[openWord] - 2;
     Atomics.store(this.#i32, onWord, 1);
   }
 

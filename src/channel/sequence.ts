@@ -10,6 +10,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { maxLaneParts } from '../base/capacities.ts';
+import { firstCount } from '../base/head-start.ts';
 import type { Layout } from './layout.ts';
 import { OrderedFloats, readAfterAtomic } from './memory-order.ts';
 import { PlaceCounter } from './place-counter.ts';
@@ -73,6 +74,9 @@ export class Sequence {
 
   /** Prepares new memory. */
   format(): void {
+    this.#counter.format(firstCount('place') >>> 0);
+    this.#lastTicket[0] = firstCount('ticket');
+    for (const ends of [this.#tails, this.#heads]) ends.fill(firstCount('place'));
     for (const horizons of this.#horizons) {
       for (let door = 0; door < this.#doorCount; door++) horizons.set(door, Infinity);
     }

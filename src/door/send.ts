@@ -16,6 +16,8 @@
  * A defect stops nobody else: a run counts only once it is closed.
  */
 import { maxBatchRuns, maxRingCommandBytes, pipelinedMax, sharedArgcMax } from '../base/capacities.ts';
+import { firstCount } from '../base/head-start.ts';
+import { runAfter } from '../channel/position.ts';
 import { maxRingArguments, packContext, RequestFlag, Trait } from '../channel/records.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
 import { isShortScript } from '../commands/call/extent.ts';
@@ -63,7 +65,7 @@ export class Send {
   readonly #oneShard = [0];
   readonly #batches: Batches;
   readonly #scripts: ScriptStore;
-  readonly #sender: Sender = { connection: 0, context: 0, number: 0 };
+  readonly #sender: Sender = { connection: 0, context: 0, number: firstCount('run') };
   /** The client in hand, and how its commands are executed and answered. */
   #session: Session | undefined;
   #context = 0;
@@ -391,7 +393,7 @@ export class Send {
   /** The client's first run follows, for `shard`. */
   #join({ replies, index, listens }: Session, batch: Batch, shard: number): void {
     replies.join(batch, index);
-    if (listens) this.#batches.addListener(batch, shard, (this.#sender.number + 1) | 0);
+    if (listens) this.#batches.addListener(batch, shard, runAfter(this.#sender.number));
   }
 
   /** Whether the batch in which the client has commands takes a further one. */
@@ -453,7 +455,7 @@ export class Send {
     const sender = this.#sender;
     sender.connection = index;
     sender.context = context;
-    sender.number = (sender.number + 1) | 0;
+    sender.number = runAfter(sender.number);
     return sender;
   }
 }

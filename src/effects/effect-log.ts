@@ -36,6 +36,7 @@
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
+import { firstCount } from '../base/head-start.ts';
 import { shrinkRing } from '../base/system-memory.ts';
 import { ChecksumLine, checksumLineBytesMax, linkLine } from './checksum-line.ts';
 import { FileOutput } from './file-output.ts';
@@ -70,6 +71,9 @@ export const LogWord = {
   fileEnd: 36,
   writeRequests: 38,
 } as const;
+
+const positionWords = (['head', 'switchPosition', 'written', 'toldDurable', 'consumed', 'durable'] as const)
+  .map((name) => LogWord[name]);
 
 export const TransactionState = {
   none: 0,
@@ -128,7 +132,10 @@ export class EffectLog {
       'an effect log holds a power of two of bytes, at most 1 GiB',
     );
     const log = new EffectLog(new SharedArrayBuffer(headerBytes + capacityBytes), control, reader);
-    log.words[LogWord.limit] = capacityBytes;
+    const first = firstCount('logByte');
+    for (const word of positionWords) log.words[word] = first;
+    log.words[LogWord.limit] = first + capacityBytes;
+    log.startOver();
     log.words[LogWord.selectedDb] = -1;
     log.words[LogWord.second] = -1;
     return log;

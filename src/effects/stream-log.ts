@@ -6,11 +6,12 @@
  *              32…  the marks, a ring: position behind it, database selected there, number of its run, moment, float64 place in the sequence
  *
  * Places and runs tell the reader in which order the logs of all shards belong together. A moment that is to be found again has a mark in the
- * log of each shard, with the same number. Marks are numbered from 0 on, as int32 that wrap around. Doors have such logs too, for their batches
+ * log of each shard, with the same number. Marks are numbered as int32 that wrap around. Doors have such logs too, for their batches
  * (replication/batch-order.ts).
  */
 import { assert, assertsAll } from '../base/assert.ts';
 import { streamMarksMax } from '../base/capacities.ts';
+import { firstCount } from '../base/head-start.ts';
 import { placeBehind } from '../channel/position.ts';
 import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
@@ -46,7 +47,10 @@ export class StreamLog {
   static create(capacityBytes: number, logControl: LogControl, reader: LogReader): StreamLog {
     const log = EffectLog.create(capacityBytes, logControl, reader);
     log.words[LogWord.enabled] = 1;
-    return new StreamLog(log, new SharedArrayBuffer((firstMark + streamMarksMax * markWords) * 4), reader);
+    const marks = new Int32Array(new SharedArrayBuffer((firstMark + streamMarksMax * markWords) * 4));
+    marks[publishedWord] = marks[setWord] = marks[takenWord] = firstCount('mark');
+    marks[positionWord] = marks[wordOf(marks[setWord] - 1)] = log.head;
+    return new StreamLog(log, marks.buffer, reader);
   }
 
   static attach({ log, marks }: StreamLogHandle, reader: LogReader): StreamLog {

@@ -49,6 +49,8 @@ export interface ArenaSize {
   readonly initialBytes: number;
   /** The address space to reserve, at most 16 GiB. It is halved, down to 1 GiB, while the system refuses it. */
   readonly maxBytes: number;
+  /** For tests: blocks begin at this offset (base/head-start.ts). What lies below takes no memory, and counts nowhere. */
+  readonly firstByte?: number;
 }
 
 export class Arena extends SharedPages {
@@ -57,8 +59,14 @@ export class Arena extends SharedPages {
   /** Is told how the open collection grows and shrinks. */
   collections: { grow(db: number, entry: number, granules: number): void } | undefined;
 
-  static create(size: ArenaSize): Arena {
-    return new Arena(reserve(size.initialBytes, size.maxBytes));
+  static create({ initialBytes, maxBytes, firstByte = 0 }: ArenaSize): Arena {
+    const headerPages = firstPageOf(Math.ceil(Math.min(MOST_BYTES, maxBytes) / PAGE_BYTES));
+    const skippedPages = Math.max(0, Math.floor(firstByte / PAGE_BYTES) - headerPages);
+    const skippedBytes = skippedPages * PAGE_BYTES;
+    if (skippedPages === 0) return new Arena(reserve(initialBytes, maxBytes));
+    const arena = new Arena(reserve(skippedBytes + Math.max(initialBytes, headerPages * PAGE_BYTES), skippedBytes + maxBytes));
+    arena.skipPages(skippedPages, headerPages + skippedPages);
+    return arena;
   }
 
   /** Returns the arena that another thread has created in `memory`. */

@@ -45,6 +45,8 @@ export const ACCOUNTS = 21;
 export const ACCOUNT_STRIDE = 22;
 /** Each command reads this, so it shares no cache line with the counts that each allocation changes. */
 export const CAPACITY_PAGES = 23;
+/** The pages below the first that a test has left out. */
+export const SKIPPED_PAGES = 24;
 /** The first slab with room, for each size class. A slab is named by its first page. */
 export const CLASS_PAGES = 384;
 /** The first free run that holds memory, and the first that holds none, for each bin. */

@@ -13,7 +13,7 @@ import { refuseHugePages, wantHugePages } from '../base/system-memory.ts';
 import {
   CAPACITY_PAGES, descriptorOf, DESCRIPTORS, DESCRIPTOR_WORDS, EMPTY_BINS, FIRST_PAGE, FREE_RUNS, HELD_BINS, HELD_PAGES, HUGE, KIND,
   KIND_FREE, KIND_RUN_END, LEAST_FREE, LENGTH, MAGIC, MAGIC_VALUE, MAX_PAGES, NEXT, PAGE_BYTES, PREV, RESERVED_PAGES, RETURNED, TOP_PAGE,
-  TOUCHED_PAGES,
+  SKIPPED_PAGES, TOUCHED_PAGES,
 } from './layout.ts';
 import { BIN_COUNT, binOf } from './size-classes.ts';
 import { bufferOf, type WasmMemory } from './wasm-memory.ts';
@@ -59,7 +59,7 @@ export class SharedPages {
 
   /** The greatest size that the buffer can reach, in bytes. */
   get maxBytes(): number {
-    return this.i32[MAX_PAGES]! * PAGE_BYTES;
+    return (this.i32[MAX_PAGES]! - this.i32[SKIPPED_PAGES]!) * PAGE_BYTES;
   }
 
   /** The number of free pages whose memory the system still counts as the process's. */
@@ -110,6 +110,14 @@ export class SharedPages {
     const bytes = Math.max(this.i32[TOP_PAGE]!, this.i32[HUGE]!) * PAGE_BYTES;
     refuseHugePages(this.buffer, bytes);
     if (this.i32[HUGE] !== 0) wantHugePages(this.buffer, bytes);
+  }
+
+  /** Leaves `pages` of a new memory unused for good, so that it begins with `firstPage`. */
+  protected skipPages(pages: number, firstPage: number): void {
+    const i32 = this.i32;
+    assert(firstPage >= i32[FIRST_PAGE]! && firstPage <= i32[CAPACITY_PAGES]!, 'the first page exists');
+    i32[SKIPPED_PAGES] = pages;
+    i32[FIRST_PAGE] = i32[TOP_PAGE] = i32[TOUCHED_PAGES] = firstPage;
   }
 
   /** Hands out `pages` neighbouring pages. Returns the number of the first one, or 0 if there is no room. */
@@ -221,7 +229,7 @@ export class SharedPages {
     this.#makeViews();
     this.i32[CAPACITY_PAGES] = this.#viewPages;
     // Small arenas stay without huge pages, since such a page takes memory as a whole.
-    if (this.i32[HUGE] === 0 && goal > hugeFromPages) {
+    if (this.i32[HUGE] === 0 && goal - this.i32[SKIPPED_PAGES]! > hugeFromPages) {
       this.i32[HUGE] = capacity;
       wantHugePages(this.buffer, capacity * PAGE_BYTES);
     }

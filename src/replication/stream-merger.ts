@@ -7,6 +7,7 @@
  *
  * A batch of many runs usually lies in its door's log too, already in order (batch-order.ts). It is then taken from there in one piece.
  */
+import { firstCount } from '../base/head-start.ts';
 import { comparePositions } from '../channel/position.ts';
 import { selectCommand } from '../effects/effect-writer.ts';
 import type { StreamLog } from '../effects/stream-log.ts';
@@ -48,7 +49,9 @@ export class StreamMerger {
   readonly #sink: StreamSink;
 
   constructor(shardLogs: readonly StreamLog[], doorLogs: readonly StreamLog[], sink: StreamSink) {
-    this.#all = [...doorLogs, ...shardLogs].map((log, i) => ({ log, isDoors: i < doorLogs.length, pieces: [], position: 0, db: -1, next: 0, ripe: 0, seen: 0, moment: 0 }));
+    const [position, next] = [firstCount('logByte'), firstCount('mark')];
+    this.#all = [...doorLogs, ...shardLogs].map((log, i) =>
+      ({ log, isDoors: i < doorLogs.length, pieces: [], position, db: -1, next, ripe: next, seen: next, moment: 0 }));
     this.#shards = this.#all.slice(doorLogs.length);
     this.#sink = sink;
   }

@@ -1,6 +1,7 @@
 /** Makes the shared memory of the shards, and is the main thread's view of it. */
 import { initialArenaBytes, replyRingBytes, requestRingBytes } from '../../base/capacities.ts';
 import { Clock } from '../../base/clock.ts';
+import { firstArenaByte } from '../../base/head-start.ts';
 import { systemRandom } from '../../base/system-random.ts';
 import { Control } from '../../channel/control.ts';
 import type { EffectLog } from '../../effects/effect-log.ts';
@@ -50,7 +51,8 @@ export class ShardPool {
       hashSeeds: [randomSeed(), randomSeed()],
       control: Control.create(shardCount, doorCount).buffer,
       lanes: effectLogs.map((_, shard) => ringsOfDoors.map((rings) => ({ requests: rings[2 * shard]!, replies: rings[2 * shard + 1]! }))),
-      arenas: effectLogs.map(() => Arena.create({ initialBytes: initialArenaBytes, maxBytes: maxArenaBytes }).memory),
+      arenas: effectLogs.map((_, shard) =>
+        Arena.create({ initialBytes: initialArenaBytes, maxBytes: maxArenaBytes, firstByte: firstArenaByte(shard) }).memory),
       effectLogs: effectLogs.map((log) => log.handle),
       stats: effectLogs.map((_, shard) => ShardStats.create(rows.length, databaseCount, slotsOfShard(shard, shardCount)).buffer),
       cold: coldDirectory === undefined ? undefined : makeColdPlaces(coldDirectory, shardCount),

@@ -11,7 +11,7 @@ class Bench {
   readonly waits: Waits;
 
   constructor(maxBytes = 1 << 26) {
-    this.arena = Arena.create({ initialBytes: 1 << 20, maxBytes });
+    this.arena = Arena.create({ initialBytes: 1 << 20, maxBytes, firstByte: 2 ** 32 });
     this.waits = new Waits(this.arena);
   }
 
@@ -71,7 +71,7 @@ describe('clients that wait for a key', () => {
     const bench = new Bench();
     bench.add(1, 'a', { words: ['blmpop', '0', '', 'left'] });
     const wait = bench.waits.first(bench.line('a'));
-    const { i32, u8 } = bench.arena;
+    const [{ i32 }, u8] = [bench.arena, bench.waits.bytesOf(wait)];
     expect(bench.waits.word(wait, WaitWord.argc)).toBe(4);
     const args = Array.from({ length: 4 }, (_, i) => {
       const at = wait * 2 + WaitWord.args + i * 2;

@@ -126,6 +126,22 @@ describe('blocks', () => {
     arena.check();
   });
 
+  test.each([2, 4, 8])('begin just below %i GiB if a test asks for it, with the usual room and counts', (gibibytes) => {
+    const firstByte = gibibytes * 2 ** 30 - MIB;
+    const figures = [0, firstByte].map((first) => {
+      const arena = Arena.create({ initialBytes: 0, maxBytes: 8 * MIB, firstByte: first });
+      const blocks = [arena.alloc(MIB, Purpose.value)];
+      expect(blocks[0]! * 8).toBe(first || 2 ** 16);
+      while (blocks.at(-1) !== 0) blocks.push(arena.tryAlloc(MIB, Purpose.value));
+      arena.check();
+      const full = [blocks.length, arena.usedBytes, arena.reservedBytes, arena.residentBytes, arena.maxBytes];
+      for (const block of blocks.slice(0, -1)) arena.free(block, Purpose.value);
+      arena.check();
+      return [...full, arena.residentBytes];
+    });
+    expect(figures[1]).toEqual(figures[0]);
+  });
+
   test('beyond the eighth GiB have int32 addresses that reach their memory', () => {
     const arena = Arena.create({ initialBytes: 0, maxBytes: 2 ** 34 });
     const large = arena.alloc(9 * 2 ** 30, Purpose.value);
