@@ -36,9 +36,10 @@ export class Questioner {
     const maxByteLength = headBytes + answerBytesMax;
     const answer = this.#answer ??= new SharedArrayBuffer(answerFirstBytes, { maxByteLength });
     const head = new Int32Array(answer, 0, 2);
-    head[0] = 0;
+    Atomics.store(head, 0, 0);
     this.#send({ kind: 'question', ...command, answer });
-    Atomics.wait(head, 0, 0);
+    // The wake-up for the previous question may come only now.
+    while (Atomics.load(head, 0) === 0) Atomics.wait(head, 0, 0);
     const reply = new Uint8Array(head[1]!);
     reply.set(new Uint8Array(answer, headBytes, reply.length));
     if (answer.byteLength > answerKeptBytes) this.#answer = undefined;
