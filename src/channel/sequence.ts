@@ -215,8 +215,11 @@ export class Sequence {
     return head === Atomics.load(this.#tails, shard * lineWords) ? -1 : this.#entries[this.#entryAt(shard, head)]!;
   }
 
-  /** Puts the only part in a door's lane first in the queue. It takes over the place of the last direct command. */
-  pushFirst(shard: number, door: number): void {
+  /** Puts the only part in a door's lane first in the queue. It takes over `place` from the last direct command. */
+  pushFirst(shard: number, door: number, place: number): void {
+    // The lock passes to a worker with no look at the queue, which is when other parts publish their places.
+    // Bug switch suspended-script-hides-its-place: skip.
+    this.setNext(shard, place, 0);
     const head = (this.#heads[shard * lineWords]! - 1) | 0;
     this.#entries[this.#entryAt(shard, head)] = door;
     this.#shardPlaces[shard * lineFloats]! -= 1;

@@ -2,8 +2,9 @@
  * Has a client that waits for keys of several shards served by the write that comes first in the sequence. Shards do not wait for each other
  * otherwise, so a later write might get there first. Therefore a shard in which such a client waits executes what may serve anybody only when
  * all other shards of that kind have executed what comes earlier. Until then it is parked (runner.ts). The earliest write waits for no other,
- * so there is no deadlock.
+ * so there is no deadlock, provided that each shard that waits has published its own position.
  */
+import { assert } from '../base/assert.ts';
 import { withRoom } from '../base/with-room.ts';
 import type { Control } from '../channel/control.ts';
 import { comparePositions } from '../channel/position.ts';
@@ -97,9 +98,20 @@ export class WaitOrder {
       if (isCrossed && run === wholePart && place === part.place) return false;
       const order = comparePositions(place, isByRun ? sequence.nextRun(shard) : 0, part.place, isByRun ? part.i32[run + runWord.number]! : 0);
       // Bug switch later-push-serves-a-waiting-client: skip.
-      if ((order || shard - this.#parts.index) < 0) return false;
+      if ((order || shard - this.#parts.index) < 0) return this.#wait(part);
     }
     return true;
+  }
+
+  /** If others saw an older place for a shard of a part that waits, an earlier part would wait for this one. */
+  #wait(part: Part): false {
+    const { sequence, shardCount } = this.#control;
+    for (let shard = 0; shard < shardCount; shard++) {
+      const isHeld = shard === this.#parts.index || isHeldBy(part, shard);
+      if (!isHeld || this.#keyspaces[shard]!.waits.spanningCount === 0) continue;
+      assert(sequence.nextPlace(shard) === part.place, 'a part that waits has published its place in all its shards');
+    }
+    return false;
   }
 }
 

@@ -148,8 +148,10 @@ export class Batches {
     batch.place = place;
     for (const shard of batch.shards) {
       this.#publish(batch, shard);
-      this.#control.sequence.pushFirst(shard, this.#door);
+      this.#control.sequence.pushFirst(shard, this.#door, place);
     }
+    // A shard may have parked for the old place of one of these.
+    this.#control.locks.resumeParked();
   }
 
   #close(batch: Batch): void {
