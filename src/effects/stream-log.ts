@@ -3,11 +3,12 @@
  * cut it. Between two marks lie whole commands and transactions.
  *
  *   int32 word  0   marks published     1   position of the last one set     2   marks set     16   marks taken
- *              32…  the marks, a ring: position behind it, database selected there, number of its run, moment, float64 place in the sequence
+ *              32…  the marks (mark-ring.ts)
  *
  * Places and runs tell the reader in which order the logs of all shards belong together. A moment that is to be found again has a mark in the
- * log of each shard, with the same number. Marks are numbered as int32 that wrap around. Doors have such logs too, for their batches
- * (replication/batch-order.ts).
+ * log of each shard, with the same number. Doors have such logs too, for their batches (replication/batch-order.ts).
+ *
+ * A writer may sleep for room, of bytes or of marks. The reader makes that whether or not it can send anything yet.
  */
 import { assert, assertsAll } from '../base/assert.ts';
 import { streamMarksMax } from '../base/capacities.ts';
@@ -17,13 +18,13 @@ import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
 import type { EffectLogHandle, LogReader } from './effect-log.ts';
 import type { LogControl } from './log-control.ts';
+import { markBytes, MarkRing } from './mark-ring.ts';
 
 const publishedWord = 0;
 const positionWord = 1;
 const setWord = 2;
 const takenWord = 16;
 const firstMark = 32;
-const markWords = 6;
 const waitMs = 20;
 
 /** Plain data and shared memory. */
@@ -40,17 +41,19 @@ export function doorAsStreamReader(control: Control): LogReader {
 
 export class StreamLog {
   readonly log: EffectLog;
-  readonly #marks: Int32Array;
-  readonly #places: Float64Array;
+  readonly marks: MarkRing;
+  readonly #words: Int32Array;
   readonly #reader: LogReader;
 
   static create(capacityBytes: number, logControl: LogControl, reader: LogReader): StreamLog {
     const log = EffectLog.create(capacityBytes, logControl, reader);
     log.words[LogWord.enabled] = 1;
-    const marks = new Int32Array(new SharedArrayBuffer((firstMark + streamMarksMax * markWords) * 4));
-    marks[publishedWord] = marks[setWord] = marks[takenWord] = firstCount('mark');
-    marks[positionWord] = marks[wordOf(marks[setWord] - 1)] = log.head;
-    return new StreamLog(log, marks.buffer, reader);
+    const created = new StreamLog(log, new SharedArrayBuffer(firstMark * 4 + streamMarksMax * markBytes), reader);
+    const words = created.#words;
+    words[publishedWord] = words[setWord] = words[takenWord] = firstCount('mark');
+    words[positionWord] = log.head;
+    created.marks.set(words[setWord] - 1, log.head, 0);
+    return created;
   }
 
   static attach({ log, marks }: StreamLogHandle, reader: LogReader): StreamLog {
@@ -59,23 +62,23 @@ export class StreamLog {
 
   private constructor(log: EffectLog, marks: SharedArrayBuffer, reader: LogReader) {
     this.log = log;
-    this.#marks = new Int32Array(marks);
-    this.#places = new Float64Array(marks);
+    this.#words = new Int32Array(marks);
+    this.marks = new MarkRing(marks, firstMark * 4);
     this.#reader = reader;
   }
 
   get handle(): StreamLogHandle {
-    return { log: this.log.handle, marks: this.#marks.buffer as SharedArrayBuffer };
+    return { log: this.log.handle, marks: this.#words.buffer as SharedArrayBuffer };
   }
 
   /** The number of the first mark that is not published. */
   get published(): number {
-    return Atomics.load(this.#marks, publishedWord);
+    return Atomics.load(this.#words, publishedWord);
   }
 
   /** The number of marks that the reader has not taken. */
   get markCount(): number {
-    return (this.published - Atomics.load(this.#marks, takenWord)) | 0;
+    return (this.published - this.taken) | 0;
   }
 
   // The writer.
@@ -85,11 +88,11 @@ export class StreamLog {
    * part's marks. Returns whether it has been shown any.
    */
   mark(place: number, run: number): boolean {
-    if (this.log.words[LogWord.head] !== this.#marks[positionWord]) this.#put(place, run, 0);
+    if (this.log.words[LogWord.head] !== this.#words[positionWord]) this.#put(place, run, 0);
     return run === 0 && this.#publish();
   }
 
-  /** Whether a reader that polls has to be woken all the same. */
+  /** Whether the reader has to make room, even if it polls or can send nothing yet. */
   get isFilling(): boolean {
     return this.markCount >= streamMarksMax / 4 || this.log.freeBytes < this.log.capacityBytes / 2;
   }
@@ -100,23 +103,19 @@ export class StreamLog {
   }
 
   #put(place: number, run: number, moment: number): void {
-    const marks = this.#marks;
+    const marks = this.#words;
     const { words } = this.log;
     const count = marks[setWord]!;
     if (((count - marks[takenWord]!) | 0) >= untakenMax()) this.#waitForRoom();
-    if (assertsAll) assert(placeBehind(place) >= this.placeAt(count - 1), 'effects go to replicas in the order of their batches');
-    const at = wordOf(count);
-    marks[at] = words[LogWord.head]!;
-    marks[at + 1] = words[LogWord.selectedDb]!;
-    marks[at + 2] = run;
-    marks[at + 3] = moment;
-    this.#places[(at >> 1) + 2] = place;
+    if (assertsAll) assert(placeBehind(place) >= this.marks.placeAt(count - 1), 'effects go to replicas in the order of their batches');
+    this.marks.set(count, words[LogWord.head]!, words[LogWord.selectedDb]!);
+    this.marks.setOrder(count, place, run, moment);
     marks[positionWord] = words[LogWord.head]!;
     marks[setWord] = count + 1;
   }
 
   #publish(): boolean {
-    const marks = this.#marks;
+    const marks = this.#words;
     if (marks[setWord] === marks[publishedWord]) return false;
     this.log.announce();
     Atomics.store(marks, publishedWord, marks[setWord]!);
@@ -130,44 +129,26 @@ export class StreamLog {
 
   // Readers.
 
-  /** Returns the end of the bytes that were written before a mark. */
-  positionAt(mark: number): number {
-    return this.#marks[wordOf(mark)]!;
+  /** The number of the first mark whose room has not been given back. The one before it is still valid. */
+  get taken(): number {
+    return Atomics.load(this.#words, takenWord);
   }
 
-  /** Returns the database that is selected at a mark; -1 before the first command. */
-  dbAt(mark: number): number {
-    return this.#marks[wordOf(mark) + 1]!;
-  }
-
-  runAt(mark: number): number {
-    return this.#marks[wordOf(mark) + 2]!;
-  }
-
-  /** Returns a number below 0 if all shards have this mark; else 0. */
-  momentAt(mark: number): number {
-    return this.#marks[wordOf(mark) + 3]!;
-  }
-
-  placeAt(mark: number): number {
-    return this.#places[(wordOf(mark) >> 1) + 2]!;
-  }
-
-  /** Gives the room of the marks before `mark` back, and of the bytes before `position`. */
-  take(mark: number, position: number): void {
-    if (mark === this.#marks[takenWord]) return;
-    assert(((this.published - mark) | 0) >= 0 && ((mark - this.#marks[takenWord]!) | 0) > 0, 'effects are taken once, and only when published');
-    const wasFull = this.markCount >= untakenMax();
-    this.log.setConsumed(position);
-    Atomics.store(this.#marks, takenWord, mark);
-    if (wasFull) Atomics.notify(this.#marks, takenWord);
+  /** Gives the room of the marks before `mark` back. */
+  takeMarks(mark: number): void {
+    const before = this.#words[takenWord]!;
+    if (mark === before) return;
+    assert(((this.published - mark) | 0) >= 0 && ((mark - before) | 0) > 0, 'effects are taken once, and only when published');
+    Atomics.store(this.#words, takenWord, mark);
+    if (((this.published - before) | 0) >= untakenMax()) Atomics.notify(this.#words, takenWord);
   }
 
   #waitForRoom(): void {
     this.#publish();
-    while (this.markCount >= untakenMax()) {
+    this.log.onFull?.();
+    for (let { taken } = this; ((this.published - taken) | 0) >= untakenMax(); { taken } = this) {
       this.#reader.interrupt();
-      Atomics.wait(this.#marks, takenWord, this.#marks[takenWord]!, waitMs);
+      Atomics.wait(this.#words, takenWord, taken, waitMs);
     }
   }
 }
@@ -175,8 +156,4 @@ export class StreamLog {
 /** The last mark that was taken stays, since it tells where the next one's bytes begin. */
 function untakenMax(): number {
   return streamMarksMax - 1;
-}
-
-function wordOf(mark: number): number {
-  return firstMark + (mark & (streamMarksMax - 1)) * markWords;
 }

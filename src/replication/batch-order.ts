@@ -3,7 +3,7 @@
  * command, and the one thread that merges the stream (stream-merger.ts) would have to copy each.
  *
  * It reads the shards' logs in place, while the door's horizon keeps the merger from taking the batch. It never waits: whatever is unusual, it
- * leaves to the merger, which needs nothing from it.
+ * leaves to the merger, which needs nothing from it. That includes a log in which the merger makes room meanwhile.
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { copyWords } from '../base/word-copier.ts';
@@ -24,12 +24,15 @@ export interface WholeBatch {
 interface Share {
   readonly log: StreamLog;
   readonly view: DataView;
-  /** The numbers of the next mark, and of the one behind the last. */
+  /** The numbers of the first mark, of the next, and of the one behind the last. */
+  first: number;
   next: number;
   end: number;
   /** The position of its first byte, and where in the ring that is. */
   start: number;
   at: number;
+  /** Where in the ring it ends. */
+  endAt: number;
 }
 
 /** The merger takes fewer runs faster than a door looks for them. */
@@ -48,7 +51,7 @@ export class BatchOrder {
   readonly #turns = new Uint16Array(turnCount);
 
   constructor(shardLogs: readonly StreamLog[], own: StreamLog) {
-    this.#shares = shardLogs.map((log) => ({ log, view: viewOf(log), next: 0, end: 0, start: 0, at: 0 }));
+    this.#shares = shardLogs.map((log) => ({ log, view: viewOf(log), first: 0, next: 0, end: 0, start: 0, at: 0, endAt: 0 }));
     this.#own = own;
     this.#view = viewOf(own);
   }
@@ -73,14 +76,14 @@ export class BatchOrder {
     let first = 0;
     let count = 0;
     for (let i = 0; i < shards.length; i++) {
-      const { log, next, end } = this.#shares[shards[i]!]!;
-      if (next !== end && (first === 0 || distance(log.runAt(next), first) < 0)) first = log.runAt(next);
+      const { log: { marks }, next, end } = this.#shares[shards[i]!]!;
+      if (next !== end && (first === 0 || distance(marks.runAt(next), first) < 0)) first = marks.runAt(next);
     }
     for (let i = 0; i < shards.length; i++) {
-      const { log, next, end } = this.#shares[shards[i]!]!;
+      const { log: { marks }, next, end } = this.#shares[shards[i]!]!;
       for (let mark = next, last = -1; mark !== end; mark = (mark + 1) | 0) {
-        const turn = distance(log.runAt(mark), first);
-        if (log.runAt(mark) === 0 || turn <= last || turn >= turnCount || turns[turn] !== 0) return -1;
+        const turn = distance(marks.runAt(mark), first);
+        if (marks.runAt(mark) === 0 || turn <= last || turn >= turnCount || turns[turn] !== 0) return -1;
         turns[turn] = shards[i]! + 1;
         last = turn;
         count = Math.max(count, turn + 1);
@@ -96,25 +99,27 @@ export class BatchOrder {
     for (let turn = 0; turn < count; turn++) {
       if (this.#turns[turn] === 0) continue;
       const share = this.#shares[this.#turns[turn]! - 1]!;
-      const { log, next } = share;
-      const length = (log.positionAt(next) - log.positionAt(next - 1)) | 0;
-      if (log.dbAt(next - 1) !== db && log.dbAt(next - 1) >= 0) {
-        const select = selectCommand(log.dbAt(next - 1));
+      const { log, log: { marks }, next } = share;
+      const length = (marks.positionAt(next) - marks.positionAt(next - 1)) | 0;
+      if (length < 0 || share.at + length > share.endAt) return;
+      if (marks.dbAt(next - 1) !== db && marks.dbAt(next - 1) >= 0) {
+        const select = selectCommand(marks.dbAt(next - 1));
         ring.set(select, to);
         to += select.length;
       }
       if (length < shortBytes) copyWords(this.#view, to, share.view, share.at, length);
       else copyBytes(ring, to, log.log.ring, share.at, length);
       to += length;
-      db = log.dbAt(next);
+      db = marks.dbAt(next);
       share.at += length;
       share.next = (next + 1) | 0;
     }
-    // The merger may have made room in a full log meanwhile, and then the bytes there were somebody else's.
+    // The merger may have made room in a full log meanwhile, and then bytes and marks were somebody else's.
     fence();
     for (let i = 0; i < shards.length; i++) {
-      const { log, start, end } = this.#shares[shards[i]!]!;
-      if (start !== log.positionAt(end - 1) && ((log.log.consumed - start) | 0) > 0) return;
+      const { log, start, first, end } = this.#shares[shards[i]!]!;
+      if (distance(log.taken, first) > 0) return;
+      if (first !== end && ((log.log.consumed - start) | 0) > 0) return;
     }
     words[LogWord.selectedDb] = db;
     words[LogWord.head]! += to - from;
@@ -124,17 +129,19 @@ export class BatchOrder {
 
 /** Finds a shard's share of the batch at a place. Returns its bytes; Infinity if they do not lie together. */
 function find(share: Share, place: number): number {
-  const { log } = share;
+  const { log, log: { marks, taken } } = share;
   let end = log.published;
-  while (log.placeAt(end - 1) > place) end = (end - 1) | 0;
+  while (end !== taken && marks.placeAt(end - 1) > place) end = (end - 1) | 0;
   let next = end;
-  while (log.placeAt(next - 1) === place) next = (next - 1) | 0;
-  share.next = next;
+  while (next !== taken && marks.placeAt(next - 1) === place) next = (next - 1) | 0;
+  share.first = share.next = next;
   share.end = end;
-  share.start = log.positionAt(next - 1);
+  share.start = marks.positionAt(next - 1);
   share.at = log.log.placeOf(share.start);
-  const bytes = (log.positionAt(end - 1) - share.start) | 0;
-  return log.placeAt(next - 1) < place && share.at + bytes <= log.log.capacityBytes ? bytes : Infinity;
+  const bytes = (marks.positionAt(end - 1) - share.start) | 0;
+  share.endAt = share.at + bytes;
+  const isWhole = marks.placeAt(next - 1) < place && distance(log.taken, next) <= 0;
+  return isWhole && share.endAt <= log.log.capacityBytes ? bytes : Infinity;
 }
 
 function viewOf({ log: { ring } }: StreamLog): DataView {

@@ -6,10 +6,14 @@
  * executed has had no answer, so nobody can tell that later ones are taken before it.
  *
  * A batch of many runs usually lies in its door's log too, already in order (batch-order.ts). It is then taken from there in one piece.
+ *
+ * What has to wait for the horizon is moved out of a log that fills up, both bytes and marks. So no writer waits for the
+ * horizon, which may itself be waiting for that writer's thread.
  */
 import { firstCount } from '../base/head-start.ts';
 import { comparePositions } from '../channel/position.ts';
 import { selectCommand } from '../effects/effect-writer.ts';
+import { markBytes, MarkRing } from '../effects/mark-ring.ts';
 import type { StreamLog } from '../effects/stream-log.ts';
 
 export interface StreamSink {
@@ -25,6 +29,9 @@ interface Held {
   readonly log: StreamLog;
   readonly isDoors: boolean;
   readonly pieces: Buffer[];
+  /** The marks from `next` up to `taken`, whose room in the log has been given back. */
+  copies: MarkRing | undefined;
+  taken: number;
   /** The position up to which bytes have been taken out of the log. */
   position: number;
   /** The database at the last mark. */
@@ -50,8 +57,10 @@ export class StreamMerger {
 
   constructor(shardLogs: readonly StreamLog[], doorLogs: readonly StreamLog[], sink: StreamSink) {
     const [position, next] = [firstCount('logByte'), firstCount('mark')];
-    this.#all = [...doorLogs, ...shardLogs].map((log, i) =>
-      ({ log, isDoors: i < doorLogs.length, pieces: [], position, db: -1, next, ripe: next, seen: next, moment: 0 }));
+    this.#all = [...doorLogs, ...shardLogs].map((log, i) => ({
+      log, isDoors: i < doorLogs.length, pieces: [], copies: undefined,
+      taken: next, position, db: -1, next, ripe: next, seen: next, moment: 0,
+    }));
     this.#shards = this.#all.slice(doorLogs.length);
     this.#sink = sink;
   }
@@ -85,14 +94,14 @@ export class StreamMerger {
     const horizon = horizonNow();
     for (const held of all) held.seen = held.log.published;
     let isInTheWay = false;
-    for (let first = this.#earliest(); first !== undefined && first.log.placeAt(first.next) < horizon; first = this.#earliest()) {
-      const moment = first.log.momentAt(first.next);
+    for (let first = this.#earliest(); first !== undefined && placeAt(first, first.next) < horizon; first = this.#earliest()) {
+      const moment = marksWith(first, first.next).momentAt(first.next);
       isInTheWay = !hasRipe(first);
       if (isInTheWay || (moment !== 0 && !this.#takeMoment(moment))) break;
       if (first.isDoors) this.#takeBatch(first);
       else if (moment === 0) take(first, first.next, this.#sink);
     }
-    for (const { log, next, position } of all) log.take(next, position);
+    for (const held of all) giveRoomBack(held);
     this.isBehind = all.some(hasRipe);
     return isInTheWay && this.isBehind;
   }
@@ -103,23 +112,24 @@ export class StreamMerger {
     let place = Infinity;
     let run = 0;
     for (const held of this.#all) {
-      const { log, next } = held;
-      if (next === held.seen || comparePositions(log.placeAt(next), log.runAt(next), place, run) >= 0) continue;
-      if (log.placeAt(next) === place && earliest!.isDoors) continue;
+      const { next } = held;
+      const marks = marksWith(held, next);
+      if (next === held.seen || comparePositions(marks.placeAt(next), marks.runAt(next), place, run) >= 0) continue;
+      if (marks.placeAt(next) === place && earliest!.isDoors) continue;
       earliest = held;
-      place = log.placeAt(next);
-      run = log.runAt(next);
+      place = marks.placeAt(next);
+      run = marks.runAt(next);
     }
     return earliest;
   }
 
   /** Takes a batch from its door's log, and passes over its parts in those of the shards. */
   #takeBatch(door: Held): void {
-    const place = door.log.placeAt(door.next);
+    const place = placeAt(door, door.next);
     take(door, door.next, this.#sink);
     for (const shard of this.#shards) {
       let end = shard.next;
-      while (end !== shard.seen && shard.log.placeAt(end) === place) end = (end + 1) | 0;
+      while (end !== shard.seen && placeAt(shard, end) === place) end = (end + 1) | 0;
       if (end !== shard.next) take(shard, (end - 1) | 0, nowhere);
     }
   }
@@ -127,7 +137,9 @@ export class StreamMerger {
   /** Takes a moment from all logs, or from those that a defect has left. Returns false if some shard has not come to it. */
   #takeMoment(moment: number): boolean {
     const left = this.#shards.filter((shard) => shard.moment !== moment);
-    if (!left.every(({ log, next, seen }) => next !== seen && log.momentAt(next) === moment)) return false;
+    const isThere = (held: Held): boolean =>
+      held.next !== held.seen && marksWith(held, held.next).momentAt(held.next) === moment;
+    if (!left.every(isThere)) return false;
     for (const shard of left) {
       take(shard, shard.next, this.#sink);
       shard.moment = moment;
@@ -141,19 +153,38 @@ function hasRipe({ next, ripe }: Held): boolean {
   return ((ripe - next) | 0) > 0;
 }
 
+/** Returns the ring in which a mark lies. */
+function marksWith(held: Held, mark: number): MarkRing {
+  return ((mark - held.taken) | 0) < 0 ? held.copies! : held.log.marks;
+}
+
+function placeAt(held: Held, mark: number): number {
+  return marksWith(held, mark).placeAt(mark);
+}
+
+/** Frees the room of all that has gone to the sink. */
+function giveRoomBack(held: Held): void {
+  const { log, next, position } = held;
+  if (position !== log.log.consumed) log.log.setConsumed(position);
+  if (((next - held.taken) | 0) < 0) return;
+  held.copies = undefined;
+  log.takeMarks((held.taken = next));
+}
+
 /** Gives a sink the bytes of a log up to a mark. */
 function take(held: Held, mark: number, sink: StreamSink): void {
-  const { log, pieces } = held;
+  const { pieces } = held;
+  const marks = marksWith(held, mark);
   // It is below 0 if the mark is among what was taken out of the log.
-  const length = (log.positionAt(mark) - held.position) | 0;
+  const length = (marks.positionAt(mark) - held.position) | 0;
   const heldBytes = pieces.length === 0 ? 0 : pieces.reduce((sum, piece) => sum + piece.length, 0);
   if (length + heldBytes > 0) {
     if (held.db >= 0 && held.db !== sink.db) select(held, sink);
     if (heldBytes > 0) for (const piece of takeOut(pieces, heldBytes + Math.min(0, length))) sink.append(piece, 0, piece.length);
     if (length > 0) copyOut(held, length, sink);
-    sink.db = log.dbAt(mark);
+    sink.db = marks.dbAt(mark);
   }
-  held.db = log.dbAt(mark);
+  held.db = marks.dbAt(mark);
   held.next = (mark + 1) | 0;
 }
 
@@ -164,13 +195,29 @@ function select({ log: { log }, pieces, position, db }: Held, sink: StreamSink):
   sink.append(command, 0, command.length);
 }
 
-/** Makes room in a full log. This is needed for a batch larger than the log, whose writer has to go on before any of it can be taken. */
+/** Makes room in a log that fills up, behind a horizon or with a batch that is larger than the log. */
 function makeRoom(shard: Held): void {
+  // Bug switch full-stream-log-waits-for-the-horizon: skip.
+  if (shard.log.isFilling) moveMarksOut(shard);
   const { log } = shard.log;
   const length = (log.written - shard.position) | 0;
   if (length < log.capacityBytes / 2) return;
   copyOut(shard, length, { append: (ring, at, count) => { shard.pieces.push(Buffer.from(ring.subarray(at, at + count))); } });
   log.setConsumed(shard.position);
+}
+
+function moveMarksOut(held: Held): void {
+  const { log, next, taken, copies } = held;
+  const end = log.published;
+  const count = (end - next) | 0;
+  if (end === taken) return;
+  if (copies === undefined || count > copies.capacity) {
+    held.copies = new MarkRing(new ArrayBuffer(2 ** Math.ceil(Math.log2(count)) * markBytes), 0);
+    if (copies !== undefined) held.copies.copyFrom(copies, next, taken);
+  }
+  // Rare: marks are moved out of a stream's log.
+  held.copies!.copyFrom(log.marks, taken, end);
+  log.takeMarks((held.taken = end));
 }
 
 /** Takes the first `length` bytes out of `pieces`. */

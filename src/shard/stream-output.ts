@@ -95,7 +95,7 @@ export class StreamOutput {
 
   /** Whether the reader has to be woken for new marks. For a crossed batch its door does that, once it is whole. */
   needsWakeUp(isCrossed: boolean): boolean {
-    return this.#log!.log.control.isStreamPolled ? this.#log!.isFilling : !isCrossed;
+    return (!isCrossed && !this.#log!.log.control.isStreamPolled) || this.#log!.isFilling;
   }
 
   /** Marks a moment that every shard marks with the same number, below 0. */

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
+import { MarkRing } from '../../../src/effects/mark-ring.ts';
 import { StreamLog } from '../../../src/effects/stream-log.ts';
 import { BatchOrder } from '../../../src/replication/batch-order.ts';
 import { StreamMerger } from '../../../src/replication/stream-merger.ts';
@@ -120,6 +121,50 @@ describe('a merged stream', () => {
     rig.pump();
     expect(rig.commands()).toEqual(written);
     expect(rig.doorLog.published).toBeGreaterThan(10);
+  });
+
+  it('frees the marks of a log behind a horizon, so that its writer never waits for that', () => {
+    const rig = new Rig(2, 1 << 20);
+    const written: string[] = [];
+    rig.logs[1]!.log.onFull = () => {
+      rig.merger.makeRoom(1);
+      expect(rig.logs[1]!.markCount).toBe(0);
+    };
+    for (let place = 2; place < 40_000; place++) {
+      rig.write(1, place % 3, `${place}`);
+      rig.logs[1]!.mark(place, 0);
+      written.push(`${place % 3}:${place}`);
+      if (place === 20_000) {
+        rig.write(0, 0, 'slow');
+        rig.logs[0]!.mark(1, 0);
+      }
+      if (place % 10_000 === 0) rig.pump(place < 20_000 ? 1 : place / 2);
+    }
+    rig.pump();
+    expect(rig.commands()).toEqual(['0:slow', ...written]);
+  });
+
+  it.each([0, 1, 2, 3, 5, 8])('leaves a batch to the merger if its marks are overwritten at read %i', (readCount) => {
+    const rig = new Rig(2, 1 << 20);
+    const written: string[] = [];
+    const write = (shard: number, place: number, run: number): void => {
+      rig.write(shard, 0, 'k'.repeat(place % 7) + written.length);
+      rig.logs[shard]!.mark(place, run);
+      written.push(`0:${'k'.repeat(place % 7)}${written.length}`);
+    };
+    for (let run = 1; run <= 20; run++) write(run % 2, 1, run);
+    for (const log of rig.logs) log.mark(1, 0);
+    const { marks } = rig.logs[1]!;
+    let readsLeft = readCount;
+    marks.positionAt = (mark) => {
+      if (readsLeft-- === 0) for (let place = 2; place < 10_000; place++) write(1, place, 0);
+      return MarkRing.prototype.positionAt.call(marks, mark);
+    };
+    rig.logs[1]!.log.onFull = () => rig.merger.makeRoom(1);
+    rig.order.add({ place: 1, runs: 20, shards: [0, 1] });
+    expect([readsLeft < 0, rig.doorLog.published]).toEqual([true, 0]);
+    rig.pump();
+    expect(rig.commands()).toEqual(written);
   });
 
   it('ends before the horizon', () => {
