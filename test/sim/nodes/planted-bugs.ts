@@ -46,6 +46,8 @@ export const plantedBugs: Record<string, PlantedBug> = {
     faults: ['BGSAVE'],
     needs: ({ capacities, valueBytesMax }) => valueBytesMax > capacities.streamLogBytes,
   },
+  'suspended-script-hides-its-place': { topology: 'steady', faults: [] },
+  'full-stream-log-waits-for-the-horizon': { topology: 'steady', faults: [] },
   'import-never-answers-its-source': { topology: 'cluster', faults: ['slot moved whole', 'CLUSTER FAILOVER'] },
 
   // Order.
