@@ -65,7 +65,7 @@ test('a script over two shards that moves to a worker waits for an earlier push,
   // The shard of the blocked client is not the first of the script's.
   const call = ['EVALSHA', String(await admin.call('SCRIPT', 'LOAD', text)), 2, key('k', 0), key('k', 1)];
   await until('a door runs the script', async () => {
-    await caller.pipeline(Array<Word[]>(shortCallsMin).fill([...call, 1]));
+    await caller.pipeline(Array.from({ length: shortCallsMin }, () => [...call, 1]));
     const before = await figure(admin, 'direct_commands');
     await caller.call(...call, 1);
     return (await figure(admin, 'direct_commands')) > before;
