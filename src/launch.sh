@@ -53,6 +53,7 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_T
 # The options keep the room for young objects small, since even an idle thread goes through all of it; V8 enlarges it under load.
 # Old objects are collected when they have grown by half: V8 would let each thread's heap grow to four times what is in use.
 # V8's compilation cache would keep every Lua script through six such collections, long after the server has dropped it.
+# Functions that have not run for a while keep their code, which the next snapshot or failover needs at once.
 # A thread frees the garbage of its start and of bursts itself, for which it needs gc().
 # And fewer threads for V8's own work than there are processors (0 means one less): Node's default of four can take all of them
 # from the threads that execute commands. They compile a function for good only after ten thousand calls: before, much of it would

@@ -13,6 +13,10 @@ import { runSnapshotThread, type SnapshotResult, type SnapshotTask } from '../sr
 
 /** The priority that these threads get. They then have a third of the share of processor time of the threads that serve clients. */
 const priority = 5;
+/** A thread that has had no task for this time is parked, and frees the buffers of its tasks. */
+const tidyAfterMs = 300;
+
+let tidying: NodeJS.Timeout | undefined;
 
 nameThread('snapshot');
 
@@ -63,9 +67,12 @@ export function readChunk({ dump, shardCount, memory }: { dump: DumpPlan; shardC
 /** Runs `action` in the background. Its error is made readable, since only its text gets to the other thread. */
 async function readably<Result>(action: () => Result | Promise<Result>): Promise<Result> {
   lowerPriority();
+  clearTimeout(tidying);
   try {
     return await action();
   } catch (error) {
     throw readableError(error);
+  } finally {
+    tidying = setTimeout(() => globalThis.gc?.(), tidyAfterMs).unref();
   }
 }

@@ -25,11 +25,13 @@ export const Figure = {
   busyPercent: 14,
   /** The CPU time of all threads that the door has had, less their waits for locks. */
   busyMs: 15,
-  /** 1 while the door has a thread. */
+  /** 1 while the door has a thread that is not parked. */
   isRunning: 16,
   /** The age of the oldest unanswered request among those that are timed, and the Cause that it waits for. */
   oldestRequestUs: 17,
   oldestRequestCause: 18,
+  /** 1 if V8 has compiled much for the door in the last tenth of a second. */
+  isCompiling: 19,
 } as const;
 export type Figure = (typeof Figure)[keyof typeof Figure];
 

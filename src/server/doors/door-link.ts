@@ -34,6 +34,8 @@ export class DoorLink {
   connectionCount = 0;
   /** The share of the last moment for which the door was busy. */
   busyShare = 0;
+  /** The uptime at which the door's thread ends if it is parked. */
+  restsUntilMs = 0;
   readonly #parts: DoorLinkParts;
   readonly #pool: Piscina;
   readonly #answers: MessagePort;

@@ -5,6 +5,7 @@
 import type { BroadcastChannel, MessagePort } from 'node:worker_threads';
 import { BusyShare, usedUs } from '../../base/busy-share.ts';
 import { Clock, lookAtAlarms } from '../../base/clock.ts';
+import { CodeGrowth } from '../../base/code-growth.ts';
 import { threadLogger } from '../../base/logger.ts';
 import { freeStartGarbage } from '../../base/thread-start.ts';
 import { collectYoungGarbage } from '../../base/young-garbage.ts';
@@ -79,6 +80,7 @@ export class DoorThread {
   readonly #calls: TaskCalls;
   readonly #answered: Int32Array;
   readonly #busyShare = new BusyShare(this.#clock.uptimeMs());
+  readonly #codeGrowth = new CodeGrowth();
   readonly #message = new Message();
   readonly #stopped = Promise.withResolvers<void>();
   readonly #stats: ShardStats;
@@ -253,6 +255,7 @@ export class DoorThread {
     const waitedUs = Math.max(0, this.#stats.get(Counter.lockWaitUs) - this.#lockWaitUs);
     this.#lockWaitUs = this.#stats.get(Counter.lockWaitUs);
     services.figures.figures[Figure.busyMs]! += Math.max(0, this.#usedUs - beforeUs - waitedUs) / 1000;
+    services.figures.figures[Figure.isCompiling] = Number(this.#codeGrowth.isCompiling());
     if (!services.hasView) return;
     services.tick();
     services.main.pump();

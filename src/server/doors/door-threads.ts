@@ -116,7 +116,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
     return this.stats.map((_, i) => this.#linkOf(i + 1) ?? { connectionCount: 0 });
   }
 
-  /** The doors that run and get no new clients. */
+  /** The doors that have threads and get no new clients. Those that have none left are parked. */
   get retiring(): readonly DoorLink[] {
     return this.#running.filter(({ number }) => number > this.active.length);
   }
@@ -128,6 +128,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
       if (!this.#parts.host.workers.startFailures.take(error)) throw error;
     })));
     this.active = links.slice(0, [...links, undefined].indexOf(undefined)) as DoorLink[];
+    for (const link of this.active) this.#setParked(link, false);
     this.delegation?.look();
   }
 
@@ -136,8 +137,19 @@ export class DoorThreads implements AllDoors, SocketTakers {
     return this.active.reduce((least, other) => ((rank(other) - rank(least) || other.connectionCount - least.connectionCount) < 0 ? other : least));
   }
 
-  async endIfIdle(link: DoorLink): Promise<void> {
-    if (link.connectionCount === 0 && link.calls.isIdle && link.now('isIdle', []) === true) await this.#end(link);
+  isParked({ number }: DoorLink): boolean {
+    return !this.#parts.host.pool.control.figures.isRunning(number);
+  }
+
+  /** Parks a retiring door that has nothing left to do, or ends one that is parked. A parked door follows the node. */
+  async retire(link: DoorLink): Promise<void> {
+    if (link.connectionCount > 0 || !link.calls.isIdle || link.now('isIdle', []) !== true) return;
+    if (this.isParked(link)) await this.#end(link);
+    else this.#setParked(link, true);
+  }
+
+  #setParked({ number }: DoorLink, isParked: boolean): void {
+    this.#parts.host.pool.control.figures.ofDoors[number]![Figure.isRunning] = Number(!isParked);
   }
 
   /** Has doors take up no commands, or no more. */
@@ -215,14 +227,14 @@ export class DoorThreads implements AllDoors, SocketTakers {
       if (letter.kind === 'task-now') link.now(letter.name, letter.args);
       else link.mailbox.post(letter);
     }
-    control.figures.ofDoors[door]![Figure.isRunning] = 1;
+    this.#setParked(link, false);
     this.#running = [...this.#running, link];
     return link;
   }
 
   async #end(link: DoorLink): Promise<void> {
     this.#running = this.#running.filter((other) => other !== link);
-    this.#parts.host.pool.control.figures.ofDoors[link.number]![Figure.isRunning] = 0;
+    this.#setParked(link, true);
     await link.stop();
     for (const gauge of [Counter.heapUsedBytes, Counter.heapResidentBytes, Counter.bufferBytes]) this.stats[link.number - 1]!.set(gauge, 0);
   }

@@ -1,11 +1,13 @@
 /**
- * Gives each task of workers/snapshot.ts a thread, which stays a while for the next one. One pool of several threads would keep a task whose
- * thread cannot start, and run it after its caller has been told that it has failed.
+ * Gives each task of workers/snapshot.ts a thread. The oldest is parked afterwards with its compiled code, and the
+ * others wait for `idleMs`. One pool of several threads would keep a task whose thread cannot start, and run it after
+ * its caller has been told that it has failed.
  */
 import type { Piscina } from 'piscina';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { isStartFailure, type StartFailures } from './start-failures.ts';
 import { startThread } from './start-thread.ts';
+import { restMs } from './thread-rule.ts';
 
 export class SnapshotThreads {
   readonly #failures: StartFailures;
@@ -40,7 +42,8 @@ export class SnapshotThreads {
       if (isStartFailure(error)) await this.#end(thread);
       throw error;
     } finally {
-      if (this.#threads.has(thread)) this.#threads.set(thread, setTimeout(() => void this.#end(thread), this.#idleMs).unref());
+      const idleMs = thread === this.#threads.keys().next().value ? restMs : this.#idleMs;
+      if (this.#threads.has(thread)) this.#threads.set(thread, setTimeout(() => void this.#end(thread), idleMs).unref());
     }
   }
 

@@ -10,7 +10,7 @@ import { hasFilesForThreads, openFilesMax } from '../descriptor-limit.ts';
 import type { DoorLink } from '../doors/door-link.ts';
 import type { DoorThreads } from '../doors/door-threads.ts';
 import type { Host } from '../host.ts';
-import { type Load, type Move, samplePeriodMs, ThreadRule } from './thread-rule.ts';
+import { type Load, type Move, restMs, samplePeriodMs, ThreadRule } from './thread-rule.ts';
 import type { Workers } from './workers.ts';
 
 type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault' | 'pool'>;
@@ -75,13 +75,20 @@ export class ThreadKeeper {
     await this.#changes.use(() => Promise.resolve());
   }
 
-  /** Has so many doors and workers run for now, and moves half the clients of each door to the next. Resolves with how many have moved. */
+  /**
+   * Has so many doors and workers run for now, and moves half the clients of each door to the next. Other doors are
+   * parked for up to a second. Resolves with how many clients have moved.
+   */
   async force(doorCount: number, workerCount: number): Promise<number> {
     const before = this.movedCount;
     await this.#workers.grow(workerCount);
     await this.#workers.shrink(workerCount);
     this.#host.pool.control.locks.owners.indexerCount = workerCount;
-    await this.#changes.use(() => this.#change(doorCount, Array.from({ length: doorCount }, (_, from) => ({ from, to: (from + 1) % doorCount, share: 0.5 })), Infinity));
+    const moves = Array.from({ length: doorCount }, (_, from) => ({ from, to: (from + 1) % doorCount, share: 0.5 }));
+    await this.#changes.use(async () => {
+      await this.#change(doorCount, moves, Infinity);
+      for (const link of this.#doors.retiring) link.restsUntilMs = 0;
+    });
     return this.movedCount - before;
   }
 
@@ -101,7 +108,7 @@ export class ThreadKeeper {
     locks.owners.indexerCount = decision.indexers;
     if (!hasFilesForThreads(values, this.#filesMax, door.sessions.count, door.leadsGroup)) [doors, workers, moves] = [load.doors.length, load.workers.length, []];
     if (workers !== load.workers.length) (workers > load.workers.length ? this.#workers.grow(workers) : this.#workers.shrink(workers)).catch(onFault);
-    const hasWork = doors !== load.doors.length || moves.length > 0 || (isSecond && this.#doors.retiring.length > 0);
+    const hasWork = doors !== load.doors.length || moves.length > 0 || (isSecond && this.#leaving().length > 0);
     if (!hasWork || this.#isChanging || values['io-threads-always-active']) return;
     this.#isChanging = true;
     this.#changes.use(() => this.#change(doors, moves, recentMs)).catch(onFault).finally(() => { this.#isChanging = false; });
@@ -109,15 +116,20 @@ export class ThreadKeeper {
 
   #measure(): Load {
     const { pool } = this.#host;
-    const { locks, definitions } = pool.control;
+    const { locks, definitions, figures } = pool.control;
     const before = this.#sample;
     const now = this.#sample = this.#times();
     const workers = sharesOf(before, now, 'workers').slice(0, this.#workers.count);
     const doors = sharesOf(before, now, 'doors').slice(1, 1 + this.#doors.active.length);
-    for (const [i, link] of this.#doors.active.entries()) link.busyShare = doors[i]!;
+    for (const [i, link] of this.#doors.active.entries()) {
+      link.busyShare = doors[i]!;
+      link.restsUntilMs = now.atMs + restMs;
+    }
+    const isCompiling = this.#doors.active.some(({ number }) => figures.ofDoors[number]![Figure.isCompiling] === 1);
     return {
       doors, workers, usedBytes: pool.usedBytes,
       allShardsHeld: sharesOf(before, now, 'allShardsHeld')[0]!,
+      mayPass: isCompiling || pool.effectLogs.some(({ tapCount }) => tapCount > 0),
       stuckCount: workers.filter((_, worker) => locks.isStuck(worker, before.atMs)).length,
       indexes: definitions.isEmpty ? undefined : {
         usedBytes: pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedByPurpose().index, 0), workerCount: locks.owners.indexerCount,
@@ -151,10 +163,15 @@ export class ThreadKeeper {
     if (doors.active.length !== before) this.#host.logger.verbose(`Front doors: ${doors.active.length} in the place of ${before}`);
     const { active } = doors;
     for (const { from, to, share } of moves) if (from !== to && Math.max(from, to) < active.length) await this.#move(active[from]!, () => active[to]!, share, activeMs);
-    for (const link of doors.retiring) {
+    for (const link of this.#leaving()) {
       await this.#move(link, () => doors.leastBusy(), 1, Infinity);
-      await doors.endIfIdle(link);
+      await doors.retire(link);
     }
+  }
+
+  /** Returns the doors that are to be parked, and those that have rested for long enough to end. */
+  #leaving(): DoorLink[] {
+    return this.#doors.retiring.filter((link) => !this.#doors.isParked(link) || link.restsUntilMs <= this.#sample.atMs);
   }
 
   /** Moves a share of a door's clients. Those that are not ready in time stay. */

@@ -1,12 +1,15 @@
 /**
  * Decides how many doors and workers run, and between which doors clients move. It is given the load ten times a second, and knows no clock.
  *
- * More threads start when those that run are three quarters busy and the host has a free core. Some end when fewer would have been less than half
- * busy for 15 seconds. Between those two nothing changes, so the number does not flap.
+ * More threads start when those that run are three quarters busy and the host has a free core. Doors give their
+ * clients up when fewer would have been less than half busy for 15 seconds. Between those two nothing changes, so the
+ * number does not flap. A thread that has been needed keeps its compiled code: it ends only after a long rest.
  */
 import { calmSamples } from '../../base/capacities.ts';
 
 export const samplePeriodMs = 100;
+/** A thread ends when it has not been needed for this time, so an hourly job finds the last one's code. */
+export const restMs = 90 * 60 * 1000;
 /** The weight of the newest sample. A thread that turns fully busy counts as busy after half a second. */
 const newestWeight = 0.25;
 const busyShare = 0.75;
@@ -14,6 +17,8 @@ const busyShare = 0.75;
 const freeShareMin = 0.65;
 const freeSamples = 3;
 const calmShare = 0.5;
+/** Doors have to stay busy for so many samples if the cause may be passing. A further door would be cold itself. */
+const passingSamples = 20;
 /** Doors that hold all shards for this share of their work take turns, which costs more than the rest can gain. */
 const serialShareMax = 0.7;
 /** The data for which there is a worker, so that snapshots and expiry keep up. A worker takes a tenth of that. */
@@ -29,6 +34,8 @@ export interface Load {
   readonly workers: readonly number[];
   /** The share of the period for which the doors' commands have held all shards exclusively. */
   readonly allShardsHeld?: number;
+  /** Whether a door's code is being compiled, or a snapshot is under way. Both take a door's time for a moment. */
+  readonly mayPass?: boolean;
   /** The number of workers that have been at one command for the whole period. */
   readonly stuckCount: number;
   readonly usedBytes: number;
@@ -69,18 +76,20 @@ export class ThreadRule {
   #serialExcess = 0;
 
   constructor(doorsMax: number, shardCount: number) {
-    this.#doors = new Demand(doorsMax);
-    this.#workers = new Demand(shardCount);
-    this.#indexers = new Demand(shardCount);
+    this.#doors = new Demand(doorsMax, calmSamples);
+    // An idle worker sleeps, so it is parked as it is.
+    this.#workers = new Demand(shardCount, restMs / samplePeriodMs);
+    this.#indexers = new Demand(shardCount, calmSamples);
   }
 
-  decide({ doors, workers, allShardsHeld = 0, stuckCount, usedBytes, indexes, freeCores }: Load): Decision {
+  decide({ doors, workers, allShardsHeld = 0, mayPass, stuckCount, usedBytes, indexes, freeCores }: Load): Decision {
     const indexers = indexes === undefined ? 1
       : this.#indexers.next(workers.slice(0, indexes.workerCount), Math.ceil(indexes.usedBytes / bytesPerIndexer) || 1, freeCores);
     // During a slot migration workers execute what doors do otherwise, so there are as many.
     const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, indexers, Math.ceil(usedBytes / bytesPerWorker));
     const excess = allShardsHeld - serialShareMax * doors.reduce((sum, share) => sum + share, 0);
     this.#serialExcess += (excess - this.#serialExcess) * newestWeight;
+    if (mayPass === true) this.#doors.notePassingCause();
     const wanted = this.#doors.next(doors, 1, freeCores, this.#serialExcess > 0);
     return { doors: wanted, workers: this.#workers.next(workers, workersMin, freeCores), indexers, moves: this.#balance() };
   }
@@ -103,25 +112,50 @@ class Demand {
   /** The moving average of each thread's load. */
   shares: number[] = [];
   readonly #most: number;
-  /** The number of threads that each of the last samples has called for. */
-  readonly #needed: number[] = [];
+  /** For how many samples threads stay that were needed. */
+  readonly #keptSamples: number;
+  /** For each number of threads, the last sample that has called for exactly so many. */
+  readonly #neededAt: Float64Array;
   /** The number of free cores in each of the last samples in which the threads were busy. */
   readonly #free: number[] = [];
+  #sample = 0;
+  /** The last samples in which there were more threads than before, the threads were not busy, and a cause passed. */
+  #grownAt = 0;
+  #calmAt = 0;
+  #passingAt = -Infinity;
 
-  constructor(most: number) {
+  constructor(most: number, keptSamples: number) {
     this.#most = most;
+    this.#keptSamples = keptSamples;
+    this.#neededAt = new Float64Array(most + 1).fill(-Infinity);
+  }
+
+  notePassingCause(): void {
+    this.#passingAt = this.#sample;
   }
 
   /** A load that `isSerial` calls for no more than the least. */
   next(samples: readonly number[], least: number, freeCores: () => number, isSerial = false): number {
     const count = samples.length;
-    if (count > this.shares.length) this.#needed.length = this.#free.length = 0;
+    const now = ++this.#sample;
+    if (count > this.shares.length) [this.#grownAt, this.#free.length] = [now, 0];
     this.shares = samples.map((sample, i) => (this.shares[i] ?? 0) * (1 - newestWeight) + sample * newestWeight);
     const sum = isSerial ? 0 : this.shares.reduce((total, share) => total + share, 0);
-    if (this.#needed.push(Math.max(least, Math.ceil(sum / calmShare))) > calmSamples) this.#needed.shift();
-    if (count < this.#most && sum >= count * busyShare) return Math.min(this.#most, Math.max(least, count + Math.min(count, this.#lastingFree(freeCores()))));
-    this.#free.length = 0;
-    return Math.min(this.#most, Math.max(least, this.#needed.length < calmSamples ? count : Math.min(count, Math.max(...this.#needed))));
+    this.#neededAt[Math.min(this.#most, Math.max(least, Math.ceil(sum / calmShare)))] = now;
+    const isBusy = count < this.#most && sum >= count * busyShare;
+    if (!isBusy) [this.#calmAt, this.#free.length] = [now, 0];
+    return Math.min(this.#most, Math.max(least, isBusy ? this.#grown(count, freeCores()) : this.#shrunk(count)));
+  }
+
+  #grown(count: number, freeCores: number): number {
+    const further = Math.min(count, this.#lastingFree(freeCores));
+    const mayPass = this.#sample - Math.min(this.#calmAt, this.#passingAt) < passingSamples;
+    return mayPass ? count : count + further;
+  }
+
+  #shrunk(count: number): number {
+    if (this.#sample - this.#grownAt + 1 < calmSamples) return count;
+    return Math.min(count, this.#neededAt.findLastIndex((sample) => this.#sample - sample < this.#keptSamples));
   }
 
   #lastingFree(freeCores: number): number {

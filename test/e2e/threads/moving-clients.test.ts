@@ -8,6 +8,7 @@ import { isLong, longOnly, sized } from '../../support/long-run.ts';
 import { RespClient } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
+import { threadsOf } from '../../support/thread-ids.ts';
 import { until } from '../../support/until.ts';
 
 const onDemand = { 'io-threads': '3', 'io-threads-always-active': 'no' };
@@ -135,7 +136,7 @@ test.runIf(isLong && process.platform === 'linux')('a door that has ended leaves
   for (let round = 0; round < 3; round++) {
     await until('clients have moved', async () => Number(await admin.call('DEBUG', 'THREADS', 2, 1)) > 0);
     await admin.call('DEBUG', 'THREADS', 1, 1);
-    await until('the second door has ended', async () => await figure(admin, 'running_doors') === 1);
+    await until('the second door has ended', () => !threadsOf(server).has('door-2'));
     counts.push(count());
   }
   await expect.poll(count).toBeLessThanOrEqual(counts[0]!);

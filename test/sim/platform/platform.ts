@@ -100,7 +100,7 @@ const modules: Record<string, unknown> = {
     hostname: () => running().process.machine.ip,
   },
   v8: {
-    serialize, deserialize, setFlagsFromString: ignore,
+    serialize, deserialize, setFlagsFromString: ignore, getHeapSpaceStatistics: () => [],
     getHeapStatistics: () =>
       ({ used_heap_size: usedBytes, total_physical_size: usedBytes, external_memory: 0, heap_size_limit: memoryBytes }),
   },

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { type Load, ThreadRule } from '../../../src/server/threads/thread-rule.ts';
+import { type Load, restMs, ThreadRule } from '../../../src/server/threads/thread-rule.ts';
 import recorded from './recorded-loads.json' with { type: 'json' };
 
 /** Plays a load, in cores for each tenth of a second, on doors that share it evenly. Returns their number after each sample. */
@@ -19,7 +19,7 @@ const seconds = (count: number, load: number): number[] => Array<number>(count *
 const changes = (counts: readonly number[]): number[] => counts.filter((count, i) => count !== (counts[i - 1] ?? 1));
 const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16)) => rule.decide({ doors: [0], workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => 8, ...load });
 
-test('doors double while they are busy, and end 15 seconds after the load', () => {
+test('doors double while they are busy, and give their clients up 15 seconds after the load', () => {
   const counts = play([...seconds(5, 0.05), ...seconds(10, 14), ...seconds(20, 0.05)]);
   expect(changes(counts).slice(0, 4)).toEqual([2, 4, 8, 16]);
   expect([counts.indexOf(2), counts.indexOf(16) < 80, counts[295], counts.at(-1)]).toEqual([56, true, 16, 1]);
@@ -50,6 +50,28 @@ test('no door starts for a core that is free only now and then, or by half', () 
     const rule = new ThreadRule(16, 16);
     expect(changes(seconds(5, 1).map((share, i) => decide({ doors: [share], freeCores: () => freeOf(i) }, rule).doors))).toEqual([]);
   }
+});
+
+function doorsAfter(busySeconds: number, passingSeconds: number): number {
+  const rule = new ThreadRule(16, 16);
+  const shares = [...seconds(busySeconds, 1), ...seconds(1, 0.4)];
+  return Math.max(...shares.map((share, i) => decide({ doors: [share], mayPass: i < passingSeconds * 10 }, rule).doors));
+}
+
+test('compiling or a snapshot starts no door, unless doors stay busy for two seconds', () => {
+  expect([doorsAfter(1, 0), doorsAfter(2, 1), doorsAfter(2, 60), doorsAfter(3, 60)]).toEqual([2, 1, 1, 2]);
+});
+
+function lastSecondWithFive(stuckCount: number): number {
+  const rule = new ThreadRule(16, 16);
+  const workers = [0, 0, 0, 0, 0];
+  let samples = 0;
+  while (decide({ workers, stuckCount: samples++ === 0 ? stuckCount : 0 }, rule).workers === 5);
+  return Math.round(samples / 10);
+}
+
+test('workers that were needed stay for a long rest, and those that were not for 15 seconds', () => {
+  expect([lastSecondWithFive(2), lastSecondWithFive(0)]).toEqual([restMs / 1000, 15]);
 });
 
 test('a burst every ten seconds keeps its doors', () => {
