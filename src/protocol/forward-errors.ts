@@ -52,6 +52,7 @@ export function noSentinelSubcommand(name: string): string {
 }
 
 export const notPrimary = 'ERR This node is not the primary of a group';
+export const memberWithoutPrimary = 'MASTERDOWN This member has no primary. INFO group tells why';
 export const memberStops = 'MASTERDOWN This member is shutting down';
 export const noSuchMaster = 'ERR No such master with that name';
 export const mixedSubscriptions = 'ERR A connection that listens to the channels of Sentinel cannot subscribe to others on this member';

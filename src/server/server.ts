@@ -95,7 +95,7 @@ type KnownNode = Host & AuditParts & ObservedNode &
   { readonly access: AccessControl; readonly membership: Membership; readonly replication: Replication };
 type LateParts = Pick<KnownNode,
   'door' | 'doors' | 'workers' | 'threads' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'indexes' | 'hotKeys' |
-  'keyWindows' | 'keySurveys' | 'lostSlots' | 'group' | 'membership' | 'messages' | 'tracking' | 'activity'
+  'keyWindows' | 'keySurveys' | 'lostSlots' | 'group' | 'groupObserver' | 'membership' | 'messages' | 'tracking' | 'activity'
 >;
 
 export function makeServer({ config, logger, clock, pool, workerThreads, logControl, wire, onFault, requestStop }: ServerParts): Server {
@@ -119,6 +119,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     get access() { return services.guard.access; },
     get cluster() { return membership.node; },
     get group() { return groupMembership.node; },
+    get groupObserver() { return groupMembership.observer; },
     get migrations() { return membership.migrations; },
     get persistence() { return persistence; },
     get replication() { return replication; },

@@ -1,6 +1,6 @@
 /** What the tests of a group's clients share. */
 import { onTestFinished } from 'vitest';
-import { ask, settled, viewOf } from '../group/members.ts';
+import { ask, nameOf, settled, viewOf } from '../group/members.ts';
 import { CLOSED, type RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, type Transport } from '../support/start-server.ts';
@@ -28,4 +28,17 @@ export async function blockedCount(server: Server): Promise<number> {
 export async function next(client: RespClient): Promise<string> {
   const reply = await client.readReply();
   return reply === CLOSED ? 'closed' : reply.toString().replaceAll('\r\n', ' ').trim();
+}
+
+/** Cuts all connections between a member and some others. They need `enable-debug-command`. */
+export async function cutOff(lone: Server, servers: readonly Server[]): Promise<void> {
+  const others = servers.filter((server) => server !== lone);
+  await Promise.all([
+    ask(lone, 'DEBUG', 'PARTITION', ...others.map(nameOf)),
+    ...others.map((server) => ask(server, 'DEBUG', 'PARTITION', nameOf(lone))),
+  ]);
+}
+
+export async function heal(servers: readonly Server[]): Promise<void> {
+  await Promise.all(servers.map((server) => ask(server, 'DEBUG', 'PARTITION')));
 }

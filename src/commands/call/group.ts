@@ -69,7 +69,16 @@ export interface Difference {
   readonly running: string | null;
 }
 
-export interface Group {
+/** What a member knows of the others, which it also does while it loads its data. */
+export interface GroupObserver {
+  view(): GroupView;
+  lastHeard(name: string): LastHeard;
+  /** The last primary that the member has known since its start, and the one that its file names. */
+  readonly lastPrimary: string | undefined;
+  readonly storedPrimary: string | undefined;
+}
+
+export interface Group extends GroupObserver {
   readonly files: GroupFiles;
   readonly handover: Handover | undefined;
   /** Returns the command with which this member logs in at another; no words if there is no password. */
@@ -86,8 +95,6 @@ export interface Group {
   changeSettings(by: Client | undefined, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined>;
   /** Whether the group has settings, or may have some, and this member has applied none yet. */
   readonly awaitsSettings: boolean;
-  view(): GroupView;
-  lastHeard(name: string): LastHeard;
   /**
    * Calls back when `state` or `primary` of the view, or the login at the primary, has changed: before the member gives up its role, and after it is ready to serve as the
    * primary. Also calls back when there is a new reason why nobody can be elected. Returns a function that ends this.

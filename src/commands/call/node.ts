@@ -20,7 +20,7 @@ import type { Tracking } from '../../messages/tracking.ts';
 import type { Backups } from './backups.ts';
 import type { Client, Login } from './client.ts';
 import type { ClientName, Doors } from './doors.ts';
-import type { Group } from './group.ts';
+import type { Group, GroupObserver } from './group.ts';
 import type { HotKeySession, KeyWindows } from './hot-keys.ts';
 import type { Indexes } from './indexes.ts';
 import type { KeySurveys } from './key-surveys.ts';
@@ -82,6 +82,8 @@ export interface Node extends AnyDoorNode {
   readonly cluster: ClusterNode | undefined;
   /** Undefined outside a group. CONFIG SET can make a running server a member. */
   readonly group?: Group | undefined;
+  /** Is there before `group`, while the data is loaded. */
+  readonly groupObserver?: GroupObserver | undefined;
   /** Whether a group keeps the value of a directive for all its members. */
   isGroupWide(name: string): boolean;
   readonly migrations: SlotMigrations | undefined;

@@ -2,7 +2,7 @@
  * Describes the members of a group in Sentinel's fields and their order. The exchange of statuses between members stands for Sentinel's pings,
  * INFOs and hellos alike. A status is never queued behind another, so no commands are pending.
  */
-import type { GroupView, LastHeard, MemberView } from '../call/group.ts';
+import type { GroupObserver, GroupView, LastHeard, MemberView } from '../call/group.ts';
 
 export type Fields = Record<string, string | number>;
 
@@ -12,18 +12,31 @@ export interface SentinelView extends GroupView {
   readonly lastHeard: (name: string) => LastHeard;
 }
 
+/**
+ * As a Sentinel does, a member names the last primary until there is another, and calls it down. Without a majority it
+ * names none that may be cut off with it, since clients would stay with that one.
+ */
+export function sentinelViewOf(group: GroupObserver, timeoutMs: number): SentinelView {
+  const view = { ...group.view(), timeoutMs, lastHeard: (name: string) => group.lastHeard(name) };
+  if (view.primary !== undefined) return { ...view, primary: { ...view.primary, isReachable: true } };
+  const { lastPrimary, storedPrimary } = group;
+  if (view.state === 'no-majority' && (lastPrimary !== undefined || storedPrimary === view.me)) return view;
+  const last = view.members.find(({ name }) => name === (lastPrimary ?? storedPrimary));
+  return { ...view, primary: last && { ...last, isReachable: false } };
+}
+
 export function quorumOf({ members }: GroupView): number {
   return (members.length >> 1) + 1;
 }
 
-export function replicasOf({ members }: GroupView): MemberView[] {
-  return members.filter(({ role }) => role === 'replica');
+export function replicasOf({ members, primary }: GroupView): MemberView[] {
+  return members.filter(({ name, role }) => role === 'replica' && name !== primary?.name);
 }
 
 export function primaryFields(view: SentinelView, primary: MemberView): Fields {
   const replicaCount = replicasOf(view).length;
   return {
-    ...serverFields(view, { ...primary, isReachable: true }, 'master'),
+    ...serverFields(view, primary, 'master'),
     name: view.name,
     'config-epoch': view.epoch,
     'num-slaves': replicaCount,

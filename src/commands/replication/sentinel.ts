@@ -8,7 +8,9 @@ import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import type { GroupView } from '../call/group.ts';
 import { doorRow } from './family.ts';
-import { type Fields, primaryFields, quorumOf, replicaFields, replicasOf, sentinelFields, type SentinelView } from './sentinel-fields.ts';
+import {
+  type Fields, primaryFields, quorumOf, replicaFields, replicasOf, sentinelFields, type SentinelView, sentinelViewOf,
+} from './sentinel-fields.ts';
 
 type Answer = (reply: ReplyWriter, view: SentinelView) => void;
 
@@ -32,15 +34,15 @@ export const sentinel = doorRow('sentinel', {
   syntax: 'SENTINEL <GET-MASTER-ADDR-BY-NAME name | MASTER name | MASTERS | REPLICAS name | SLAVES name | SENTINELS name | CKQUORUM name | MYID>',
   refusal: (_, { config }, request) => (config.values.group.length > 0 ? undefined : unknown(request.argc, (i) => request.text(i))),
   execute(call: DoorCall) {
-    const { group, config } = call.server;
-    // A member joins its group only once its data is loaded.
-    if (group === undefined) return call.fail(unknown(call.argc, (i) => call.latin1(i)));
+    const { groupObserver: group, config } = call.server;
+    // The member has yet to find itself in its list.
+    if (group === undefined) return call.fail(errors.loading);
     if (call.argc === 1) return call.fail(errors.wrongArity('sentinel'));
     const word = call.latin1(1).toLowerCase();
     const [answer, isNamed] = subcommands.get(word) ?? [];
     if (answer === undefined) return call.fail(forwardErrors.noSentinelSubcommand(call.latin1(1)));
     if (call.argc !== (isNamed ? 3 : 2)) return call.fail(errors.wrongArity(`sentinel|${word}`));
-    const view = { ...group.view(), timeoutMs: config.values['group-timeout'], lastHeard: (name: string) => group.lastHeard(name) };
+    const view = sentinelViewOf(group, config.values['group-timeout']);
     if (!isNamed || call.latin1(2) === view.name) return answer(call.reply, view);
     return answer === address ? call.reply.nilArray() : call.fail(forwardErrors.noSuchMaster);
   },
@@ -50,7 +52,7 @@ function unknown(argc: number, textOf: (i: number) => string): string {
   return errors.unknownCommand(textOf(0), Array.from({ length: Math.min(argc - 1, 64) }, (_, i) => textOf(i + 1)));
 }
 
-/** Without a primary the answer is nil, at which clients ask the next Sentinel and try again. */
+/** At a nil, clients ask the next Sentinel. */
 function address(reply: ReplyWriter, { primary }: GroupView): void {
   if (primary === undefined) return reply.nilArray();
   reply.array(2);

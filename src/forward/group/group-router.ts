@@ -11,7 +11,7 @@ import { subscriptionChangeOf } from './remote-subscriptions.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import type { GroupRoute } from '../view.ts';
-import { mixedSubscriptions, redirect } from '../../protocol/forward-errors.ts';
+import { memberWithoutPrimary, mixedSubscriptions, redirect } from '../../protocol/forward-errors.ts';
 import { becomesReplica } from '../../protocol/replication-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import { openEndedKeys, resumed } from '../blocked-commands.ts';
@@ -19,9 +19,16 @@ import { mayBlock } from '../command.ts';
 import { type Peer, Route, type Router } from '../router.ts';
 import { hasLostWatch } from '../transactions.ts';
 import { Listeners } from './listeners.ts';
-import { countsSubscribers, isForPrimary, isRedirected, isReplicaRead, namesSentinelChannels, trackingId, trackingModeOf, travelsInTransaction } from './places.ts';
+import { isApplication, Outage, testsConnection } from './outage.ts';
+import {
+  countsSubscribers, isForPrimary, isRedirected, isReplicaRead, namesSentinelChannels, sentinelId, trackingId,
+  trackingModeOf, travelsInTransaction,
+} from './places.ts';
 import { type GroupParts, Primary } from './primary.ts';
 import type { Relay } from './relay.ts';
+
+/** SENTINEL waits so long for an election, which is less than libraries wait for a Sentinel. */
+const lookUpMsMax = 1500;
 
 export class GroupRouter implements Router {
   /** Whether the member is not the primary. */
@@ -30,12 +37,14 @@ export class GroupRouter implements Router {
   readonly listeners: Listeners;
   readonly #parts: GroupParts;
   readonly #primary: Primary;
+  readonly #outage: Outage;
   /** For clients that redirect invalidations: whether the primary knows the one to whom; false while that is under way. */
   readonly #targets = new WeakMap<Session, boolean>();
 
   constructor(parts: GroupParts) {
     this.#parts = parts;
     this.#primary = new Primary(parts);
+    this.#outage = new Outage(this.#primary);
     this.listeners = new Listeners(this.#primary);
     this.listenerCounts = this.#primary.listenerCounts;
   }
@@ -45,13 +54,14 @@ export class GroupRouter implements Router {
     this.takesAllData = route.standing.kind !== 'leading';
     this.#primary.follow(route);
     this.listeners.follow(stopsLeading);
+    this.#outage.follow();
   }
 
   route(session: Session, request: Request): Route {
     // Some subscribers may have yet to arrive here.
     const waits = session.relay?.isMoving === true || (countsSubscribers[request.id] === 1 && this.#parts.door.awaitsListeners);
     if (session.wait.isAlone) return Route.here;
-    if (waits) return Route.later;
+    if (waits || (request.id === sentinelId && this.#awaitsElection())) return Route.later;
     return !session.who.isInternal && (request.id === execId ? this.#takesTransaction(session) : this.takesAllData && this.#takes(session, request)) ? Route.owner : Route.here;
   }
 
@@ -60,11 +70,20 @@ export class GroupRouter implements Router {
   }
 
   obstacleOf(session: Session, request: Request): Wait | string {
-    const obstacle = this.#obstacleOf(session, request);
-    const isOutage = typeof obstacle === 'string' && obstacle.startsWith('MASTERDOWN');
-    if (!isOutage || subscriptionChangeOf[request.id]?.isEnd !== false || session.connection.isHttp) return obstacle;
-    this.listeners.awaitPrimary(session);
-    return Wait.primary;
+    // The usual error names the members, and HELLO needs no login.
+    const obstacle = testsConnection[request.id] === 1 ? memberWithoutPrimary : this.#obstacleOf(session, request);
+    if (typeof obstacle !== 'string') return obstacle;
+    const isOutage = obstacle.startsWith('MASTERDOWN');
+    if (isOutage && subscriptionChangeOf[request.id]?.isEnd === false && !session.connection.isHttp) {
+      this.listeners.awaitPrimary(session);
+      return Wait.primary;
+    }
+    if (isOutage || obstacle.startsWith('LOADING')) this.#outage.sendAway(session);
+    return obstacle;
+  }
+
+  #awaitsElection(): boolean {
+    return this.#primary.route.standing.kind === 'waiting' && this.#primary.mayWait(lookUpMsMax);
   }
 
   #obstacleOf(session: Session, request: Request): Wait | string {
@@ -124,10 +143,14 @@ export class GroupRouter implements Router {
     const { id } = request;
     const relay = session.relay as Relay | undefined;
     const change = subscriptionChangeOf[id];
-    if (isForPrimary[id] === 0) return false;
+    if (isForPrimary[id] === 0) return testsConnection[id] === 1 && this.#outage.isOn && isApplication(session);
     // Another member's subscriber stays with a former primary until that member takes it along, with all that has been confirmed here.
     if (change !== undefined && session.who.relayed !== undefined && session.subscriptions !== undefined) return relay?.isSubscribed === true;
-    if (change !== undefined) return relay?.isSubscribed === true || (change.isEnd ? session.subscriptions === undefined : !namesSentinelChannels(request));
+    if (change !== undefined) {
+      if (relay?.isSubscribed === true) return true;
+      if (change.isEnd) return session.subscriptions === undefined;
+      return !namesSentinelChannels(request) || (this.#outage.isOn && session.subscriptions === undefined);
+    }
     // The primary has to see the reads of a client that watches or tracks keys.
     if (!session.modes.readonlyMode || isReplicaRead[id] === 0 || session.remoteWatch !== undefined || relay?.isBound === true) return true;
     if (this.#primary.route.users === 'recalled') return true;

@@ -8,6 +8,7 @@ import type { Request } from '../../protocol/request.ts';
 
 export const watchId = fullNames.indexOf('watch');
 export const selectId = fullNames.indexOf('select');
+export const sentinelId = fullNames.indexOf('sentinel');
 export const trackingId = fullNames.indexOf('client|tracking');
 export const prepareId = fullNames.indexOf('himport|prepare');
 export const cachingId = fullNames.indexOf('client|caching');

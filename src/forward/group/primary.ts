@@ -44,9 +44,14 @@ export class Primary {
     if (this.#missedSinceMs !== undefined) this.follow(this.route);
   }
 
+  /** Whether commands have waited as long as they may. */
+  get isOverdue(): boolean {
+    return this.#missedSinceMs !== undefined && this.parts.uptimeMs() - this.#missedSinceMs >= this.parts.waitMsMax;
+  }
+
   /** Notes that a command cannot be sent. Returns whether it may wait, and then plans the next try. */
-  mayWait(): boolean {
-    const { uptimeMs, waitMsMax, after } = this.parts;
+  mayWait(waitMsMax: number = this.parts.waitMsMax): boolean {
+    const { uptimeMs, after } = this.parts;
     const missedMs = uptimeMs() - (this.#missedSinceMs ??= uptimeMs());
     if (missedMs < waitMsMax) this.#cancelRetry ??= after(Math.min(retryMsMin + missedMs / 4, retryMsMax), () => this.#retry());
     return missedMs < waitMsMax;

@@ -7,18 +7,20 @@
  *   none      the successor has asked each member for that, or the time for it is over
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { GroupView, Handover, MemberView } from '../../commands/call/group.ts';
+import type { GroupObserver, GroupView, Handover, MemberView } from '../../commands/call/group.ts';
 import type { GroupRoute, Standing } from '../../forward/view.ts';
 import { Message } from '../../messages/message.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { memberStops, primaryUnreachable } from '../../protocol/forward-errors.ts';
 import { after, waitMsMaxOf } from '../doors/forwarding.ts';
+import { DownEvents } from './down-events.ts';
 import type { GroupNode } from './group-node.ts';
 import type { Host } from '../host.ts';
 import { InternalClient, runInternally } from '../doors/internal-client.ts';
 
 type Surroundings = Pick<Host, 'door' | 'doors' | 'clock' | 'config' | 'messages' | 'onFault' | 'runId'>;
-type Members = Pick<GroupNode, 'view' | 'onChange' | 'calls' | 'isRecent' | 'users' | 'cutoffs'>;
+type Members = GroupObserver &
+  Pick<GroupNode, 'onChange' | 'onReachability' | 'calls' | 'isRecent' | 'users' | 'cutoffs'>;
 
 /** The longest time for which a member that stops goes on passing commands to the new primary. */
 const drainMsMax = 500;
@@ -30,6 +32,7 @@ const [stepMsMin, stepMsMax] = [1000, 3000];
 export class GroupClients implements Handover {
   readonly #host: Surroundings;
   readonly #group: Members;
+  readonly #downEvents: DownEvents;
   readonly #stopFollowing: () => void;
   /** The last primary that was announced, and the last that was given the scripts, with its epoch. */
   #announced: MemberView | undefined;
@@ -48,6 +51,8 @@ export class GroupClients implements Handover {
     this.#host = host;
     this.#group = group;
     this.#route = scouted;
+    this.#downEvents = new DownEvents(group, (channel, text) => this.#deliver(channel, text));
+    group.onReachability = () => this.#downEvents.look();
     this.#endScouted = scouted && after(this.#stepMs(), () => {
       this.#endScouted = undefined;
       this.#follow();
@@ -219,7 +224,12 @@ export class GroupClients implements Handover {
   }
 
   #publish(): void {
-    for (const [channel, text] of this.#announcements) this.#host.messages.deliver(new Message().to(Buffer.from(channel)).of(Buffer.from(text)));
+    for (const [channel, text] of this.#announcements) this.#deliver(channel, text);
+    this.#downEvents.look(this.#announced?.name);
+  }
+
+  #deliver(channel: string, text: string): void {
+    this.#host.messages.deliver(new Message().to(Buffer.from(channel)).of(Buffer.from(text)));
   }
 
   #stepMs(): number {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { systemRandom } from '../../base/system-random.ts';
 import { memberUser } from '../../commands/acl/access.ts';
+import type { GroupObserver } from '../../commands/call/group.ts';
 import { groupIdMin } from '../../commands/call/other-members.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { GroupRoute } from '../../forward/view.ts';
@@ -17,7 +18,7 @@ import { GroupSettings, type SettingsHost } from './group-settings.ts';
 import { MemberFiles } from './member-files.ts';
 import { surveyMember } from './member-link.ts';
 import { findOwnName, listedNames } from './member-names.ts';
-import { awaitScout, scout } from './scout.ts';
+import { awaitScout, Scout } from './scout.ts';
 import { moveAsideIfDamaged, readStateFile, stateFilePath } from './state-file.ts';
 
 /** The number of timeouts for which CONFIG SET waits until the server is the first primary. */
@@ -37,7 +38,7 @@ export class GroupMembership {
   /** The login that the configuration has, and the key that the member's file had at the start. */
   readonly #configuredLogin: readonly string[];
   #recalledKey: string | undefined;
-  #endScouting: () => GroupRoute | undefined = () => undefined;
+  #scout: Scout | undefined;
   readonly #replication: Replication;
   #seat: Seat | undefined;
   #onJoin: (node: GroupNode) => void = () => {};
@@ -55,6 +56,12 @@ export class GroupMembership {
   /** The node's name in its group; '' outside one. */
   get name(): string {
     return this.#seat?.name ?? '';
+  }
+
+  /** What was found during the load holds until the member has heard the others itself. */
+  get observer(): GroupObserver | undefined {
+    const { node } = this;
+    return node === undefined || (node.isStarting && this.#scout?.lastPrimary !== undefined) ? this.#scout : node;
   }
 
   /** Whether the member's file, as it was at the start, names others that hold the group's data. */
@@ -95,16 +102,16 @@ export class GroupMembership {
     if (members !== list.join(' ')) this.#host.logger.warning(`The members are ${members}, as ${path} says, and not those of the group directive`);
     this.#seat = { name, list, kept: state && { epoch: state.epoch, votedFor: state.votedFor, roster: state.roster }, path, hasServed: false };
     for (const member of members.split(' ')) this.hosts.add(addressOf(member).host);
-    this.#endScouting = scout(this.#host, {
+    this.#scout = new Scout(this.#host, {
       me: name, members: members.split(' '), key: this.#recalledKey, logins: this.#logins, stamp: this.settings.applied,
-      revision: this.settings.revision,
+      revision: this.settings.revision, roster: state?.roster,
     });
   }
 
   /** Called once the data is loaded. `onJoin` is called when the node becomes a member, now or later, before it takes a role. Throws StartError. */
   async start(onJoin: (node: GroupNode, scouted: GroupRoute | undefined) => void): Promise<void> {
     const seat = this.#seat;
-    const scouted = this.#endScouting();
+    const scouted = this.#scout?.end();
     this.#onJoin = (node) => onJoin(node, scouted);
     if (seat !== undefined) {
       const node = this.#join(seat);

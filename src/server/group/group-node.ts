@@ -16,7 +16,7 @@ import type { SettingsBackup } from '../settings/settings-backup.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { FoundingSettings } from './founding-settings.ts';
 import { GroupChanges, type ChangesHost } from './group-changes.ts';
-import { type Situation, situationOf, type Viewed, viewOf } from './group-view.ts';
+import { lastHeardOf, type Situation, situationOf, type Viewed, viewOf } from './group-view.ts';
 import type { GroupSettings } from './group-settings.ts';
 import { LoginCutoffs } from './login-cutoffs.ts';
 import { MemberCalls } from './member-calls.ts';
@@ -66,6 +66,9 @@ export class GroupNode implements Group {
   readonly peers: PeerFiles;
   readonly founding: FoundingSettings;
   handover: Handover | undefined;
+  lastPrimary: string | undefined;
+  /** Called when another member has fallen silent, or answers again. */
+  onReachability: () => void = () => {};
   readonly #parts: NodeParts;
   readonly #keeper: SettingsKeeper;
   readonly #host: GroupHost;
@@ -91,7 +94,8 @@ export class GroupNode implements Group {
   #stamp = '';
   /** The cutoff and the outdated members at the last step, as JSON. */
   #cutoffNews = '';
-  #hasHadPrimary = false;
+  /** The members that did not answer at the last step. */
+  #silent = '';
   /** On a witness, the floor that a primary has last told. */
   #floor: Reach | undefined;
   /** Whether its data is a snapshot that somebody may have put there to restore it. */
@@ -151,7 +155,16 @@ export class GroupNode implements Group {
   get users(): GroupRoute['users'] {
     const hasOwnUsers = this.key === undefined && this.#host.config.values['group-settings'] === 'no';
     if (hasOwnUsers || this.#situation.primary !== undefined) return 'confirmed';
-    return this.#hasHadPrimary ? 'unconfirmed' : 'recalled';
+    return this.lastPrimary === undefined ? 'recalled' : 'unconfirmed';
+  }
+
+  get storedPrimary(): string | undefined {
+    return this.#member.kept?.roster.primary;
+  }
+
+  /** Whether the member has just begun, and may not have heard the others yet. */
+  get isStarting(): boolean {
+    return this.#member.isStarting && this.lastPrimary === undefined;
   }
 
   /** Whether another member is of a release that takes part in handovers. */
@@ -198,14 +211,8 @@ export class GroupNode implements Group {
   lastHeard(name: string): LastHeard {
     const { clock, config } = this.#host;
     const { status, silentTicks } = this.#member.lastStatusOf(name);
-    return {
-      runId: status?.run ?? '',
-      silentMs: Math.round(silentTicks * config.values['group-timeout'] / timeoutTicks),
-      roleMs: Math.round(clock.uptimeMs() - (this.#roleChangesMs.get(name) ?? 0)),
-      offset: Math.max(0, status?.offset ?? 0),
-      epoch: status?.kept?.epoch ?? 0,
-      votedFor: status?.kept?.votedFor ?? '',
-    };
+    const silentMs = silentTicks * config.values['group-timeout'] / timeoutTicks;
+    return lastHeardOf(status, silentMs, clock.uptimeMs() - (this.#roleChangesMs.get(name) ?? 0));
   }
 
   onChange(callback: () => void): () => void {
@@ -299,6 +306,7 @@ export class GroupNode implements Group {
     this.#followSituation();
     if (this.#situation.primary !== undefined) this.founding.forget();
     this.#reportTrouble();
+    this.#reportSilence();
     this.#followDuty();
     this.#followMembers();
     this.transient.join().catch(this.#host.onFault);
@@ -324,7 +332,7 @@ export class GroupNode implements Group {
     const now = this.#situation = isEarly ? waiting : found;
     const hasNewUsers = now.primary === undefined && this.#stamp !== this.#parts.settings.applied;
     this.#stamp = this.#parts.settings.applied;
-    this.#hasHadPrimary ||= now.primary !== undefined;
+    this.lastPrimary = now.primary ?? this.lastPrimary;
     const login = now.primary === undefined ? '' : this.loginAt(now.primary).join(' ');
     const isNew = now.state !== before.state || now.primary !== before.primary || login !== this.#login;
     this.#login = login;
@@ -347,6 +355,13 @@ export class GroupNode implements Group {
     this.#reportedTrouble = trouble;
     if (trouble !== '') this.#host.logger.warning(trouble.replace(/^\w+ /, ''));
     if (state === 'electing') for (const callback of this.#callbacks) callback();
+  }
+
+  #reportSilence(): void {
+    const silent = this.#member.members.filter((name) => this.#member.statusOf(name) === undefined).join(' ');
+    if (silent === this.#silent) return;
+    this.#silent = silent;
+    this.onReachability();
   }
 
   /** Has replication lead, follow, or do neither. */

@@ -1,7 +1,7 @@
 /** Tells what a member knows of its group, as commands and operators see it. */
-import type { GroupView, MemberView } from '../../commands/call/group.ts';
+import type { GroupView, LastHeard, MemberView } from '../../commands/call/group.ts';
 import type { Member } from '../../group/member.ts';
-import { addressOf, areStrangers, majorityOf } from '../../group/status.ts';
+import { addressOf, areStrangers, majorityOf, type Roster, type Status } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { nameInCopyId } from '../../replication/in-sync.ts';
 
@@ -10,6 +10,13 @@ export interface Viewed {
   readonly me: string;
   /** Returns why another member does not answer; '' if that is not known. */
   readonly failureOf: (name: string) => string;
+}
+
+/** What is known of the group as a whole. */
+interface Known {
+  readonly roster: Roster | undefined;
+  readonly primary: string | undefined;
+  readonly lags: Status['lags'];
 }
 
 export type Situation = Pick<GroupView, 'state' | 'trouble'> & { readonly primary: string | undefined };
@@ -52,24 +59,40 @@ export function viewOf({ member, me }: Viewed, name: string, { state, trouble, p
   // A member that cannot save the roster has only an old one of its own.
   const roster = ((own.cannotVote === true ? member.primary?.kept : undefined) ?? member.kept)?.roster;
   const lags = (primary === me ? own : member.primary)?.lags ?? {};
-  const members = member.members.map((other): MemberView => {
-    const status = other === me ? own : member.statusOf(other);
-    const isWitness = status === undefined ? roster?.witnesses.includes(other) === true : status.copyId === '';
-    return {
-      name: other,
-      ...addressOf(other),
-      role: other === primary ? 'primary' : isWitness ? 'witness' : 'replica',
-      isReachable: status !== undefined,
-      isInSync: roster?.inSync.some((copyId) => (status === undefined ? nameInCopyId(copyId) === other : copyId === status.copyId)) === true,
-      isEligible: status?.isEligible !== false,
-      canVote: status?.cannotVote !== true,
-      canWrite: status?.cannotWrite !== true,
-      lagBytes: other === primary ? 0 : lags[other],
-    };
-  });
+  const members = member.members.map((other) =>
+    memberViewOf(other, other === me ? own : member.statusOf(other), { roster, primary, lags }));
   // A member may follow a new primary before it has saved that one's roster. A handover goes by the primary's epoch.
   // If that changed later, it would look like a new term, and subscribers would leave a primary that still publishes.
   const followed = state === 'following' ? member.statusOf(primary!)?.kept?.roster : undefined;
   const epoch = Math.max(roster?.epoch ?? 0, followed?.epoch ?? 0);
   return { name, me, state, trouble, epoch, primary: members.find(({ role }) => role === 'primary'), members };
+}
+
+/** `status` is undefined for a member that does not answer. */
+export function memberViewOf(name: string, status: Status | undefined, { roster, primary, lags }: Known): MemberView {
+  const isWitness = status === undefined ? roster?.witnesses.includes(name) === true : status.copyId === '';
+  const isItsCopy = (copyId: string): boolean =>
+    (status === undefined ? nameInCopyId(copyId) === name : copyId === status.copyId);
+  return {
+    name,
+    ...addressOf(name),
+    role: name === primary ? 'primary' : isWitness ? 'witness' : 'replica',
+    isReachable: status !== undefined,
+    isInSync: roster?.inSync.some(isItsCopy) === true,
+    isEligible: status?.isEligible !== false,
+    canVote: status?.cannotVote !== true,
+    canWrite: status?.cannotWrite !== true,
+    lagBytes: name === primary ? 0 : lags[name],
+  };
+}
+
+export function lastHeardOf(status: Status | undefined, silentMs: number, roleMs: number): LastHeard {
+  return {
+    runId: status?.run ?? '',
+    silentMs: Math.round(silentMs),
+    roleMs: Math.round(roleMs),
+    offset: Math.max(0, status?.offset ?? 0),
+    epoch: status?.kept?.epoch ?? 0,
+    votedFor: status?.kept?.votedFor ?? '',
+  };
 }

@@ -1,9 +1,14 @@
-/** Looks for the primary while this member loads its data and takes no part in its group yet, so that it can pass commands on meanwhile. */
+/**
+ * Looks for the primary while this member loads its data and takes no part in its group yet, so that it can pass
+ * commands on and answer SENTINEL meanwhile.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { GroupObserver, GroupView, LastHeard } from '../../commands/call/group.ts';
 import type { GroupRoute, Standing } from '../../forward/view.ts';
-import { addressOf, addressText, type Status } from '../../group/status.ts';
+import { addressOf, addressText, majorityOf, type Roster, type Status } from '../../group/status.ts';
 import { loading } from '../../protocol/errors.ts';
 import type { Host } from '../host.ts';
+import { lastHeardOf, memberViewOf } from './group-view.ts';
 import { keyLogin } from './member-calls.ts';
 import { type Logins, surveyMember } from './member-link.ts';
 
@@ -13,6 +18,7 @@ type Findings = Pick<GroupRoute, 'login' | 'isPrimaryRecent' | 'reachable' | 'lo
 export interface Scouted {
   readonly me: string;
   readonly members: readonly string[];
+  readonly roster: Roster | undefined;
   readonly key: string | undefined;
   readonly logins: Logins;
   /** The stamp and revision of the settings in force here. */
@@ -28,36 +34,93 @@ export function awaitScout(host: Surroundings): void {
   tell(host, { kind: 'waiting', error: loading }, { login: undefined, isPrimaryRecent: false, reachable: new Set() });
 }
 
-/** Returns a function that ends the search, and returns the doors' route if that leads to a primary. */
-export function scout(
-  host: Surroundings, { me, members, key, logins, stamp, revision }: Scouted,
-): () => GroupRoute | undefined {
-  const search: { isOver: boolean; hasFound: boolean; route?: GroupRoute } = { isOver: false, hasFound: false };
-  const run = async (): Promise<void> => {
-    while (!search.isOver) {
+export class Scout implements GroupObserver {
+  lastPrimary: string | undefined;
+  readonly #host: Surroundings;
+  readonly #scouted: Scouted;
+  /** The answers of the last round, and the primary's among them. */
+  #statuses: readonly Status[] | undefined;
+  #primary: Status | undefined;
+  /** The uptime at which each member last answered. */
+  readonly #heardMs = new Map<string, number>();
+  #route: GroupRoute | undefined;
+  #told = '';
+  #isOver = false;
+
+  constructor(host: Surroundings, scouted: Scouted) {
+    this.#host = host;
+    this.#scouted = scouted;
+    this.#run().catch(host.onFault);
+  }
+
+  get storedPrimary(): string | undefined {
+    return this.#scouted.roster?.primary;
+  }
+
+  /** Ends the search. Returns the doors' route if that leads to a primary. */
+  end(): GroupRoute | undefined {
+    this.#isOver = true;
+    return this.#route?.standing.kind === 'following' ? this.#route : undefined;
+  }
+
+  /** This member counts as silent, as it does for the others. */
+  view(): GroupView {
+    const { me, members: listed, roster: stored } = this.#scouted;
+    const found = this.#primary;
+    const known = { roster: found?.kept?.roster ?? stored, primary: found?.name, lags: found?.lags ?? {} };
+    const members = (found?.list ?? listed).map((name) => memberViewOf(name, this.#statusOf(name), known));
+    const isAlone = this.#statuses !== undefined && this.#statuses.length + 1 < majorityOf(listed);
+    return {
+      name: this.#host.config.values['group-name'], me, members, epoch: known.roster?.epoch ?? 0,
+      state: found !== undefined ? 'following' : isAlone ? 'no-majority' : 'electing',
+      trouble: found === undefined ? loading : '', primary: members.find(({ role }) => role === 'primary'),
+    };
+  }
+
+  lastHeard(name: string): LastHeard {
+    const uptimeMs = this.#host.clock.uptimeMs();
+    const heard = lastHeardOf(this.#statusOf(name), uptimeMs - (this.#heardMs.get(name) ?? 0), uptimeMs);
+    return name === this.#scouted.me ? { ...heard, runId: this.#host.runId } : heard;
+  }
+
+  #statusOf(name: string): Status | undefined {
+    return this.#statuses?.find((status) => status.name === name);
+  }
+
+  async #run(): Promise<void> {
+    const { me, members, logins } = this.#scouted;
+    const others = members.filter((name) => name !== me);
+    const goesOn = (): boolean => !this.#isOver;
+    while (goesOn()) {
       await delay(periodMs, undefined, { ref: false });
-      const answers = search.isOver ? [] : await Promise.all(members.filter((name) => name !== me).map((name) => surveyMember(host, name, logins)));
-      const statuses = answers.filter((answer): answer is Status => typeof answer !== 'string');
-      const primary = statuses.filter(({ role, list }) => role === 'leading' && list.includes(me)).toSorted((a, b) => b.kept!.epoch - a.kept!.epoch)[0];
-      search.hasFound ||= primary !== undefined;
-      if (search.isOver) return;
-      // A member that has missed a change of the settings may have let the wrong clients in.
-      const standing: Standing = primary === undefined || (primary.omittedSettings ?? '') !== stamp
-        ? { kind: search.hasFound ? 'waiting' : 'failing', error: loading }
-        : { kind: 'following', primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true } };
-      search.route = tell(host, standing, {
-        login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined,
-        reachable: new Set(statuses.map(({ name }) => addressText(name))),
-        // A primary of an earlier release tells no revision, and takes none.
-        loadingRevision: primary?.appliedRevision === undefined ? undefined : revision,
-      });
+      const answers = goesOn() ? await Promise.all(others.map((name) => surveyMember(this.#host, name, logins))) : [];
+      if (goesOn()) this.#take(answers.filter((answer): answer is Status => typeof answer !== 'string'));
     }
-  };
-  run().catch(host.onFault);
-  return () => {
-    search.isOver = true;
-    return search.route?.standing.kind === 'following' ? search.route : undefined;
-  };
+  }
+
+  #take(statuses: readonly Status[]): void {
+    const { me, key, stamp, revision } = this.#scouted;
+    const primary = statuses.filter(({ role, list }) => role === 'leading' && list.includes(me))
+      .toSorted((a, b) => b.kept!.epoch - a.kept!.epoch)[0];
+    this.#statuses = statuses;
+    this.#primary = primary;
+    this.lastPrimary = primary?.name ?? this.lastPrimary;
+    for (const { name } of statuses) this.#heardMs.set(name, this.#host.clock.uptimeMs());
+    // A member that has missed a change of the settings may have let the wrong clients in.
+    const standing: Standing = primary === undefined || (primary.omittedSettings ?? '') !== stamp
+      ? { kind: this.lastPrimary === undefined ? 'failing' : 'waiting', error: loading }
+      : { kind: 'following', primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true } };
+    const findings: Findings = {
+      login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined,
+      reachable: new Set(statuses.map(({ name }) => addressText(name))),
+      // A primary of an earlier release tells no revision, and takes none.
+      loadingRevision: primary?.appliedRevision === undefined ? undefined : revision,
+    };
+    // With each new route, the time for which commands wait begins again.
+    const news = JSON.stringify([standing, findings, [...findings.reachable]]);
+    if (news !== this.#told) this.#route = tell(this.#host, standing, findings);
+    this.#told = news;
+  }
 }
 
 function tell({ doors, runId }: Surroundings, standing: Standing, found: Findings): GroupRoute {
