@@ -18,6 +18,7 @@ import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { Request } from '../protocol/request.ts';
 import { isReadOf, writeRequest } from './command.ts';
 import { Exchange } from './exchange.ts';
+import { selectId } from './group/places.ts';
 import type { Link, Loss, Waiter } from './link.ts';
 import type { ForwarderParts } from './parts.ts';
 import { contentOf, elementsOf, errorReply, MINUS } from './replies.ts';
@@ -33,6 +34,8 @@ export interface PipelineParts extends ForwarderParts {
 }
 
 const pooledCountMax = 256;
+/** The door's own replies that a pipeline takes among those of the other node. */
+const localBytesMax = 64 * 1024;
 /** About what a command takes beside its bytes. */
 const entryBytes = 128;
 
@@ -46,6 +49,9 @@ class Entry {
   /** Where the command is kept, or its reply once that has come. */
   start = 0;
   length = 0;
+  /** Where the door's own replies are kept that follow this command's. */
+  localStart = 0;
+  localLength = 0;
 }
 
 export class Pipeline implements Forwarded, Waiter {
@@ -127,6 +133,18 @@ export class Pipeline implements Forwarded, Waiter {
     if (isReadOf[request.id] === 0) this.#hasWrites = true;
   }
 
+  /** On a client's own link nothing else is kept meanwhile, so the replies behind one command lie in a row. */
+  addLocal(bytes: Uint8Array, length: number): boolean {
+    const entry = this.#entries[this.#count - 1]!;
+    const { pos } = this.#kept;
+    if (entry.localLength === 0) entry.localStart = pos;
+    if (!this.isRelayed || entry.localStart + entry.localLength !== pos || pos + length > localBytesMax) return false;
+    this.#kept.raw(bytes, 0, length);
+    entry.localLength += length;
+    this.earlyBytes += length;
+    return true;
+  }
+
   /** Adds a command whose reply an exchange gives to `answer`. Returns its number. */
   reserve(id: number): number {
     this.#newEntry(id, -1);
@@ -163,7 +181,11 @@ export class Pipeline implements Forwarded, Waiter {
 
   onReply(number: number, bytes: Buffer, start: number, end: number): void {
     const entry = this.#entries[number]!;
-    if (bytes[start] === MINUS) entry.redirect = this.parts.router.redirectOf?.(bytes.toString('latin1', start + 1, end - 2), entry.slot);
+    if (bytes[start] === MINUS) {
+      entry.redirect = this.parts.router.redirectOf?.(bytes.toString('latin1', start + 1, end - 2), entry.slot);
+      // The session has changed its database already (group/relay.ts).
+      if (entry.id === selectId && this.session !== undefined) this.session.closing = true;
+    }
     this.answer(number, entry.redirect === undefined ? bytes : undefined, start, end);
   }
 
@@ -185,6 +207,7 @@ export class Pipeline implements Forwarded, Waiter {
     entry.isSilent = this.session!.modes.isSilent;
     entry.isAnswered = false;
     entry.redirect = undefined;
+    entry.localLength = 0;
     return entry;
   }
 
@@ -202,10 +225,12 @@ export class Pipeline implements Forwarded, Waiter {
     if (number === this.#count - 1) this.#observer?.(bytes.subarray(start, end));
     if (number === this.#deliveredCount) {
       session.replies.append(bytes, start, length);
+      this.#deliverLocal(session, entry);
       session.replies.setMidway(false);
       while (++this.#deliveredCount < this.#count && this.#entries[this.#deliveredCount]!.isAnswered) {
         const early = this.#entries[this.#deliveredCount]!;
         session.replies.append(this.#kept.bytes, early.start, early.length);
+        this.#deliverLocal(session, early);
       }
     } else {
       this.#keep(entry, bytes, start, length);
@@ -215,6 +240,10 @@ export class Pipeline implements Forwarded, Waiter {
     if (this.#unreportedBytes < forwardedReportBytes) return;
     this.#unreportedBytes = 0;
     this.parts.door.resume(session);
+  }
+
+  #deliverLocal({ replies }: Session, { localStart, localLength }: Entry): void {
+    if (localLength > 0) replies.append(this.#kept.bytes, localStart, localLength);
   }
 
   /** Follows the next redirect, or ends the pipeline. */

@@ -159,6 +159,12 @@ describe.each<[string, number]>([['replica', 1], ...longOnly<[string, number]>([
     expect(await next(listener)).toBe('*3 $7 message $20 __redis__:invalidate *1 $1 a');
   });
 
+  test('tracks the keys of a transaction that follows CLIENT CACHING, and no others', async () => {
+    await say(client, 'HELLO 3', 'CLIENT TRACKING on OPTIN', 'CLIENT CACHING yes', 'MULTI', 'GET b', 'EXEC', 'GET a');
+    await say(direct, 'SET a 1', 'SET b 1');
+    expect(await next(client)).toBe('>2 $10 invalidate *1 $1 b');
+  });
+
   test('ends CLIENT CACHING with a command that it answers itself', async () => {
     await say(client, 'HELLO 3', 'CLIENT TRACKING on OPTOUT', 'CLIENT CACHING no', 'GET a', 'CLIENT CACHING no', 'PING', 'GET b');
     await say(direct, 'SET a 1', 'SET b 1');
@@ -289,6 +295,28 @@ test('an id names one client at all members', async () => {
     expect(await say(operator, `CLIENT KILL ID ${id}`, `CLIENT TRACKING on REDIRECT ${id}`)).toEqual([':1', '-ERR The client ID you want redirect to does not exist']);
     expect(await next(client)).toBe('closed');
   }
+});
+
+describe.each([['the primary', 0], ['another member', 2]])('a pipeline at %s waits for no replica midway', (_, index) => {
+  const [ok, queued] = ['+OK', '+QUEUED'];
+
+  test.each<[string, (i: number) => string[], (i: number) => string[]]>([
+    ['transactions', () => ['MULTI', 'INCR n', 'EXPIRE n 600', 'EXEC'], (i) => [ok, queued, queued, `*2 :${i + 1} :1`]],
+    ['SELECT', () => ['SELECT 0', 'INCR n', 'SELECT 99'], (i) => [ok, `:${i + 1}`, '-ERR DB index is out of range']],
+    ['two databases', (i) => [`SELECT ${i % 2}`, 'INCR n'], (i) => [ok, `:${(i >> 1) + 1}`]],
+    ['cached reads', () => ['CLIENT CACHING YES', 'MULTI', 'PTTL none', 'EXEC', 'INCR n'], (i) => [ok, ok, queued, '*1 :-2', `:${i + 1}`]],
+  ])('with %s', async (name, linesOf, repliesOf) => {
+    const client = await logIn(servers[index]!);
+    await say(client, 'HELLO 3', name === 'cached reads' ? 'CLIENT TRACKING on OPTIN' : 'PING', 'GET n');
+    await direct.call('CONFIG', 'RESETSTAT');
+    const units = Array.from({ length: 10 }, (__, i) => i);
+    process.kill(replica!.pid, 'SIGSTOP');
+    const replies = say(client, ...units.flatMap(linesOf));
+    await until('the primary has executed all writes', async () =>
+      String(await direct.call('INFO', 'commandstats')).includes('cmdstat_incr:calls=10,'),
+    ).finally(() => process.kill(replica!.pid, 'SIGCONT'));
+    expect(await replies).toEqual(units.flatMap(repliesOf));
+  });
 });
 
 test('a member shows its subscribers, its caching clients, and the commands that it passes on', async () => {

@@ -24,7 +24,7 @@ export const client = containerRow('client', {
       execute: actAs,
     }),
     clientRow('caching', {
-      arity: 3, flags: own,
+      arity: 3, flags: own, needsOnlySession: true, isImmediate: true,
       since: '6.0.0', summary: 'Tells whether the keys of the next command are tracked.', syntax: 'CLIENT CACHING <YES | NO>',
       execute: cacheNext,
     }),

@@ -8,7 +8,7 @@ const int32Min = -(2 ** 31);
 const int32Max = 2 ** 31 - 1;
 
 export const select = clientRow('select', {
-  arity: 2, flags: ['loading', 'stale', 'fast'], databases: [1], needsOnlySession: true,
+  arity: 2, flags: ['loading', 'stale', 'fast'], databases: [1], needsOnlySession: true, isImmediate: true,
   since: '1.0.0', summary: 'Changes the database of the connection.', syntax: 'SELECT index',
   execute(call) {
     const { values } = call.server.config;

@@ -12,6 +12,8 @@ export interface Forwarded {
   readonly defersOutput: boolean;
   /** The last command, if it may block the client on the other node. */
   readonly blocked: RemoteBlock | undefined;
+  /** Takes a reply of the door's own, which follows that to the last command. Returns false if it takes none now. */
+  addLocal(bytes: Uint8Array, length: number): boolean;
   /** Called when the client is gone. */
   onClose(): void;
 }

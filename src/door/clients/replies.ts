@@ -190,7 +190,8 @@ export class Replies implements ChunkReceiver {
     this.#localBytes += length;
     if (this.batch === undefined && this.forwarded === undefined) this.#output.append(bytes, 0, length);
     else if (this.batch?.current === this.#position) this.batch.addLocal(bytes, length);
-    else (this.#trailing ??= []).push(copyOf(bytes, 0, length));
+    else if (this.#trailing !== undefined) this.#trailing.push(copyOf(bytes, 0, length));
+    else if (this.forwarded?.addLocal(bytes, length) !== true) this.#trailing = [copyOf(bytes, 0, length)];
   }
 
   /** The same for a long reply to a direct command. */

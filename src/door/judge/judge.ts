@@ -207,10 +207,17 @@ export class Judge {
     return session === this.#alone.granted ? Outcome.none : this.verdict.wait(Wait.door);
   }
 
-  /** Has another node execute the command. One that stays here waits until the client's forwarded commands are answered. */
+  /**
+   * Has another node execute the command. One that stays here waits until the client's forwarded commands are answered,
+   * unless it is only about the session and those are on the client's own link, from which none is redirected.
+   */
   #ofForwarding(session: Session, request: Request, forwarding: Forwarding): Outcome {
     if (this.#awaitsDoors(session, request)) return this.verdict.wait(Wait.doors);
-    if (!forwarding.takes(session, request)) return session.replies.forwarded === undefined ? Outcome.none : this.verdict.wait(Wait.replies);
+    if (!forwarding.takes(session, request)) {
+      if (session.replies.forwarded === undefined) return Outcome.none;
+      const staysInPipeline = session.relay !== undefined && 'needsOnlySession' in rows[request.id]!;
+      return staysInPipeline ? Outcome.none : this.verdict.wait(Wait.replies);
+    }
     if (request.id !== execId) return this.keys.ofPause(session, request) || Outcome.forward;
     const transaction = session.transaction!;
     const refusal = this.#refusalByNewRules(session, transaction);

@@ -21,8 +21,8 @@ import { hasLostWatch } from '../transactions.ts';
 import { Listeners } from './listeners.ts';
 import { isApplication, Outage, testsConnection } from './outage.ts';
 import {
-  countsSubscribers, isForPrimary, isRedirected, isReplicaRead, namesSentinelChannels, sentinelId, trackingId,
-  trackingModeOf, travelsInTransaction,
+  cachingId, countsSubscribers, isForPrimary, isRedirected, isReplicaRead, namesSentinelChannels, selectId, sentinelId,
+  trackingId, trackingModeOf, travelsInTransaction,
 } from './places.ts';
 import { type GroupParts, Primary } from './primary.ts';
 import type { Relay } from './relay.ts';
@@ -143,6 +143,9 @@ export class GroupRouter implements Router {
     const { id } = request;
     const relay = session.relay as Relay | undefined;
     const change = subscriptionChangeOf[id];
+    if (id === selectId) return this.#changesDatabaseMidway(session, request);
+    // The member knows how the client's keys are tracked, and sends CLIENT CACHING with the next command.
+    if (id === cachingId && relay?.isTracking === true && !relay.isPinned) return false;
     if (isForPrimary[id] === 0) return testsConnection[id] === 1 && this.#outage.isOn && isApplication(session);
     // Another member's subscriber stays with a former primary until that member takes it along, with all that has been confirmed here.
     if (change !== undefined && session.who.relayed !== undefined && session.subscriptions !== undefined) return relay?.isSubscribed === true;
@@ -155,6 +158,14 @@ export class GroupRouter implements Router {
     if (!session.modes.readonlyMode || isReplicaRead[id] === 0 || session.remoteWatch !== undefined || relay?.isBound === true) return true;
     if (this.#primary.route.users === 'recalled') return true;
     return !this.#parts.hasData || this.#parts.door.refusals.now(session.who, CommandFlag.readonly) !== '';
+  }
+
+  #changesDatabaseMidway({ replies, relay, modes }: Session, request: Request): boolean {
+    const own = relay as Relay | undefined;
+    if (replies.forwarded === undefined || own?.isReady !== true || own.isOutdated) return false;
+    const db = request.length(1) < 10 ? request.text(1) : '';
+    const { databases } = this.#parts.door.services.node.config.values;
+    return /^(?:0|[1-9]\d*)$/.test(db) && Number(db) < databases && Number(db) !== modes.db;
   }
 
   #takesTransaction({ transaction, remoteWatch, watchedShards }: Session): boolean {

@@ -1,6 +1,7 @@
 /**
  * The link that one client of a member has to the primary, so that transactions, blocking commands, subscriptions and tracking are the primary's
  * own work. The member executes SELECT, HELLO and AUTH itself, and tells the primary their result (CLIENT RELAY) before the next command.
+ * Only a SELECT that changes the database in the middle of a pipeline is forwarded, so that the pipeline need not end.
  *
  * No command is sent before the primary has accepted the link. When the link ends, the client is closed if a command is unanswered or the primary
  * has kept something for it (client-table.ts). Otherwise its next command opens another link.
@@ -19,7 +20,7 @@ import { wrongPass } from '../../protocol/errors.ts';
 import { linkRefused, noSuchUser, notPrimary, primaryUnreachable } from '../../protocol/forward-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import { isWrite, writeRequest } from '../command.ts';
-import type { Link, LinkOwner } from '../link.ts';
+import type { Link, LinkOwner, Loss } from '../link.ts';
 import type { Pipeline } from '../pipeline.ts';
 import { contentOf, elementsOf, errorOf, isError, valueOf } from '../replies.ts';
 import { multi, type Watch } from '../transactions.ts';
@@ -32,6 +33,7 @@ const spareCountMax = 32;
 const publishId = fullNames.indexOf('publish');
 const shardPublishId = fullNames.indexOf('spublish');
 const ping = encodeRequest('PING');
+const [cachingYes, cachingNo] = [encodeRequest('CLIENT', 'CACHING', 'yes'), encodeRequest('CLIENT', 'CACHING', 'no')];
 const subscribing = [['SUBSCRIBE', SubscriptionKind.channel], ['PSUBSCRIBE', SubscriptionKind.pattern], ['SSUBSCRIBE', SubscriptionKind.shardChannel]] as const;
 const confirmation = /^[*>]3\r\n\$\d+\r\n[ps]?(?:un)?subscribe\r\n/;
 
@@ -162,7 +164,7 @@ export class Relay implements SessionRelay, LinkOwner {
 
   /** Has the next primary keep what the former one did. Resolves with whether that was in time. */
   async listenAgain(): Promise<boolean> {
-    const { subscriptions, modes: { tracking, isCachingSwitched } } = this.#session;
+    const { subscriptions, modes: { tracking } } = this.#session;
     const call = async (words: Parameters<typeof encodeWords>[0]): Promise<boolean> => {
       const reply = await this.link?.replyTo(encodeWords(words));
       return reply !== undefined && !isError(reply);
@@ -176,8 +178,8 @@ export class Relay implements SessionRelay, LinkOwner {
       if (names.length > 0 && !await call([word, ...names])) return false;
     }
     if (this.link === undefined || !await greet(true)) return false;
-    this.#isCachingSwitched = isCachingSwitched;
-    return !isCachingSwitched || await call(['CLIENT', 'CACHING', tracking?.option === 'optin' ? 'yes' : 'no']);
+    this.#isCachingSwitched = false;
+    return true;
   }
 
   /** Whether the member gets a command back in the replication stream. */
@@ -193,9 +195,11 @@ export class Relay implements SessionRelay, LinkOwner {
     assert(this.#state === 'linked', 'a command is sent only on a link that the primary has accepted');
     // CLIENT CACHING holds for one command. If the member has answered that one itself, the primary gets another in its place.
     if (this.#isCachingSwitched && !session.modes.isCachingSwitched) link.ask(ping);
+    if (!this.#isCachingSwitched && session.modes.isCachingSwitched) link.ask(cachingOf(session), this.#onCaching);
     this.#isCachingSwitched = false;
     if (id === execId) this.#beginTransaction(link, session.transaction!, pipeline);
     else if (id === prepareId) this.isPinned = true;
+    else if (id === selectId) session.modes.db = this.#told!.db = Number(request.text(1));
     // The primary hears of the end of a watch before the client's next command.
     else if (id === watchId) this.#watch = session.remoteWatch ??= { link, slot: 0, isAsking: false, release() {} } satisfies Watch as Watch;
     else if (id === trackingId || id === cachingId) pipeline.hold(Wait.command, this.#noteTracking.bind(this, request.copy()));
@@ -345,6 +349,11 @@ export class Relay implements SessionRelay, LinkOwner {
     });
   }
 
+  /** If the primary refuses what the member has accepted, the client would cache keys that nobody tracks. */
+  readonly #onCaching = (result: Buffer[] | Loss): void => {
+    if (Array.isArray(result) && isError(result[0])) this.link?.close();
+  };
+
   #noteTracking(request: Request, reply: Buffer): void {
     const { modes } = this.#session;
     if (isError(reply)) return;
@@ -361,4 +370,8 @@ export class Relay implements SessionRelay, LinkOwner {
     if (session.wait.reason !== Wait.turn) this.failure = undefined;
     door.resume(session);
   }
+}
+
+function cachingOf({ modes }: Session): Uint8Array {
+  return modes.tracking?.option === 'optin' ? cachingYes : cachingNo;
 }
