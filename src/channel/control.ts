@@ -17,6 +17,7 @@ import { SLOT_COUNT } from '../base/crc16.ts';
 import { type EvictionPolicy, evictionPolicies } from '../base/eviction-policy.ts';
 import { Audience } from './audience.ts';
 import { AuditQueue } from './audit-queue.ts';
+import { BackgroundBudget } from './background-budget.ts';
 import { DatabaseLimits } from './database-limits.ts';
 import { DefinitionStore } from './definition-store.ts';
 import { DoorFigures } from './door-figures.ts';
@@ -196,6 +197,7 @@ export class Control {
   readonly rollCalls: RollCalls;
   readonly memory: MemoryReports;
   readonly databaseLimits: DatabaseLimits;
+  readonly backgroundBudget: BackgroundBudget;
   /** These hold for each shard the uptime at which active expiry last left nothing due, and that of its next sample for INFO. */
   readonly expiryDoneMs: Float64Array;
   readonly expirySampleDueMs: Float64Array;
@@ -265,6 +267,7 @@ export class Control {
     this.rollCalls = new RollCalls(layout, doorCount);
     this.memory = new MemoryReports(layout, shardCount);
     this.databaseLimits = new DatabaseLimits(layout);
+    this.backgroundBudget = new BackgroundBudget(layout);
     this.expiryDoneMs = layout.floats(shardCount);
     this.expirySampleDueMs = layout.floats(shardCount);
     this.settings = layout.floats(settingCount);

@@ -2,8 +2,9 @@
  * The readers-writer lock of each shard. Only its exclusive holder changes the shard or takes parts from its queue.
  *
  * A door waits for a short holder: it spins, then sleeps, and gives up after `sleepMs`. The first waiter reserves the
- * lock, so later arrivals cannot starve it. No door waits for a holder that is marked slow, as a worker always is.
- * A worker never blocks: it sets `wanted`, which keeps all others out, and is woken when the lock is free.
+ * lock, so later arrivals cannot starve it. No door waits for a holder that is marked slow, as a worker with commands
+ * is. Such a worker never blocks: it sets `wanted`, which keeps all others out, and is woken when the lock is free.
+ * For a step of background work a worker locks as a door does, and unlocks once the lock is reserved.
  *
  * A thread that queues a part and finds the lock taken goes on. So whoever unlocks has to look at the queue afterwards.
  *
@@ -40,12 +41,15 @@ export type LockMode = (typeof LockMode)[keyof typeof LockMode];
 const spinsMax = 1000;
 /** Longer than short work takes (shard/work-bound.ts). A holder that exceeds this is marked slow. */
 const sleepMs = 2;
+/** A step ends for its waiter, unless it is preempted or compiled. To queue commands meanwhile would cost more. */
+const sleepForStepMs = 20;
 /** A waiter that is woken this often without getting the lock gives up. */
 const sleepsMax = 8;
 
 /** Each lock has a cache line to itself and its readers' flags (shard/shard-flags.ts). */
 const lineWords = 16;
 const flagsWord = 1;
+const stepsWord = 2;
 
 export class ShardLocks {
   readonly owners: ShardOwners;
@@ -113,8 +117,9 @@ export class ShardLocks {
         spinsLeft = spinWhile(this.#words, at, state, spinsLeft);
       } else if (Atomics.compareExchange(this.#words, at, state, state | sleepers) === state) {
         sleepsLeft--;
+        const timeoutMs = this.isInStep(shard) ? sleepForStepMs : sleepMs;
         // Rare: a door gives up on the preempted holder of a shard's lock.
-        if (Atomics.wait(this.#words, at, state | sleepers, sleepMs) === 'timed-out') {
+        if (Atomics.wait(this.#words, at, state | sleepers, timeoutMs) === 'timed-out') {
           this.#replace(shard, state | sleepers, state | slow);
           sleepsLeft = 0;
         }
@@ -152,6 +157,20 @@ export class ShardLocks {
 
   isWanted(shard: number): boolean {
     return (this.#state(shard) & wanted) !== 0;
+  }
+
+  /** Whether another thread waits for the lock. */
+  isAwaited(shard: number): boolean {
+    return (this.#state(shard) & (reserved | wanted)) !== 0;
+  }
+
+  /** Counts the workers that hold the lock for background work, or are about to. */
+  countStep(shard: number, change: number): void {
+    Atomics.add(this.#words, shard * lineWords + stepsWord, change);
+  }
+
+  isInStep(shard: number): boolean {
+    return Atomics.load(this.#words, shard * lineWords + stepsWord) > 0;
   }
 
   /** Whether a running thread holds the lock. */

@@ -2,6 +2,7 @@
  * Compresses the values of a shard that have been idle for value-compression-idle. Samples would miss some for long, so a worker walks through
  * all keys, a little at a time, and then pauses. Its place is in the arena, and any worker can go on from there.
  */
+import { endlessStep, type Step } from '../base/step.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { idleMinutes, idleSeconds } from '../keyspace/access-clock.ts';
 import type { SweepPlace } from '../keyspace/compressed-values.ts';
@@ -12,7 +13,6 @@ import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
 
-const stepMs = 0.5;
 /** The pause is a quarter of the idle time, at least a second, and so long for each key of the node that walks take about 1% of a core. */
 const [pauseShare, pauseMsMin, pauseMsPerKey] = [0.25, 1000, 0.01];
 
@@ -28,10 +28,10 @@ export function idleSecondsOf(control: Control, db: number, clock: number, nowMs
 export class IdleCompression {
   readonly #keyspace: Keyspace;
   readonly #control: Control;
-  readonly #clock: { now(): number; uptimeMs(): number };
+  readonly #clock: { now(): number };
   readonly #found = new AddressList();
 
-  constructor(keyspace: Keyspace, control: Control, clock: { now(): number; uptimeMs(): number }) {
+  constructor(keyspace: Keyspace, control: Control, clock: { now(): number }) {
     this.#keyspace = keyspace;
     this.#control = control;
     this.#clock = clock;
@@ -49,12 +49,12 @@ export class IdleCompression {
     return keyCount > 0 && Math.abs(this.#clock.now() - keyspace.compressed.figure('sweptAtMs')) >= pauseMs;
   }
 
-  /** Goes on for a moment if that is due. Returns whether there is more to do. */
-  step(): boolean {
+  /** Goes on for a step if that is due. Returns whether there is more to do. */
+  step(step: Step): boolean {
     if (!this.isDue) return false;
     const { compressed } = this.#keyspace;
     const place = compressed.sweepPlace;
-    const hasMore = this.#walk(place, this.#clock.uptimeMs() + stepMs);
+    const hasMore = this.#walk(place, step);
     compressed.sweepPlace = hasMore ? place : { db: 0, slot: 0, position: 0 };
     if (!hasMore) compressed.setFigure('sweptAtMs', this.#clock.now());
     return hasMore;
@@ -62,11 +62,11 @@ export class IdleCompression {
 
   /** Walks through all keys at once, which is for DEBUG SET-ALL-COLD. */
   walkAll(): void {
-    this.#walk({ db: 0, slot: 0, position: 0 }, Infinity);
+    this.#walk({ db: 0, slot: 0, position: 0 }, endlessStep);
   }
 
   /** Returns false at the end of the keys. */
-  #walk(place: SweepPlace, untilMs: number): boolean {
+  #walk(place: SweepPlace, step: Step): boolean {
     const keyspace = this.#keyspace;
     const { arena } = keyspace;
     const found = this.#found;
@@ -83,11 +83,11 @@ export class IdleCompression {
         if (idleSecondsOf(this.#control, db, accessClock(arena, entry), nowMs) < secondsMin) continue;
         if (!mayCompress(keyspace, entry, mode.isForced === true ? 0 : undefined)) continue;
         compressValue(keyspace, db, slot, entry, mode);
-        if (this.#clock.uptimeMs() >= untilMs && i + 1 < found.length) return true;
+        if (step.isOver && i + 1 < found.length) return true;
       }
       place.position = next % scanEnd;
       if (next === scanEnd) place.slot++;
-      if (this.#clock.uptimeMs() >= untilMs) return true;
+      if (step.isOver) return true;
     }
     return false;
   }

@@ -24,6 +24,7 @@ import { ListenError } from '../socket/listen-error.ts';
 import { arenaBytes } from './address-space.ts';
 import { checkArchiveDirectives } from './archive/archive-directives.ts';
 import { doorThreadCount } from './doors/door-count.ts';
+import { BackgroundShare } from './threads/background-share.ts';
 import { samplePeriodMs } from './threads/thread-rule.ts';
 import { followView } from './doors/forwarding.ts';
 import { GroupClients } from './group/group-clients.ts';
@@ -152,12 +153,14 @@ export async function openServer(
     secrets.everySecond().catch(onFault);
   }, 1000);
   const eviction = new ClientEviction(node);
+  const backgroundShare = new BackgroundShare(node);
   const sampling = setInterval(() => {
     node.disk.sample();
     services.tick();
     node.observer.sample(clock.now());
     eviction.check();
     threads.tick();
+    backgroundShare.tick();
     doors.delegation?.tick();
     collectYoungGarbage();
   }, samplePeriodMs);

@@ -7,6 +7,7 @@
  *   root words 104 to 113, as float64    State
  */
 import type { Clock } from '../base/clock.ts';
+import type { Step } from '../base/step.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import { KeyMover } from '../keyspace/key-mover.ts';
@@ -78,7 +79,7 @@ export class Compaction {
   }
 
   /** Begins a pass if one is needed, and does a step of it unless the worker rests. */
-  step(): void {
+  step(step: Step): void {
     const { stats, clock, rest } = this.#parts;
     // As in Redis, a pass does not slow down as it succeeds.
     const wanted = Math.max(stats.get(Counter.defragPercent), this.#wantedPercent());
@@ -90,7 +91,7 @@ export class Compaction {
     const fromMs = clock.uptimeMs();
     const stepMs = this.#settings[Setting.defragStepUs]! / 1000;
     const isOn = this.#settings[Setting.defrag] === 1;
-    const hasMore = isOn && this.#moveUntil(fromMs + stepMs);
+    const hasMore = isOn && this.#move(step);
     const tookMs = Math.min(clock.uptimeMs() - fromMs, stepMs + overrunMsMax);
     rest.fromMs = fromMs;
     rest.tookMs = tookMs;
@@ -128,8 +129,8 @@ export class Compaction {
   }
 
   /** Returns false if the pass is over. */
-  #moveUntil(endMs: number): boolean {
-    const { stats, clock } = this.#parts;
+  #move(step: Step): boolean {
+    const { stats } = this.#parts;
     const { reservedBytes } = this.#arena;
     // A pass leaves at most half the fragmentation at which the next one begins.
     this.#blocks.denseShare = 1 / (1 + this.#settings[Setting.defragThresholdLower]! / 200);
@@ -140,7 +141,7 @@ export class Compaction {
       stats.add(Counter.defragMisses, this.#blocks.leftCount);
       stats.add(Counter.defragKeyHits, this.#keys.movedCount);
       stats.add(Counter.defragKeyMisses, this.#keys.leftCount);
-    } while (hasMore && clock.uptimeMs() < endMs);
+    } while (hasMore && !step.isOver);
     this.#state[State.gainedBytes]! += reservedBytes - this.#arena.reservedBytes;
     return hasMore;
   }

@@ -1,6 +1,6 @@
 /**
- * Active expiry in a door, between the commands that it executes. A worker that did this would have to be woken, and
- * doors would find its shards locked. The door works for a moment and never waits; the rest is left to workers.
+ * Active expiry in a door, between the commands that it executes, so that it keeps up with them and wakes no worker.
+ * The door does one step a turn and never waits; the rest is left to workers (background.ts).
  */
 import type { Clock } from '../base/clock.ts';
 import { type Control, Setting } from '../channel/control.ts';
@@ -8,11 +8,10 @@ import { ExpiryCycle } from './expiry-cycle.ts';
 import type { Runner } from './runner.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
+import { TimedStep } from './timed-step.ts';
 
-/** Doors come to each shard this often, which is before a worker would (shard-duties.ts). */
+/** Doors come to each shard this often, which is before a worker would (shard-jobs.ts). */
 const expiryPeriodMs = 40;
-/** The most time of one call. */
-const expiryBudgetMs = 0.25;
 
 export class DoorUpkeep {
   readonly #parts: readonly ShardParts[];
@@ -23,7 +22,8 @@ export class DoorUpkeep {
   /** The free bytes that each log needs. */
   readonly #effectBytesMin: number = 0;
   readonly #cycles: (ExpiryCycle | undefined)[];
-  #expiryDueMs = 0;
+  readonly #step: TimedStep;
+  #expiryDueMs = -Infinity;
   #nextShard = 0;
 
   constructor(parts: readonly ShardParts[], shardAt: (index: number) => Shard, runner: Runner, effectBytesMin: number) {
@@ -33,6 +33,7 @@ export class DoorUpkeep {
     this.#shardAt = shardAt;
     this.#runner = runner;
     this.#effectBytesMin = effectBytesMin;
+    this.#step = new TimedStep(this.#control.locks, this.#clock);
     this.#cycles = parts.map(() => undefined);
   }
 
@@ -44,12 +45,12 @@ export class DoorUpkeep {
     for (; this.#nextShard < this.#parts.length; this.#nextShard++) {
       const cycle = this.#cycleOf(this.#nextShard);
       if (!cycle.isDue(expiryPeriodMs / 2)) continue;
-      const leftMs = startMs + expiryBudgetMs - this.#clock.uptimeMs();
-      if (leftMs <= 0) return;
+      const endMs = startMs + cycle.stepMs;
+      if (this.#clock.uptimeMs() >= endMs) return;
       const shard = this.#tryTake(this.#nextShard);
       if (shard === undefined) continue;
       // Rare: a door expires keys.
-      const isDone = cycle.run(leftMs);
+      const isDone = cycle.run(this.#step.begin(shard.index, endMs, true));
       this.#release(shard);
       if (!isDone) return;
     }

@@ -7,6 +7,7 @@
  * On a replica only those keys go whose expiry its own clients have set. The others wait for the primary's word.
  */
 import type { Clock } from '../base/clock.ts';
+import type { Step } from '../base/step.ts';
 import { Setting, type Control } from '../channel/control.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -18,10 +19,11 @@ import { slotCount, type Keyspace } from '../keyspace/keyspace.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
+import { stepMs } from './timed-step.ts';
 
 export const periodMs = 100;
-/** The clock is read once for so many entries looked at. */
-const entriesPerReading = 64;
+/** The step is asked once for so many entries looked at. */
+const entriesPerPiece = 64;
 /** What is due and must not go yet is looked at again after this time. */
 const putOffMs = 500;
 /** For INFO, so many buckets of each database are sampled this often. */
@@ -60,8 +62,13 @@ export class ExpiryCycle {
     return false;
   }
 
-  /** Removes what is due, for about `budgetMs` at most. Returns false if some is left. */
-  run(budgetMs: number): boolean {
+  /** The length of a step, by active-expire-effort. */
+  get stepMs(): number {
+    return stepMs * Math.max(1, this.#control.settings[Setting.activeExpireEffort]!);
+  }
+
+  /** Removes what is due, until the step is over. Returns false if some is left. */
+  run(step: Step): boolean {
     if (this.#isOff()) return true;
     const stats = this.#stats;
     const { shard, databaseCount } = this.#keyspace;
@@ -70,8 +77,8 @@ export class ExpiryCycle {
     this.#call.setTime({ nowMs: this.#clock.now() });
     if (startMs >= this.#control.expirySampleDueMs[shard]!) this.#sample(startMs);
     let isDone = true;
-    // Each database gets a few steps also after the deadline, so that none waits for the backlog of another.
-    for (let db = 0; db < databaseCount; db++) if (!this.#expireDatabase(db, startMs + budgetMs)) isDone = false;
+    // Each database gets a piece even if the step is over, so that none waits for the backlog of another.
+    for (let db = 0; db < databaseCount; db++) if (!this.#expireDatabase(db, step)) isDone = false;
     if (isDone) this.#control.expiryDoneMs[shard] = startMs;
     stats.add(Counter.activelyExpiredKeys, stats.get(Counter.expiredKeys) - keysBefore);
     stats.add(Counter.activelyExpiredFields, stats.get(Counter.expiredFields) - fieldsBefore);
@@ -93,12 +100,12 @@ export class ExpiryCycle {
     return (this.#isFollowing() ? keyspace.ownExpiringCount(db) : keyspace.volatileCount(db) + keyspace.expiringFieldsCount(db)) > 0;
   }
 
-  #expireDatabase(db: number, deadlineMs: number): boolean {
+  #expireDatabase(db: number, step: Step): boolean {
     const { dueTimes } = this.#keyspace;
     const { nowMs } = this.#call;
     for (let looked = 0; this.#hasCandidates(db) && dueTimes.earliestMs(db) <= nowMs; looked++) {
-      if (looked >= entriesPerReading) {
-        if (this.#clock.uptimeMs() >= deadlineMs) return false;
+      if (looked >= entriesPerPiece) {
+        if (step.isOver) return false;
         looked = 0;
       }
       const slot = dueTimes.firstSlot(db);
@@ -119,7 +126,7 @@ export class ExpiryCycle {
     let looked = 0;
     for (let position = range.start, { end } = range; position < end;) {
       found.clear();
-      while (position < end && found.length < entriesPerReading) position = keyspace.scanSlot(db, slot, position, found);
+      while (position < end && found.length < entriesPerPiece) position = keyspace.scanSlot(db, slot, position, found);
       touchRecords(keyspace.arena.i32, found);
       for (let i = 0; i < found.length; i++) looked += 1 + this.#expire(found.at(i));
     }

@@ -3,6 +3,7 @@
  * the arena, and any worker can go on with them.
  */
 import type { Clock } from '../base/clock.ts';
+import type { Step } from '../base/step.ts';
 import type { IndexCode, IndexVisits, ShardIndexes, ShardIndexesParts, VisitedShard } from '../commands/call/indexes.ts';
 import { chargeTo, nobody } from '../keyspace/accounts.ts';
 import { loadIndexCode } from '../keyspace/family-types.ts';
@@ -35,6 +36,16 @@ export class IndexUpkeep {
     return this.#waiting.length > 0 || this.#indexes?.hasState === true;
   }
 
+  /** Whether a client's question can go on. That is a command, and no background work. */
+  get hasQuestions(): boolean {
+    return this.#waiting.length > 0 || this.#indexes?.isReading === true;
+  }
+
+  /** Whether questions wait for the indexes, or would wait for keys that have changed. */
+  get isAwaited(): boolean {
+    return this.#indexes?.isAwaited === true || this.#parts.keyspace.changedKeys.hasAny;
+  }
+
   /** Whether a step may find something to do. This can be asked without the lock. */
   get hasWork(): boolean {
     if (this.#waiting.length > 0) return true;
@@ -54,14 +65,14 @@ export class IndexUpkeep {
   }
 
   /** Returns whether there is more to do. */
-  step(): boolean {
+  step(step: Step): boolean {
     const [queue, waiting] = [this.#queue, this.#waiting];
     const indexes = this.#indexes ??= loadIndexCode<IndexCode>().openShard(this.#parts);
     this.#generation = this.#parts.control.definitions.generation;
     this.#dueMs = this.#parts.clock.uptimeMs() + periodMs;
     chargeTo(nobody);
     while (waiting.length > 0 && !(queue.peek() && queue.first.place <= waiting[0]!.place)) waiting.shift()!.use(indexes);
-    this.#hasMore = indexes.step();
+    this.#hasMore = indexes.step(step);
     return this.#hasMore || waiting.length > 0;
   }
 

@@ -6,6 +6,7 @@
  * key that is being written in parts is named by its hash, which no other key of its slot has.
  */
 import { walkStepBytes, walkStepKeys } from '../base/capacities.ts';
+import { endlessStep, type Step } from '../base/step.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import { endWalk, isWalkOver, PartWord, readWalk, setWalk, type TapOptions, type WalkPlace } from '../effects/tap.ts';
 import { fieldExpiryFlag, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
@@ -79,18 +80,18 @@ export class KeyWalk {
     return this.isWithinKey && words[PartWord.hash] === (hash | 0) && words[PartWord.slot] === slot && words[PartWord.database] === db;
   }
 
-  /** Goes on for some dozens of keys, or for a part of one. */
-  step(): void {
+  /** Goes on for some dozens of keys, or for a part of one. It stops behind the bucket in which `step` is over. */
+  step(step: Step = endlessStep): void {
     if (this.isWithinKey) return this.#writePart();
     const place = this.#place;
     readWalk(this.#log, place);
     this.#startPosition = this.#output.position;
-    for (let keys = 0; keys < walkStepKeys && !this.#isStepOver; keys += this.#found.length + 1) {
+    for (let keys = 0; keys === 0 || (keys < walkStepKeys && !this.#isOver(step)); keys += this.#found.length + 1) {
       if (!this.#findKeys(place)) {
         this.#output.end();
         return endWalk(this.#log);
       }
-      place.position = this.#writeBuckets(place);
+      place.position = this.#writeBuckets(place, step);
       if (place.position === scanEnd) {
         place.slot++;
         place.position = 0;
@@ -105,8 +106,8 @@ export class KeyWalk {
     while (this.isWithinKey && !this.#log.isLost) this.#writePart();
   }
 
-  get #isStepOver(): boolean {
-    return this.isWithinKey || ((this.#output.position - this.#startPosition) | 0) >= walkStepBytes;
+  #isOver(step: Step): boolean {
+    return this.isWithinKey || ((this.#output.position - this.#startPosition) | 0) >= walkStepBytes || step.isOver;
   }
 
   #writePart(): void {
@@ -136,7 +137,7 @@ export class KeyWalk {
   }
 
   /** Returns the position behind the keys that were written. */
-  #writeBuckets(place: WalkPlace): number {
+  #writeBuckets(place: WalkPlace, step: Step): number {
     const found = this.#found;
     found.clear();
     let next = place.position;
@@ -148,9 +149,10 @@ export class KeyWalk {
     }
     touchRecords(this.#keyspace.arena.i32, found);
     for (let bucket = 0, from = 0; bucket < buckets; from = this.#bucketEnds[bucket++]!) {
+      if (from === this.#bucketEnds[bucket]) continue;
       this.#writeBucket(place, from, this.#bucketEnds[bucket]!);
       if (this.isWithinKey) return (this.#log.words[PartWord.hash]! >>> 0) + 1;
-      if (this.#isStepOver) return this.#bucketPositions[bucket]!;
+      if (this.#isOver(step)) return this.#bucketPositions[bucket]!;
     }
     return next;
   }

@@ -7,7 +7,8 @@
  *      and rule 2 applies to the coordinator's part.
  *   4. What may serve a client that waits in several shards comes after all earlier work of those shards
  *      (wait-order.ts). Until then the worker keeps the locks, and is parked.
- *   5. Afterwards a worker leaves the other shards to the doors whose parts are next, unless those may be slow.
+ *   5. Afterwards a worker leaves each shard to the door whose part is next, unless that may be slow. Doors would go
+ *      on queueing behind a worker that executed short parts.
  *
  * All queues have the batches in one order, so the oldest batch never waits for a lock that a later one holds.
  */
@@ -15,7 +16,7 @@ import { assert } from '../base/assert.ts';
 import { partsInRowMax } from '../base/capacities.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { requestWord, Trait } from '../channel/records.ts';
-import type { ShardLocks } from '../channel/shard-locks.ts';
+import { LockMode, type ShardLocks } from '../channel/shard-locks.ts';
 import type { DeferredCalls } from './deferred-calls.ts';
 import type { Shard } from './shard.ts';
 import type { Part } from './shard-queue.ts';
@@ -27,8 +28,6 @@ export interface RunnerParts {
   readonly shardAt: (index: number) => Shard;
   /** The same where no other shard is in hand, so that one object may stand for all by turns. */
   readonly aloneAt?: (index: number) => Shard;
-  /** The shard whose worker this thread is. Absent in doors. */
-  readonly own?: number;
   /** Whether this thread, a door, may execute the first part of a shard whose lock it holds. Absent in workers. */
   readonly isShort?: (shard: Shard) => boolean;
 }
@@ -40,16 +39,17 @@ export class Runner {
   readonly #settings: Float64Array;
   readonly #shardAt: RunnerParts['shardAt'];
   readonly #aloneAt: RunnerParts['shardAt'];
-  readonly #own: number | undefined;
   readonly #isShort: RunnerParts['isShort'];
   /** The shards whose locks this thread holds and has yet to pass on. */
   readonly #held: number[] = [];
   readonly #shardCount: number = 0;
   #partsLeft = 0;
-  /** Whether a door has taken the lock before the worker came to its background work. */
+  /** Whether a door has taken the lock before the worker came to its long commands. */
   #wasInterrupted = false;
+  /** The shard that the worker has acquired for a multi-shard batch, to which it brings the shard itself; else -1. */
+  #arrivingShard = -1;
 
-  constructor({ control, deferred, shardAt, aloneAt = shardAt, own, isShort }: RunnerParts) {
+  constructor({ control, deferred, shardAt, aloneAt = shardAt, isShort }: RunnerParts) {
     this.#control = control;
     this.#deferred = deferred;
     this.#locks = control.locks;
@@ -57,24 +57,31 @@ export class Runner {
     this.#shardCount = control.shardCount;
     this.#shardAt = shardAt;
     this.#aloneAt = aloneAt;
-    this.#own = own;
     this.#isShort = isShort;
   }
 
-  /** Sees to a shard's queue, unless another thread does. A door calls this for each shard that it has given a part. */
+  /**
+   * Sees to a shard's queue, unless another thread does. A door calls this for each shard that it has given a part, with
+   * no lock held. It waits for a step of background work.
+   */
   tryRun(index: number): void {
-    if (this.#locks.tryLock(index)) this.release(index);
+    const locks = this.#locks;
+    const isLocked =
+      locks.tryLock(index) ||
+      (this.#isShort !== undefined && locks.isInStep(index) && locks.lock(index, LockMode.exclusive));
+    if (isLocked) this.release(index);
   }
 
   /**
-   * Takes a shard for its worker, and executes its queue up to the next multi-shard batch. Returns false if the worker
-   * has to wait for the lock, or is parked. Else it holds the lock until it calls `release`.
+   * Takes a shard for its worker, and executes its queue up to the next multi-shard batch or to the end of a slow part.
+   * Returns false if the worker has to wait for the lock, or is parked. Else it holds the lock until it calls `release`.
+   * `goesOn` says that it has slow work of its own to do before that.
    */
-  acquire(index: number): boolean {
+  acquire(index: number, goesOn = false): boolean {
     assert(this.#isShort === undefined, 'only a worker acquires a shard');
     const shard = this.#shardAt(index);
     const isHandedOver = this.#locks.takeHandedOver(index);
-    const skipsQueue = this.#wasInterrupted && !isHandedOver;
+    let left = this.#wasInterrupted && !isHandedOver ? 0 : partsInRowMax;
     if (!isHandedOver) {
       if (!this.#locks.tryLockOwn(index)) return false;
     } else if (shard.isMidway) {
@@ -85,23 +92,38 @@ export class Runner {
       if (shard.queue.first.word(requestWord.shardCount) === this.#shardCount) this.#locks.owners.drop(index);
       this.#executeMultiShard(shard, index);
       this.#passOnAll();
+      left = 0;
     }
-    for (let left = skipsQueue ? 0 : partsInRowMax; ; left--) {
+    for (;;) {
       if (shard.isMidway) return this.#park(shard);
-      if (this.#deferred.hasWakeUps && !this.#wakeUnlocked(index)) return false;
+      const hasMore =
+        goesOn ||
+        this.#locks.longCount(index, false) > 0 ||
+        (left > 0 ? this.#isNextAlone(shard) : this.isNextForWorker(index));
+      if (hasMore && this.#deferred.hasWakeUps && !this.#wakeUnlocked(index)) return false;
       if (left === 0 || !this.#isNextAlone(shard)) break;
-      this.#locks.setMayBeSlow(index, mayBeSlow(shard.queue.first));
+      const { first } = shard.queue;
+      this.#locks.setMayBeSlow(index, mayBeSlow(first));
+      left = endsTurn(first) ? 0 : left - 1;
       shard.executeFirst();
     }
     this.#wasInterrupted = false;
+    if (left === partsInRowMax) this.#arrivingShard = index;
     shard.takeOver();
     return true;
+  }
+
+  /** Whether no door would execute the first part of a shard whose lock this worker holds. */
+  isNextForWorker(index: number): boolean {
+    const shard = this.#shardAt(index);
+    return shard.peek() && !this.#isForItsDoor(shard);
   }
 
   /** Gives a lock up, after this thread has done what it may for the shard's queue. */
   release(index: number): void {
     this.#held.push(index);
     this.#passOnAll();
+    this.#arrivingShard = -1;
   }
 
   /** Gives a shard's worker the locks of the batch that is first in the queue, which this thread holds. */
@@ -136,7 +158,7 @@ export class Runner {
         if (queue.isEmpty || !locks.tryLock(index)) return;
       } else if (this.#waitsForLong(index, queue.first)) {
         break;
-      } else if (this.#isForItsDoor(shard)) {
+      } else if (index !== this.#arrivingShard && this.#isForItsDoor(shard)) {
         return this.#handBack(index, queue.first.door);
       } else if (isMultiShard(queue.first)) {
         if (!this.#arrive(shard)) return;
@@ -150,11 +172,9 @@ export class Runner {
     locks.leaveToWorker(index);
   }
 
-  /** Workers that passed short batches on among themselves would never run out of them. */
   #isForItsDoor(shard: Shard): boolean {
-    const { traits } = shard.queue.first;
-    const isOthers = this.#own !== undefined && shard.index !== this.#own;
-    return isOthers && (traits & Trait.slow) === 0 && shard.hasRoomForEffects(0);
+    if (this.#isShort !== undefined || this.#control.stopping) return false;
+    return (shard.queue.first.traits & (Trait.slow | Trait.routed)) === 0 && shard.hasRoomForEffects(0);
   }
 
   #handBack(index: number, door: number): void {
@@ -253,6 +273,11 @@ function isMultiShard({ traits }: Part): boolean {
 /** Whether the multi-shard batch of a coordinator, whose locks this thread has, need not wait for other shards. */
 function isItsTurn({ queue, waitOrder }: Shard): boolean {
   return waitOrder.allowsMultiShard(queue.first);
+}
+
+/** Whether doors and other shards get their turn behind a part. A long command is only set aside at first. */
+function endsTurn(part: Part): boolean {
+  return (part.traits & Trait.order) !== 0 || (mayBeSlow(part) && (part.traits & Trait.long) === 0);
 }
 
 function mayBeSlow({ traits }: Part): boolean {

@@ -23,7 +23,6 @@ import { attachShards, type ShardMemory } from './shard-memory.ts';
 import type { NumberedOrder } from './shard-orders.ts';
 import { workerShards } from './shard-visits.ts';
 import { ThreadShards } from './thread-shards.ts';
-import { WalkPause } from './walk-pause.ts';
 import { channelBetween, type IndexQuestion, WorkerMail } from './worker-mail.ts';
 
 /** Everything a worker needs; plain data and shared memory. */
@@ -35,6 +34,8 @@ export interface ShardTask extends ShardMemory {
 }
 
 const statisticsPeriodMs = 1000;
+/** A shorter sleep would cost more CPU time than it saves. */
+const sleepMsMin = 0.2;
 /** The first worker has the allocator of the whole process return its free pages this often. V8's compiler and dead buffers leave tens of megabytes. */
 const trimSeconds = 5;
 
@@ -83,7 +84,7 @@ export class ShardThread implements Loop {
     this.#owners = control.locks.owners;
     this.#stats = attached.stats[task.index]!;
     const compactionRest = { fromMs: 0, tookMs: 0 };
-    this.#parts = { worker: task.index, attached, shards, shardAt, clock, post, walkPause: new WalkPause(clock), compactionRest };
+    this.#parts = { worker: task.index, attached, shards, shardAt, clock, post, compactionRest };
     this.#duties = task.arenas.map(() => undefined);
     this.#dueMs = new Float64Array(task.shardCount).fill(Infinity);
     this.#isKept = new Uint8Array(task.shardCount);
@@ -123,7 +124,7 @@ export class ShardThread implements Loop {
       }
       nextMs = Math.min(nextMs, dueMs[shard]!);
     }
-    return Math.max(1, Math.ceil(nextMs - nowMs));
+    return Math.max(sleepMsMin, nextMs - nowMs);
   }
 
   sleep(timeoutMs: number): void {

@@ -60,6 +60,7 @@ class ShardVisits implements ShardAccess {
     const mayWait = this.call === undefined ? this.#door !== undefined : this.isUrgent && !this.#door?.holds(index);
     const isLocked = this.#isHeld(index) || locks.tryLock(index) || (mayWait && locks.lock(index, LockMode.exclusive));
     if (isLocked) keyspaces[index]!.arena.refresh();
+    if (isLocked && this.#isStep()) locks.countStep(index, 1);
     return isLocked;
   }
 
@@ -86,6 +87,7 @@ class ShardVisits implements ShardAccess {
     // The worker answers clients that are blocked on an evicted stream, and frees the rest of a large value.
     const needsWorker = waits.hasReady || (this.#changed !== undefined && unlinked.hasAny);
     if (!this.#isHeld(index)) this.#release(index);
+    if (this.#isStep()) this.#parts.control.locks.countStep(index, -1);
     if (needsWorker) this.#parts.deferred.wakeShard(index);
   }
 
@@ -98,6 +100,11 @@ class ShardVisits implements ShardAccess {
     // This cannot be deferred, since the worker's own part may take long.
     if (this.#door === undefined) control.wakeShard(index);
     else this.#door.attend(index);
+  }
+
+  /** Whether a worker frees memory in the background. Doors wait for that as for any step (background.ts). */
+  #isStep(): boolean {
+    return this.#door === undefined && this.call === undefined;
   }
 
   #isHeld(index: number): boolean {

@@ -1,6 +1,6 @@
 /**
  * One shard's share of a snapshot: its keys as they were at the moment when the snapshot began. A walk goes through them a little
- * at a time, between the batches of commands. A key that is about to change before the walk has come to it is saved first, and
+ * at a time, between commands. A key that is about to change before the walk has come to it is saved first, and
  * passed over later; of one that is being written in parts, the rest is saved first. So nothing has to be said of changes,
  * and what a change costs is one more writing of that key.
  *
@@ -9,6 +9,7 @@
  *
  * All state that outlives a command is in the log and in the shard's memory: whichever thread holds the lock saves keys here.
  */
+import type { Step } from '../base/step.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
@@ -18,7 +19,7 @@ import { isToldBefore } from '../effects/shared-effects.ts';
 import {
   loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotWord, type UseNotes,
 } from '../effects/snapshot-logs.ts';
-import { hasPassed, isTapEmpty, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
+import { hasPassed, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
 import type { DatabaseView } from '../keyspace/database-view.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
@@ -87,10 +88,6 @@ export class SnapshotShare {
     return this.#walk.mayStep && Atomics.load(this.#log.words, SnapshotWord.isHeld) === 0;
   }
 
-  get isRead(): boolean {
-    return isTapEmpty(this.#log);
-  }
-
   get isComplete(): boolean {
     return isWalkOver(this.#log);
   }
@@ -101,9 +98,9 @@ export class SnapshotShare {
   }
 
   /** Goes on for some dozens of keys, or for a part of one. Returns false if there is nothing to do, or no room for it. */
-  step(): boolean {
+  step(step: Step): boolean {
     const { mayStep } = this;
-    if (mayStep) this.#goOn();
+    if (mayStep) this.#goOn(step);
     return mayStep;
   }
 
@@ -114,9 +111,9 @@ export class SnapshotShare {
     else if (!this.isSaved(db, slot, bytes, offset, length)) loseSnapshot(this.#log, SnapshotLoss.keyMissed);
   }
 
-  #goOn(): void {
+  #goOn(step: Step): void {
     const fromDb = this.#place.database;
-    this.#walk.step();
+    this.#walk.step(step);
     readWalk(this.#log, this.#place);
     this.#view.release(fromDb, this.#place.database);
     if (!isWalkOver(this.#log)) return;
@@ -164,9 +161,11 @@ export class SnapshotShare {
     if (this.#log.freeBytes < this.#log.capacityBytes >> 2) this.#log.save();
   }
 
-  publishAndWake(): void {
+  /** Publishes what the walk has written. The reader is woken once an eighth of the log is taken. */
+  endStep(): void {
+    const log = this.#log;
     this.publish();
-    this.#log.save();
+    if (log.capacityBytes - log.freeBytes >= log.capacityBytes >> 3) log.save();
   }
 
   /** Gives back what the shard's memory holds for the snapshot. */

@@ -2,6 +2,7 @@
  * One shard's share of a change feed: the keys of some slots and databases, a little at a time between the batches of commands, and what is done to
  * those that are written. The walk waits while the tap is half full, so that there is room for the effects of the commands. Where it is stands in the tap.
  */
+import type { Step } from '../base/step.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import { emitEntry } from '../commands/emit-entry.ts';
 import { PartEmitter } from '../commands/part-emitter.ts';
@@ -45,12 +46,12 @@ export class TapShare implements EffectReader {
   }
 
   /** Goes on; false if there is nothing to do, or no room for it. */
-  step(): boolean {
+  step(step: Step): boolean {
     const tap = this.#writer.log;
     if (!this.#walk.mayStep) return false;
     setWritingKeys(tap, true);
     try {
-      this.#walk.step();
+      this.#walk.step(step);
     } catch (error) {
       if (!(error instanceof ColdReadError)) throw error;
       tap.lose();

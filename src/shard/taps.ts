@@ -1,5 +1,5 @@
 /** The change feeds and snapshots that a worker has opened on a shard, each at one place among the commands, and their walks through its keys. */
-import type { Clock } from '../base/clock.ts';
+import type { Step } from '../base/step.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import type { TapHandle } from '../effects/tap.ts';
 import type { FoundKey } from '../persistence/rdb/found-key.ts';
@@ -7,13 +7,6 @@ import { SnapshotShare } from './snapshot-share.ts';
 import type { StreamOutput } from './stream-output.ts';
 import { TapShare } from './tap-share.ts';
 import type { Share, ThreadTaps } from './thread-taps.ts';
-
-/**
- * The walks for snapshots take so long at a time, or half as long as the commands before it if that is more, but never so long that
- * clients feel it.
- */
-const walkMs = 0.5;
-const walkMsMax = 4;
 
 export class Taps {
   /** What replicas are sent. */
@@ -41,11 +34,6 @@ export class Taps {
     return this.#shares.values().some((share) => share.mayStep);
   }
 
-  /** Whether the threads of snapshots have taken all that was written for them. */
-  get areRead(): boolean {
-    return this.#shares.values().every((share) => share instanceof TapShare || share.isRead);
-  }
-
   open(handle: TapHandle): void {
     const share = this.#thread.open(this.#shard, handle);
     this.#shares.set(handle.id, share);
@@ -62,13 +50,21 @@ export class Taps {
     this.#thread.close(this.#shard, id);
   }
 
-  /** Has each walk go on a little, after a batch of commands that began at `fromMs`. Returns whether that of a snapshot has. */
-  step(clock: Clock, fromMs: number): boolean {
-    for (const share of this.#shares.values()) if (share instanceof TapShare) share.step();
-    const hasSaved = this.#save(clock, fromMs);
-    // A snapshot that has all keys of the shard costs its commands nothing more.
-    for (const [id, share] of this.#shares) if (share instanceof SnapshotShare && share.isComplete) this.close(id);
-    return hasSaved;
+  /** Has the walks go on by turns until the step is over. Returns whether one has. */
+  step(step: Step): boolean {
+    let hasWorked = false;
+    for (let goesOn = true; goesOn; hasWorked ||= goesOn) {
+      if (hasWorked && step.isOver) break;
+      goesOn = false;
+      for (const share of this.#shares.values()) if (share.step(step)) goesOn = true;
+    }
+    for (const [id, share] of this.#shares) {
+      if (!(share instanceof SnapshotShare)) continue;
+      share.endStep();
+      // A snapshot that has all keys of the shard costs its commands nothing more.
+      if (share.isComplete) this.close(id);
+    }
+    return hasWorked;
   }
 
   /** Ends the change feeds, since a load changes databases without effects. */
@@ -82,19 +78,5 @@ export class Taps {
       share.keep(db, slot, key, keyAt, keyBytes);
       share.publish();
     }
-  }
-
-  /** Has the walks of snapshots go on by turns. */
-  #save(clock: Clock, fromMs: number): boolean {
-    const shares = [...this.#shares.values()].filter((share) => share instanceof SnapshotShare);
-    const startMs = clock.now();
-    const endMs = startMs + Math.min(walkMsMax, Math.max(walkMs, (startMs - fromMs) / 2));
-    let hasWorked = false;
-    for (let goesOn = true; goesOn && clock.now() < endMs; hasWorked ||= goesOn) {
-      goesOn = false;
-      for (const share of shares) if (share.step()) goesOn = true;
-    }
-    if (hasWorked) for (const share of shares) share.publishAndWake();
-    return hasWorked;
   }
 }

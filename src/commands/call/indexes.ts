@@ -2,6 +2,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { Clock } from '../../base/clock.ts';
 import type { Incidents } from '../../base/incidents.ts';
+import type { Step } from '../../base/step.ts';
 import type { Control } from '../../channel/control.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Peers } from './peers.ts';
@@ -33,14 +34,17 @@ export interface ShardIndexesParts {
 export interface ShardIndexes {
   /** Whether work is half done, so that the shard has to stay with this worker. */
   readonly hasState: boolean;
+  /** Whether questions are being answered, and whether some wait for an index to catch up. */
+  readonly isReading: boolean;
+  readonly isAwaited: boolean;
   /** Whether this worker has done the last step. */
   readonly isCurrent: boolean;
   /** Whether an index was complete and without documents after that step. */
   isEmpty(name: string): boolean;
   /** Takes a question, which a later `step` answers. `spent` adds up the time that the worker's shards take for it. */
   ask(question: unknown, answer: (result: unknown) => void, spent: { ms: number }): void;
-  /** Works for about a millisecond, with the shard's lock. Returns whether there is more to do. */
-  step(): boolean;
+  /** Keeps the indexes up for a step, and then reads for a moment, with the shard's lock. Returns whether there is more. */
+  step(step: Step): boolean;
 }
 
 /** One of the shards that a question is for. */

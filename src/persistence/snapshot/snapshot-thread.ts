@@ -101,9 +101,10 @@ class Intake {
       // This is asked before the last look at the logs, since a walk ends only after it has written everything.
       const areOver = this.#logs.every(isWalkOver);
       const written = this.#logs.map((log) => log.written);
+      const consumed = this.#logs.map((log) => log.consumed);
       const hasMoved = merger.step();
       if (areOver && merger.isEmpty && !this.#logs.some((log) => log.isLost)) return SnapshotLoss.none;
-      this.#paceWalks(merger);
+      this.#paceWalks(merger, consumed);
       const hasNews = (): boolean =>
         this.#logs.every(isWalkOver) !== areOver || this.#logs.some((log, i) => log.isLost || log.written !== written[i]);
       if (hasMoved) await new Promise((resolve) => { setImmediate(resolve); });
@@ -116,12 +117,17 @@ class Intake {
     return loss;
   }
 
-  /** Holds the walks that have to wait. Wakes the shards of the others if their logs have room again, which a sleeping shard does not see. */
-  #paceWalks(merger: ChunkMerger): void {
+  /**
+   * Holds the walks that have to wait. Wakes the shards whose walks may have stopped and can go on, which a sleeping
+   * shard does not see. `consumed` are the positions in the logs before the last step of the merger.
+   */
+  #paceWalks(merger: ChunkMerger, consumed: readonly number[]): void {
     for (const [shard, log] of this.#logs.entries()) {
       const mayWalk = merger.mayWalk(shard);
-      Atomics.store(log.words, SnapshotWord.isHeld, Number(!mayWalk));
-      if (mayWalk && !isWalkOver(log) && log.freeBytes >= log.capacityBytes / 2) this.#control.wakeShard(shard);
+      const wasHeld = Atomics.exchange(log.words, SnapshotWord.isHeld, Number(!mayWalk)) === 1;
+      const spareBytes = log.freeBytes - log.capacityBytes / 2;
+      const hadNoRoom = spareBytes < ((log.consumed - consumed[shard]!) | 0);
+      if (mayWalk && !isWalkOver(log) && spareBytes >= 0 && (wasHeld || hadNoRoom)) this.#control.wakeShard(shard);
     }
   }
 }

@@ -14,7 +14,7 @@ import { Counter } from '../../channel/shard-stats.ts';
 import type { ShardLinks } from '../../door/shards/shard-links.ts';
 import type { ShardPool } from '../../door/shards/shard-pool.ts';
 import type { TapHandle } from '../../effects/tap.ts';
-import type { SlowCycle } from '../../shard/shard-duties.ts';
+import type { SlowCycle } from '../../shard/shard-jobs.ts';
 import type { NumberedOrder, OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import type { ShardTask } from '../../shard/shard-thread.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';

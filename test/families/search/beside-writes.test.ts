@@ -12,6 +12,7 @@ import type { Answer, IndexFigures } from '../../../src/families/search/question
 import { Scheduler } from '../../../src/families/search/shard/scheduler.ts';
 import { seed } from '../../unit/base/seed.ts';
 import { CommandBench } from '../../unit/commands/command-bench.ts';
+import { piecesOf } from '../../unit/shard/steps.ts';
 
 const definition = parseCreate('i PREFIX 1 d SCHEMA owner TAG rank NUMERIC name TEXT v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2'.split(' '));
 const vector = (x: number): Buffer => Buffer.from(Float32Array.of(x).buffer);
@@ -30,7 +31,7 @@ class Rig {
     const clock = { now: () => this.bench.nowMs, uptimeMs: () => uptimeMs += 0.5 } as unknown as Clock;
     this.bench.control.definitions.replace(definitions);
     this.scheduler = new Scheduler({ keyspace: this.keyspace, control: this.bench.control, clock });
-    this.scheduler.step();
+    this.scheduler.step(piecesOf(4));
     for (let i = 0; i < count; i++) this.write('HSET', `d${i}`, 'owner', 'ann', 'rank', `${i}`, 'name', `red n${1000 + i}`, 'v', vector(i));
     this.settle();
   }
@@ -41,7 +42,7 @@ class Rig {
   }
 
   settle(): void {
-    while (this.scheduler.step());
+    while (this.scheduler.step(piecesOf(4)));
   }
 
   /** Calls `between` after each step until the answer comes. */
@@ -49,7 +50,7 @@ class Rig {
     const answers: Answer[] = [];
     this.scheduler.ask({ id: 1, search: 1, timeoutMs: Infinity, ...question }, (given) => answers.push(given as Answer));
     for (let step = 0; answers.length === 0; step++) {
-      this.scheduler.step();
+      this.scheduler.step(piecesOf(4));
       between(step);
     }
     return answers[0]!;

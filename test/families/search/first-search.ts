@@ -1,6 +1,7 @@
 /** Prints what a thread's first search for a shape finds, by a clock that moves only while modules are loaded. It needs a process of its own. */
 import { registerHooks } from 'node:module';
 import type { Clock } from '../../../src/base/clock.ts';
+import { endlessStep } from '../../../src/base/step.ts';
 import { parseCreate } from '../../../src/families/search/definitions/parse.ts';
 import { planSearch } from '../../../src/families/search/query/search-plan.ts';
 import { Scheduler } from '../../../src/families/search/shard/scheduler.ts';
@@ -14,7 +15,7 @@ bench.control.definitions.replace([definition]);
 const clock = { now: () => bench.nowMs, uptimeMs: () => uptimeMs } as Clock;
 const scheduler = new Scheduler({ keyspace: bench.keyspaces[0]!, control: bench.control, clock });
 const { request } = planSearch(definition, ['@at:[INTERSECTS $p]', 'PARAMS', '2', 'p', 'POINT(1 1)', 'DIALECT', '3']);
-while (scheduler.step());
+while (scheduler.step(endlessStep));
 
 registerHooks({
   load(url, context, next) {
@@ -25,4 +26,4 @@ registerHooks({
 scheduler.ask({ kind: 'search', id: 1, search: 1, request, timeoutMs: 500, isLenient: true }, (answer) => {
   process.stdout.write(JSON.stringify({ hasLoaded: uptimeMs > 0, answer }));
 });
-while (scheduler.step());
+while (scheduler.step(endlessStep));

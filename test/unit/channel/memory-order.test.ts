@@ -16,11 +16,12 @@ const plainFloats: Record<string, string> = {
   'src/channel/place-counter.ts': 'an older checkpoint gives the same place',
   'src/channel/ring.ts': 'the tail hands records over',
   'src/channel/sequence.ts': 'the lock of a shard hands places over',
+  'src/channel/background-budget.ts': 'a lost update lets one step go uncharged',
   'src/channel/shard-locks.ts': 'the time since which a shard is busy is a hint',
   'src/channel/shard-owners.ts': 'the times of steps are figures, and hints at which worker to choose',
   'src/channel/shard-stats.ts': 'figures',
   'src/effects/effect-log.ts': 'the end of the file belongs to whoever keeps the files',
-  'src/effects/stream-log.ts': 'the count of marks hands them over',
+  'src/effects/mark-ring.ts': 'the count of marks hands them over',
 };
 
 const shared = readSources('src').filter(({ path }) => /^src\/(channel|effects)\//.test(path));

@@ -18,6 +18,7 @@ import { jsonValue, randomValue, webValue } from '../../support/web-values.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 import { effectText, RecordedEffects } from '../commands/recorded-effects.ts';
 import { StrictArena } from '../memory/strict-arena.ts';
+import { piecesOf } from '../shard/steps.ts';
 
 const fields = Array.from({ length: 60 }, (_, i) => `a field or its value ${i}`);
 
@@ -28,11 +29,10 @@ function setUp(usesDictionary = true) {
   bench.control.settings[Setting.valueCompression] = 1;
   bench.control.settings[Setting.compressionIdleSeconds] = 60;
   bench.control.settings[Setting.compressionDictionary] = Number(usesDictionary);
-  let uptimeMs = 0;
   /** Each step is taken by a new object, as by another worker. */
   const idle = (seconds: number): void => {
     bench.nowMs += seconds * 1000;
-    while (new IdleCompression(keyspace, bench.control, { now: () => bench.nowMs, uptimeMs: () => uptimeMs += 0.2 }).step());
+    while (new IdleCompression(keyspace, bench.control, { now: () => bench.nowMs }).step(piecesOf(3)));
   };
   return { bench, keyspace, compressed: keyspace.compressed, idle, random: new Random(1) };
 }

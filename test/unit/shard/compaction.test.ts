@@ -5,6 +5,7 @@ import { Purpose } from '../../../src/memory/arena.ts';
 import { Compaction } from '../../../src/shard/compaction.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 import { contentOf, mustRun, thinOut } from '../keyspace/fragmented.ts';
+import { stepOf } from './steps.ts';
 
 type Settings = Partial<Record<keyof typeof Setting, number>>;
 
@@ -21,19 +22,20 @@ function open(settings: Settings = {}, rest = { fromMs: 0, tookMs: 0 }) {
   const workedMs = (): number => (stats.get(Counter.defragKeyHits) + stats.get(Counter.defragKeyMisses)) * msPerKey;
   const clock = { restedMs: 0, uptimeMs: (): number => clock.restedMs + workedMs(), now: (): number => clock.uptimeMs() };
   const compaction = new Compaction(keyspaces[0]!, { keyspaces, control, stats, clock, rest });
+  const step = (): void => compaction.step(stepOf(clock, control.settings[Setting.defragStepUs]! / 1000));
   /** Returns the time of the longest step. */
   const finish = (): number => {
     let longestMs = 0;
     for (let steps = 0; compaction.isNeeded; steps++) {
       expect(steps).toBeLessThan(1000);
       const fromMs = workedMs();
-      compaction.step();
+      step();
       longestMs = Math.max(longestMs, workedMs() - fromMs);
       clock.restedMs += compaction.restMs === Infinity ? 1 : compaction.restMs + 0.001;
     }
     return longestMs;
   };
-  return { bench, stats, arena: keyspaces[0]!.arena, clock, compaction, workedMs, finish };
+  return { bench, stats, arena: keyspaces[0]!.arena, clock, compaction, workedMs, step, finish };
 }
 
 test('memory follows the data after sizes have shifted, in short steps and within its share of time', () => {
@@ -53,9 +55,9 @@ test.each<[Settings, number]>([
   [{ defrag: 0 }, 0], [{ defragIgnoredBytes: 2 ** 22 }, 0], [{ defragThresholdLower: 100 }, 0],
   [{ defragThresholdUpper: 20 }, 25], [{ defragThresholdUpper: 0, defragPercentMax: 40 }, 40], [{ defragThresholdUpper: 1000, defragPercentMin: 5 }, 6],
 ])('with %o a shard that has lost 40%% of its keys gets %d%% of the time', (settings, percent) => {
-  const { bench, stats, compaction } = open(settings);
+  const { bench, stats, step } = open(settings);
   thinOut(bench, 2000, 1900, 0.4);
-  compaction.step();
+  step();
   expect(stats.get(Counter.defragPercent)).toBe(percent);
 });
 
@@ -64,16 +66,16 @@ test('a shard that is hardly fragmented does not slow down one that is badly so'
   const [mild, urgent] = [open({ defragThresholdUpper: 1000 }, rest), open({}, rest)];
   thinOut(mild.bench, 2000, 1900, 0.2);
   thinOut(urgent.bench, 2000, 1900, 0.7);
-  mild.compaction.step();
-  urgent.compaction.step();
+  mild.step();
+  urgent.step();
   expect(mild.compaction.restMs).toBeGreaterThan(40);
   expect(urgent.compaction.restMs).toBeCloseTo(4 * mild.workedMs());
 });
 
 test('a pass ends when compaction is turned off, and begins again when that is turned on', () => {
-  const { bench, stats, compaction, finish } = open();
+  const { bench, stats, compaction, step, finish } = open();
   thinOut(bench, 4000, 1900, 0.6);
-  compaction.step();
+  step();
   const hits = stats.get(Counter.defragHits);
   bench.control.settings[Setting.defrag] = 0;
   finish();

@@ -9,6 +9,7 @@ import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { ExpiryCycle } from '../../../src/shard/expiry-cycle.ts';
 import { AddressList } from '../../../src/structures/address-list.ts';
 import { ShardRig } from './shard-rig.ts';
+import { stepOf } from './steps.ts';
 
 /** A clock that moves when told to. */
 class TestClock extends Clock {
@@ -24,11 +25,18 @@ class TestClock extends Clock {
   }
 }
 
-function open(effectsOn = false): { rig: ShardRig; clock: TestClock; cycle: ExpiryCycle } {
+type Cycle = ReturnType<typeof cycleOf>;
+
+function cycleOf(rig: ShardRig, clock: TestClock) {
+  const cycle = new ExpiryCycle(rig.shard.call, rig.keyspace, rig.control, rig.stats, clock);
+  return { isDue: (restMs: number) => cycle.isDue(restMs), run: (ms: number) => cycle.run(stepOf(clock, ms)) };
+}
+
+function open(effectsOn = false): { rig: ShardRig; clock: TestClock; cycle: Cycle } {
   const rig = new ShardRig(effectsOn);
   const clock = new TestClock();
   rig.control.settings[Setting.activeExpire] = 1;
-  return { rig, clock, cycle: new ExpiryCycle(rig.shard.call, rig.keyspace, rig.control, rig.stats, clock) };
+  return { rig, clock, cycle: cycleOf(rig, clock) };
 }
 
 function fill(rig: ShardRig, count: number, atMs: number, db = 0, prefix = 'key:'): void {
@@ -265,7 +273,7 @@ describe('ExpiryCycle', () => {
   it('is not due for a thread while another has been done with the shard lately', () => {
     const { rig, cycle, clock } = open();
     fill(rig, 100, far);
-    new ExpiryCycle(rig.shard.call, rig.keyspace, rig.control, rig.stats, clock).run(budgetMs);
+    cycleOf(rig, clock).run(budgetMs);
     clock.ms = far;
     clock.upMs += 74;
     expect(cycle.isDue(75)).toBe(false);

@@ -169,7 +169,7 @@ export class RigWorker {
     this.deferred = deferred;
     this.shard = shards[index]!;
     this.taps = taps;
-    this.runner = new Runner({ control, deferred, shardAt: (each) => shards[each]!, own: index });
+    this.runner = new Runner({ control, deferred, shardAt: (each) => shards[each]! });
     this.#control = control;
   }
 

@@ -53,7 +53,7 @@ describe('a part', () => {
     expect([first.received, second.received, (await send(`INCR ${a}`)).received]).toEqual([':1\r\n', ':2\r\n', ':3\r\n']);
   });
 
-  it('is left to a worker that wants its shard, so that doors cannot keep it from expiring keys', async () => {
+  it('is left to a worker that wants its shard, so that doors cannot keep it from its commands', async () => {
     const { rig, send, a } = open();
     const { locks } = rig.control;
     locks.tryLock(0);
@@ -73,8 +73,20 @@ it('a worker wakes a door with no lock held, and before its next slow command', 
   control.notifyIfAwake = () => false;
   using wake = vi.spyOn(control, 'wakeDoor');
   wake.mockImplementation(() => [control.locks.isHeld(0), node.shardStats[0]!.get(Counter.batches)]);
-  node.workers[0]!.step();
+  node.work(0);
   expect(wake.mock.results.map(({ value }) => value)).toEqual([[false, 1], [false, 2]]);
+});
+
+it('a worker leaves the short parts behind a slow one to their door, whose next commands are direct', async () => {
+  const { rig, send, a } = open();
+  const { control, node } = rig;
+  await send(`SORT ${a}`);
+  const behind = [await send(`INCR ${a}`), await send(`INCR ${a}`)];
+  node.workers[0]!.step();
+  expect([node.shardStats[0]!.get(Counter.batches), control.locks.isSlow(0)]).toEqual([1, false]);
+  await rig.settle();
+  expect([...behind, await send(`INCR ${a}`)].map(({ received }) => received)).toEqual([':1\r\n', ':2\r\n', ':3\r\n']);
+  expect(node.shardStats[0]!.get(Counter.directCommands)).toBe(1);
 });
 
 describe('a command over several shards, of which one has a slow command', () => {

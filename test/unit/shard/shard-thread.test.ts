@@ -1,5 +1,6 @@
 import { MessageChannel } from 'node:worker_threads';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ShardLocks } from '../../../src/channel/shard-locks.ts';
 import { noOwner } from '../../../src/channel/shard-owners.ts';
 import { ShardPool } from '../../../src/door/shards/shard-pool.ts';
 import { EffectLog } from '../../../src/effects/effect-log.ts';
@@ -21,16 +22,17 @@ function open() {
   return { control, work };
 }
 
-test('a worker asks for the lock only if it has something to do', () => {
+test('a worker keeps no door from a lock for its background work', () => {
   const { control: { locks, memory }, work } = open();
+  using countStep = vi.spyOn(ShardLocks.prototype, 'countStep');
   expect(locks.tryLock(0)).toBe(true);
   locks.owners.call(0);
   work[0]!();
-  expect(locks.isWanted(0)).toBe(false);
+  expect(countStep).not.toHaveBeenCalled();
   memory.beginGeneration(false);
   locks.owners.call(0);
   work[0]!();
-  expect(locks.isWanted(0)).toBe(true);
+  expect([countStep.mock.calls[0], locks.isAwaited(0), locks.isSlow(0)]).toEqual([[0, 1], false, false]);
 });
 
 test('any worker takes a shard without an owner, and leaves it without one', () => {

@@ -3,7 +3,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { assert } from '../../../src/base/assert.ts';
-import { Clock } from '../../../src/base/clock.ts';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { Random } from '../../../src/base/random.ts';
 import { DatasetDigest, Sha1Digest } from '../../../src/base/sha1-digest.ts';
@@ -36,11 +35,11 @@ import { sized } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { makeColdFiles } from '../cold/cold-fixture.ts';
 import { ShardRig } from './shard-rig.ts';
+import { onePiece, piecesOf } from './steps.ts';
 
 const databaseCount = 16;
 /** The ring is large, since nobody makes room while a command is executed in this thread. */
 const ringBytes = 1 << 23;
-const clock = new Clock();
 const dir = makeTempDir('snapshot');
 const notes = { kind: 'none', nowMs: 0, decayMinutes: 1 } as const;
 
@@ -70,10 +69,9 @@ function execute(rig: ShardRig, commands: readonly string[], db = 0): string {
   return rig.take().map(({ text }) => text).join('');
 }
 
-/** Has each walk take a single step. */
+/** Has each walk go on for some dozens of keys. */
 function stepOnce(rig: ShardRig): void {
-  let ticks = 0;
-  rig.taps.step({ now: () => ticks++ * 0.3 } as Clock, 0);
+  rig.taps.step(piecesOf(20));
 }
 
 /** A snapshot of a rig, read in the same thread. */
@@ -125,7 +123,7 @@ class Reading {
     this.hasRoom = true;
     while (!this.isOver) {
       assert(!this.log.isLost, 'a snapshot that is awaited is whole');
-      this.#rig.taps.step(clock, clock.now());
+      this.#rig.taps.step(piecesOf(500));
       this.read();
     }
     this.read();
@@ -228,7 +226,7 @@ describe('a snapshot', () => {
       readings.push(new Reading(rig, `${seed}-${i}`, random.below(2) === 0));
       for (let turns = random.below(20); turns > 0; turns--) {
         writers.write(random.below(200));
-        if (random.below(2) === 0) rig.taps.step(clock, clock.now());
+        if (random.below(2) === 0) rig.taps.step(piecesOf(500));
         for (const reading of readings) reading.read(random.below(3));
       }
     }
@@ -262,11 +260,8 @@ describe('a snapshot', () => {
     const reading = new Reading(rig, `parts-${seed}`, seed > 1);
     const mover = new KeyMover(rig.keyspace, new EagerMover(rig.keyspace.arena));
     let turnsWithinKeys = 0;
-    // Each step reads the clock twice before it begins, and then has time for one part.
-    let ticks = 0;
-    const ticking = { now: () => ticks++ * 0.2 } as Clock;
     while (!reading.isOver) {
-      rig.taps.step(ticking, ticks * 0.2);
+      rig.taps.step(onePiece);
       writers.write(random.below(10));
       if (reading.log.words[PartWord.isWithin] !== 0 && ++turnsWithinKeys % 5 === 0) execute(rig, [changes[random.below(changes.length)]!]);
       if (turnsWithinKeys % 10 === 1 && reading.log.words[PartWord.isWithin] !== 0) while (mover.step());
@@ -315,7 +310,7 @@ describe('a snapshot', () => {
     const rig = new ShardRig();
     execute(rig, ['SETRANGE k 900000 end', 'SETRANGE k 400000 middle']);
     const reading = new Reading(rig, 'compressed');
-    for (let i = 0; i < 3; i++) stepOnce(rig);
+    for (let i = 0; i < 3; i++) rig.taps.step(onePiece);
     expect(reading.log.words[PartWord.isWithin]).toBe(1);
     const key = Buffer.from('k');
     const slot = keySlot(key, 0, 1);

@@ -1,7 +1,6 @@
 /** Taps of a shard: keys and changes of slots, complete and in order, whenever a key is changed and however many readers there are. */
 import { describe, expect, it } from 'vitest';
 import { assert } from '../../../src/base/assert.ts';
-import { Clock } from '../../../src/base/clock.ts';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { Random } from '../../../src/base/random.ts';
 import type { EffectLog } from '../../../src/effects/effect-log.ts';
@@ -9,12 +8,12 @@ import { LogControl } from '../../../src/effects/log-control.ts';
 import { createTapLogs, doorAsReader, isTapEmpty, isWalkOver, takeFromTap } from '../../../src/effects/tap.ts';
 import { sized } from '../../support/long-run.ts';
 import { ShardRig } from './shard-rig.ts';
+import { piecesOf } from './steps.ts';
 
 const tags = ['{06S}', '{Qi}', '{5L5}'];
 /** The indices of all tags. */
 const all = [0, 1, 2];
 const usualBytes = 1 << 16;
-const clock = new Clock();
 const runLength = 80;
 
 function slotOf(key: string): number {
@@ -71,7 +70,7 @@ class Reader {
   finish(): void {
     this.#rig.shard.publishEffects();
     while (!isWalkOver(this.log) || !isTapEmpty(this.log)) {
-      this.#rig.taps.step(clock, 0);
+      this.#rig.taps.step(piecesOf(20));
       assert(this.read(), 'a tap that is awaited is whole');
     }
     this.#rig.taps.close(this.id);
@@ -141,7 +140,7 @@ describe('taps', () => {
     const first = new Reader(rig, 'first', { slots: [0, 2] });
     for (let i = 0; i < 2; i++) {
       writers.write(random.below(30));
-      rig.taps.step(clock, 0);
+      rig.taps.step(piecesOf(20));
     }
     expect(isWalkOver(first.log)).toBe(false);
     const second = new Reader(rig, 'second', { slots: [1, 2] });
@@ -149,7 +148,7 @@ describe('taps', () => {
       writers.write(random.below(30));
       if (random.below(3) > 0) first.read();
       if (random.below(4) === 0) second.read(random.below(5000));
-      rig.taps.step(clock, 0);
+      rig.taps.step(piecesOf(20));
     }
     writers.write(200);
     first.finish();
@@ -166,7 +165,7 @@ describe('taps', () => {
     for (const db of [0, 1, 5]) writers.write(2000, db);
     const reader = new Reader(rig, 'some', { slots: all, databases: [0, 5] });
     for (const db of [0, 1, 5, 9]) writers.write(500, db);
-    rig.taps.step(clock, 0);
+    rig.taps.step(piecesOf(20));
     for (const db of [0, 1, 5, 9]) writers.write(500, db);
     reader.finish();
     for (const db of [0, 1, 5, 9]) {
@@ -178,7 +177,7 @@ describe('taps', () => {
     const rig = new ShardRig();
     const writers = new Writers(rig, new Random(8), 600);
     const [slow, quick] = ['slow', 'quick'].map((id) => new Reader(rig, id, { slots: all, mayFallBehind: true })) as [Reader, Reader];
-    rig.taps.step(clock, 0);
+    rig.taps.step(piecesOf(20));
     expect(slow.read()).toBe(true);
     for (let i = 0; i < 200; i++) {
       writers.write(20);

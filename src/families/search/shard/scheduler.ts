@@ -1,11 +1,12 @@
 /**
- * Shares a worker's time between questions and the upkeep of indexes, in steps of about a millisecond.
+ * Shares a worker's time between questions and the upkeep of indexes, in short steps.
  *
  *   asked -> waiting, until its index is built and has the keys that had changed before -> reading, by turns with others -> answered
  *
  * Changes go on beside the readings (readers.ts), so a slow one holds up nobody. Graphs get a piece of each step in which no keys are left to index and their index has no readers.
  */
 import { codeLoads } from '../../../base/code-loads.ts';
+import type { Step } from '../../../base/step.ts';
 import { ColdReadError } from '../../../cold/cold-files.ts';
 import type { ShardIndexes, ShardIndexesParts } from '../../../commands/call/indexes.ts';
 import { ArenaFullError } from '../../../memory/arena.ts';
@@ -48,13 +49,12 @@ interface Reading {
   isCancelled?: true;
 }
 
-const [upkeepMs, readingMs, tidyingMs] = [0.4, 0.6, 0.5];
+const readingMs = 0.6;
 /** FT.INFO waits so long for an index that is being built, so that the counts of a small one are exact. Then it reports the progress. */
 const figuresWaitMs = 250;
-/** The clock is read once for so many pieces of upkeep. */
-const piecesPerReading = 4;
 /** So many vectors take a few milliseconds to compare one by one. */
 const fewVectors = 1000;
+const onePiece: Step = { isOver: true };
 export const cancelled = 'The search has been cancelled';
 
 export class Scheduler implements ShardIndexes {
@@ -77,6 +77,14 @@ export class Scheduler implements ShardIndexes {
     return this.#waiting.length + this.#readings.length + this.#results.size > 0 || this.#upkeep.hasState;
   }
 
+  get isReading(): boolean {
+    return this.#readings.length > 0;
+  }
+
+  get isAwaited(): boolean {
+    return this.#waiting.length > 0;
+  }
+
   get isCurrent(): boolean {
     return this.#upkeep.handover.isCurrent;
   }
@@ -97,18 +105,18 @@ export class Scheduler implements ShardIndexes {
     });
   }
 
-  step(): boolean {
+  step(step: Step): boolean {
     const upkeep = this.#upkeep;
     upkeep.nowMs = this.#parts.clock.now();
     upkeep.follow();
     upkeep.prefer(this.#awaitedIndexes());
     const fromMs = this.#parts.clock.uptimeMs();
-    const isBusy = this.#keepUp();
+    const isBusy = this.#keepUp(step);
     if (isBusy) upkeep.charge(this.#parts.clock.uptimeMs() - fromMs);
     if (this.#waiting.length > 0) this.#waiting = this.#waiting.filter((asked) => !this.#admit(asked));
     const hadReadings = this.#readings.length > 0;
     this.#read();
-    const isUntidy = this.#repeat(hadReadings || isBusy ? 0 : tidyingMs, 1, () => upkeep.tidy(isBusy));
+    const isUntidy = this.#repeat(hadReadings || isBusy ? onePiece : step, () => upkeep.tidy(isBusy));
     upkeep.leave();
     return isBusy || isUntidy || this.#readings.length > 0 || this.#waiting.length > 0 || this.#parts.keyspace.changedKeys.first !== 0;
   }
@@ -117,14 +125,14 @@ export class Scheduler implements ShardIndexes {
    * Returns whether there may be more to do. A step that has finished a large document begins no other, so that questions are admitted. Changes and
    * scans come first by turns, since the second finds a large document of the first in its way.
    */
-  #keepUp(): boolean {
+  #keepUp(step: Step): boolean {
     const upkeep = this.#upkeep;
     if (upkeep.isUpdating) {
-      this.#repeat(2 * upkeepMs, piecesPerReading, () => upkeep.resume());
+      this.#repeat(step, () => upkeep.resume());
       return true;
     }
     this.#duties.reverse();
-    return this.#duties.map((piece) => this.#repeat(upkeepMs, piecesPerReading, piece)).includes(true);
+    return this.#duties.map((piece) => this.#repeat(step, piece)).includes(true);
   }
 
   #awaitedIndexes(): string[] {
@@ -147,12 +155,11 @@ export class Scheduler implements ShardIndexes {
     for (const { id } of [...this.#readings, ...this.#waiting.map(({ question }) => question)]) if (id < 0) this.#cancel(id);
   }
 
-  /** Does pieces of work for about so long, and at least one. Returns whether there may be more. */
-  #repeat(mostMs: number, stride: number, piece: () => boolean): boolean {
-    const { clock } = this.#parts;
+  /** Does pieces of work until the step is over, and at least one. Returns whether there may be more. */
+  #repeat(step: Step, piece: () => boolean): boolean {
     if (!piece()) return false;
     this.#upkeep.hasState = true;
-    for (let done = 1, endMs = clock.uptimeMs() + mostMs; done % stride !== 0 || clock.uptimeMs() < endMs; done++) if (!piece()) return false;
+    while (!step.isOver) if (!piece()) return false;
     return true;
   }
 

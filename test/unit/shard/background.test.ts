@@ -1,0 +1,153 @@
+import { describe, expect, it, vi } from 'vitest';
+import { Control } from '../../../src/channel/control.ts';
+import { LockMode } from '../../../src/channel/shard-locks.ts';
+import { nextBackgroundCores } from '../../../src/server/threads/background-share.ts';
+import { Background, type Job } from '../../../src/shard/background.ts';
+import { stepMs } from '../../../src/shard/timed-step.ts';
+
+const pieceMs = 0.01;
+
+/** One shard with two endless jobs, whose pieces move the clock. */
+function open(traits: Partial<Job> = {}) {
+  const control = Control.create(1);
+  const { locks } = control;
+  const state = { nowMs: 1000, pieces: [0, 0], onPiece: (): void => undefined };
+  const jobs = state.pieces.map((_, number): Job => ({
+    restMs: () => 0,
+    run: (step) => {
+      do {
+        state.nowMs += pieceMs;
+        state.pieces[number]!++;
+        state.onPiece();
+      } while (!step.isOver);
+      return true;
+    },
+    ...traits,
+  }));
+  const shard = { index: 0, enter: () => undefined, leave: () => undefined, release: () => locks.unlock(0) };
+  const background = new Background(shard, jobs, control, { uptimeMs: () => state.nowMs });
+  const workedMs = (): number => (state.pieces[0]! + state.pieces[1]!) * pieceMs;
+  /** Returns the share of a second that the jobs get. */
+  const shareOfSecond = (): number => {
+    for (const endMs = state.nowMs + 1000; state.nowMs < endMs;) {
+      const restMs = background.step();
+      state.nowMs += restMs;
+    }
+    return workedMs() / 1000;
+  };
+  return { control, locks, state, background, workedMs, shareOfSecond };
+}
+
+describe('a step', () => {
+  it('is short, is no slow hold, and leaves the turn to the next job', () => {
+    const { locks, state, background, workedMs } = open();
+    state.onPiece = () => expect([locks.isHeld(0), locks.isInStep(0), locks.isSlow(0)]).toEqual([true, true, false]);
+    for (let i = 0; i < 4; i++) background.step();
+    expect(workedMs()).toBeCloseTo(4 * stepMs, 1);
+    expect(state.pieces[0]).toBe(state.pieces[1]);
+    expect([locks.isHeld(0), locks.isInStep(0)]).toEqual([false, false]);
+  });
+
+  it('ends with the piece in which a door begins to wait', () => {
+    const { locks, state, background, workedMs } = open();
+    state.onPiece = () => void vi.spyOn(locks, 'isAwaited').mockReturnValue(workedMs() > 2.5 * pieceMs);
+    expect(background.step()).toBeGreaterThan(0);
+    expect(workedMs()).toBeCloseTo(3 * pieceMs);
+  });
+
+  it('sees a door that waits, which sleeps longer for it than for another door', () => {
+    const { locks } = open();
+    const sleeps: [boolean, number][] = [];
+    using wait = vi.spyOn(Atomics, 'wait');
+    wait.mockImplementation(((_words: unknown, _at: number, _value: number, ms: number) => {
+      sleeps.push([locks.isAwaited(0), ms]);
+      locks.unlock(0);
+      return 'ok';
+    }) as never);
+    locks.tryLock(0);
+    for (const change of [1, -1]) {
+      locks.countStep(0, change);
+      expect([locks.isAwaited(0), locks.lock(0, LockMode.exclusive)]).toEqual([false, true]);
+    }
+    expect(sleeps).toEqual([
+      [true, 20],
+      [true, 2],
+    ]);
+  });
+
+  it('does not keep doors from a lock that is taken', () => {
+    const { locks, background, workedMs } = open();
+    locks.tryLock(0, LockMode.shared);
+    expect([background.step() > 0, workedMs(), locks.tryLock(0, LockMode.shared)]).toEqual([true, 0, true]);
+  });
+
+  it('that may wait for a disk is a slow hold', () => {
+    const { locks, state, background } = open({ mayBlock: () => true });
+    const seen = new Set<boolean>();
+    state.onPiece = () => void seen.add(locks.isSlow(0));
+    background.step();
+    expect([[...seen], locks.isSlow(0)]).toEqual([[true], false]);
+  });
+});
+
+describe('jobs', () => {
+  it.each([0.125, 0.5, Infinity])('keep to a budget of %d cores', (cores) => {
+    const { control, shareOfSecond } = open();
+    control.backgroundBudget.cores = cores;
+    expect(shareOfSecond()).toBeCloseTo(Math.min(1, cores), 2);
+  });
+
+  it('need no budget while clients wait for them', () => {
+    const { control, shareOfSecond } = open({ isAwaited: () => true });
+    control.backgroundBudget.cores = 0.125;
+    expect(shareOfSecond()).toBeCloseTo(1, 2);
+  });
+
+  it('get a tenth of the time of a shard for which doors always wait', () => {
+    const { locks, shareOfSecond } = open();
+    locks.isAwaited = () => true;
+    expect(shareOfSecond()).toBeGreaterThan(0.1);
+  });
+
+  it('wait for a lock that is never free when they come', () => {
+    const { locks, shareOfSecond } = open();
+    locks.tryLock = () => false;
+    expect(shareOfSecond()).toBeGreaterThan(0.1);
+  });
+
+  it('get the time that they are given between slow commands, whatever the budget', () => {
+    const { control, state, background, workedMs } = open();
+    control.backgroundBudget.cores = 0.001;
+    control.backgroundBudget.charge(state.nowMs - 1, state.nowMs);
+    background.stepBetweenCommands(10);
+    expect(workedMs()).toBeCloseTo(10, 1);
+  });
+});
+
+/** Returns the cores of all threads once the share has settled, if a snapshot's thread takes `factor` times as much. */
+function settle(allowed: number, serving: number, othersCores: number, factor: number) {
+  let cores = nextBackgroundCores(Infinity, { allowed, serving });
+  for (let i = 0; i < 50; i++) {
+    const free = Math.max(0, allowed - serving - othersCores - cores * (1 + factor));
+    cores = nextBackgroundCores(cores, { allowed, serving, free });
+  }
+  return { cores, total: serving + cores * (1 + factor) };
+}
+
+describe('the share of background work', () => {
+  it.each([0, 1, 3])('leaves as much free as serving takes, beside a thread that takes %d times as much', (factor) => {
+    expect(settle(16, 3, 0, factor).total).toBeCloseTo(13, 1);
+  });
+
+  it('gives way to other programs, down to an eighth of the cores', () => {
+    expect([settle(16, 3, 6, 0).cores, settle(16, 3, 13, 0).cores, settle(2, 1.9, 0, 1).cores]).toEqual([
+      expect.closeTo(4, 1),
+      2,
+      0.25,
+    ]);
+  });
+
+  it('has all cores of an idle node, even on a busy host', () => {
+    expect(settle(16, 0, 16, 1).cores).toBe(16);
+  });
+});
