@@ -62,10 +62,10 @@ export class Arena extends SharedPages {
   static create({ initialBytes, maxBytes, firstByte = 0 }: ArenaSize): Arena {
     const headerPages = firstPageOf(Math.ceil(Math.min(MOST_BYTES, maxBytes) / PAGE_BYTES));
     const skippedPages = Math.max(0, Math.floor(firstByte / PAGE_BYTES) - headerPages);
-    const skippedBytes = skippedPages * PAGE_BYTES;
     if (skippedPages === 0) return new Arena(reserve(initialBytes, maxBytes));
-    const arena = new Arena(reserve(skippedBytes + Math.max(initialBytes, headerPages * PAGE_BYTES), skippedBytes + maxBytes));
-    arena.skipPages(skippedPages, headerPages + skippedPages);
+    // V8 collects garbage for a memory that is created large, but not for one that grows.
+    const arena = new Arena(reserve(0, skippedPages * PAGE_BYTES + maxBytes));
+    arena.skipPages(skippedPages, headerPages, Math.ceil(Math.min(initialBytes, maxBytes) / PAGE_BYTES));
     return arena;
   }
 
@@ -220,7 +220,7 @@ export class Arena extends SharedPages {
     const i32 = this.i32;
     const { db } = payer;
     if (db === nobody || i32[ACCOUNTS] === 0) return;
-    i32[i32[ACCOUNTS]! + db * i32[ACCOUNT_STRIDE]!]! += granules;
+    i32[(i32[ACCOUNTS]! >>> 0) + db * i32[ACCOUNT_STRIDE]!]! += granules;
     if (i32[OPEN_ENTRY] !== 0) this.collections!.grow(db, i32[OPEN_ENTRY]!, granules);
   }
 

@@ -40,7 +40,7 @@ export const HUGE = 19;
 export const VALUE_RUNS = 32;
 /** A bit for each of those numbers that is not 0. */
 export const VALUE_RUN_BITS = 20;
-/** The index of the first database's count of granules, or 0 where there are no databases, and the distance from one to the next. */
+/** The unsigned index of the first database's count of granules, or 0 where there are no databases, and the distance from one to the next. */
 export const ACCOUNTS = 21;
 export const ACCOUNT_STRIDE = 22;
 /** Each command reads this, so it shares no cache line with the counts that each allocation changes. */

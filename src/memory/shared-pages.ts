@@ -112,12 +112,11 @@ export class SharedPages {
     if (this.i32[HUGE] !== 0) wantHugePages(this.buffer, bytes);
   }
 
-  /** Leaves `pages` of a new memory unused for good, so that it begins with `firstPage`. */
-  protected skipPages(pages: number, firstPage: number): void {
-    const i32 = this.i32;
-    assert(firstPage >= i32[FIRST_PAGE]! && firstPage <= i32[CAPACITY_PAGES]!, 'the first page exists');
-    i32[SKIPPED_PAGES] = pages;
-    i32[FIRST_PAGE] = i32[TOP_PAGE] = i32[TOUCHED_PAGES] = firstPage;
+  /** Leaves `pages` of a new memory unused for good. The other two numbers are those of an arena without the gap. */
+  protected skipPages(pages: number, headerPages: number, initialPages: number): void {
+    this.i32[SKIPPED_PAGES] = pages;
+    assert(this.#reach(pages + Math.max(headerPages, initialPages)), 'there is address space for the gap');
+    this.i32[FIRST_PAGE] = this.i32[TOP_PAGE] = this.i32[TOUCHED_PAGES] = pages + headerPages;
   }
 
   /** Hands out `pages` neighbouring pages. Returns the number of the first one, or 0 if there is no room. */
