@@ -3,7 +3,7 @@ import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
-type Answer = StatsFs | 'missing' | undefined;
+type Answer = StatsFs | undefined;
 
 const waitMsMax = 1000;
 /** Callers share one system call, so that a disk that hangs blocks one thread of the pool at most. */
@@ -12,12 +12,8 @@ let pending: { readonly dir: string; readonly answer: Promise<Answer> } | undefi
 /** Resolves with undefined if the disk fails, or does not answer within a second. */
 export async function diskSpace(dir: string): Promise<{ freeBytes: number; sizeBytes: number } | undefined> {
   const disk = await ask(dir);
-  if (typeof disk !== 'object') return undefined;
+  if (disk === undefined) return undefined;
   return { freeBytes: disk.bavail * disk.bsize, sizeBytes: disk.blocks * disk.bsize };
-}
-
-export async function isMissing(dir: string): Promise<boolean> {
-  return (await ask(dir)) === 'missing';
 }
 
 function ask(dir: string): Promise<Answer> {
@@ -28,7 +24,7 @@ async function askInTurn(dir: string): Promise<Answer> {
   const call = (pending ??= {
     dir,
     answer: statfs(dir)
-      .catch(({ code }: NodeJS.ErrnoException): Answer => (code === 'ENOENT' ? 'missing' : undefined))
+      .catch(() => undefined)
       .finally(() => (pending = undefined)),
   });
   const answer = await call.answer;

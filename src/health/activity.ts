@@ -33,8 +33,6 @@ export interface HostUse {
   readonly stalledMs: number;
   /** The file system of `dir`. Absent if the node saves no data, or the disk does not answer. */
   readonly disk?: { readonly freeBytes: number; readonly sizeBytes: number } | undefined;
-  /** Whether the directory of the AOF, or else of the snapshots, does not exist. */
-  readonly lacksDirectory?: boolean | undefined;
 }
 
 export interface Denial {

@@ -19,9 +19,23 @@ const linkAdvice = `Check the primary, the network and masterauth. ${seeLog}`;
 
 export function nodeProblems(info: Fields): Problem[] {
   const rejections = (info.get('rejecting_commands') ?? '').split(',');
-  return [...ofFiles(info, rejections), ...ofReplication(info, rejections), ...ofMemory(info, rejections), ...ofClients(info, rejections), ...ofThreads(info)]
+  return [...ofDirectory(info), ...ofFiles(info, rejections), ...ofReplication(info, rejections), ...ofMemory(info, rejections), ...ofClients(info, rejections), ...ofThreads(info)]
     .concat(ofCertificates(info), ofIncidents(info), ofConfiguration(info), ofTlsFiles(info))
     .filter((found) => found !== false);
+}
+
+function ofDirectory(info: Fields): Finding[] {
+  const [loss, newer] = [info.get('data_files_lost'), info.get('newer_file_not_loaded')];
+  const isLogged = info.get('aof_enabled') === '1';
+  const remedy = isLogged
+    ? 'Writes are acknowledged but not saved. Make sure that dir exists, and set appendonly to no and to yes again.'
+    : 'Make sure that dir exists, and send BGSAVE.';
+  return [
+    loss !== undefined && problem('directory-missing', isLogged ? 'down' : 'error',
+      `the data is only in memory: ${loss}`, remedy),
+    newer !== undefined && problem('newer-file-not-loaded', 'warning', `the start has not loaded the newer ${newer}`,
+      'The log says how to load it. If it is obsolete, move it away.'),
+  ];
 }
 
 function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {

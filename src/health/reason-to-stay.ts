@@ -5,11 +5,13 @@ import { fieldsOf, rowsNamed } from './info-fields.ts';
 import { type Member, membersOf } from './members.ts';
 
 /**
- * Returns which replica is catching up and counts on this node meanwhile; '' if none does. Nodes that are away are not waited for, or the last
- * ones of a group that is being shut down would never stop.
+ * Returns that the node has lost its files, or which replica is catching up and counts on this node meanwhile; '' if
+ * neither holds. Nodes that are away are not waited for, or the last ones of a group that is being shut down would
+ * never stop.
  */
 export function reasonToStay({ info, cluster }: HealthFacts): string {
   const fields = fieldsOf(info);
+  if (fields.has('data_files_lost')) return `the data is only in memory: ${fields.get('data_files_lost')}`;
   const group = groupStateOf(fields);
   if (group !== undefined) {
     const hasCopy = group.members.some(({ address, isInSync }) => address === group.myself && isInSync);

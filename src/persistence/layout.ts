@@ -42,7 +42,7 @@ export const emptyLayout: Layout = { format: currentFormat, generation: 0, shard
 /** The file beside the layout in which a graceful shutdown keeps the replication id and offset. */
 export const historyName = 'replication.history';
 
-const layoutName = 'tessera.layout';
+export const layoutName = 'tessera.layout';
 const readableFormats = [1, 2, checksumFormat, currentFormat];
 
 export function generationDirectory(root: string, generation: number): string {

@@ -7,6 +7,7 @@ import { ask, nameOf } from '../group/members.ts';
 import { runLine } from '../support/command-line.ts';
 import { isLong } from '../support/long-run.ts';
 import { startTessera } from '../support/start-server.ts';
+import { until } from '../support/until.ts';
 
 test.runIf(isLong).each([
   ['appendonlydir', 'yes'],
@@ -18,6 +19,9 @@ test.runIf(isLong).each([
   onTestFinished(async () => void (await Promise.all([server.kill(), other.kill()])));
   await ask(server, 'SET', 'key', 'kept');
   rmSync(join(server.dir, path), { recursive: true });
+  await until('it has looked', async () =>
+    String(await ask(server, 'INFO', 'persistence')).includes('data_files_lost'),
+  );
   const found = await Promise.all([server, other].map(({ address }) => examine({ name: '', address, access: {} }, 1)));
   expect(found.map(({ problems }) => problems.some(({ code }) => code === 'directory-missing'))).toEqual([true, false]);
   expect(await runLine(`import --scan ${nameOf(server)} ${nameOf(other)}`)).toMatchObject({ code: 0 });

@@ -20,7 +20,7 @@ export const disk: Resource = {
       remedy: 'A power failure could lose over a second of writes. Find what else uses the disk, or use a faster one.',
     }),
   ],
-  errors: [failures, directory],
+  errors: [failures],
   trend: [filling],
   largestShare(watch) {
     const [aofBytes, coldReads] = [watch.perSecond('aof_current_size'), watch.perSecond('cold_reads_from_disk')];
@@ -91,23 +91,6 @@ function failures(watch: Watch): Measurement {
   const failed = watch.fields(/^(aof|rdb|cold)_last_\w+_status$/).filter((field) => watch.info.get(field) === 'err');
   return {
     text: failed.length === 0 ? 'no failed writes' : failed.map((field) => `${field} is err`).join(', '),
-  };
-}
-
-/** Writes to a deleted file succeed, so no status shows this. An AOF that is not begun yet has no directory either. */
-function directory(watch: Watch): Measurement | [] {
-  const isAofDue = watch.now('aof_rewrite_scheduled') === 1;
-  if (isAofDue || watch.readings.slice(-2).some(({ host }) => host?.lacksDirectory !== true)) return [];
-  return {
-    text: 'the data directory does not exist',
-    finding: {
-      code: 'directory-missing',
-      level: 'error',
-      summary: 'the data directory was deleted or moved',
-      cause: '',
-      // Node starts no thread without its working directory, so a snapshot may fail.
-      remedy: 'A restart would lose the data. First copy it to another server with tessera import --scan.',
-    },
   };
 }
 

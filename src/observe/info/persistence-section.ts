@@ -28,8 +28,16 @@ export function persistenceFields(context: InfoContext): readonly Field[] {
     ...(appendonly ? logFields(context) : []),
     ['disk_stalled', Number(source.disk?.isStalled === true)],
     ['disk_holds_replies', Number(source.disk?.holdsReplies === true)],
+    ...directoryFields(context),
     ...loadingFields(context),
   ];
+}
+
+/** Returns the fields that are only there while something is wrong with the files in the data directory. */
+function directoryFields({ source }: InfoContext): readonly Field[] {
+  const directory = source.persistence?.directory;
+  return Object.entries({ data_files_lost: directory?.loss, newer_file_not_loaded: directory?.unloaded?.path })
+    .flatMap(([name, text]) => (text ? [[name, text.replace(/[\r\n]+/g, ' ')] as const] : []));
 }
 
 function saveFields({ source, nowMs }: InfoContext): readonly Field[] {

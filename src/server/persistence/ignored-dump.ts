@@ -12,6 +12,11 @@ import { diskFiles } from '../../persistence/files.ts';
 import { readTextFile } from '../../persistence/text-file.ts';
 import { withFile } from '../../persistence/with-file.ts';
 
+export interface UnloadedFile {
+  readonly path: string;
+  readonly modifiedMs: number;
+}
+
 const fingerprintName = 'tessera.snapshot';
 /** The beginning of a snapshot has its time, and the end its checksum. */
 const endBytes = 128;
@@ -25,8 +30,14 @@ export async function recordOwnDump(root: string, dumpPath: string): Promise<voi
   }
 }
 
-/** Has to be called before the append-only files, `logPaths` in `root`, are changed. */
-export function reportIgnoredDump(logger: Logger, dumpPath: string, root: string, logPaths: readonly string[]): void {
+/**
+ * Has to be called before the append-only files, `logPaths` in `root`, are changed. Returns the snapshot if it was
+ * written after them.
+ */
+export function reportIgnoredDump(
+  logger: Logger, dumpPath: string, root: string, logPaths: readonly string[],
+): UnloadedFile | undefined {
+  let newer: UnloadedFile | undefined;
   // A file that cannot be read here must not stop the start.
   errnoOf(() => {
     if (readTextFile(diskFiles, `${root}/${fingerprintName}`) === fingerprintOf(dumpPath)) return;
@@ -36,10 +47,12 @@ export function reportIgnoredDump(logger: Logger, dumpPath: string, root: string
     // mv and cp -p keep mtime, but not ctime.
     if (Math.max(mtimeMs, ctimeMs) <= writtenMs) logger.notice(`${dumpPath} is older than the append only files, and is not loaded. ${remedy}`);
     else logger.warning(`WARNING ${dumpPath} is newer than the append only files, but is NOT loaded: with appendonly yes they are the data. ${remedy}`);
+    if (mtimeMs > writtenMs) newer = { path: dumpPath, modifiedMs: mtimeMs };
   });
+  return newer;
 }
 
-function fingerprintOf(path: string): string {
+export function fingerprintOf(path: string): string {
   return withFile(diskFiles, path, 'read', (file) => {
     const [bytes, sizeBytes] = [Buffer.alloc(endBytes), diskFiles.sizeBytes(file)];
     const ends = [0, Math.max(0, sizeBytes - endBytes)].map((position) => bytes.toString('base64', 0, diskFiles.read(file, bytes, 0, endBytes, position)));

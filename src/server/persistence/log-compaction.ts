@@ -40,6 +40,7 @@ export interface RunningLogs {
   readonly isOn: boolean;
   readonly root: string;
   readonly generation: number;
+  readonly directory: { look(): Promise<string> };
   /** The highest transaction id so far; later transactions have higher ones. */
   readonly newestTransactionId: number;
   /** Resolves once everything written so far is synced. */
@@ -139,6 +140,9 @@ export class LogCompaction implements Compaction {
   async #compactLogs(): Promise<void> {
     const { config: { values }, pool } = this.#server;
     const { root, generation } = this.#logs;
+    // Files that have taken the place of the node's own must not get parts of these.
+    const loss = await this.#logs.directory.look();
+    if (loss !== '') throw new PersistenceError(loss);
     const places = pool.links.map((_, shard): LogPlace => ({ root, generation, shard, appendFilename: values.appendfilename }));
     const isRdb = values['aof-use-rdb-preamble'];
     const parts = await this.#addIncrements(places, isRdb);

@@ -12,13 +12,10 @@
  */
 import { constants } from 'node:os';
 import { resolve } from 'node:path';
-import { Piscina } from 'piscina';
 import { assert, isDefect } from '../../base/assert.ts';
 import type { FileLock } from '../../base/file-lock.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import type { ServerLogger } from '../../base/server-logger.ts';
-import { threadEntry } from '../../base/thread-entry.ts';
-import { threadLimits } from '../../base/thread-limits.ts';
 import { Setting } from '../../channel/control.ts';
 import type { DumpReload } from '../../commands/call/node.ts';
 import { lockDirectory } from '../../persistence/directory-lock.ts';
@@ -29,7 +26,6 @@ import { fullDiskErrno, ifThereIsRoom } from '../../persistence/full-disk.ts';
 import { beginGeneration, commitGeneration, removeLeftovers } from '../../persistence/generation.ts';
 import { raiseFormat } from '../../persistence/layout.ts';
 import { type Extent, LogLengths, measureLogs } from '../../persistence/log-lengths.ts';
-import type { LogTask } from '../../persistence/log-thread.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { type ForeignPlan, type OwnPlan, planRecovery, type RecoveryPlan } from '../../persistence/recovery-plan.ts';
 import { LeftOut } from '../../persistence/rdb/left-out.ts';
@@ -39,6 +35,7 @@ import type { OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import { Backup } from './backup.ts';
 import { carryOut } from './carry-out.ts';
 import { damageBehind, DamagedFiles } from './damaged-files.ts';
+import { DataDirectory } from './data-directory.ts';
 import { DumpFile } from './dump-file.ts';
 import { loadThroughDoor } from './foreign-loader.ts';
 import type { Host } from '../host.ts';
@@ -50,6 +47,8 @@ import { type LoadedLogs, loadOwnLogs } from './own-logs.ts';
 import { RdbSaves } from './rdb-saves.ts';
 import { type TakeOverHost, takeOverFile } from '../replication/staged-sync.ts';
 import { Snapshots, type SnapshotsHost } from './snapshots.ts';
+import { startLogThread } from './start-log-thread.ts';
+import { recordSavedLogs, reportIgnoredLogs } from './unloaded-files.ts';
 import { unsavedError } from './unsaved-error.ts';
 
 /** What is needed of the node: for snapshots, for taking over a data set, and for the append-only files. */
@@ -61,6 +60,7 @@ export class Persistence {
   readonly compaction: LogCompaction;
   readonly backup: Backup;
   readonly damaged: DamagedFiles;
+  readonly directory: DataDirectory;
   readonly #server: Surroundings;
   readonly #logger: ServerLogger;
   /** `<dir>/<appenddirname>`. */
@@ -74,8 +74,7 @@ export class Persistence {
   /** The same, but kept while the files wait to be rewritten. */
   #lastLengths: LogLengths | undefined;
   #lock: FileLock | undefined;
-  #logThread: Promise<void> | undefined;
-  #logPool: Piscina | undefined;
+  #joinLogThread: (() => Promise<void>) | undefined;
   /** Whether append-only files are written. */
   isOn = false;
   #everySecond: NodeJS.Timeout | undefined;
@@ -91,7 +90,11 @@ export class Persistence {
     this.#logger = logger;
     this.root = resolve(values.dir, values.appenddirname);
     this.snapshots = new Snapshots(server);
-    this.saves = new RdbSaves(server, this.snapshots, logger, (path) => this.isOn && recordOwnDump(this.root, path));
+    this.directory = new DataDirectory(server, this);
+    this.saves = new RdbSaves(server, this.snapshots, logger, {
+      onSaved: (path) => Promise.all([this.isOn && recordOwnDump(this.root, path), this.directory.noteFiles('snapshot')]),
+      replaceLostLogs: () => this.#replaceLostLogs(),
+    });
     this.compaction = new LogCompaction(server, this.snapshots, this, logger);
     this.backup = new Backup(server, this.snapshots, logger);
     this.damaged = new DamagedFiles(server);
@@ -121,6 +124,7 @@ export class Persistence {
 
   /** Keeps other nodes off the files. With `appendonly` it comes before `open`. Throws PersistenceError. */
   async lock(): Promise<void> {
+    this.#unlock();
     this.#lock = await lockDirectory(this.root, process.pid).catch((error: unknown) => { throw readableError(error); });
   }
 
@@ -128,6 +132,7 @@ export class Persistence {
   async open(hasOtherCopies = false): Promise<void> {
     const { config, logControl } = this.#server;
     await this.#loadOrMoveAside(hasOtherCopies).catch((error: unknown) => { throw readableError(error); });
+    await this.directory.noteFiles(config.values.appendonly ? 'logs' : 'snapshot');
     this.isOn = config.values.appendonly;
     this.#everySecond = setInterval(() => this.#beginWhatIsDue(), 1000).unref();
     config.onChange(['appendfsync'], ({ appendfsync }) => logControl.setPolicy(appendfsync));
@@ -136,7 +141,7 @@ export class Persistence {
 
   /** Resolves once everything written so far is synced; rejects if it cannot be. */
   async sync(): Promise<void> {
-    if (this.#logThread === undefined) return;
+    if (this.#joinLogThread === undefined) return;
     const { logControl, pool } = this.#server;
     if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
     const positions = pool.effectLogs.map((log) => log.written);
@@ -163,10 +168,10 @@ export class Persistence {
   /** Writes out and syncs everything, and ends the log thread. */
   async stop(): Promise<void> {
     await this.snapshots.stop();
-    if (this.#logThread === undefined) return;
+    if (this.#joinLogThread === undefined) return;
     this.#server.logControl.stop();
-    await this.#logThread;
-    await this.#logPool!.destroy();
+    await this.#joinLogThread();
+    if (this.isOn && this.saves.hasSavedAll && this.#dump.path) await recordSavedLogs(this.root, this.#dump.path);
     this.#unlock();
     if (this.#server.logControl.error !== 0) throw new PersistenceError(unsavedError(this.#server.logControl));
   }
@@ -219,6 +224,7 @@ export class Persistence {
    * is accepted until it has succeeded, which is tried again every second.
    */
   async rebase(): Promise<void> {
+    this.directory.unloaded = undefined;
     await this.#changeFiles(() => this.#rebase());
   }
 
@@ -237,6 +243,12 @@ export class Persistence {
       this.#refuseWrites(error);
       throw error;
     }
+  }
+
+  /** Writes the append-only files anew if they have been deleted or moved. Throws PersistenceError. */
+  async #replaceLostLogs(): Promise<void> {
+    if (await this.directory.look() === '' || !this.isOn) return;
+    await this.#changeFiles(() => this.directory.reclaim(() => this.lock()).then(() => this.#rebase()));
   }
 
   /** Tries `rebase` again, unless that is still being done. */
@@ -276,6 +288,7 @@ export class Persistence {
     if (door.loading) return;
     if (logControl.staleError !== 0 || logControl.holeError !== 0) return void this.#retry();
     const nowMs = clock.now();
+    this.directory.everySecond();
     this.backup.everySecond(nowMs);
     this.saves.saveIfDue(nowMs);
     this.compaction.runIfDue(nowMs, logSizes.baseBytes, logSizes.totalBytes);
@@ -303,7 +316,10 @@ export class Persistence {
     const plan = await this.#plan();
     const { path } = this.#dump;
     if (path !== undefined && plan.kind !== 'fresh') {
-      reportIgnoredDump(this.#logger, path, this.root, plan.kind === 'own' ? plan.logs.flatMap(({ paths }) => paths) : plan.paths);
+      const logPaths = plan.kind === 'own' ? plan.logs.flatMap(({ paths }) => paths) : plan.paths;
+      const newer = reportIgnoredDump(this.#logger, path, this.root, logPaths);
+      // redis-server writes its snapshot at a stop, behind append-only files with the same data.
+      if (plan.kind === 'own') this.directory.unloaded = newer;
     }
     this.#startLogThread();
     const startMs = clock.now();
@@ -327,10 +343,13 @@ export class Persistence {
   }
 
   async #loadWithoutLogs(): Promise<void> {
-    const { path } = this.#dump;
-    if (path === undefined) return;
-    await this.#dump.load(path);
-    this.saves.noteLoaded();
+    const { path: dumpPath } = this.#dump;
+    const { appendfilename: appendFilename, witness } = this.#server.config.values;
+    if (witness) return;
+    if (dumpPath !== undefined) await this.#dump.load(dumpPath);
+    if (dumpPath !== undefined) this.saves.noteLoaded();
+    const dumpSecond = Number(this.dump?.facts['ctime']);
+    this.directory.unloaded = reportIgnoredLogs(this.#logger, { root: this.root, appendFilename, dumpPath, dumpSecond });
   }
 
   #plan(): Promise<RecoveryPlan> {
@@ -405,6 +424,7 @@ export class Persistence {
       await syncGeneration(root, generation, effectLogs.length);
       await runJob(commitGeneration(diskFiles, root, generation, this.#server.pool.links.length, obsolete));
       this.generation = generation;
+      await this.directory.noteFiles('logs');
       this.logLengths = this.#lastLengths = new LogLengths(effectLogs, { generation, lengths: effectLogs.map(() => 0), lostBaseBytes: 0 });
     } catch (error) {
       if (this.isOn) this.#refuseWrites(error);
@@ -466,30 +486,7 @@ export class Persistence {
   }
 
   #startLogThread(): void {
-    if (this.#logThread !== undefined) return;
-    const { pool, logControl, config } = this.#server;
-    const task: LogTask = {
-      control: pool.control.buffer,
-      logControl: logControl.buffer,
-      effectLogs: pool.effectLogs.map((log) => log.handle),
-      root: this.root,
-      appendFilename: config.values.appendfilename,
-      loggerPort: this.#logger.portFor('log'),
-    };
-    this.#logPool = new Piscina({
-      filename: threadEntry('log'), minThreads: 1, maxThreads: 1, atomics: 'disabled', resourceLimits: threadLimits('snapshot'),
-    });
-    const transferList: object = [task.loggerPort];
-    this.#logThread = this.#guard(this.#logPool.run(task, { transferList }));
-  }
-
-  async #guard(logThread: Promise<unknown>): Promise<void> {
-    try {
-      await logThread;
-      if (!this.#server.logControl.stopping) throw new Error('the log thread ended');
-    } catch (error) {
-      this.#server.onFault(error);
-    }
+    this.#joinLogThread ??= startLogThread(this.#server, this.#logger, this.root);
   }
 
   /** Sends one order to each shard and waits for all answers. Throws PersistenceError with the first failure. */

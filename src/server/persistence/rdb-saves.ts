@@ -18,6 +18,12 @@ import type { RunningSnapshot, Snapshots } from './snapshots.ts';
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'pool' | 'replication'>;
 
+/** What has to be done for the other files of the directory. */
+export interface OtherFiles {
+  onSaved(path: string): Promise<unknown>;
+  replaceLostLogs(): Promise<void>;
+}
+
 /** The number of bytes that are written between two syncs while a file is made. */
 const syncEveryBytes = 4 * 2 ** 20;
 /** The time after a failure in which save points begin no snapshot. */
@@ -41,7 +47,7 @@ export class RdbSaves implements Saves {
   readonly #server: Surroundings;
   readonly #snapshots: Snapshots;
   readonly #logger: Logger;
-  readonly #onSaved: (path: string) => unknown;
+  readonly #others: OtherFiles;
   /** The number of changes since the start, and the sum of the shards' counters when they were last added to it. */
   #changes = 0;
   #countedChanges = 0;
@@ -52,11 +58,11 @@ export class RdbSaves implements Saves {
   /** Whether `appendonly` has been on since the start. Files that CONFIG SET begins may be incomplete, or unknown to the next start. */
   #wasAlwaysLogged: boolean;
 
-  constructor(server: Surroundings, snapshots: Snapshots, logger: Logger, onSaved: (path: string) => unknown) {
+  constructor(server: Surroundings, snapshots: Snapshots, logger: Logger, others: OtherFiles) {
     this.#server = server;
     this.#snapshots = snapshots;
     this.#logger = logger;
-    this.#onSaved = onSaved;
+    this.#others = others;
     this.lastSavedMs = server.clock.now();
     this.#wasAlwaysLogged = server.config.values.appendonly;
     server.config.onChange(['appendonly'], () => { this.#wasAlwaysLogged = false; });
@@ -94,7 +100,8 @@ export class RdbSaves implements Saves {
    */
   async saveBeforeEnd(): Promise<void> {
     const { door, replication } = this.#server;
-    if (!(this.atEnd ?? this.#savePoints.length > 0)) return;
+    if (this.atEnd !== false && !this.#isEmpty) await this.#others.replaceLostLogs();
+    if (!(this.atEnd ?? this.hasSavePoints)) return;
     door.pause.begin('stop', Infinity, false);
     try {
       await replication.end.beQuiet();
@@ -102,6 +109,14 @@ export class RdbSaves implements Saves {
     } catch (error) {
       if (this.changesSince > 0 || !this.#isEmpty) throw error;
     }
+  }
+
+  get hasSavedAll(): boolean {
+    return this.count > 0 && this.changesSince === 0;
+  }
+
+  get hasSavePoints(): boolean {
+    return this.#savePoints.length > 0;
   }
 
   /** The save points that apply. Where append-only files hold the data, the default ones do not. */
@@ -136,7 +151,7 @@ export class RdbSaves implements Saves {
     try {
       const byteCount = await this.#write(values, begin);
       const path = join(values.dir, values.dbfilename);
-      await this.#onSaved(path);
+      await this.#others.onSaved(path);
       await this.#checkMode(path);
       this.hasFailed = false;
       this.failureCount = 0;
@@ -165,7 +180,7 @@ export class RdbSaves implements Saves {
    */
   #judgeWrites(): void {
     const { config: { values }, door } = this.#server;
-    const refuses = this.hasFailed && values['stop-writes-on-bgsave-error'] && this.#savePoints.length > 0;
+    const refuses = this.hasFailed && values['stop-writes-on-bgsave-error'] && this.hasSavePoints;
     door.refusals.set({ unsavedSnapshot: refuses ? unsavedSnapshot : '' });
   }
 

@@ -1,0 +1,44 @@
+/** Starts the thread that syncs the append-only files. If it ends before it is told to, so does the process. */
+import { Piscina } from 'piscina';
+import type { ServerLogger } from '../../base/server-logger.ts';
+import { threadEntry } from '../../base/thread-entry.ts';
+import { threadLimits } from '../../base/thread-limits.ts';
+import type { LogTask } from '../../persistence/log-thread.ts';
+import type { Host } from '../host.ts';
+
+type Surroundings = Pick<Host, 'config' | 'logControl' | 'onFault' | 'pool'>;
+
+/** Returns a function that waits for the thread's end, once `LogControl.stop` has asked for that. */
+export function startLogThread(server: Surroundings, logger: ServerLogger, root: string): () => Promise<void> {
+  const { pool, logControl, config } = server;
+  const task: LogTask = {
+    control: pool.control.buffer,
+    logControl: logControl.buffer,
+    effectLogs: pool.effectLogs.map((log) => log.handle),
+    root,
+    appendFilename: config.values.appendfilename,
+    loggerPort: logger.portFor('log'),
+  };
+  const logPool = new Piscina({
+    filename: threadEntry('log'),
+    minThreads: 1,
+    maxThreads: 1,
+    atomics: 'disabled',
+    resourceLimits: threadLimits('snapshot'),
+  });
+  const transferList: object = [task.loggerPort];
+  const ended = guard(server, logPool.run(task, { transferList }));
+  return async () => {
+    await ended;
+    await logPool.destroy();
+  };
+}
+
+async function guard(server: Surroundings, logThread: Promise<unknown>): Promise<void> {
+  try {
+    await logThread;
+    if (!server.logControl.stopping) throw new Error('the log thread ended');
+  } catch (error) {
+    server.onFault(error);
+  }
+}

@@ -1,0 +1,107 @@
+/** A server says when its directory has newer data than it loads, or no longer has its data, and a stop loses none. */
+import { cpSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { healthOf } from '../../../src/health/health.ts';
+import { reasonToStay } from '../../../src/health/reason-to-stay.ts';
+import { connect, startTessera } from '../../support/start-server.ts';
+import { makeTempDir } from '../../support/temp-dir.ts';
+import { until } from '../../support/until.ts';
+
+const refusal = '-ERR Errors trying to SHUTDOWN. Check logs.\r\n';
+
+async function start(dir: string, appendonly: string, save = '') {
+  const server = await startTessera({ dir, shards: 2, config: { appendonly, save } });
+  onTestFinished(() => server.kill());
+  const client = await connect(server);
+  const facts = async () => ({ info: String(await client.call('INFO', 'persistence')) });
+  const problems = async () => healthOf(await facts()).problems.map(({ level, code }) => `${level} ${code}`);
+  return { server, client, facts, problems };
+}
+
+test('a start tells of newer data that it does not load, and of no other', async () => {
+  const dir = makeTempDir('newer');
+  const moved = await start(dir, 'yes');
+  await moved.client.pipeline([['SET', 'a', 'old'], ['SAVE']]);
+  await until('the clock of files has moved on', async () => {
+    await moved.client.call('SET', 'a', 'new');
+    const timeOf = (name: string) => statSync(join(dir, name)).mtimeMs;
+    return globSync('**/*.incr.aof', { cwd: dir }).some((name) => timeOf(name) > timeOf('dump.rdb'));
+  });
+  await moved.server.stop();
+
+  const old = await start(dir, 'no');
+  expect([await old.client.call('GET', 'a'), await old.problems()]).toEqual(['old', ['warning newer-file-not-loaded']]);
+  expect(old.server.log).toMatch(/WARNING The append only files in .*appendonlydir .* NOT loaded.*appendonly yes/);
+  await old.client.call('SAVE');
+  await old.server.stop();
+
+  const logged = await start(dir, 'yes', '3600 1');
+  expect([await logged.client.call('GET', 'a'), await logged.problems()]).toEqual([
+    'new',
+    ['warning newer-file-not-loaded'],
+  ]);
+  expect(logged.server.log).toMatch(/WARNING .*dump\.rdb is newer than the append only files/);
+  await logged.client.call('SET', 'a', 'last');
+  await logged.server.stop();
+
+  const saved = await start(dir, 'no');
+  expect([await saved.client.call('GET', 'a'), await saved.problems()]).toEqual(['last', []]);
+  await saved.server.stop();
+
+  rmSync(join(dir, 'dump.rdb'));
+  expect((await start(dir, 'no')).server.log).toMatch(/NOT loaded: with appendonly no the server starts empty/);
+});
+
+test.each([
+  ['yes', '', 'down'],
+  ['no', '3600 1', 'error'],
+])(
+  'with appendonly %s, a server whose directory is deleted says so, and stops only once it has saved',
+  async (appendonly, save, level) => {
+    const dir = makeTempDir('deleted');
+    const { server, client, facts, problems } = await start(dir, appendonly, save);
+    await client.call('SET', 'before', 1);
+    rmSync(dir, { recursive: true });
+    await until('it has noticed', async () => (await problems()).includes(`${level} directory-missing`));
+    expect(reasonToStay(await facts())).toMatch(/^the data is only in memory: .* is gone$/);
+    expect(await client.call('SET', 'after', 2)).toBe('OK');
+    expect(String(await client.callRaw('SHUTDOWN'))).toBe(refusal);
+    mkdirSync(dir);
+    process.kill(server.pid, 'SIGTERM');
+    expect(await server.exited).toBe(0);
+    expect(await (await start(dir, appendonly)).client.call('MGET', 'before', 'after')).toEqual(['1', '2']);
+  },
+);
+
+test('files that were put in place of its own are not written to, and its own can be made anew', async () => {
+  const dir = makeTempDir('replaced');
+  const root = join(dir, 'appendonlydir');
+  const { server, client, problems } = await start(dir, 'yes');
+  cpSync(root, `${root}.copy`, { recursive: true });
+  await client.call('SET', 'a', 1);
+  rmSync(root, { recursive: true });
+  renameSync(`${root}.copy`, root);
+  const contents = () =>
+    globSync('gen-*/*/*', { cwd: root }).map((name) => [name, readFileSync(join(root, name), 'latin1')]);
+  const before = contents();
+  await client.call('BGREWRITEAOF');
+  await until('the rewrite has failed', () => /Could not rewrite .*gen-1 has been replaced/.test(server.log));
+  expect(String(await client.callRaw('SHUTDOWN'))).toBe(refusal);
+  expect(contents()).toEqual(before);
+  rmSync(root, { recursive: true });
+  for (const value of ['no', 'yes']) expect(await client.call('CONFIG', 'SET', 'appendonly', value)).toBe('OK');
+  expect(await problems()).not.toContain('down directory-missing');
+  await client.call('SET', 'b', 2);
+  await server.kill();
+  expect(await (await start(dir, 'yes')).client.call('MGET', 'a', 'b')).toEqual(['1', '2']);
+});
+
+test('a stop replaces single files that were deleted', async () => {
+  const dir = makeTempDir('deleted');
+  const { server, client } = await start(dir, 'yes');
+  await client.call('MSET', 'a', 1, 'b', 2);
+  for (const name of globSync('**/*.incr.aof', { cwd: dir })) rmSync(join(dir, name));
+  await server.stop();
+  expect(await (await start(dir, 'yes')).client.call('MGET', 'a', 'b')).toEqual(['1', '2']);
+});
