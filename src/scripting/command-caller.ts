@@ -28,7 +28,7 @@ import { KeyJudge, type ScriptSlots } from './key-judge.ts';
 import { executeLocally, isLocal } from './local-commands.ts';
 import { MadeCommand } from './made-command.ts';
 import { suspendsAtRandom } from './placement.ts';
-import { type JournalEntry, ScriptJournal } from './script-journal.ts';
+import { type JournalRecord, ScriptJournal } from './script-journal.ts';
 import { ScriptReplies } from './script-replies.ts';
 import { reserveStack } from './stack.ts';
 
@@ -50,7 +50,7 @@ export interface ScriptRun {
 
 /** The state of the commands of a suspended script. */
 export interface SuspendedCommands {
-  readonly entries: JournalEntry[];
+  readonly record: JournalRecord;
   readonly replies: Uint8Array;
   readonly userLine: string | undefined;
   readonly isAuthorized: boolean;
@@ -69,6 +69,8 @@ export class CommandCaller {
   /** The command in hand. */
   readonly #made = new MadeCommand();
   readonly #request = this.#made.request;
+  /** Its fingerprint, while the journal is recorded. */
+  #fingerprint = 0;
   readonly #replies = new ScriptReplies();
   /** The receiver of effects before the script's first write. What the script writes leaves through it as one. */
   #outer: Call['effects'] | undefined;
@@ -107,13 +109,13 @@ export class CommandCaller {
   suspend(): SuspendedCommands {
     const replies = new Uint8Array(this.#replies.bytes);
     const { userLine } = this.#rights;
-    return { entries: this.journal.entries, replies, userLine, isAuthorized: this.#isAuthorized };
+    return { record: this.journal.recorded, replies, userLine, isAuthorized: this.#isAuthorized };
   }
 
   /** Follows `begin`. */
-  resume({ entries, replies, userLine, isAuthorized }: SuspendedCommands, run: ScriptRun): void {
+  resume(name: string, { record, replies, userLine, isAuthorized }: SuspendedCommands, run: ScriptRun): void {
     // Bug switch resumed-script-writes-twice: skip.
-    this.journal.replay(entries);
+    this.journal.replay(name, record);
     this.#replies.bytes = replies;
     this.#rights.userLine = userLine;
     this.#isAuthorized = isAuthorized;
@@ -122,7 +124,10 @@ export class CommandCaller {
 
   /** Executes a command of any kind. Returns the value of its reply, as `ScriptReplies` does. */
   execute(args: readonly LuaValue[], run: ScriptRun, use: ResultUse): LuaValue {
-    if (this.journal.isReplaying) return this.#replayed();
+    if (this.journal.isReplaying) {
+      this.#tryPut(args);
+      return this.#replayed();
+    }
     this.#prepare();
     try {
       this.#execute(args, run);
@@ -154,6 +159,7 @@ export class CommandCaller {
     this.#prepare();
     const flags = flagsOf[site.id]!;
     this.#made.end();
+    this.#noteFingerprint();
     this.#request.id = site.id;
     try {
       this.#judge(flags, run);
@@ -171,7 +177,7 @@ export class CommandCaller {
 
   /** Returns the result that the next command has had on the door. */
   #replayed(): LuaValue {
-    const entry = this.journal.next();
+    const entry = this.journal.next(this.#made.fingerprint());
     this.hasFailed = true;
     if (typeof entry === 'string') return errorTable(entry);
     this.#replies.note(this.#replies.bytes, entry as number, 0);
@@ -189,13 +195,13 @@ export class CommandCaller {
     this.hasFailed = true;
     this.#call.stats.countError(thrown.text);
     if (this.#request.id >= 0) this.#call.stats.countRejected(this.#request.id);
-    this.journal.record(thrown.text);
+    this.journal.record(this.#fingerprint, thrown.text);
     return errorTable(thrown.text);
   }
 
   /** Whether the script's caller may execute the command; undefined if there is none. */
   allows(args: readonly LuaValue[]): boolean | undefined {
-    this.#put(args);
+    if (!this.#tryPut(args)) throw new CallRefusal(errors.badArguments);
     const id = this.#idOf(args.length);
     if (id < 0) return undefined;
     this.#request.id = id;
@@ -210,8 +216,10 @@ export class CommandCaller {
   /** Executes a command, and leaves the reply in the buffer for it. */
   #execute(args: readonly LuaValue[], run: ScriptRun): void {
     this.#request.id = -1;
+    const isPut = this.#tryPut(args);
+    this.#noteFingerprint();
     if (args.length === 0) throw new CallRefusal(errors.noArguments);
-    this.#put(args);
+    if (!isPut) throw new CallRefusal(errors.badArguments);
     const id = this.#find(args.length);
     const flags = flagsOf[id]!;
     if (isBarred[id] === 1) throw new CallRefusal(errors.notAllowed);
@@ -331,7 +339,7 @@ export class CommandCaller {
       reply.resp = resp;
     }
     if (run.isMonitored) this.#show();
-    this.journal.record(start);
+    this.journal.record(this.#fingerprint, start);
     countCopied(this.#replies.length - start);
   }
 
@@ -357,10 +365,16 @@ export class CommandCaller {
     return id >= 0 && placeOf[id] === Place.container && argc > 1 ? lookupSubcommand(id, request.bytes, request.offset(1), request.length(1)) : id;
   }
 
-  #put(args: readonly LuaValue[]): void {
+  /** Puts a command together. Returns false at a value that can be no argument. */
+  #tryPut(args: readonly LuaValue[]): boolean {
     const made = this.#made;
     made.begin(args.length);
-    for (let i = 0; i < args.length; i++) if (!made.add(args[i])) throw new CallRefusal(errors.badArguments);
+    for (let i = 0; i < args.length; i++) if (!made.add(args[i])) return false;
     made.end();
+    return true;
+  }
+
+  #noteFingerprint(): void {
+    if (this.journal.isRecording) this.#fingerprint = this.#made.fingerprint();
   }
 }

@@ -12,6 +12,7 @@ export class MadeCommand {
   /** The command as everything else reads it, once it has ended. */
   readonly request = new Request();
   #bytes = new Uint8Array(firstBytes);
+  #words = new Int32Array(this.#bytes.buffer);
   /** The position at which the next argument begins. */
   #at = 0;
   #argc = 0;
@@ -54,9 +55,21 @@ export class MadeCommand {
     request.next = this.#at;
   }
 
+  /** Returns a hash of the arguments so far, which is not negative. */
+  fingerprint(): number {
+    const words = this.#words;
+    const { args } = this.request;
+    const end = this.#at;
+    let hash = 0;
+    for (let i = 0; i < this.#argc; i++) hash = mix(hash, args[i * 2 + 1]! + 1);
+    for (let i = 0; i < end >>> 2; i++) hash = mix(hash, words[i]!);
+    for (let i = end & ~3; i < end; i++) hash = mix(hash, this.#bytes[i]!);
+    return hash >>> 2;
+  }
+
   /** Gives back what a large command has taken. */
   release(): void {
-    if (this.#bytes.length > madeCommandKeptBytes) this.request.bytes = this.#bytes = new Uint8Array(firstBytes);
+    if (this.#bytes.length > madeCommandKeptBytes) this.request.bytes = this.#use(new Uint8Array(firstBytes));
   }
 
   #putText(text: string): void {
@@ -76,6 +89,16 @@ export class MadeCommand {
     countCopied(this.#at + length);
     const wider = new Uint8Array(Math.max(this.#bytes.length * 2, this.#at + length));
     wider.set(this.#bytes.subarray(0, this.#at));
-    this.#bytes = wider;
+    this.#use(wider);
   }
+
+  #use(bytes: Uint8Array<ArrayBuffer>): Uint8Array {
+    this.#words = new Int32Array(bytes.buffer, 0, bytes.length >>> 2);
+    return (this.#bytes = bytes);
+  }
+}
+
+function mix(hash: number, word: number): number {
+  const sum = hash ^ word;
+  return Math.imul(sum ^ (sum >>> 15), 0x2c1b3c6d);
 }

@@ -32,6 +32,7 @@ import { passedReply } from './passed-reply.ts';
 import type { Placement } from './placement.ts';
 import type { RedisLibraryParts } from './redis-library.ts';
 import { countReply, ReplyMaker } from './reply-maker.ts';
+import { Input } from './script-journal.ts';
 import type { ScriptFlags } from '../commands/scripting/script-flags.ts';
 import { noteRoom } from './stack.ts';
 
@@ -113,7 +114,7 @@ export class ScriptExecutor {
     this.#call = call;
     this.#caller = new CommandCaller(call, parts.clock, parts.askDoor);
     const { journal } = this.#caller;
-    const random = new RandomNumbers(parts.store.randomState, (draw) => journal.once(draw));
+    const random = new RandomNumbers(parts.store.randomState, (draw) => journal.once(Input.random, draw));
     this.scriptState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.script)) };
     this.functionState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.function)) };
     this.#run = {
@@ -124,7 +125,7 @@ export class ScriptExecutor {
       execute: (args, use) => this.#caller.execute(args, this.#run, use),
       caller: this.#caller,
       close: (site, use) => this.#caller.close(site, this.#run, use),
-      allows: (args) => journal.once(() => this.#caller.allows(args)),
+      allows: (args) => journal.once(Input.rights, () => this.#caller.allows(args)),
       hasFailed: () => this.#caller.hasFailed,
       setResp: (resp) => { this.#run.resp = resp; },
       keepFromReplicas: (isKept) => {
@@ -132,13 +133,13 @@ export class ScriptExecutor {
         this.#isKeptFromReplicas = isKept;
         this.#call.host.keepFromReplicas(isKept);
       },
-      log: (level, text) => journal.once(() => void parts.log(level, text)),
+      log: (level, text) => journal.once(Input.log, () => void parts.log(level, text)),
       version: redisVersion,
     };
   }
 
   /** The clock of os.clock. */
-  readonly seconds = (): number => this.#caller.journal.once(() => this.#parts.clock.now() / 1000);
+  readonly seconds = (): number => this.#caller.journal.once(Input.clock, () => this.#parts.clock.now() / 1000);
 
   /**
    * Runs a script or a function with `keyCount` keys and the arguments behind them. `isReadOnly`: the command that calls it must
@@ -165,6 +166,7 @@ export class ScriptExecutor {
         runnable.readsKeysOnly ? given.key : given.keys(), runnable.readsArgumentsOnly ? given.argument : given.arguments(),
       ));
       if (isOnDoor) countReply(result);
+      else this.#caller.journal.assertReplayed();
     } catch (thrown) {
       // A worker may have a larger stack.
       const isOverflow = isOnDoor && thrown instanceof RangeError && thrown !== this.#caller.fatal;
@@ -222,7 +224,7 @@ export class ScriptExecutor {
     Object.assign(this.#run, run);
     this.#call.db = db;
     this.#stateOf(runnable).json.resumeScript(json);
-    this.#caller.resume(commands, this.#run);
+    this.#caller.resume(runnable.name, commands, this.#run);
   }
 
   /** Returns why a text does not compile. */
@@ -249,6 +251,12 @@ export class ScriptExecutor {
   #failureOf(thrown: unknown, name: string): string {
     const error = thrown instanceof Interruption ? thrown : asLuaError(thrown);
     if (error === undefined) return this.#defect(thrown);
+    try {
+      // On the door the script had not failed up to here.
+      if (error instanceof LuaError) this.#caller.journal.assertReplayed();
+    } catch (divergence) {
+      return this.#defect(divergence);
+    }
     this.#isCounted = error instanceof LuaError && error.value instanceof LuaTable && error.value.get('ignore_error_stats_update') === true;
     return errors.scriptFailed(this.replyTo(error), name, error.place);
   }
