@@ -4,13 +4,14 @@
  *
  *   int32 words: [0] lock   [1] generation   [2] bytes of records   [3] scripts that were only evaluated
  *                [4] shards held up by a long script   [5] scripts   [6] scripts that had to make room, ever
- *                [7] changes of traits
+ *                [7] changes of traits   [1088] uses of evaluated scripts, ever
  *                [16 + 2s] shard s: a ScriptState and a ScriptKind   [17 + 2s] 1 while it is held up, and its ScriptKind
  *                [1024, 1025] the state of math.random   [1040 ..] the options of cjson for scripts   [1056 ..] for functions
- *   then records: 40 digits of the SHA-1 | traits | length | text, up to a multiple of four bytes
+ *   then records: 40 digits of the SHA-1 | traits | length | use slot | text, up to a multiple of four bytes
  *
- * Records are only added. When they fill the room, or there are too many that nobody asked to keep, the older ones of
- * these go, and a new generation begins.
+ * Records are only added. When they fill the room, or there are too many that nobody asked to keep, the least recently
+ * used of these go, and a new generation begins. Records move then, and a call takes no lock. So each such script has a
+ * slot outside the records, with the number of its last use.
  */
 import { assert } from '../base/assert.ts';
 import { scriptRecordsBytes } from '../base/capacities.ts';
@@ -78,29 +79,44 @@ const firstShardWord = 16;
 const randomWord = 1024;
 const firstJsonWord = 1040;
 const jsonWords = 16;
+const usesWord = 1088;
 const kindBit = ScriptKind.function;
 const headWords = 4096;
 const digestBytes = 40;
 const traitsAt = 40;
 const lengthAt = 44;
-const textAt = 48;
-/** The number of evaluated scripts that stay when older ones go. Up to twice as many are there. */
+const useSlotAt = 48;
+const textAt = 52;
+/** The number of evaluated scripts that stay when others go. Up to twice as many are there. */
 const evaluatedKept = 500;
+/** The use slot of scripts that are never evicted. */
+const noSlot = -1;
+
+/** What a door needs to know of a script for each call. */
+interface CallFacts {
+  readonly traits: number;
+  readonly useSlot: number;
+}
 
 export class ScriptStore {
   readonly functions: FunctionStore;
   readonly #words: Int32Array;
   readonly #records: Buffer;
+  /** For each use slot, the number of its script's last use, and whether it has a script. */
+  readonly #lastUses: Int32Array;
+  readonly #isSlotTaken: Uint8Array;
   /** Maps the digests of the records that have been read to their offsets. */
   readonly #index = new Map<string, number>();
   #readBytes = 0;
   #generation = 0;
   /** The traits of scripts, by their digests and by their texts. */
-  readonly #traitsByDigest = new ArgumentCache<number>();
-  readonly #traitsByText = new ArgumentCache<number>();
+  readonly #traitsByDigest = new ArgumentCache<CallFacts>();
+  readonly #traitsByText = new ArgumentCache<CallFacts>();
 
   constructor(layout: Layout) {
     this.#words = layout.words(headWords);
+    this.#lastUses = layout.words(2 * evaluatedKept);
+    this.#isSlotTaken = layout.bytes(2 * evaluatedKept);
     this.#records = layout.text(scriptRecordsBytes);
     this.functions = new FunctionStore(layout);
   }
@@ -151,29 +167,38 @@ export class ScriptStore {
 
   /** Returns the traits of the script whose digest lies in these bytes, or 0 if there is none. */
   traitsAt(bytes: Uint8Array, offset: number, length: number): number {
-    this.#traitsByDigest.follow(this.generation, this.#words[changesWord]!);
-    return this.#traitsByDigest.find(bytes, offset, length) ??
-      this.#keepTraits(this.#traitsByDigest, bytes.subarray(offset, offset + length), latin1Of(bytes, offset, length).toLowerCase());
+    return this.#factsOfDigest(bytes, offset, length)?.traits ?? 0;
   }
 
   /** Returns the traits of the script whose text lies in these bytes, or 0 if nobody has evaluated it yet. */
   traitsOfText(bytes: Uint8Array, offset: number, length: number): number {
-    this.#traitsByText.follow(this.generation, this.#words[changesWord]!);
-    const known = this.#traitsByText.find(bytes, offset, length);
-    if (known !== undefined) return known;
-    // What Node hashes must not be shared memory.
-    const text = copyOf(bytes, offset, offset + length);
-    return this.#keepTraits(this.#traitsByText, text, crypto().hash('sha1', text, 'hex'));
+    return this.#factsOfText(bytes, offset, length)?.traits ?? 0;
   }
 
-  /** Whether the script is here whose text lies in these bytes. */
-  hasText(bytes: Uint8Array, offset: number, length: number): boolean {
-    this.traitsOfText(bytes, offset, length);
-    return this.#traitsByText.find(bytes, offset, length) !== undefined;
+  /** Notes a use of the script whose text, or else digest, lies in these bytes. Returns whether it is here. */
+  noteUseOf(bytes: Uint8Array, offset: number, length: number, isText: boolean): boolean {
+    const facts = isText ? this.#factsOfText(bytes, offset, length) : this.#factsOfDigest(bytes, offset, length);
+    if (facts !== undefined) this.noteUse(facts.useSlot);
+    return facts !== undefined;
+  }
+
+  /** Returns what `noteUse` needs for a script. It holds for this generation; later it only favours another script. */
+  useSlotOf(digest: string): number {
+    return this.#factsOf(digest)?.useSlot ?? noSlot;
+  }
+
+  /** Makes a script the most recently used. A row of calls of one script writes no shared memory. */
+  noteUse(slot: number): void {
+    if (slot !== noSlot && this.#lastUses[slot] !== this.#words[usesWord]) this.#markUse(slot);
+  }
+
+  /** Returns those of the digests whose scripts are not here. */
+  missingOf(digests: readonly string[]): string[] {
+    return this.#locked(() => digests.filter((digest) => !this.#index.has(digest)));
   }
 
   traitsOf(digest: string): number {
-    return this.#traitsIfKnown(digest) ?? 0;
+    return this.#factsOf(digest)?.traits ?? 0;
   }
 
   /** Keeps a script, or adds traits to it. Returns false if there is no room. */
@@ -183,7 +208,8 @@ export class ScriptStore {
       if (known !== undefined) return this.#changeTraits(known, traits, 0);
       const bytes = textAt + ((text.length + 3) & ~3);
       const isFull = (): boolean => this.#words[usedWord]! + bytes > this.#records.length;
-      if (isFull() || this.#words[evaluatedWord]! >= 2 * evaluatedKept) this.#removeOlder(isFull() ? 0 : evaluatedKept);
+      if (this.#words[evaluatedWord]! >= 2 * evaluatedKept) this.#evict(evaluatedKept);
+      while (isFull() && this.#words[evaluatedWord]! > 0) this.#evict(this.#words[evaluatedWord]! >> 1);
       if (isFull()) return false;
       this.#append(digest, text, traits, bytes);
       return true;
@@ -201,6 +227,7 @@ export class ScriptStore {
   clear(): void {
     this.#locked(() => {
       this.#words[usedWord] = this.#words[evaluatedWord] = this.#words[countWord] = 0;
+      this.#isSlotTaken.fill(0);
       this.#beginGeneration();
     });
   }
@@ -275,23 +302,41 @@ export class ScriptStore {
     });
   }
 
-  #keepTraits(cache: ArgumentCache<number>, argument: Uint8Array, digest: string): number {
-    const traits = this.#traitsIfKnown(digest);
-    if (traits !== undefined) cache.set(argument, 0, argument.length, traits);
-    return traits ?? 0;
+  #factsOfDigest(bytes: Uint8Array, offset: number, length: number): CallFacts | undefined {
+    this.#traitsByDigest.follow(this.generation, this.#words[changesWord]!);
+    const known = this.#traitsByDigest.find(bytes, offset, length);
+    if (known !== undefined) return known;
+    const digest = latin1Of(bytes, offset, length).toLowerCase();
+    return this.#keepFacts(this.#traitsByDigest, bytes.subarray(offset, offset + length), digest);
   }
 
-  #traitsIfKnown(digest: string): number | undefined {
+  #factsOfText(bytes: Uint8Array, offset: number, length: number): CallFacts | undefined {
+    this.#traitsByText.follow(this.generation, this.#words[changesWord]!);
+    const known = this.#traitsByText.find(bytes, offset, length);
+    if (known !== undefined) return known;
+    // What Node hashes must not be shared memory.
+    const text = copyOf(bytes, offset, offset + length);
+    return this.#keepFacts(this.#traitsByText, text, crypto().hash('sha1', text, 'hex'));
+  }
+
+  #keepFacts(cache: ArgumentCache<CallFacts>, argument: Uint8Array, digest: string): CallFacts | undefined {
+    const facts = this.#factsOf(digest);
+    if (facts !== undefined) cache.set(argument, 0, argument.length, facts);
+    return facts;
+  }
+
+  #factsOf(digest: string): CallFacts | undefined {
     return this.#locked(() => {
       const at = this.#index.get(digest);
-      return at === undefined ? undefined : this.#records.readInt32LE(at + traitsAt);
+      if (at === undefined) return undefined;
+      return { traits: this.#records.readInt32LE(at + traitsAt), useSlot: this.#slotAt(at) };
     });
   }
 
   #changeTraits(record: number, added: number, removed: number): true {
     const before = this.#records.readInt32LE(record + traitsAt);
     const traits = (before & ~removed) | added;
-    if ((traits & ~before & ScriptTrait.loaded) !== 0) this.#words[evaluatedWord]! -= 1;
+    if ((traits & ~before & ScriptTrait.loaded) !== 0) this.#releaseSlot(record);
     this.#records.writeInt32LE(traits, record + traitsAt);
     if (traits !== before) Atomics.add(this.#words, changesWord, 1);
     return true;
@@ -323,23 +368,51 @@ export class ScriptStore {
     this.#records.write(text, at + textAt, 'latin1');
     this.#words[usedWord]! += bytes;
     this.#words[countWord]! += 1;
-    if ((traits & ScriptTrait.loaded) === 0) this.#words[evaluatedWord]! += 1;
+    this.#records.writeInt32LE((traits & ScriptTrait.loaded) === 0 ? this.#takeSlot() : noSlot, at + useSlotAt);
     this.#readNew();
   }
 
-  /** Removes evaluated scripts but the `kept` newest. */
-  #removeOlder(kept: number): void {
-    const removed = this.#words[evaluatedWord]! - kept;
-    let excess = removed;
+  #slotAt(record: number): number {
+    return this.#records.readInt32LE(record + useSlotAt);
+  }
+
+  #takeSlot(): number {
+    const slot = this.#isSlotTaken.indexOf(0);
+    assert(slot >= 0, 'each evaluated script has a use slot');
+    this.#isSlotTaken[slot] = 1;
+    this.#words[evaluatedWord]! += 1;
+    this.#markUse(slot);
+    return slot;
+  }
+
+  #releaseSlot(record: number): void {
+    this.#isSlotTaken[this.#slotAt(record)] = 0;
+    this.#records.writeInt32LE(noSlot, record + useSlotAt);
+    this.#words[evaluatedWord]! -= 1;
+  }
+
+  #markUse(slot: number): void {
+    this.#lastUses[slot] = Atomics.add(this.#words, usesWord, 1) + 1;
+  }
+
+  /** Removes evaluated scripts but the `kept` that were used last. */
+  #evict(kept: number): void {
+    // Calls go on meanwhile, so the count is read behind the slots. It wraps around.
+    const lastUses = this.#lastUses.slice();
+    const useCount = Atomics.load(this.#words, usesWord);
+    const ageOf = (record: number): number => (useCount - lastUses[this.#slotAt(record)]!) >>> 0;
+    const evaluated = [...this.#index.values()].filter((record) => this.#slotAt(record) !== noSlot);
+    const victims = new Set(evaluated.toSorted((a, b) => ageOf(a) - ageOf(b)).slice(kept));
+    for (const record of victims) this.#releaseSlot(record);
+    const removed = victims.size;
     let to = 0;
     for (let at = 0, size = 0; at < this.#words[usedWord]!; at += size) {
       size = this.#sizeAt(at);
-      if ((this.#records.readInt32LE(at + traitsAt) & ScriptTrait.loaded) === 0 && excess-- > 0) continue;
+      if (victims.has(at)) continue;
       this.#records.copyWithin(to, at, at + size);
       to += size;
     }
     this.#words[usedWord] = to;
-    this.#words[evaluatedWord] = kept;
     this.#words[countWord]! -= removed;
     this.#words[evictedWord]! += removed;
     this.#beginGeneration();

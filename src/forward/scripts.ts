@@ -19,11 +19,12 @@ const textAt = Uint8Array.from(fullNames, (name) => (name === 'eval' || name ===
 const evalOf = Int16Array.from(fullNames, (name) => (name.startsWith('evalsha') ? fullNames.indexOf(name.replace('sha', '')) : -1));
 const flushId = fullNames.indexOf('script|flush');
 
-/** Keeps the script of a command that is passed on, if it has one. */
+/** Keeps the script of a command that is passed on, if it has one, and counts the call as a use of it. */
 export function noteScript(store: ScriptStore, request: Request): void {
   if (request.id === flushId && (request.argc === 2 || (request.argc === 3 && /^a?sync$/i.test(request.text(2))))) store.clear();
+  if (evalOf[request.id]! >= 0) store.noteUseOf(request.bytes, request.offset(1), request.length(1), false);
   const at = textAt[request.id]!;
-  if (at === 0 || store.hasText(request.bytes, request.offset(at), request.length(at))) return;
+  if (at === 0 || store.noteUseOf(request.bytes, request.offset(at), request.length(at), true)) return;
   const text = request.text(at);
   store.add(crypto().hash('sha1', Buffer.from(text, 'latin1'), 'hex'), { text, traits: traitsOfText(text) });
 }

@@ -17,17 +17,25 @@ import { ScriptExecutor, type ScriptsParts, type SuspendedScript } from './scrip
 const asyncWord = wordBytes('async');
 const syncWord = wordBytes('sync');
 
+/** A script that the store has in its present generation. */
+interface CachedScript {
+  readonly compiled: CompiledScript;
+  readonly useSlot: number;
+}
+
 export class Scripts implements ScriptRunner {
   readonly functions: Functions;
   readonly #parts: ScriptsParts;
   readonly #executor: ScriptExecutor;
   readonly #engine: ScriptEngine;
   /** The scripts in use by their digests and by their texts, as calls have them. */
-  readonly #digestsInUse = new ArgumentCache<CompiledScript>();
-  readonly #textsInUse = new ArgumentCache<CompiledScript>();
-  readonly #byDigest = new Map<string, CompiledScript>();
+  readonly #digestsInUse = new ArgumentCache<CachedScript>();
+  readonly #textsInUse = new ArgumentCache<CachedScript>();
+  readonly #byDigest = new Map<string, CachedScript>();
   /** The scripts that were evaluated, by their texts. */
-  readonly #byText = new Map<string, CompiledScript>();
+  readonly #byText = new Map<string, CachedScript>();
+  /** Outlasts the look-ups above, which begin anew at each eviction. The scripts that were looked up last come last. */
+  readonly #compiledByDigest = new Map<string, CompiledScript>();
   #generation = 0;
 
   /** `call` is that of the first command that needs scripts. */
@@ -43,14 +51,14 @@ export class Scripts implements ScriptRunner {
     if (Number.isNaN(keyCount)) return call.fail(errors.notInteger);
     if (keyCount > call.argc - firstKeyArgument) return call.fail(scriptErrors.tooManyKeys);
     if (keyCount < 0) return call.fail(scriptErrors.negativeKeys);
-    const script = this.#resumed(call) ?? (isDigest ? this.#ofDigest(call) : this.#ofEvaluated(call));
+    const script = this.#resumed(call) ?? this.#called(call, isDigest);
     if (script === undefined) return undefined;
     return this.#executor.run(call, script, keyCount, isReadOnly);
   }
 
   load(call: Call): void {
     const script = this.#ofText(call, call.latin1(2), ScriptTrait.loaded);
-    if (script !== undefined) call.reply.bulkLatin1(script.name);
+    if (script !== undefined) call.reply.bulkLatin1(script.compiled.name);
   }
 
   exists(call: Call): void {
@@ -74,10 +82,16 @@ export class Scripts implements ScriptRunner {
   /** Returns the script that a door has suspended, if any. The store may have evicted it since. */
   #resumed(call: Call): CompiledScript | undefined {
     const resumed = call.host.handover?.resumed as SuspendedScript | undefined;
-    return resumed && (this.#byDigest.get(resumed.name) ?? this.#engine.compile(resumed.name, resumed.source));
+    return resumed && (this.#compiledByDigest.get(resumed.name) ?? this.#engine.compile(resumed.name, resumed.source));
   }
 
-  #ofDigest(call: Call): CompiledScript | undefined {
+  #called(call: Call, isDigest: boolean): CompiledScript | undefined {
+    const script = isDigest ? this.#ofDigest(call) : this.#ofEvaluated(call);
+    if (script !== undefined) this.#parts.store.noteUse(script.useSlot);
+    return script?.compiled;
+  }
+
+  #ofDigest(call: Call): CachedScript | undefined {
     this.#forgetRemoved();
     const known = this.#digestsInUse.find(call.bytes, call.offset(1), call.length(1));
     if (known !== undefined) return known;
@@ -90,7 +104,7 @@ export class Scripts implements ScriptRunner {
     return script;
   }
 
-  #ofEvaluated(call: Call): CompiledScript | undefined {
+  #ofEvaluated(call: Call): CachedScript | undefined {
     this.#forgetRemoved();
     const known = this.#textsInUse.find(call.bytes, call.offset(1), call.length(1));
     if (known !== undefined) return known;
@@ -100,17 +114,20 @@ export class Scripts implements ScriptRunner {
   }
 
   /** Returns the script of a text. Answers with an error if the text is no script, or there is no room for it. */
-  #ofText(call: Call, text: string, traits: number): CompiledScript | undefined {
+  #ofText(call: Call, text: string, traits: number): CachedScript | undefined {
     this.#forgetRemoved();
     const known = this.#byText.get(text);
     if (known !== undefined && traits === 0) return known;
     const digest = crypto().hash('sha1', Buffer.from(text, 'latin1'), 'hex');
     try {
-      const script = this.#byDigest.get(digest) ?? this.#compiled(digest, text);
-      if (!this.#parts.store.add(digest, { text, traits: traits | script.traits })) {
+      const compiled = this.#compiledByDigest.get(digest) ?? this.#engine.compile(digest, text);
+      if (!this.#parts.store.add(digest, { text, traits: traits | compiled.traits })) {
         call.fail(scriptErrors.scriptsFull);
         return undefined;
       }
+      this.#keep(digest, compiled);
+      const script = { compiled, useSlot: this.#parts.store.useSlotOf(digest) };
+      this.#byDigest.set(digest, script);
       this.#byText.set(text, script);
       return script;
     } catch (thrown) {
@@ -119,21 +136,22 @@ export class Scripts implements ScriptRunner {
     }
   }
 
-  #compiled(digest: string, text: string): CompiledScript {
-    const script = this.#engine.compile(digest, text);
-    if (this.#byDigest.size >= compiledScriptsMax) this.#forgetAll();
-    this.#byDigest.set(digest, script);
-    return script;
+  #keep(digest: string, compiled: CompiledScript): void {
+    const all = this.#compiledByDigest;
+    all.delete(digest);
+    if (all.size >= compiledScriptsMax) this.#forget([...all.keys()].slice(0, Math.ceil(all.size / 2)));
+    all.set(digest, compiled);
   }
 
   #forgetRemoved(): void {
     const { generation } = this.#parts.store;
     if (generation === this.#generation) return;
     this.#generation = generation;
-    this.#forgetAll();
+    this.#forget(this.#parts.store.missingOf([...this.#compiledByDigest.keys()]));
   }
 
-  #forgetAll(): void {
+  #forget(digests: readonly string[]): void {
+    for (const digest of digests) this.#compiledByDigest.delete(digest);
     this.#digestsInUse.clear();
     this.#textsInUse.clear();
     this.#byDigest.clear();

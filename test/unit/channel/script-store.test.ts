@@ -37,6 +37,30 @@ test('the oldest evaluated scripts go, loaded ones stay', () => {
   expect(other.find(digestOf(1001))?.text).toBe('return 1001');
 });
 
+test('a script that is in use stays, however old it is and whichever thread uses it', () => {
+  const [one, other] = twoStores();
+  for (const n of [1, 2]) one.add(digestOf(n), { text: 'busy', traits: 0 });
+  for (let n = 3; n <= 3000; n++) {
+    one.add(digestOf(n), { text: `return ${n}`, traits: 0 });
+    if (n % 490 !== 0) continue;
+    other.noteUse(other.useSlotOf(digestOf(1)));
+    expect(other.noteUseOf(Buffer.from(digestOf(2)), 0, 40, false)).toBe(true);
+  }
+  expect(one.missingOf([1, 2, 3, 2501].map(digestOf))).toEqual([digestOf(3)]);
+  expect(one.count + one.evictedCount).toBe(3000);
+});
+
+test('scripts that fill the memory evict those that were used least recently', () => {
+  const [store] = twoStores();
+  const text = 'x'.repeat(scriptRecordsBytes * 0.22);
+  store.add(digestOf(0), { text: 'busy', traits: 0 });
+  for (let n = 1; n <= 6; n++) {
+    expect(store.add(digestOf(n), { text, traits: 0 })).toBe(true);
+    store.noteUse(store.useSlotOf(digestOf(0)));
+  }
+  expect(store.missingOf([0, 1, 6].map(digestOf))).toEqual([digestOf(1)]);
+});
+
 test('evaluated scripts make room; what does not fit beside loaded ones is refused', () => {
   const [store] = twoStores();
   const text = 'x'.repeat(scriptRecordsBytes * 0.4);
