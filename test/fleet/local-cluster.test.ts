@@ -15,7 +15,8 @@ test('each node gets an HTTP port of its own, and restart starts the nodes of a 
   const before = processesIn(dir);
   const [restart, environment] = [['cluster', 'restart', '--dir', dir], { XDG_STATE_HOME: makeTempDir('state') }];
   expect(await runProgram(restart, undefined, { ...environment, ...killingAt('Stopped') })).toMatchObject({ code: null });
-  expect(await runProgram(restart, undefined, environment)).toMatchObject({ code: 0, errors: '' });
+  const output = expect.stringMatching(/Restarted \d of \d nodes, and left out 1 restarted before/);
+  expect(await runProgram(restart, undefined, environment)).toMatchObject({ code: 0, errors: '', output });
   expect(processesIn(dir).filter((pid) => !before.includes(pid))).toHaveLength(2);
   for (const httpPort of [port + 2, port + 3]) expect((await fetch(`http://127.0.0.1:${httpPort}/health/live`)).status).toBe(200);
   expect(await refusal('rebalance', [`127.0.0.1:${port + 2}`])).toContain('this is an HTTP port');

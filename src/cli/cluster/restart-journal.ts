@@ -1,21 +1,29 @@
 /**
- * What a rolling restart notes on this machine before it begins, since the cluster cannot tell it afterwards: the run id of each node,
- * which changes with its restart, and which nodes were primaries. The file is removed at the end.
+ * What a rolling restart notes on this machine, since the cluster cannot tell it afterwards: which nodes were
+ * primaries, and the run id of each node that it tells to stop, which changes with the restart. A later run leaves out
+ * only those nodes. The file is removed at the end.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { makeDirectory } from '../../base/make-directory.ts';
+import { plural } from '../amounts.ts';
 import type { Environment } from '../line/command.ts';
 import { reasonOf } from '../reason.ts';
 import type { HostPort } from './requests.ts';
 import type { Report } from './report.ts';
 
 export interface Journal {
-  readonly runIds: Readonly<Record<string, string>>;
+  readonly runIds: Record<string, string>;
   readonly primaryIds: readonly string[];
   readonly isPrimariesFirst: boolean;
+}
+
+export interface KeptJournal {
+  readonly report: Report;
+  readonly path: string;
+  readonly journal: Journal;
 }
 
 /** A journal that was not written for this long is from another occasion, and its nodes have to be restarted again. */
@@ -45,6 +53,28 @@ export function readJournal(path: string, isPrimariesFirst: boolean): Journal | 
   } catch {
     return undefined;
   }
+}
+
+/** Has `stop` send a node its SHUTDOWN. The journal has the node from before that, unless `stop` rejects. */
+export async function stopWithJournal(
+  { report, path, journal }: KeptJournal, name: string, runId: string, stop: () => Promise<void>,
+): Promise<void> {
+  journal.runIds[name] = runId;
+  keepJournal(report, path, journal);
+  try {
+    await stop();
+  } catch (error) {
+    delete journal.runIds[name];
+    keepJournal(report, path, journal);
+    throw error;
+  }
+}
+
+/** Says how many nodes this run has restarted. */
+export function restartedText(count: number, total: number, noun: string): string {
+  if (count >= total) return `Restarted all ${noun}s`;
+  return `Restarted ${count} of ${plural(total, noun)}, and left out ${total - count} restarted before ` +
+    '(--start-over restarts all)';
 }
 
 export function keepJournal(report: Report, path: string, journal: Journal): void {

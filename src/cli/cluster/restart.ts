@@ -22,7 +22,7 @@ import type { Member } from './members.ts';
 import { refuseOpenSlots } from './move-by-key.ts';
 import { untilNoneMigrates } from './move-slots.ts';
 import type { Plan, Step } from './report.ts';
-import { keepJournal, readJournal } from './restart-journal.ts';
+import { type Journal, keepJournal, type KeptJournal, readJournal, restartedText, stopWithJournal } from './restart-journal.ts';
 
 export interface RestartSetting {
   readonly addresses: readonly HostPort[];
@@ -39,13 +39,13 @@ export async function planRestart(fleet: Fleet, task: RestartTask, setting: Rest
   const earlier = task.startsOver ? undefined : readJournal(setting.journalPath, task.isPrimariesFirst);
   if (earlier !== undefined && !isDryRun) await startStopped(fleet, setting.localNodes);
   const members = await findAllWell(fleet, task, setting, earlier !== undefined && !isDryRun);
-  const isResumed = earlier !== undefined && members.some(({ id }) => id in earlier.runIds);
-  const journal = isResumed ? earlier : {
-    runIds: Object.fromEntries(members.map((member) => [member.id, runIdOf(member)])), primaryIds: members.filter(hasSlots).map(({ id }) => id),
-    isPrimariesFirst: task.isPrimariesFirst,
+  const isResumed = earlier !== undefined && hasWorkLeft(earlier, members);
+  const journal: Journal = isResumed ? earlier : {
+    runIds: {}, primaryIds: members.filter(hasSlots).map(({ id }) => id), isPrimariesFirst: task.isPrimariesFirst,
   };
+  const kept = { report: fleet.report, path: setting.journalPath, journal };
   const wasPrimary = ({ id }: Member): boolean => journal.primaryIds.includes(id);
-  const isDue = (member: Member): boolean => (journal.runIds[member.id] ?? runIdOf(member)) === runIdOf(member);
+  const isDue = (member: Member): boolean => isDueBy(journal, member);
   const nodes = task.isPrimariesFirst
     ? members.filter((member) => !isReplica(member)).flatMap((primary) => [primary, ...replicasOf(members, primary)]).filter(isDue)
     : members.filter((member) => isDue(member) || (wasPrimary(member) && !isPrimary(member))).toSorted((a, b) => Number(wasPrimary(a)) - Number(wasPrimary(b)));
@@ -54,9 +54,10 @@ export async function planRestart(fleet: Fleet, task: RestartTask, setting: Rest
   return {
     steps: nodes.map((node) => stepOf(members, node, task, isDue(node))),
     async run() {
+      let restartCount = 0;
       for (const [at, node] of nodes.entries()) {
         keepJournal(fleet.report, setting.journalPath, journal);
-        if (isDue(node)) await restartNode(fleet, node, task, setting.localNodes);
+        if (isDue(node) && await restartNode(fleet, node, task, setting.localNodes, kept)) restartCount++;
         if (wasPrimary(node) && !task.isPrimariesFirst) await promote(fleet, node);
         fleet.report.progress(`Done with ${at + 1} of ${plural(nodes.length, 'node')}`);
       }
@@ -65,9 +66,21 @@ export async function planRestart(fleet: Fleet, task: RestartTask, setting: Rest
       const checked = await fleet.check(findUnwell);
       rmSync(setting.journalPath, { force: true });
       const versions = [...new Set((await fleet.look()).map(({ figures }) => figures.server))];
-      return { text: `Restarted all nodes; they run ${versions.join(' and ')}. ${checked}`, versions };
+      const restarted = restartedText(restartCount, members.length, 'node');
+      return { text: `${restarted}; they run ${versions.join(' and ')}. ${checked}`, versions, restartCount };
     },
   };
+}
+
+/** A journal of another cluster, or of a restart that has come to its end, is not continued. */
+function hasWorkLeft(journal: Journal, members: readonly Member[]): boolean {
+  const primaries = members.filter(({ id }) => journal.primaryIds.includes(id));
+  const mustPromote = !journal.isPrimariesFirst && !primaries.every(isPrimary);
+  return primaries.length > 0 && (mustPromote || members.some((member) => isDueBy(journal, member)));
+}
+
+function isDueBy({ runIds }: Journal, member: Member): boolean {
+  return (runIds[member.id] ?? runIdOf(member)) === runIdOf(member);
 }
 
 /** Returns the members once all are well. A node that is down is waited for only if an interrupted run may have stopped it. */
@@ -135,11 +148,14 @@ function stepOf(members: readonly Member[], node: Member, { isPrimariesFirst }: 
   return { step: 'restart', node: name, server, heir, text: `restart ${name} (${server})${hasSlots(node) ? how : ''}` };
 }
 
-async function restartNode(fleet: Fleet, planned: Member, task: RestartTask, localNodes: readonly LocalNode[]): Promise<void> {
+/** Returns false if the node has been restarted since the plan was made. */
+async function restartNode(
+  fleet: Fleet, planned: Member, task: RestartTask, localNodes: readonly LocalNode[], kept: KeptJournal,
+): Promise<boolean> {
   const members = await fleet.until((seen) => findObstacle(seen, task));
   const before = memberOf(members, planned);
   // An interrupted run may have told it to stop just before this one has made its plan.
-  if (runIdOf(before) !== runIdOf(planned)) return;
+  if (runIdOf(before) !== runIdOf(planned)) return false;
   refuseDowntime(members, before, task);
   const heir = hasSlots(before) && !task.isPrimariesFirst ? heirOf(members, before) : undefined;
   if (heir !== undefined && before.inSyncIds !== undefined && heir.inSyncIds === undefined) {
@@ -148,7 +164,7 @@ async function restartNode(fleet: Fleet, planned: Member, task: RestartTask, loc
   const node = heir === undefined ? before : memberOf(await promote(fleet, heir), planned);
   const local = await findLocal(localNodes, node);
   fleet.signal.throwIfAborted();
-  await shutDown(fleet, node);
+  await stopWithJournal(kept, node.id, runIdOf(node), () => shutDown(fleet, node));
   fleet.report.progress(`Stopped ${node.name}`);
   if (local !== undefined) await startLocal(local, node.figures.processId, fleet.timeoutMs);
   const after = await fleet.until((seen) => {
@@ -157,6 +173,7 @@ async function restartNode(fleet: Fleet, planned: Member, task: RestartTask, loc
     return runIdOf(now) === runIdOf(node) ? `${node.name} is still stopping` : findObstacle(seen, task);
   });
   fleet.report.progress(`${memberOf(after, node).name} is back, with ${memberOf(after, node).figures.server}`);
+  return true;
 }
 
 /** Makes a replica the primary, without losing a write. Returns the members once all have followed. */

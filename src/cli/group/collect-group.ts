@@ -77,15 +77,18 @@ export function primaryOf(first: Contact): Primary {
   return { name: primary, address, access };
 }
 
-export async function collectGroup(seeds: readonly Seed[]): Promise<GroupStatus> {
+/** Members' own problems with the `ignored` codes are left out. */
+export async function collectGroup(seeds: readonly Seed[], ignored: readonly string[] = []): Promise<GroupStatus> {
   const first = await contact(seeds);
   const answers = new Map(await Promise.all(first.answer.group.members.map(async ({ address }) =>
     [address, address === first.answer.group.myself ? first.answer : await askGroup(...wayTo(address, first)).catch(reasonOf)] as const)));
-  return statusOf(first.answer, answers);
+  return statusOf(first.answer, answers, ignored);
 }
 
 /** `answers` has each member's, or why there is none. */
-export function statusOf(first: Answer, answers: ReadonlyMap<string, Answer | string>): GroupStatus {
+export function statusOf(
+  first: Answer, answers: ReadonlyMap<string, Answer | string>, ignored: readonly string[] = [],
+): GroupStatus {
   const answered = [...answers.values()].filter((answer) => typeof answer !== 'string');
   const [seen = first] = answered.filter(({ group }) => group.state === 'leading').toSorted((a, b) => b.group.epoch - a.group.epoch);
   const { name, epoch, primary, myself, members } = seen.group;
@@ -99,7 +102,7 @@ export function statusOf(first: Answer, answers: ReadonlyMap<string, Answer | st
       if (/WRONGPASS|NOAUTH/.test(answer.group.error)) return [`${address} cannot log in at other members: ${wrongPassword}. Give all the same requirepass and masterauth`];
       // What it says of the group only matters if it serves no clients although there is a primary.
       const own = answer.health.problems.filter(({ scope, level, code }) => needsRepair(level, code)
-        && (scope === 'node' || (level === 'down' && primary !== null)));
+        && !ignored.includes(code) && (scope === 'node' || (level === 'down' && primary !== null)));
       return own.map(({ summary }) => `${address}: ${summary}`);
     }),
   ];

@@ -10,12 +10,12 @@ import { addressText } from '../cluster/cluster-view.ts';
 import type { Seed } from '../cluster/collect-cluster.ts';
 import { isErrorReply, withClient } from '../connect.ts';
 import type { Plan, Report } from '../cluster/report.ts';
-import { journalPath, keepJournal, readJournal } from '../cluster/restart-journal.ts';
+import { journalPath, type KeptJournal, readJournal, restartedText, stopWithJournal } from '../cluster/restart-journal.ts';
 import { startLocal, startStopped } from '../cluster/restart.ts';
 import { type LocalNode, readLocalNodes } from '../local/local-nodes.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
-import { collectGroup, contact, type GroupStatus, type MemberStatus, seedsOf, wayTo } from './collect-group.ts';
+import { collectGroup, contact, type GroupStatus, seedsOf, wayTo } from './collect-group.ts';
 import type { OperateRequest } from './requests.ts';
 
 interface Restart extends OperateRequest {
@@ -25,6 +25,8 @@ interface Restart extends OperateRequest {
 }
 
 const askAgainMs = 200;
+/** A full member has all the data, and a restart into another version may be what makes room. */
+const harmlessProblems = ['out-of-memory'];
 /** Errors in files that may have been written for the version that the restart brings. */
 const unknownName = /unknown (directive|command)|must be one of/i;
 
@@ -36,7 +38,7 @@ export async function planRestart(restart: Restart): Promise<Plan> {
   const earlier = startsOver ? undefined : readJournal(path, false);
   const isResumed = earlier !== undefined && !isDryRun;
   if (isResumed) await startStopped(restart, localNodes);
-  const status = isResumed ? await untilWell(restart, named) : await collectGroup(named);
+  const status = isResumed ? await untilWell(restart, named) : await collectGroup(named, harmlessProblems);
   if (!status.isWell) throw new CommandError(`all members have to be well before one is stopped:\n    ${status.problems.join('\n    ')}`);
   if (!status.members.some(({ condition }) => condition === 'in sync')) throw new CommandError('no replica is in sync, so none could take over from the primary');
   const first = await contact(named);
@@ -44,8 +46,12 @@ export async function planRestart(restart: Restart): Promise<Plan> {
     const [address, access] = wayTo(name, first);
     return [name, { address, access }];
   }));
-  const runIds = { ...Object.fromEntries(status.members.map(({ address, runId }) => [address, runId ?? ''])), ...earlier?.runIds };
-  const due = status.members.filter(({ address, runId }) => runIds[address] === runId).toSorted((a, b) => Number(a.role === 'primary') - Number(b.role === 'primary'));
+  const left = status.members.filter(({ address, runId }) => (earlier?.runIds[address] ?? runId) === runId);
+  // A restart that has come to its end is not continued.
+  const runIds = left.length === 0 ? {} : { ...earlier?.runIds };
+  const kept = { report, path, journal: { runIds, primaryIds: [], isPrimariesFirst: false } };
+  const due = (left.length === 0 ? status.members : left)
+    .toSorted((a, b) => Number(a.role === 'primary') - Number(b.role === 'primary'));
   for (const { address } of due) await checkFiles(report, address, seeds.get(address)!);
   if (due.length < status.members.length) report.note(`this continues an interrupted restart, with ${plural(due.length, 'member')} left; --start-over restarts all`);
   return {
@@ -53,27 +59,34 @@ export async function planRestart(restart: Restart): Promise<Plan> {
     async run() {
       let now = status;
       for (const member of due) {
-        keepJournal(report, path, { runIds, primaryIds: [], isPrimariesFirst: false });
         const local = localNodes.find(({ host, port }) => addressText(host, port) === member.address);
-        now = await restartMember(restart, member, seeds, local);
+        now = await restartMember(restart, member.address, seeds, local, kept);
       }
       rmSync(path, { force: true });
       const versions = [...new Set(now.members.map(({ figures }) => figures!.server))];
-      return { text: `Restarted all members; they run ${versions.join(' and ')}. The primary is ${now.primary}.`, versions };
+      const restarted = restartedText(due.length, status.members.length, 'member');
+      const text = `${restarted}; they run ${versions.join(' and ')}. The primary is ${now.primary}.`;
+      return { text, versions, restartCount: due.length };
     },
   };
 }
 
-async function restartMember(restart: Restart, { address: name, runId, figures }: MemberStatus, seeds: ReadonlyMap<string, Seed>, local: LocalNode | undefined): Promise<GroupStatus> {
+async function restartMember(
+  restart: Restart, name: string, seeds: ReadonlyMap<string, Seed>, local: LocalNode | undefined, kept: KeptJournal,
+): Promise<GroupStatus> {
   const { report, signal, timeoutMs } = restart;
   const { address, access } = seeds.get(name)!;
-  await untilWell(restart, [...seeds.values()]);
+  const before = (await untilWell(restart, [...seeds.values()])).members.find((member) => member.address === name);
+  if (before === undefined) throw new CommandError(`${name} is no longer a member`);
+  const { runId, figures } = before;
   signal.throwIfAborted();
   await withClient(address, { ...access, silenceMsMax: timeoutMs }, async (client) => {
     if (!(await client.text('INFO', 'group')).includes(`group_myself:${name}\r`)) throw new CommandError(`another member answers in the place of ${name}: name a member, and no load balancer`);
-    await client.call('SHUTDOWN').catch((error: unknown) => {
-      // A member that stops closes the connection instead of answering.
-      if (isErrorReply(error)) throw new CommandError(`${name} does not stop: ${reasonOf(error)}`, { cause: error });
+    await stopWithJournal(kept, name, runId ?? '', async () => {
+      await client.call('SHUTDOWN').catch((error: unknown) => {
+        // A member that stops closes the connection instead of answering.
+        if (isErrorReply(error)) throw new CommandError(`${name} does not stop: ${reasonOf(error)}`, { cause: error });
+      });
     });
   });
   report.progress(`Stopped ${name}`);
@@ -105,7 +118,7 @@ async function checkFiles(report: Report, name: string, { address, access }: See
 /** Waits until the group is well and `findMore` finds nothing. The time does not count while a member loads data. */
 async function untilWell({ report, signal, timeoutMs }: Restart, seeds: readonly Seed[], findMore?: (status: GroupStatus) => string | undefined): Promise<GroupStatus> {
   for (let sinceMs = performance.now(); ; await delay(askAgainMs, undefined, { signal })) {
-    const status = await collectGroup(seeds).catch(reasonOf);
+    const status = await collectGroup(seeds, harmlessProblems).catch(reasonOf);
     const obstacle = typeof status === 'string' ? status : findMore?.(status) ?? status.problems[0];
     if (obstacle === undefined) return status as GroupStatus;
     if (typeof status !== 'string' && status.members.some(({ figures }) => figures?.isLoading === true)) sinceMs = performance.now();

@@ -1,8 +1,10 @@
 /** `tessera group`, as a person uses it: create, status, failover, stop and start. */
 import { execFileSync } from 'node:child_process';
+import { globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { withClient } from '../../../src/cli/connect.ts';
+import { killingAt } from '../../fleet/support.ts';
 import { claimPortRow } from '../../support/free-port.ts';
 import { isLong } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
@@ -61,6 +63,31 @@ test.runIf(isLong)('a restart takes the members one by one, the primary last', a
   expect(await group('restart', '--dir', dir)).toMatchObject({ code: 0, output: expect.stringMatching(/3\. restart the primary [^]*Restarted all members/) });
   expect(JSON.parse((await group('status', '--dir', dir, '--json')).output)).toMatchObject({ isWell: true, members: [{ figures: { keys: 1 } }, { figures: { keys: 1 } }, {}] });
 });
+
+test.runIf(isLong)('a full group is restarted, and a journal that is left over excuses only those that it has stopped', async () => {
+  const status = async () => JSON.parse((await group('status', '--dir', dir, '--json')).output);
+  const runIds = async (): Promise<string[]> => (await status()).members.map(({ runId }: { runId: string }) => runId);
+  const { primary, members } = await status();
+  const call = (...words: string[]) => withClient({ host: '127.0.0.1', port: Number(primary.split(':')[1]) }, access, (client) => client.call(...words));
+  const environment = { XDG_STATE_HOME: makeTempDir('state') };
+  const restart = (...words: string[]) => runProgram(['group', 'restart', '--dir', dir, ...words], undefined, environment);
+  await call('SET', 'large', 'x'.repeat(3_000_000));
+  await call('CONFIG', 'SET', 'maxmemory', '2mb');
+  await until('it is full', async () => (await status()).problems.join().includes('memory is full'));
+
+  await runProgram(['group', 'restart', '--dir', dir], undefined, { ...environment, ...killingAt('is back') });
+  await group('stop', dir);
+  await group('start', dir);
+  const path = join(environment.XDG_STATE_HOME, globSync('*/*.json', { cwd: environment.XDG_STATE_HOME })[0]!);
+  const before = await runIds();
+  expect(await restart()).toMatchObject({ code: 0, output: expect.stringContaining('Restarted 2 of 3 members') });
+  expect((await runIds()).filter((runId) => !before.includes(runId))).toHaveLength(2);
+
+  const finished = Object.fromEntries(members.map(({ address }: { address: string }) => [address, 'earlier']));
+  writeFileSync(path, JSON.stringify({ runIds: finished, primaryIds: [] }));
+  expect((await restart('--dry-run')).output).toContain('3. restart the primary');
+  await call('CONFIG', 'SET', 'maxmemory', '0');
+}, 180_000);
 
 test.runIf(isLong)('a restore fails if the group evicts keys meanwhile', async () => {
   const { primary } = JSON.parse((await group('status', '--dir', dir, '--json')).output);
