@@ -44,8 +44,8 @@ test('it lists the changes of one key across a restart, and its command brings t
   await promisify(execFile)('sh', ['-c', `sh ${launcher} ${words}127.0.0.1:${server.address.port}`]);
   expect([await ask(server, 'HGET', key, 'f'), await ask(server, 'DBSIZE')]).toEqual(['kept', 1]);
   const into = ['restore', ...bucket.words, '--at', since, '--into', `127.0.0.1:${server.address.port}`];
-  for (const [pattern, error] of [['none', 'no key of that moment'], ['*\\x1f', 'nothing was restored']] as const) {
-    expect(await tessera(...into, '--match', pattern)).toEqual({ code: 1, text: expect.stringContaining(error) });
+  for (const [pattern, code, said] of [['none', 1, 'no key of that moment'], ['*\\x1f', 0, '1 that the target has already']] as const) {
+    expect(await tessera(...into, '--match', pattern)).toEqual({ code, text: expect.stringContaining(said) });
   }
   expect(await changesOf(...bucket.words, '"other"')).toEqual(['written SET', 'flushed FLUSHALL']);
 

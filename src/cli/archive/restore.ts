@@ -38,7 +38,9 @@ export async function restore(request: RestoreRequest, catalog: Catalog, signal:
     const note = (text: string): void => say(`Note: ${text}`);
     const counts = await Restorer.run({ ...to, name: 'the target', replaces, settings, isDryRun, signal, note }, read);
     say(outcomeText(request, counts));
-    if (!isDryRun && counts.restored + counts.otherItems === 0) throw new CommandError('nothing was restored');
+    // What the target has already counts, so that a restore can be repeated.
+    const foundCount = counts.restored + counts.otherItems + counts.kept + counts.keptDefinitions + settings.saved.length;
+    if (!isDryRun && foundCount === 0) throw new CommandError('nothing was restored');
   } else if (isDryRun) {
     await read(nowhere);
     say(`Dry run: ${to.path} is not written.`);
