@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { decodeText } from '../base/text-file.ts';
 import { systemReason } from '../config/system-reason.ts';
 import { exchange, type HttpRequest, textOf } from './http-exchange.ts';
 import { ArchiveError } from './store.ts';
@@ -102,7 +103,7 @@ function fromSection(path: string, wanted: string): Keys | undefined {
   if (!existsSync(path)) return undefined;
   const values = new Map<string, string>();
   let section = '';
-  for (const line of readText(path).split('\n')) {
+  for (const line of readText(path).split(/[\r\n]/)) {
     section = /^\s*\[(.*)\]/.exec(line)?.[1]!.trim() ?? section;
     const [, name, value] = /^\s*(\w+)\s*=\s*(\S*)/.exec(line) ?? [];
     if (name !== undefined && section === wanted) values.set(name.toLowerCase(), value!);
@@ -153,7 +154,7 @@ function noKeysFrom(url: string): never {
 
 function readText(path: string): string {
   try {
-    return readFileSync(path, 'utf8').trim();
+    return decodeText(readFileSync(path)).text.trim();
   } catch (error) {
     throw new ArchiveError(`cannot read ${path}: ${systemReason(error)}`, { cause: error });
   }

@@ -1,5 +1,6 @@
 /** Reads the secret with which an archive is encrypted. */
 import { readFileSync, statSync } from 'node:fs';
+import { decodeText } from '../base/text-file.ts';
 import { systemReason } from '../config/system-reason.ts';
 import { ArchiveError } from './store.ts';
 
@@ -11,7 +12,7 @@ export function readKeyFile(path: string): Uint8Array | undefined {
   let text = '';
   try {
     const found = statSync(path);
-    if (found.isFile() && found.size <= fileBytesMax) text = readFileSync(path, 'latin1').trim();
+    if (found.isFile() && found.size <= fileBytesMax) text = decodeText(readFileSync(path)).text.trim();
   } catch (error) {
     throw new ArchiveError(`cannot read the key file ${path}: ${systemReason(error)}`, { cause: error });
   }

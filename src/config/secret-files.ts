@@ -49,10 +49,16 @@ function readLine(directive: string, path: string, isOptional: boolean): string 
     throw refusal(systemReason(error));
   }
   if (content === undefined) throw refusal(`it is no regular file of at most ${secretBytesMax} bytes`);
-  const line = content.replace(/[\r\n]+$/, '');
-  if (line.includes('\n')) throw refusal('it has more than one line');
+  const [line = '', ...more] = filledLines(content);
+  if (more.length > 0) throw refusal('it has more than one line');
   if (line === '' && !isOptional) throw refusal('it is empty');
   return line;
+}
+
+/** Leaves out blank lines, unless one is all there is. A CR within a line stays, since a secret may be random bytes. */
+function filledLines(content: string): string[] {
+  const lines = content.replace(/[\r\n]+$/, '').split(/\r?\n/).map((line) => line.replace(/\r[\r \t]*$/, ''));
+  return lines.length === 1 ? lines : lines.filter((line) => /[^ \t]/.test(line));
 }
 
 /** Returns a warning if a file's secret is probably not the one that was meant. The warning does not quote it. */

@@ -1,6 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { readKeyFile } from '../../../src/archive/key-file.ts';
+import { readSecret, readUserPasswords, secretFiles, type SecretName } from '../../../src/config/secret-files.ts';
 import { directoryWith, loadText, local, messageOf } from './support.ts';
 
 test('a file takes the place of the directive, and a second password may be missing', () => {
@@ -19,8 +21,22 @@ test.each([
   expect(loadText(`requirepass-file ${path}`).config.values.requirepass).toBe('sésame');
 });
 
-test.each([['empty', 'it is empty'], ['two', 'it has more than one line'], ['absent', 'No such file'], ['.', 'it is no regular file']])('the file %s stops the start', (name, reason) => {
-  const path = join(directoryWith({ empty: '\n', two: 'a\nb' }), name);
+test.each(['sesame\n   \n', ' \t\r\n\r\nsesame\r\n\t', 'sesame\r  \r'])('blank lines are left out of %j', (content) => {
+  const dir = directoryWith({ password: content });
+  for (const name of Object.keys(secretFiles) as SecretName[]) expect(readSecret(name, join(dir, 'password'))).toBe('sesame');
+  expect(readUserPasswords(dir, ['password', 'password'])).toEqual(['sesame', 'sesame']);
+});
+
+test("an archive's key file may have blank lines, and a byte order mark", () => {
+  const path = join(directoryWith({}), 'key');
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    writeFileSync(path, Buffer.from(`\uFEFF${'ab'.repeat(32)}\r\n  \r\n`, encoding));
+    expect(readKeyFile(path)).toEqual(new Uint8Array(32).fill(0xab));
+  }
+});
+
+test.each([['empty', 'it is empty'], ['blank', 'it is empty'], ['two', 'it has more than one line'], ['absent', 'No such file'], ['.', 'it is no regular file']])('the file %s stops the start', (name, reason) => {
+  const path = join(directoryWith({ empty: '\n', blank: ' \n \n', two: 'a\nb' }), name);
   expect(messageOf(() => loadText(`requirepass-file ${path}`))).toContain(`requirepass-file ${path} cannot be used: ${reason}`);
 });
 
