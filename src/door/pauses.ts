@@ -13,6 +13,8 @@ export const pauseReasons = {
   failover: 'failover_in_progress',
   /** CLUSTER FAILOVER, on the primary whose replica takes its place. */
   clusterFailover: 'failover_in_progress',
+  /** Too much of the stream for replicas waits behind a slow command. */
+  stream: 'replication_stream_held_up',
 } as const;
 export type PauseReason = keyof typeof pauseReasons;
 

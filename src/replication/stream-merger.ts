@@ -76,6 +76,16 @@ export class StreamMerger {
     for (const shard of this.#shards) makeRoom(shard);
   }
 
+  /** The bytes that have been moved out of the logs, and wait for their turn. */
+  get heldBytes(): number {
+    let bytes = 0;
+    for (const { pieces, copies } of this.#shards) {
+      for (const piece of pieces) bytes += piece.length;
+      bytes += (copies?.capacity ?? 0) * markBytes;
+    }
+    return bytes;
+  }
+
   /** Returns a function that tells whether all has been taken that the logs have now. */
   watchEnd(): () => boolean {
     const ends = this.#shards.map(({ log }) => log.published);

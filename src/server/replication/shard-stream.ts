@@ -7,13 +7,16 @@ import { StreamMerger, type StreamSink } from '../../replication/stream-merger.t
 import type { Host } from '../host.ts';
 import { orderBatches } from './order-batches.ts';
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doors' | 'door' | 'clock' | 'workers'>;
+type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doors' | 'door' | 'clock' | 'workers' | 'config'>;
 
 /**
  * A stream that grows by so many bytes in this time is taken by a timer. A turn of this thread costs as much as some hundred commands, and one of
  * each replica too.
  */
 const [fastBytes, pollMs] = [32 * 1024, 4];
+
+/** Writes are not paused for less of a stream that is held up, however small the replicas' output limit is. */
+const heldBytesMin = 16 * 1024 * 1024;
 
 export interface StreamTarget {
   append(source: Uint8Array, offset: number, length: number): void;
@@ -34,6 +37,7 @@ export class ShardStream {
   #nextMoment = -1;
   #isClosing = false;
   #isPolled = false;
+  #pausesWrites = false;
   /** When the speed of the stream was last looked at, and its position then. */
   readonly #sample = { atMs: 0, position: 0 };
 
@@ -85,6 +89,18 @@ export class ShardStream {
     this.#merger.pump(this.#horizon);
     while (this.#ends.length > 0 && this.#ends[0]!.isReached()) this.#ends.shift()!.found(this.#target.position);
     if (!this.#isPolled && this.#isFast()) void this.#poll();
+    this.#limitHeld();
+  }
+
+  /** The merger always makes room, so writers are held back in their doors before replicas would be sent too much at once. */
+  #limitHeld(): void {
+    const { config, door: { pause } } = this.#host;
+    const { hardBytes } = config.values['client-output-buffer-limit'].replica;
+    const isTooMuch = hardBytes > 0 && !this.#isClosing && this.#merger.heldBytes > Math.max(heldBytesMin, hardBytes / 2);
+    if (isTooMuch === this.#pausesWrites) return;
+    this.#pausesWrites = isTooMuch;
+    // This may be in the middle of a command.
+    queueMicrotask(() => (isTooMuch ? pause.begin('stream', Infinity, false) : pause.end('stream')));
   }
 
   /** Under synchronous replication clients wait for the stream, which is then never put off. */
@@ -128,6 +144,7 @@ export class ShardStream {
   async close(): Promise<void> {
     const hasFailed = this.#isClosing;
     this.#isClosing = true;
+    this.#limitHeld();
     const moment = await this.#send('close-stream', () => {});
     if (!hasFailed) await this.#reach(moment);
   }

@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { shortCallsMin } from '../../../src/scripting/placement.ts';
+import { isLong } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -97,3 +98,30 @@ test('other shards of a primary go on while its stream waits behind a slow scrip
   await until('the replica has all', async () => (await reader.call('GET', counters[1]!)) === '12000');
   expect(await reader.call('DEBUG', 'DIGEST')).toBe(await admin.call('DEBUG', 'DIGEST'));
 });
+
+test.runIf(isLong)(
+  'writes wait once half of the output limit of replicas is held up behind a slow script',
+  async () => {
+    const server = await start({ 'client-output-buffer-limit': 'replica 40mb 0 0' });
+    const replica = await start({ replicaof: `127.0.0.1 ${server.address.port}` }, 1);
+    const [admin, writer, reader] = await Promise.all([open(server), open(server), open(replica)]);
+    await admin.call('SET', 'a', 1);
+    await until('the replica follows', async () => (await admin.call('WAIT', 1, 100)) === 1);
+    const release = await holdBesideWaiter(server, admin, [0, 1]);
+    await send(server, admin, ['LPUSH', key('queue', 1), 'job'], ['INCR', key('jobs', 2)]);
+    const piece = 'x'.repeat(100_000);
+    let count = 0;
+    const writing = (async () => {
+      for (; count < 300; count++) await writer.call('APPEND', key('n', 4), piece);
+    })();
+    await until('writes are paused', async () =>
+      String(await admin.call('INFO')).includes('replication_stream_held_up'),
+    );
+    expect(await admin.call('STRLEN', key('n', 4))).toBeGreaterThan(20 * 2 ** 20);
+    expect(count).toBeLessThan(300);
+    await release();
+    await writing;
+    await until('the replica has all', async () => (await reader.call('STRLEN', key('n', 4))) === 300 * piece.length);
+    expect(await figure(admin, 'sync_full')).toBe(1);
+  },
+);
