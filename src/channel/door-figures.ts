@@ -40,8 +40,11 @@ export class DoorFigures {
   readonly ofDoors: readonly Float64Array[];
   /** The latency of each door's requests, and its parts in the order of `waitCauses`. */
   readonly requests: readonly { readonly whole: Durations; readonly byCause: readonly Durations[] }[];
+  /** The words in which each door shows what it sleeps for (base/sleep.ts). */
+  readonly sleepWords: readonly Int32Array[];
 
   constructor(layout: Layout, doorCount: number) {
+    this.sleepWords = Array.from({ length: doorCount }, () => layout.words(2));
     this.ofDoors = Array.from({ length: doorCount }, () => layout.floats(Object.keys(Figure).length));
     const durations = (): Durations => new Durations(layout.floats(durationWords));
     this.requests = this.ofDoors.map(() => ({ whole: durations(), byCause: waitCauses.map(durations) }));

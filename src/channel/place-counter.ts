@@ -7,6 +7,7 @@
  * The word has the low 31 bits of the last place, above the bit `frozen`. `Atomics` allocates for wider integers, so
  * the high bits come from a checkpoint: any place that is less than 2^30 away.
  */
+import { noteHeld, noteReleased, Sleep } from '../base/sleep.ts';
 import type { Layout } from './layout.ts';
 import { spinWhile } from './memory-order.ts';
 import { lock, unlock } from './shared-lock.ts';
@@ -68,12 +69,14 @@ export class PlaceCounter {
   }
 
   freeze(): void {
+    noteHeld(Sleep.counter);
     lock(this.#lock, 0);
     this.#seen = Atomics.or(this.#word, 0, frozen) | frozen;
   }
 
   unfreeze(): void {
     Atomics.and(this.#word, 0, ~frozen);
+    noteReleased(0);
     unlock(this.#lock, 0);
   }
 }

@@ -6,6 +6,7 @@
  *   then the reply, for which the door makes the memory grow
  */
 import { answerFirstBytes, answerKeptBytes } from '../base/capacities.ts';
+import { Sleep, sleep } from '../base/sleep.ts';
 
 export interface Question {
   readonly kind: 'question';
@@ -39,7 +40,7 @@ export class Questioner {
     Atomics.store(head, 0, 0);
     this.#send({ kind: 'question', ...command, answer });
     // The wake-up for the previous question may come only now.
-    while (Atomics.load(head, 0) === 0) Atomics.wait(head, 0, 0);
+    while (Atomics.load(head, 0) === 0) sleep(Sleep.message, head, 0, 0);
     const reply = new Uint8Array(head[1]!);
     reply.set(new Uint8Array(answer, headBytes, reply.length));
     if (answer.byteLength > answerKeptBytes) this.#answer = undefined;

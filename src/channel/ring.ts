@@ -22,6 +22,7 @@
 import { assert } from '../base/assert.ts';
 import { firstCount } from '../base/head-start.ts';
 import { type MemoryRange, shrinkRing } from '../base/system-memory.ts';
+import { Sleep, sleep } from '../base/sleep.ts';
 
 const tailWord = 0;
 const shiftWord = 1;
@@ -155,7 +156,7 @@ export class Ring {
   /** Blocks this thread until the consumer has released something. */
   waitForRoom(timeoutMs: number): void {
     Atomics.store(this.i32, this.#base + waitingWord, 1);
-    if (Atomics.load(this.i32, this.#base + headWord) === this.#seen) Atomics.wait(this.i32, this.#base + headWord, this.#seen, timeoutMs);
+    sleep(Sleep.room, this.i32, this.#base + headWord, this.#seen, timeoutMs);
     Atomics.store(this.i32, this.#base + waitingWord, 0);
   }
 

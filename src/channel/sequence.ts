@@ -163,6 +163,15 @@ export class Sequence {
     return Math.min(this.horizon(Horizon.executed), this.#sending.lowest());
   }
 
+  /** Return the positions of the first part in a shard's queue, and behind the last. They wrap as int32. */
+  headOf(shard: number): number {
+    return Atomics.load(this.#heads, shard * lineWords);
+  }
+
+  tailOf(shard: number): number {
+    return Atomics.load(this.#tails, shard * lineWords);
+  }
+
   // The holder of the shards' locks.
 
   /** Gives a direct write the next place. Returns false if a batch is queued for its shards, or may be on its way. */

@@ -179,6 +179,13 @@ export class ShardLocks {
     return (state & holders) !== 0 && (state & (handedOver | parked)) === 0;
   }
 
+  /** Names the state of a lock, for the log. */
+  describe(shard: number): string {
+    const state = this.#state(shard);
+    const bits = Object.entries({ exclusive, shared: -oneReader, slow, wanted, reserved, handedOver, parked });
+    return bits.flatMap(([name, bit]) => ((state & bit) === 0 ? [] : name)).join('+') || 'free';
+  }
+
   /** Gives the coordinator's worker all locks of the multi-shard batch that is first in its queue. */
   handOver(coordinator: number): void {
     this.#update(coordinator, handedOver | slow, 0);

@@ -7,15 +7,17 @@
  *
  *   line 0            [0] the number of workers that take shards   [1] 1 once each shard is held for a worker of its own   [2] the number of indexers
  *   a line a worker   [0] signal   [1] 1 while it sleeps   [2] the shard of its step   float64 [2] since when that lasts, or 0   [3] the time of all its steps
+ *                     [8] and [9] what it sleeps for (base/sleep.ts)
  *   for each shard    float64 the time of all steps; then 1 if it has called for a worker; then its owner, plus `oneHold` for each hold
  *
  * Sleep is announced before the last look at the calls, and a call is published before the look at the announcements. So no wake-up is lost.
  */
+import { noteAlive, Sleep, sleep } from '../base/sleep.ts';
 import { floatsOver, type Layout } from './layout.ts';
 
 const lineWords = 16;
 const [countWord, settledWord, indexersWord] = [0, 1, 2];
-const Word = { signal: 0, sleeping: 1, shard: 2 } as const;
+const Word = { signal: 0, sleeping: 1, shard: 2, sleep: 8 } as const;
 const [sinceFloat, busyFloat] = [2, 3];
 const oneHold = 256;
 const settleTriesMax = 500;
@@ -133,6 +135,10 @@ export class ShardOwners {
     return true;
   }
 
+  sleepWordsOf(worker: number): Int32Array {
+    return this.#i32.subarray(lineOf(worker) + Word.sleep, lineOf(worker + 1));
+  }
+
   /** Returns the time at which a worker has begun its step; 0 between two. */
   sinceMs(worker: number): number {
     return this.#f64[lineOf(worker) / 2 + sinceFloat]!;
@@ -169,12 +175,13 @@ export class ShardOwners {
     this.#f64[lineOf(worker) / 2 + sinceFloat] = 0;
     this.#f64[lineOf(worker) / 2 + busyFloat]! += tookMs;
     this.#shardMs[shard]! += tookMs;
+    noteAlive();
   }
 
   /** Sleeps for at most `timeoutMs`, unless `isNeeded` finds something once the sleep is announced. */
   sleep(worker: number, timeoutMs: number, isNeeded: () => boolean): void {
     const seen = this.#announceSleep(worker);
-    if (!isNeeded()) Atomics.wait(this.#i32, lineOf(worker) + Word.signal, seen, timeoutMs);
+    if (!isNeeded()) sleep(Sleep.work, this.#i32, lineOf(worker) + Word.signal, seen, timeoutMs);
     Atomics.store(this.#i32, lineOf(worker) + Word.sleeping, 0);
   }
 

@@ -38,6 +38,7 @@ import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import { firstCount } from '../base/head-start.ts';
 import { shrinkRing } from '../base/system-memory.ts';
+import { Sleep, sleep } from '../base/sleep.ts';
 import { ChecksumLine, checksumLineBytesMax, linkLine } from './checksum-line.ts';
 import { FileOutput } from './file-output.ts';
 import { LogControl } from './log-control.ts';
@@ -106,6 +107,8 @@ export interface LogReader {
   interrupt(): void;
   /** Writers do not wait for room: what the reader has not read then is lost, and the log with it. */
   readonly mayFallBehind?: boolean;
+  /** Whether the reader is a door, and not a thread that writes files. */
+  readonly isDoor?: boolean;
 }
 
 export class EffectLog {
@@ -466,7 +469,7 @@ export class EffectLog {
     const seen = Atomics.load(this.words, word);
     Atomics.store(this.words, LogWord.waiting, 1);
     this.#reader.interrupt();
-    Atomics.wait(this.words, word, seen, waitMs);
+    sleep(this.#reader.isDoor === true ? Sleep.room : Sleep.logRoom, this.words, word, seen, waitMs);
     Atomics.store(this.words, LogWord.waiting, 0);
   }
 

@@ -7,6 +7,8 @@
  *
  * Writers are counted on several cache lines, by the descriptors of their files, so that shards do not write to the same one.
  */
+import { Sleep, sleep } from '../base/sleep.ts';
+
 const keeperWord = 0;
 const syncingWord = 1;
 const lineWords = 16;
@@ -47,7 +49,7 @@ export class FileKeeper {
       const keeper = Atomics.load(this.#words, keeperWord);
       if (keeper === logThread) return false;
       if (keeper === changing) {
-        Atomics.wait(this.#words, keeperWord, changing);
+        sleep(Sleep.files, this.#words, keeperWord, changing);
         continue;
       }
       Atomics.add(this.#words, writersWord(file), 1);
@@ -90,7 +92,9 @@ export class FileKeeper {
     Atomics.notify(this.#words, keeperWord);
     if (keeper === executingThreads) return;
     for (let word = lineWords; word < wordCount; word += lineWords) {
-      for (let count = Atomics.load(this.#words, word); count > 0; count = Atomics.load(this.#words, word)) Atomics.wait(this.#words, word, count, lookAgainMs);
+      for (let count = Atomics.load(this.#words, word); count > 0; count = Atomics.load(this.#words, word)) {
+        sleep(Sleep.files, this.#words, word, count, lookAgainMs);
+      }
     }
   }
 }

@@ -9,6 +9,7 @@
  *
  *   0   signal, on which it sleeps     1   1 while it sleeps
  */
+import { Sleep, sleep } from '../base/sleep.ts';
 import { type EffectLog, type EffectLogHandle, type LogReader, LogWord } from './effect-log.ts';
 
 export const SnapshotWord = { savedTable: 44, savedPlaces: 45, savedCount: 46, loss: 47, isHeld: 54 } as const;
@@ -78,7 +79,7 @@ export class SnapshotReader implements LogReader {
     this.interrupt();
     for (let waitedMs = 0; log.freeBytes <= 0 && !log.isLost; waitedMs++) {
       if (waitedMs === doorWaitMsMax) loseSnapshot(log, SnapshotLoss.stuck);
-      else Atomics.wait(log.words, LogWord.consumed, log.consumed, 1);
+      else sleep(Sleep.logRoom, log.words, LogWord.consumed, log.consumed, 1);
     }
   }
 

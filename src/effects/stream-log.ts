@@ -13,6 +13,7 @@
 import { assert, assertsAll } from '../base/assert.ts';
 import { streamMarksMax } from '../base/capacities.ts';
 import { firstCount } from '../base/head-start.ts';
+import { Sleep, sleep } from '../base/sleep.ts';
 import { placeBehind } from '../channel/position.ts';
 import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
@@ -36,7 +37,7 @@ export interface StreamLogHandle {
 /** The door reads; whoever is faster waits for it. */
 export function doorAsStreamReader(control: Control): LogReader {
   const wake = (): void => control.wakeDoor();
-  return { published: wake, interrupt: wake };
+  return { published: wake, interrupt: wake, isDoor: true };
 }
 
 export class StreamLog {
@@ -148,7 +149,7 @@ export class StreamLog {
     this.log.onFull?.();
     for (let { taken } = this; ((this.published - taken) | 0) >= untakenMax(); { taken } = this) {
       this.#reader.interrupt();
-      Atomics.wait(this.#words, takenWord, taken, waitMs);
+      sleep(Sleep.room, this.#words, takenWord, taken, waitMs);
     }
   }
 }

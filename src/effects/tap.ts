@@ -50,7 +50,7 @@ export type TapHandle = ChangeTapHandle | SnapshotHandle;
 /** The door, as it reads taps between its turns. */
 export function doorAsReader(control: Control, mayFallBehind: boolean): LogReader {
   const wake = (): void => control.wakeDoor();
-  return { published: wake, interrupt: wake, mayFallBehind };
+  return { published: wake, interrupt: wake, mayFallBehind, isDoor: true };
 }
 
 /** The logs of a tap that is about to be opened on `count` shards. */

@@ -1,5 +1,6 @@
 /** A shard's queue, as the thread that holds the shard's lock reads it. */
 import type { MemoryRange } from '../base/system-memory.ts';
+import { Sleep, sleep } from '../base/sleep.ts';
 import type { Control } from '../channel/control.ts';
 import { PartState, requestWord } from '../channel/records.ts';
 import { Ring } from '../channel/ring.ts';
@@ -98,7 +99,9 @@ export class ShardQueue {
   take(): void {
     const { i32, index, place } = this.first;
     const state = index + requestWord.state;
-    while (Atomics.compareExchange(i32, state, PartState.queued, PartState.taken) === PartState.editing) Atomics.wait(i32, state, PartState.editing, editingMs);
+    while (Atomics.compareExchange(i32, state, PartState.queued, PartState.taken) === PartState.editing) {
+      sleep(Sleep.shortLock, i32, state, PartState.editing, editingMs);
+    }
     this.#sequence.notePlace(this.#shard.index, place);
   }
 

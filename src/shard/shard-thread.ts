@@ -10,6 +10,7 @@ import { LargeGarbage, noteGarbage, trimAllocator } from '../base/large-garbage.
 import { type Loop, loopEnd, runLoop } from '../base/loop.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
 import { collectYoungGarbage } from '../base/young-garbage.ts';
+import { setSleeper } from '../base/sleep.ts';
 import type { Control } from '../channel/control.ts';
 import { publishHeap, watchGarbageCollection } from '../channel/gc-watch.ts';
 import type { BigRequest } from '../channel/records.ts';
@@ -100,12 +101,15 @@ export class ShardThread implements Loop {
   async run(): Promise<void> {
     freeStartGarbage();
     watchGarbageCollection(this.#stats);
+    const { deferred } = this.#parts.shards;
+    setSleeper({ role: 'worker', words: this.#owners.sleepWordsOf(this.#index), handOn: () => deferred.flush() });
     this.#parts.post({ kind: 'ready' });
     for (let seconds = 1; !this.#isDone(); seconds++) {
       if (this.#index === 0 && seconds % trimSeconds === 0) trimAllocator();
       await this.#everySecond();
       await runLoop(this);
     }
+    setSleeper(undefined);
   }
 
   /** Does a step for the next shard that needs one. The loop ends when statistics are due. */

@@ -183,6 +183,7 @@ class KnownTap implements EffectReader {
       published: () => deferred.call(wake),
       interrupt: () => reader.interrupt(),
       mayFallBehind: reader.mayFallBehind === true,
+      isDoor: reader.isDoor === true,
     });
     this.#shares = this.#logs.map(() => undefined);
   }

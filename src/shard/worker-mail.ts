@@ -1,6 +1,7 @@
 /** What threads send to the worker of a shard beside the rings: large commands and orders. A record in the shard's queue announces each. */
 import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { assert } from '../base/assert.ts';
+import { Sleep, sleep } from '../base/sleep.ts';
 import type { ShardOwners } from '../channel/shard-owners.ts';
 import type { TapHandle } from '../effects/tap.ts';
 import type { ShardMemory } from './shard-memory.ts';
@@ -75,7 +76,7 @@ export class WorkerMail {
     const early = this.#earlyOf(shard, door);
     for (let waitedMs = 0; early.length === 0; waitedMs += waitMs) {
       assert(waitedMs < 60_000, 'a message is posted before the record that announces it');
-      if (waitedMs > 0) Atomics.wait(sleepWord, 0, 0, waitMs);
+      if (waitedMs > 0) sleep(Sleep.message, sleepWord, 0, 0, waitMs);
       this.read(door);
     }
     this.#owners.drop(shard);

@@ -7,6 +7,7 @@
 import { effectBytesMin, privateBatchesMax, sharedBytesMax, sharedCommandsMax } from '../../base/capacities.ts';
 import type { Clock } from '../../base/clock.ts';
 import { empty } from '../../base/empty.ts';
+import type { Sleeper } from '../../base/sleep.ts';
 import { claimOf, type Control, Setting } from '../../channel/control.ts';
 import { type BigRequest, Trait } from '../../channel/records.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
@@ -120,6 +121,26 @@ export class ShardLinks {
     this.#stats = parts[0]!.callStats ?? parts[0]!.stats;
     const locks = new LockSet(control, this.#runner, parts[0]!.clock, this.#stats);
     this.direct = new DirectExecution(door, parts, make(0), locks, effectBytesMin);
+  }
+
+  /** Returns this door as a thread that may have to sleep. `makeMoreRoom` empties what else it reads. */
+  asSleeper(makeMoreRoom?: () => void): Sleeper {
+    const { door, control, batches, replies } = this;
+    return {
+      role: door === 0 ? 'main' : 'door',
+      words: control.figures.sleepWords[door]!,
+      handOn: () => {
+        control.sequence.letGo();
+        this.#deferred.flush();
+      },
+      makeRoom: () => {
+        replies.take();
+        replies.release();
+        makeMoreRoom?.();
+        control.wakeDoor(door);
+        for (const [shard, isUnattended] of batches.unattended.entries()) if (isUnattended === 1) control.wakeShard(shard);
+      },
+    };
   }
 
   get count(): number {

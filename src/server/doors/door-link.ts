@@ -2,6 +2,7 @@
 import { MessageChannel, MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Piscina } from 'piscina';
 import { assert } from '../../base/assert.ts';
+import { Sleep, sleep } from '../../base/sleep.ts';
 import type { NewLabel } from '../../door/clients/label.ts';
 import type { TaskLetter, ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox, mailboxEnds, type MailboxParts } from '../../door/threads/mailbox.ts';
@@ -15,8 +16,6 @@ const answerWaitMs = 1;
 
 export interface DoorLinkParts {
   readonly task: Pick<DoorTask, 'door' | 'shards' | 'values' | 'loggerPort' | 'driver' | 'bell' | 'acceptQueue' | 'stats'>;
-  /** Called now and then while this thread waits for the door. */
-  readonly relieve: () => void;
   readonly mailbox: MailboxParts<Exclude<ToMain, TaskLetter | { kind: 'ready' }>>;
   /** Has all doors do a task that this one asks for. */
   readonly onTask: (name: string, args: readonly unknown[]) => unknown;
@@ -81,7 +80,7 @@ export class DoorLink {
   awaitAnswer(): unknown {
     for (let answered = Atomics.load(this.#answered, 0); answered !== (this.#asked | 0); answered = Atomics.load(this.#answered, 0)) {
       assert(answered !== -1, 'a front door runs as long as the node');
-      if (Atomics.wait(this.#answered, 0, answered, answerWaitMs) === 'timed-out') this.#parts.relieve();
+      sleep(Sleep.door, this.#answered, 0, answered, answerWaitMs);
     }
     return receiveMessageOnPort(this.#answers)?.message;
   }

@@ -9,6 +9,7 @@ import { CodeGrowth } from '../../base/code-growth.ts';
 import { threadLogger } from '../../base/logger.ts';
 import { freeStartGarbage } from '../../base/thread-start.ts';
 import { collectYoungGarbage } from '../../base/young-garbage.ts';
+import { noteAlive, setSleeper } from '../../base/sleep.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { watchGarbageCollection } from '../../channel/gc-watch.ts';
 import { Counter, ShardStats } from '../../channel/shard-stats.ts';
@@ -171,11 +172,13 @@ export class DoorThread {
   /** Serves until the letter `stop`. */
   async run(): Promise<void> {
     let ticks = 0;
+    setSleeper(this.#door.links.asSleeper());
     this.#usedUs = usedUs();
     const timer = setInterval(() => this.#tick(++ticks % (1000 / tickMs) === 0), tickMs);
     this.#mailbox.post({ kind: 'ready', bell: this.#wire?.bell });
     await this.#stopped.promise;
     clearInterval(timer);
+    setSleeper(undefined);
     this.#mailbox.close();
     this.#services.figures.figures.fill(0, Figure.largestInputBytes, Figure.busyMs);
     if (this.#movers.isIdle()) await this.#wire?.close();
@@ -246,6 +249,7 @@ export class DoorThread {
   }
 
   #tick(isSecond: boolean): void {
+    noteAlive();
     const clock = this.#clock;
     const services = this.#services;
     lookAtAlarms();

@@ -9,6 +9,7 @@ import type { Socket } from 'node:net';
 import { MessageChannel } from 'node:worker_threads';
 import type { User } from '../../acl/user.ts';
 import type { ServerLogger } from '../../base/server-logger.ts';
+import { setSleeper } from '../../base/sleep.ts';
 import { type DoorFigures, Figure } from '../../channel/door-figures.ts';
 import { Counter, ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
@@ -96,6 +97,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
   /** From here on doors are told of every change. */
   open(): void {
     const { host } = this.#parts;
+    setSleeper(host.door.links.asSleeper(() => host.pool.makeRoomInStream()));
     if (this.count === 1) return;
     host.config.onChange(['maxclients', 'connections-per-second-per-address'], () => this.delegation?.end());
     host.door.onChange = (isStricter) => this.#tellView(isStricter);
@@ -214,7 +216,6 @@ export class DoorThreads implements AllDoors, SocketTakers {
         this.delegation?.readLogs();
         clients.noteName(...named);
       },
-      relieve: this.#relieve,
     });
     this.#bells[door] = await link.ready;
     link.ended.catch((error: unknown) => {
@@ -367,17 +368,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
 
   #askInPlace(name: string, args: readonly unknown[]): unknown[] {
     if (this.#running.length === 0) return [];
-    this.#parts.host.pool.control.sequence.letGo();
     for (const link of this.#running) link.ask(name, args);
     return this.#running.map((link) => link.awaitAnswer());
   }
-
-  /** Makes room where a door may wait for this thread: it executes this thread's parts as well, and writes for replicas. */
-  readonly #relieve = (): void => {
-    const { door, pool } = this.#parts.host;
-    door.links.replies.take();
-    door.links.replies.release();
-    door.planTurn();
-    pool.makeRoomInStream();
-  };
 }
