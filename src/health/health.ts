@@ -10,6 +10,7 @@ import { type Fields, fieldsOf } from './info-fields.ts';
 import { nodeProblems } from './node-problems.ts';
 import { levels, needsRepair, type Problem } from './problem.ts';
 import { latencyProblems, requestLatencyOf } from './request-latency.ts';
+import { stuckProblems } from './stuck-problems.ts';
 
 export interface HealthFacts {
   /** INFO, with at least the `healthSections`. The default sections have them. */
@@ -43,6 +44,7 @@ export function healthOf({ info, cluster, before }: HealthFacts): Health {
   const [group, archive] = [groupStateOf(fields), archiveStateOf(fields)];
   const found = [
     ...latencyProblems(requestLatencyOf(fields, before)),
+    ...stuckProblems(fields),
     ...nodeProblems(fields),
     ...(archive === undefined ? [] : archiveProblems(archive)),
     ...(group === undefined ? [] : groupProblems(group)),

@@ -29,6 +29,7 @@ const methods = ['GET', 'HEAD', 'POST', 'PUT'];
 /** The health checks. Each resolves with why it fails, or with ''. */
 const checks = new Map<string, (host: HttpHost, query: string) => Promise<string>>([
   ['/health/ready', (host, query) => whyNotReady(host, new URLSearchParams(query).has('primary'))], ['/health/in-sync', whyNotInSync], ['/health/may-stop', whyNotStop],
+  ['/health/live', ({ stuckShards }) => Promise.resolve(stuckShards.areAny ? 'the node is stuck' : '')],
 ]);
 const defectLine = "An internal error ended a request over HTTP. Please report this line as a bug";
 const missingHeader = 'ERR commands need a header such as Authorization: Bearer PASSWORD, with any word if there is no password';
@@ -110,8 +111,7 @@ export class HttpDoor {
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [path, query] = splitUrl(request.url!);
-    if (path === '/health/live') answerText(response, 'ok\n');
-    else if (checks.has(path)) {
+    if (checks.has(path)) {
       const reason = await checks.get(path)!(this.#host, query);
       answerText(response, `${reason || 'ok'}\n`, reason === '' ? 200 : 503);
     } else if (path === '/metrics') {

@@ -28,6 +28,7 @@ export interface HttpHost {
   readonly logger: Logger;
   readonly clock: Pick<Clock, 'now' | 'uptimeMs'>;
   readonly door: Pick<Door, 'welcome' | 'loading' | 'sessions' | 'throttle'>;
+  readonly stuckShards: { readonly areAny: boolean };
   readonly access: Pick<AccessControl, 'defaultUser' | 'find'>;
   /** Executes commands in the node's own name, which clients do not see. Resolves with the replies, RESP2 with strings as bytes. */
   ask(...commands: readonly Words[]): Promise<readonly unknown[]>;

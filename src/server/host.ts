@@ -17,6 +17,7 @@ import type { StreamSource } from './replication/stream-source.ts';
 import type { DiskMonitor } from './persistence/disk-monitor.ts';
 import type { LoadWatch } from './persistence/load-watch.ts';
 import type { Snapshots } from './persistence/snapshots.ts';
+import type { StuckShards } from './threads/stuck-shards.ts';
 import type { Workers } from './threads/workers.ts';
 
 export interface Host extends Node {
@@ -26,6 +27,7 @@ export interface Host extends Node {
   readonly workers: Workers;
   readonly logControl: LogControl;
   readonly disk: DiskMonitor;
+  readonly stuckShards: StuckShards;
   /** When the certificates in use expire, by their kind. */
   readonly certificateEnds: Map<string, number>;
   readonly keySurveys: NodeKeySurveys;

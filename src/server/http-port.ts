@@ -25,7 +25,7 @@ import type { Activity } from './observe/activity.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'order' | 'pool' | 'config' | 'clock' | 'door' | 'logger' | 'observer' | 'cluster' | 'keySurveys'> &
-  { readonly changes: ChangeLog };
+  Pick<Host, 'stuckShards'> & { readonly changes: ChangeLog };
 
 const eventPeriodMs = 1000;
 
@@ -121,8 +121,9 @@ export class HttpPort {
 
   async #load(): Promise<HttpDoor> {
     const { HttpDoor: Door } = await import('../http/http-door.ts');
-    const { config, logger, clock, door } = this.#host;
+    const { config, logger, clock, door, stuckShards } = this.#host;
     return new Door({
+      stuckShards,
       config, logger, clock, door, access: this.#access, history: this.#history, events: this.#events, changes: this.#host.changes,
       activity: this.#activity, largeKeys: new LargeKeys(this.#host), patternUsages: new PatternUsages(this.#host),
       ask: (...commands) => this.#ask(commands), connectToMember: (id) => this.#connectToMember(id),

@@ -45,6 +45,7 @@ import { ScriptQuestions } from './script-questions.ts';
 import { Services } from './doors/services.ts';
 import { settleWrites } from './settle-writes.ts';
 import { StartFailures } from './threads/start-failures.ts';
+import { StuckShards } from './threads/stuck-shards.ts';
 import { ThreadKeeper } from './threads/thread-keeper.ts';
 import { Workers } from './threads/workers.ts';
 import { SlotStatistics } from './cluster/slot-statistics.ts';
@@ -141,6 +142,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     commandLogs: makeCommandLogs(values),
     due: { atMs: Infinity, act: () => undefined },
     disk: new DiskMonitor({ values, logs: pool.effectLogs, logControl, logger }),
+    stuckShards: new StuckShards(control, logger),
     auditLog: new AuditLog({ clock, config, logger, control }),
     changes: new ChangeLog({ clock, logger }),
     hiddenDatabases: new OneAtATime(),

@@ -7,6 +7,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { NewsReader } from '../../channel/news.ts';
 import type { ScriptStore } from '../../channel/script-store.ts';
 import type { ShardStats, SlotCounts } from '../../channel/shard-stats.ts';
+import type { Control } from '../../channel/control.ts';
 import type { ClusterNode } from '../../cluster/cluster-node.ts';
 import type { Config } from '../../config/config.ts';
 import type { SlotMetricName } from '../../config/list-kinds.ts';
@@ -68,7 +69,7 @@ export interface Node extends AnyDoorNode {
   readonly activity: { report(user: string, asksOthers: boolean, login?: Login): Promise<string> };
   readonly commandLogs: Readonly<Record<CommandLogName, CommandLog>>;
   /** The shards' keyspaces, whose counts may be read at any time. */
-  readonly pool: { readonly keyspaces: readonly Keyspace[] };
+  readonly pool: { readonly keyspaces: readonly Keyspace[]; readonly control: Pick<Control, 'locks' | 'shardCount'> };
   /** Takes in what shards have reported so far. */
   takeReports(): void;
 

@@ -238,6 +238,7 @@ const tessera = textsOf('tessera_', `
   shard_gc_pause_max_ms Longest garbage collection of the worker of a shard's number.
   shard_gc_pause_total_ms Time that the worker of a shard's number has spent on garbage collection.
   thread_clients Clients of the main thread (door) or another front door.
+  stuck_shards Shards with queued work that no thread executes.
   disk_stalled 1 while a write or a sync takes longer than disk-timeout.
   running_doors Front doors that run.
   running_workers Workers that run.

@@ -98,7 +98,7 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
     (metrics, _, value) => metrics.add('counter', 'tessera_lock_wait_seconds_total', Number(value) / 1e6),
   ],
   [/^mem_process_(.+)/, (metrics, part, value) => metrics.add('gauge', 'tessera_process_memory_bytes', numberOf(value), { part })],
-  [/^(cold_keys|disk_stalled)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],
+  [/^(cold_keys|disk_stalled|stuck_shards)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],
   [/^(compressed_keys|compressed_bytes|compression_saved_bytes)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],
   [
     /^(compressions|compressions_without_gain|decompressions)$/,

@@ -10,7 +10,7 @@ import type { InfoSource } from './info-source.ts';
 export type Field = readonly [name: string, value: string | number];
 
 export interface InfoContext {
-  readonly source: InfoSource &
+  readonly source: InfoSource & { readonly stuckShards?: { readonly shards: readonly number[] } } &
     { readonly access?: { readonly needsPassword: boolean; readonly overriddenCount?: number } };
   readonly sampler: Sampler;
   readonly traffic: Traffic;

@@ -41,6 +41,7 @@ export function shardFields({ source, sampler }: InfoContext): readonly Field[] 
     ['queued_commands', counted(source, Counter.queuedCommands)],
     ['lock_waits', counted(source, Counter.lockWaits)],
     ['lock_wait_usec', Math.round(counted(source, Counter.lockWaitUs))],
+    ['stuck_shards', source.stuckShards?.shards.length ?? 0],
   ];
   const doors = sockets.map(([, value], index): Field => [`door${index + 1}`, value]);
   return [...shards, ...sockets, ['door', pairs(door)], ...workers, ...counts, ['main_thread', pairs(door)], ...doors];

@@ -9,12 +9,13 @@ import type { Member } from '../../group/member.ts';
 import { areStrangers, majorityOf } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import type { Host } from '../host.ts';
+import { holdsReplies, troubleOf } from '../replication/failing-disk.ts';
 import type { Replication } from '../replication/replication.ts';
 import { type Logins, surveyMember } from './member-link.ts';
 import { memberName } from './member-names.ts';
 
 /** What is needed of the node. */
-export type ChangesHost = Pick<Host, 'clock' | 'config' | 'disk' | 'door' | 'doors' | 'logger' | 'onFault'>;
+export type ChangesHost = Pick<Host, 'clock' | 'config' | 'disk' | 'door' | 'doors' | 'logger' | 'onFault' | 'stuckShards'>;
 
 export interface ChangesParts {
   readonly member: Member;
@@ -73,7 +74,7 @@ export class GroupChanges {
     });
   }
 
-  /** Hands the role of a primary whose disk fails to a replica whose disk works, if one can be elected. Resolves with whether it has tried. */
+  /** Hands the role of a primary that is stuck or whose disk fails to a replica that works, if one can be elected. Resolves with whether it has tried. */
   async giveWay(): Promise<boolean> {
     const { disk } = this.#host;
     const { group, member, replication: { sync } } = this.#parts;
@@ -83,9 +84,9 @@ export class GroupChanges {
     const successor = members.find((other) => other.role === 'replica' && other.isInSync && other.isReachable && hasGoodDisk(other)
       && (!disk.isStalled || sync.primary?.hasFastDisk(other.name, mayBeSilent) === true));
     if (!canElect(members) || successor === undefined) return false;
-    this.#host.logger.warning('This member cannot write to its disk, so another one is to lead');
+    this.#host.logger.warning(`This member ${troubleOf(this.#host)}, so another one is to lead`);
     // Commands in flight cannot be answered, so to clients this has to look like a failure of the primary.
-    if (disk.holdsReplies) {
+    if (holdsReplies(this.#host)) {
       member.resign(successor.name);
       return true;
     }

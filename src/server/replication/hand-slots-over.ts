@@ -1,5 +1,5 @@
 /**
- * Hands the slots of a primary that stops, or whose disk fails, to one of its replicas, as a Valkey 9 does. Writes wait until a replica has everything.
+ * Hands the slots of a primary that stops, is stuck, or whose disk fails, to one of its replicas, as a Valkey 9 does. Writes wait until a replica has everything.
  * Then the stream tells all replicas which of them is to lead, and this node stays until that one has been elected. Replicas that
  * do not say which node of the cluster they are, as those of Redis, are never asked, nor those that are not in sync under
  * synchronous replication.
@@ -13,14 +13,16 @@ import { isReplica, NodeFlag } from '../../cluster/node-info.ts';
 import { votersOf } from '../../cluster/voters.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import type { Host } from '../host.ts';
-import { cannotWrite, FailingDisk } from './failing-disk.ts';
+import { cannotWrite, FailingDisk, holdsReplies, troubleOf } from './failing-disk.ts';
 import type { Feed } from './feed.ts';
 import type { Replica } from './replica.ts';
 import type { SyncPrimary } from './sync-primary.ts';
 import type { SyncReplica } from './sync-replica.ts';
+import { closeOrdinaryClients } from './sync-replication.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'disk' | 'door' | 'logger' | 'logControl' | 'cluster' | 'replication' | 'settleWrites'>;
+type Surroundings = Pick<Host, 'config' | 'clock' | 'disk' | 'door' | 'logger' | 'logControl' | 'cluster' | 'replication' | 'settleWrites'> &
+  Pick<Host, 'doors' | 'noteDefect' | 'stuckShards'>;
 
 const lookMs = 10;
 /** How long the election may take. */
@@ -29,7 +31,7 @@ const allSlots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
 /** The time for which a replica that has handed the slots back is not asked again. Its disk fails too. */
 const sparedMs = 300_000;
 
-/** Under synchronous replication, hands the slots over while this primary's disk fails or hangs. */
+/** Hands the slots over while this primary is stuck, and under synchronous replication while its disk fails or hangs. */
 export class DiskHandOver {
   readonly #host: Surroundings;
   readonly #feed: Feed;
@@ -67,17 +69,19 @@ export class DiskHandOver {
   async everySecond(primary: SyncPrimary | undefined): Promise<void> {
     const host = this.#host;
     const { cluster, clock } = host;
-    if (cluster?.term === undefined) return;
-    const hasFailed = cannotWrite(host);
+    if (cluster === undefined) return;
+    const hasFailed = cluster.term === undefined ? host.stuckShards.areAny : cannotWrite(host);
     if (!hasFailed) this.#heirs.clear();
     const isWanted = ({ nodeId }: Replica): boolean => (!host.disk.isStalled || primary?.hasFastDisk(nodeId) === true) &&
       (cluster.state.nodes.get(nodeId)!.flags & NodeFlag.noFailover) === 0 && clock.uptimeMs() > (this.#heirs.get(nodeId) ?? -Infinity) + sparedMs;
-    await this.#failingDisk.look(hasFailed && cluster.term.isOpen && cluster.isVoter, async () => {
+    await this.#failingDisk.look(hasFailed && cluster.term?.isOpen !== false && cluster.isVoter, async () => {
       if (!heirsOf(host, this.#feed).some(isWanted)) return false;
       // With fewer than three voters, the election needs the vote of this node.
       if (votersOf(cluster.state).length < 3 && await cluster.saveConfig() !== undefined) return true;
-      await handSlotsOver(host, this.#feed, 'cannot write to its disk', isWanted);
-      if (isReplica(cluster.myself)) this.#heirs.set(cluster.myself.primaryId, clock.uptimeMs());
+      await handSlotsOver(host, this.#feed, troubleOf(host), isWanted);
+      if (!isReplica(cluster.myself)) return true;
+      this.#heirs.set(cluster.myself.primaryId, clock.uptimeMs());
+      if (host.stuckShards.areAny) closeOrdinaryClients(host);
       return true;
     });
   }
@@ -92,8 +96,8 @@ export async function handSlotsOver(host: Surroundings, feed: Feed, reason = 'st
   door.pause.begin('clusterFailover', deadlineMs + electionMsMax, false);
   try {
     // An in-sync replica has all acknowledged writes, also without those that wait for the disk.
-    if (cluster.term === undefined) await settle(host);
-    else if (!host.disk.holdsReplies) await host.disk.unlessHeld(settle(host));
+    if (cluster.term === undefined && !host.stuckShards.areAny) await settle(host);
+    else if (!holdsReplies(host)) await host.disk.unlessHeld(settle(host));
     replication.askForAcks();
     const end = feed.answerableOffset;
     const find = (): Replica | undefined => candidates().find(({ acknowledged }) => acknowledged >= end);

@@ -16,6 +16,7 @@ import type { Evidence } from '../../replication/reach.ts';
 import { tellDoors } from '../doors/door-node.ts';
 import type { Host } from '../host.ts';
 import { Copy } from './copy.ts';
+import { holdsReplies } from './failing-disk.ts';
 import type { Feed } from './feed.ts';
 import { type ReachHost, ReachKeeper } from './reach-keeper.ts';
 import { type FindEnd, RoundKeeper } from './round-keeper.ts';
@@ -23,7 +24,7 @@ import { SyncPrimary, type Term } from './sync-primary.ts';
 import { SyncReplica } from './sync-replica.ts';
 
 /** What is needed of the node. */
-export type SyncHost = ReachHost & Pick<Host, 'observer'> &
+export type SyncHost = ReachHost & Pick<Host, 'observer' | 'stuckShards'> &
   Pick<Host, 'clock' | 'config' | 'disk' | 'door' | 'doors' | 'logControl' | 'logger' | 'noteDefect' | 'onFault' | 'order' | 'persistence' | 'pool'>;
 
 export interface SyncParts {
@@ -37,6 +38,10 @@ export interface SyncParts {
 const ordinaryClients: ClientFilter = {
   ids: undefined, skipsMe: undefined, tests: ['primary', 'replica'].map((value) => ({ name: 'type', value, excludes: true })),
 };
+
+export function closeOrdinaryClients(host: Pick<Host, 'doors' | 'noteDefect'>): void {
+  tellDoors(host, 'killClients', ordinaryClients, -1);
+}
 
 export class SyncReplication {
   isOn = false;
@@ -196,12 +201,13 @@ export class SyncReplication {
     else this.#parts.tellDoor();
   }
 
-  /** Clients of a former primary would wait for as long as its disk hangs, so they are closed, as if it had failed. */
+  /** Clients of a former primary would wait for as long as it hangs, so they are closed, as if it had failed. */
   #closeFormerClients(): void {
-    const { disk, pool } = this.#host;
+    const { pool } = this.#host;
     if (!this.#hasFormerClients) return;
-    if (disk.holdsReplies) tellDoors(this.#host, 'killClients', ordinaryClients, -1);
-    this.#hasFormerClients = !disk.holdsReplies && this.primary === undefined && pool.effectLogs.some(({ written, consumed }) => written !== consumed);
+    const isHeld = holdsReplies(this.#host);
+    if (isHeld) closeOrdinaryClients(this.#host);
+    this.#hasFormerClients = !isHeld && this.primary === undefined && pool.effectLogs.some(({ written, consumed }) => written !== consumed);
   }
 
   #withdraw(): void {

@@ -13,7 +13,7 @@ import type { Host } from '../host.ts';
 import { type Load, type Move, restMs, samplePeriodMs, ThreadRule } from './thread-rule.ts';
 import type { Workers } from './workers.ts';
 
-type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault' | 'pool'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault' | 'pool' | 'stuckShards'>;
 
 /** Only clients that have sent or taken something within this time take load along. */
 const recentMs = 1500;
@@ -96,6 +96,7 @@ export class ThreadKeeper {
   tick(): void {
     const { config: { values }, pool: { control: { locks } }, door, onFault } = this.#host;
     const { startFailures } = this.#workers;
+    this.#host.stuckShards.sample();
     const load = this.#measure();
     const isSecond = ++this.#sampleCount % samplesPerSecond === 0;
     if (isSecond) this.#publish();

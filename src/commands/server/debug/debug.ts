@@ -15,6 +15,7 @@ import type { DoorCall } from '../../call/door-call.ts';
 import { arena } from './debug-arena.ts';
 import { debugHelp } from './debug-help.ts';
 import { digest, digestValue } from './debug-digest.ts';
+import { holdShard } from './debug-hold-shard.ts';
 import { tableStatsOfKey } from './debug-htstats.ts';
 import { object } from './debug-object.ts';
 import { packetParts } from './debug-packets.ts';
@@ -41,6 +42,7 @@ export const debug = containerRow('debug', {
     doorPart('error', [3, 3], (call) => call.reply.error(call.latin1(2))),
     doorPart('freeze-time', [3, 3], freezeTime),
     doorPart('help', [2, 2], help),
+    holdShard,
     tableStatsOfKey,
     doorPart('loadaof', [2, 2], loadLogs),
     doorPart('log', [3, 3], (call) => {
