@@ -35,13 +35,14 @@ export function shardFields({ source, sampler }: InfoContext): readonly Field[] 
     clients: source.door.sessions.count, busy_percent: Math.min(100, Math.round(sampler.doorWork.perSecond / usPerPercent)),
     ...heap(source.stats),
   };
+  const stuckCount = source.stuckShards?.shards.length ?? 0;
   const counts: Field[] = [
     ['running_doors', Math.max(1, source.doors.figures.sum(Figure.isRunning))], ['running_workers', workers.length], ['moved_clients', source.threads.movedCount],
     ['direct_commands', counted(source, Counter.directCommands)],
     ['queued_commands', counted(source, Counter.queuedCommands)],
     ['lock_waits', counted(source, Counter.lockWaits)],
     ['lock_wait_usec', Math.round(counted(source, Counter.lockWaitUs))],
-    ['stuck_shards', source.stuckShards?.shards.length ?? 0],
+    ...(stuckCount === 0 ? [] : [['stuck_shards', stuckCount] as const]),
   ];
   const doors = sockets.map(([, value], index): Field => [`door${index + 1}`, value]);
   return [...shards, ...sockets, ['door', pairs(door)], ...workers, ...counts, ['main_thread', pairs(door)], ...doors];
