@@ -15,10 +15,14 @@ const { copy: nativeCopy, fill: nativeFill } = Buffer.prototype as unknown as {
   fill(this: Uint8Array, source: Uint8Array, targetStart: number, targetEnd: number): void;
 };
 
+/** Node 24, 25 and early releases of 26 cut the offsets of `copy` to 32 bits, without an error. `fill` does not. */
+const [major, minor] = process.versions.node.split('.').map(Number) as [number, number];
+const cutsOffsets = major < 26 || (major === 26 && minor < 15);
+
 export function copyBytes(target: Uint8Array, targetOffset: number, source: Uint8Array, offset: number, length: number): void {
   if (length <= LOOP_MOST_BYTES) {
     for (let i = 0; i < length; i++) target[targetOffset + i] = source[offset + i]!;
-  } else if (length < FILL_LEAST_BYTES) {
+  } else if (length < FILL_LEAST_BYTES && !isBeyondCopy(targetOffset, offset)) {
     nativeCopy.call(source, target, targetOffset, offset, offset + length);
   } else {
     const piece = source.subarray(offset, offset + length);
@@ -29,7 +33,7 @@ export function copyBytes(target: Uint8Array, targetOffset: number, source: Uint
 
 /** Copies between ranges that are aligned alike to eight bytes. It allocates nothing, whatever the length. */
 export function copyAligned(target: Uint8Array, targetOffset: number, source: Uint8Array, offset: number, length: number): void {
-  if (length <= LOOP_MOST_BYTES) copyBytes(target, targetOffset, source, offset, length);
+  if (length <= LOOP_MOST_BYTES || isBeyondCopy(targetOffset, offset)) copyBytes(target, targetOffset, source, offset, length);
   else nativeCopy.call(source, target, targetOffset, offset, offset + length);
 }
 
@@ -41,4 +45,8 @@ export function copyOf(source: Uint8Array, start: number, end: number): Uint8Arr
   const copy = new Uint8Array(end - start);
   copyBytes(copy, 0, source, start, end - start);
   return copy;
+}
+
+function isBeyondCopy(targetOffset: number, offset: number): boolean {
+  return cutsOffsets && (targetOffset > 0xffff_ffff || offset > 0xffff_ffff);
 }

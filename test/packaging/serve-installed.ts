@@ -21,6 +21,10 @@ interface Running {
 const directives = { shards: 2, 'io-threads': 2, appendonly: 'yes', 'enable-debug-command': 'yes' } as const;
 /** More than a shard's memory has at first, so that it grows. */
 const largeValue = 'large'.repeat(4_000_000);
+/** Node's own copy takes values of this size. */
+const mediumValue = 'medium'.repeat(150);
+// With this seed both shards begin near 8 GiB, where releases of Node differ (src/base/copy-bytes.ts).
+process.env['TESSERA_HEAD_START'] = '23';
 
 const way = process.argv[2]!;
 const server = await (way === 'tessera' ? startCommand() : startByLibrary(way));
@@ -71,6 +75,8 @@ async function work(clients: readonly Redis[]): Promise<void> {
   const [first, second] = clients as [Redis, Redis];
   const keys = Array.from({ length: 500 }, (_, index) => `key:${index}`);
   await Promise.all(clients.flatMap((client) => keys.map((key) => client.incr(key))));
+  await first.set('medium', mediumValue);
+  deepStrictEqual(await first.get('medium'), mediumValue);
   const popped = second.blpop('jobs', 0);
   await first.multi().set('large', largeValue).rpush('jobs', 'one').exec();
   deepStrictEqual(await popped, ['jobs', 'one']);
