@@ -8,6 +8,7 @@ import type { FilesReport } from '../../commands/call/group.ts';
 import { plural } from '../amounts.ts';
 import { addressText } from '../cluster/cluster-view.ts';
 import type { Seed } from '../cluster/collect-cluster.ts';
+import { noteUpgradeRoom } from '../cluster/upgrade-room.ts';
 import { isErrorReply, withClient } from '../connect.ts';
 import type { Plan, Report } from '../cluster/report.ts';
 import { journalPath, type KeptJournal, readJournal, restartedText, stopWithJournal } from '../cluster/restart-journal.ts';
@@ -53,6 +54,7 @@ export async function planRestart(restart: Restart): Promise<Plan> {
   const due = (left.length === 0 ? status.members : left)
     .toSorted((a, b) => Number(a.role === 'primary') - Number(b.role === 'primary'));
   for (const { address } of due) await checkFiles(report, address, seeds.get(address)!);
+  noteUpgradeRoom(report, due.map(({ address, figures }) => [address, figures]));
   if (due.length < status.members.length) report.note(`this continues an interrupted restart, with ${plural(due.length, 'member')} left; --start-over restarts all`);
   return {
     steps: due.map(({ address, role, figures }) => ({ step: 'restart', node: address, server: figures?.server, text: `restart the ${role} ${address} (${figures?.server})` })),
