@@ -11,6 +11,9 @@ export interface RequestLimits {
   maxInlineBytes: number;
 }
 
+/** The most bytes of a command or a transaction, since arguments have int32 offsets. */
+export const MAX_COMMAND_BYTES = 0x7fff_ffff;
+
 /** A client that has not logged in may send enough for AUTH or HELLO, and no more. */
 export const MAX_ARGUMENTS_BEFORE_AUTH = 10;
 export const MAX_BULK_BYTES_BEFORE_AUTH = 16_384;

@@ -13,7 +13,7 @@ import { parseInteger } from './ascii.ts';
 import * as errors from './errors.ts';
 import { splitInline, UNBALANCED } from './inline-request.ts';
 import { Request } from './request.ts';
-import { MAX_ARGUMENTS_BEFORE_AUTH, MAX_BULK_BYTES_BEFORE_AUTH } from './request-limits.ts';
+import { MAX_ARGUMENTS_BEFORE_AUTH, MAX_BULK_BYTES_BEFORE_AUTH, MAX_COMMAND_BYTES } from './request-limits.ts';
 import type { RequestLimits } from './request-limits.ts';
 
 /**
@@ -29,8 +29,6 @@ const LF = 0x0a;
 const ASTERISK = 0x2a;
 const DOLLAR = 0x24;
 const DIGIT_ZERO = 0x30;
-/** The most bytes of a command, since arguments have int32 offsets. */
-const MAX_COMMAND_BYTES = 0x7fff_ffff;
 const INITIAL_ARGUMENTS = 32;
 /** A table with room for more arguments is freed when an ordinary command follows. */
 const RETAINED_ARGUMENTS = 4096;

@@ -2,8 +2,10 @@
 import { madeCommandKeptBytes } from '../base/capacities.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
 import { countCopied } from '../lua/countdown.ts';
+import { LuaError, placeAt } from '../lua/lua-error.ts';
 import { putText } from '../lua/text-bytes.ts';
 import type { LuaValue } from '../lua/value.ts';
+import { MAX_COMMAND_BYTES } from '../protocol/request-limits.ts';
 import { Request } from '../protocol/request.ts';
 
 const firstBytes = 16 * 1024;
@@ -86,8 +88,10 @@ export class MadeCommand {
   }
 
   #grow(length: number): void {
-    countCopied(this.#at + length);
-    const wider = new Uint8Array(Math.max(this.#bytes.length * 2, this.#at + length));
+    const neededBytes = this.#at + length;
+    if (neededBytes > MAX_COMMAND_BYTES) throw new LuaError('not enough memory', placeAt(1));
+    countCopied(neededBytes);
+    const wider = new Uint8Array(Math.min(MAX_COMMAND_BYTES, Math.max(this.#bytes.length * 2, neededBytes)));
     wider.set(this.#bytes.subarray(0, this.#at));
     this.#use(wider);
   }

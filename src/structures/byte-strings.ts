@@ -11,7 +11,7 @@ const keptBytes = 2 ** 20;
 
 export class ByteStrings {
   bytes: Uint8Array = new Uint8Array(roomBytes);
-  #ends = new Int32Array(roomBytes / 16);
+  #ends = new Float64Array(roomBytes / 16);
   length = 0;
   #copier = new WordCopier();
 
@@ -55,7 +55,7 @@ export class ByteStrings {
       this.bytes = new Uint8Array(roomBytes);
       this.#copier = new WordCopier();
     }
-    if (this.#ends.length > keptBytes) this.#ends = new Int32Array(roomBytes / 16);
+    if (this.#ends.length > keptBytes) this.#ends = new Float64Array(roomBytes / 16);
   }
 
   #growBytes(needed: number): void {
@@ -65,7 +65,7 @@ export class ByteStrings {
   }
 
   #growEnds(count: number): void {
-    const ends = new Int32Array(count);
+    const ends = new Float64Array(count);
     ends.set(this.#ends);
     this.#ends = ends;
   }

@@ -14,12 +14,12 @@ export class CopiedElements implements ElementSource {
   isReversed = false;
   #texts = new Uint8Array(KEPT_BYTES);
   /** The end of each text, behind a 0 where the first begins. */
-  #ends = new Int32Array(KEPT_COUNT);
+  #ends = new Float64Array(KEPT_COUNT);
 
   /** Forgets the elements, and memory that few will need. */
   clear(): void {
     if (this.#texts.length > KEPT_BYTES) this.#texts = new Uint8Array(KEPT_BYTES);
-    if (this.#ends.length > KEPT_COUNT) this.#ends = new Int32Array(KEPT_COUNT);
+    if (this.#ends.length > KEPT_COUNT) this.#ends = new Float64Array(KEPT_COUNT);
     this.count = 0;
     this.bytes = 0;
   }
@@ -27,7 +27,7 @@ export class CopiedElements implements ElementSource {
   add(element: ListpackValue): void {
     const end = this.bytes + element.byteLength();
     if (end > this.#texts.length) this.#texts = enlarged(this.#texts, new Uint8Array(Math.max(end, this.#texts.length * 2)));
-    if (this.count + 1 === this.#ends.length) this.#ends = enlarged(this.#ends, new Int32Array(this.#ends.length * 2));
+    if (this.count + 1 === this.#ends.length) this.#ends = enlarged(this.#ends, new Float64Array(this.#ends.length * 2));
     element.writeBytes(this.#texts, this.bytes);
     this.#ends[++this.count] = end;
     this.bytes = end;
@@ -51,7 +51,7 @@ export class CopiedElements implements ElementSource {
   }
 }
 
-function enlarged<T extends Uint8Array | Int32Array>(from: T, larger: T): T {
+function enlarged<T extends Uint8Array | Float64Array>(from: T, larger: T): T {
   larger.set(from);
   return larger;
 }
