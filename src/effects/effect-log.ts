@@ -20,9 +20,9 @@
  *               32  consumed: in the file, room reusable        33  durable: fsynced
  *               34  file switches done                          35  the file's descriptor
  *               36  float64: where in the file `consumed` is  38  requests to write the file (file-output.ts)
- *               64… the ring
+ *               56  two float64 (log-progress.ts)              64… the ring
  *
- * Positions count bytes and wrap as int32: compare them as `(a - b) | 0`. Everything the writer
+ * Positions count bytes and wrap as int32: compare those in the ring as `(a - b) | 0`. Everything the writer
  * knows is in the words, because whichever thread holds the shard's lock writes into this log.
  * Words 0..21 belong to whoever writes effects, 33..35 to the log thread,
  * 32 and 36 to whoever keeps the files (file-keeper.ts).
@@ -31,7 +31,7 @@
  * memory as was ever in flight, and that stays in the processors' caches. Readers ask `placeOf` where a position is. They
  * read nothing before `consumed`, which only they move, so the answer holds until they have moved it past all that is written.
  *
- * A tap has such logs as well (tap.ts): the words from 40 on are its own.
+ * A tap has such logs as well (tap.ts): the words from 40 to 55 are its own.
  */
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
@@ -42,6 +42,7 @@ import { Sleep, sleep } from '../base/sleep.ts';
 import { ChecksumLine, checksumLineBytesMax, linkLine } from './checksum-line.ts';
 import { FileOutput } from './file-output.ts';
 import { LogControl } from './log-control.ts';
+import { LogProgress } from './log-progress.ts';
 
 export const LogWord = {
   head: 0,
@@ -71,6 +72,7 @@ export const LogWord = {
   file: 35,
   fileEnd: 36,
   writeRequests: 38,
+  progress: 56,
 } as const;
 
 const positionWords = (['head', 'switchPosition', 'written', 'toldDurable', 'consumed', 'durable'] as const)
@@ -116,6 +118,7 @@ export class EffectLog {
   readonly #reader: LogReader;
   readonly #buffer: SharedArrayBuffer;
   readonly words: Int32Array;
+  readonly progress: LogProgress;
   readonly #fileEnd: Float64Array;
   readonly #sectionBytes: Float64Array;
   /** The ring's bytes alone. */
@@ -138,6 +141,7 @@ export class EffectLog {
     const first = firstCount('logByte');
     for (const word of positionWords) log.words[word] = first;
     log.words[LogWord.limit] = first + capacityBytes;
+    log.progress.format(first);
     log.startOver();
     log.words[LogWord.selectedDb] = -1;
     log.words[LogWord.second] = -1;
@@ -165,6 +169,8 @@ export class EffectLog {
     this.#sectionBytes = new Float64Array(buffer, LogWord.sectionBytes * 4, 1);
     this.ring = new Uint8Array(buffer, headerBytes);
     this.capacityBytes = this.ring.length;
+    const lengths = new Float64Array(buffer, LogWord.progress * 4, 2);
+    this.progress = new LogProgress(lengths, this.words.subarray(LogWord.consumed), this.capacityBytes, control);
   }
 
   /** Has checksum lines written. Called before anything else is. */
@@ -195,6 +201,7 @@ export class EffectLog {
     return Atomics.load(this.words, LogWord.consumed);
   }
 
+  /** It may be gigabytes behind, so only `progress` can compare it with other positions. */
   get durable(): number {
     return Atomics.load(this.words, LogWord.durable);
   }
@@ -244,7 +251,7 @@ export class EffectLog {
     while (Atomics.load(words, LogWord.switchesDone) !== words[LogWord.switchesWanted]) this.#waitFor(LogWord.switchesDone);
     this.announce();
     const isSameLog = words[LogWord.enabled] === 1 && sequence !== 0 && generation === words[LogWord.fileGeneration];
-    const isLinked = isSameLog && words[LogWord.hasChecksums] === 1 && this.durable !== this.written;
+    const isLinked = isSameLog && words[LogWord.hasChecksums] === 1 && !this.progress.isDurable(this.written);
     if (isLinked) this.#announceLink();
     words[LogWord.isSwitchLinked] = Number(isLinked);
     words[LogWord.switchPosition] = words[LogWord.head]!;
@@ -258,10 +265,10 @@ export class EffectLog {
     if (isLinked) this.#announceLink();
   }
 
-  /** Whether replies may rely on the file for all effects so far: they are in it, and under `appendfsync always` synced. */
+  /** Whether replies may rely on the file for all effects so far. */
   get isSaved(): boolean {
     const head = this.words[LogWord.head]!;
-    return this.words[LogWord.written] === head && (this.control.policy === 'always' ? this.durable : this.consumed) === head;
+    return this.words[LogWord.written] === head && this.progress.isSaved(head);
   }
 
   /** Keeps an open transaction from ending, so that another thread can continue it (shard/script-handover.ts). */
@@ -376,12 +383,13 @@ export class EffectLog {
 
   /** Announces all that is written, and a checksum line behind it. */
   #endSection(): void {
-    const { words, durable } = this;
+    const { words, durable, progress } = this;
     this.#addToSection();
     if (this.#sectionBytes[0] === 0) return;
     checksumLine.sectionBytes = this.#sectionBytes[0]!;
     checksumLine.crc = words[LogWord.sectionCrc]!;
-    checksumLine.unsyncedBytes = durable === words[LogWord.toldDurable] ? -1 : (words[LogWord.head]! - durable) | 0;
+    const isTold = durable === words[LogWord.toldDurable];
+    checksumLine.unsyncedBytes = isTold ? -1 : progress.lengthAt(words[LogWord.head]!) - progress.durableLength;
     const start = checksumLine.print();
     this.append(checksumLine.bytes, start, checksumLineBytesMax - start);
     words[LogWord.toldDurable] = durable;
@@ -438,12 +446,14 @@ export class EffectLog {
   /** What is before `position` is in the file, whose byte `fileEnd` comes next, and its room can be used again. */
   setConsumed(position: number, fileEnd = 0): void {
     this.#fileEnd[0] = fileEnd;
+    this.progress.noteConsumed(position);
     Atomics.store(this.words, LogWord.consumed, position);
     this.#wakeWriter(LogWord.consumed);
   }
 
-  setDurable(position: number): void {
-    Atomics.store(this.words, LogWord.durable, position);
+  setDurable(length: number): void {
+    this.progress.setDurable(length);
+    Atomics.store(this.words, LogWord.durable, length | 0);
   }
 
   setFile(file: number): void {

@@ -3,25 +3,30 @@
  *
  *   int32 word   0  the position behind the mark   1  the database selected there   2  the number of its run
  *                3  moment                         4  float64: place in the sequence
+ *                6  float64: the log's length at that position (log-progress.ts)
  */
-const markWords = 6;
+const markWords = 8;
 export const markBytes = markWords * 4;
 
 export class MarkRing {
   readonly capacity: number = 0;
   readonly #words: Int32Array;
-  readonly #places: Float64Array;
+  readonly #floats: Float64Array;
 
   /** From `byteOffset` on, the buffer has room for a power of two of marks. */
   constructor(buffer: ArrayBufferLike, byteOffset: number) {
     this.#words = new Int32Array(buffer, byteOffset);
-    this.#places = new Float64Array(buffer, byteOffset);
+    this.#floats = new Float64Array(buffer, byteOffset);
     this.capacity = this.#words.length / markWords;
   }
 
   /** Returns the end of the bytes that were written before a mark. */
   positionAt(mark: number): number {
     return this.#words[this.#wordOf(mark)]!;
+  }
+
+  lengthAt(mark: number): number {
+    return this.#floats[(this.#wordOf(mark) >> 1) + 3]!;
   }
 
   /** Returns the database that is selected at a mark; -1 before the first command. */
@@ -39,12 +44,13 @@ export class MarkRing {
   }
 
   placeAt(mark: number): number {
-    return this.#places[(this.#wordOf(mark) >> 1) + 2]!;
+    return this.#floats[(this.#wordOf(mark) >> 1) + 2]!;
   }
 
-  set(mark: number, position: number, db: number): void {
+  set(mark: number, length: number, db: number): void {
     const at = this.#wordOf(mark);
-    this.#words[at] = position;
+    this.#words[at] = length;
+    this.#floats[(at >> 1) + 3] = length;
     this.#words[at + 1] = db;
   }
 
@@ -52,13 +58,13 @@ export class MarkRing {
     const at = this.#wordOf(mark);
     this.#words[at + 2] = run;
     this.#words[at + 3] = moment;
-    this.#places[(at >> 1) + 2] = place;
+    this.#floats[(at >> 1) + 2] = place;
   }
 
   /** Copies the marks from `first` up to `end` out of another ring. */
   copyFrom(source: MarkRing, first: number, end: number): void {
     for (let mark = first; mark !== end; mark = (mark + 1) | 0) {
-      this.set(mark, source.positionAt(mark), source.dbAt(mark));
+      this.set(mark, source.lengthAt(mark), source.dbAt(mark));
       this.setOrder(mark, source.placeAt(mark), source.runAt(mark), source.momentAt(mark));
     }
   }

@@ -109,7 +109,7 @@ export class StreamLog {
     const count = marks[setWord]!;
     if (((count - marks[takenWord]!) | 0) >= untakenMax()) this.#waitForRoom();
     if (assertsAll) assert(placeBehind(place) >= this.marks.placeAt(count - 1), 'effects go to replicas in the order of their batches');
-    this.marks.set(count, words[LogWord.head]!, words[LogWord.selectedDb]!);
+    this.marks.set(count, this.log.progress.lengthAt(words[LogWord.head]!), words[LogWord.selectedDb]!);
     this.marks.setOrder(count, place, run, moment);
     marks[positionWord] = words[LogWord.head]!;
     marks[setWord] = count + 1;

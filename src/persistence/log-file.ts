@@ -45,8 +45,8 @@ export class LogFile {
   /** Where writing goes on: the position in the log and the offset in the file. */
   #position = 0;
   #fileEnd = 0;
-  /** The log is durable up to this position. */
-  #durablePosition: number;
+  /** The log is durable up to this length (effects/log-progress.ts). */
+  #durableLength: number;
   /** Whether the last `write` has left something that was published. */
   #isCutShort = false;
 
@@ -57,7 +57,7 @@ export class LogFile {
     this.log = log;
     this.#pathOf = pathOf;
     this.follow();
-    this.#durablePosition = this.#position;
+    this.#durableLength = this.#length();
   }
 
   /** Whether the log goes into a file. */
@@ -66,7 +66,7 @@ export class LogFile {
   }
 
   get isUnsynced(): boolean {
-    return this.#position !== this.#durablePosition;
+    return this.#length() !== this.#durableLength;
   }
 
   /** Whether something that is published is not in the file yet. */
@@ -104,10 +104,10 @@ export class LogFile {
     // What could not be written yet needs another sync.
     this.wantsSync &&= this.#isCutShort;
     if (!this.isUnsynced || this.holeErrno !== 0) return;
-    const position = this.#position;
+    const length = this.#length();
     const hasPrevious = this.#previousFile !== noFile;
     this.#syncOpenFiles((errno) => {
-      if (errno === 0) this.#setDurable(position);
+      if (errno === 0) this.#setDurable(length);
       else this.#goBack(errno);
       if (errno === 0 && hasPrevious) this.#closePrevious();
       onEnd();
@@ -146,6 +146,10 @@ export class LogFile {
     }
   }
 
+  #length(): number {
+    return this.log.progress.lengthAt(this.#position);
+  }
+
   #giveBack(): void {
     this.log.setConsumed(this.#position, this.#fileEnd);
   }
@@ -164,11 +168,11 @@ export class LogFile {
   }
 
   /** Lets the replies go that have waited for the log to be durable so far. */
-  #setDurable(position: number): void {
+  #setDurable(length: number): void {
     this.syncErrno = 0;
-    this.#durablePosition = position;
-    if (position === this.#position) this.#giveBack();
-    this.log.setDurable(position);
+    this.#durableLength = length;
+    if (!this.isUnsynced) this.#giveBack();
+    this.log.setDurable(length);
   }
 
   /** Goes back to the first byte that the ring still has, after a failed sync. */
@@ -227,7 +231,7 @@ export class LogFile {
     if (errno === 0 || this.isSyncing) return;
     this.holeErrno = 0;
     this.#position = boundary;
-    this.#setDurable(boundary);
+    this.#setDurable(this.#length());
   }
 
   #open(): void {

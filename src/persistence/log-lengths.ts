@@ -52,19 +52,19 @@ function isTimestamp(files: Files, path: string, offset: number): boolean {
   return chunksOf(files, path, offset, offset + timestampBytes).some(({ bytes }) => bytes.indexOf('#TS:') === 0);
 }
 
-/** Follows the lengths of logs that are being written. The rings' positions wrap, so it has to be asked at least once for each GiB. */
+/** Follows the lengths of logs that are being written. */
 export class LogLengths {
   readonly #logs: readonly EffectLog[];
   readonly #start: Extent;
-  readonly #lengths: number[];
-  readonly #positions: number[];
+  /** By how much the files of each shard are longer than its effect log has become in this process. */
+  readonly #surplus: readonly number[];
 
   /** The logs have last been switched to files of the extent `start`. */
   constructor(logs: readonly EffectLog[], start: Extent) {
     this.#logs = logs;
     this.#start = start;
-    this.#lengths = [...start.lengths];
-    this.#positions = logs.map(({ words }) => words[LogWord.switchPosition]!);
+    const switchedAt = logs.map(({ words, progress }) => progress.lengthAt(words[LogWord.switchPosition]!));
+    this.#surplus = switchedAt.map((length, shard) => start.lengths[shard]! - length);
   }
 
   get generation(): number {
@@ -73,16 +73,15 @@ export class LogLengths {
 
   /** Returns the extent that the files have once all effects so far are in them, and so all that the replication stream has. */
   now(): Extent {
-    for (const [shard, { head }] of this.#logs.entries()) {
-      this.#lengths[shard]! += (head - this.#positions[shard]!) | 0;
-      this.#positions[shard] = head;
-    }
-    return { ...this.#start, lengths: [...this.#lengths] };
+    const lengths = this.#logs.map(({ head, progress }, shard) => progress.lengthAt(head) + this.#surplus[shard]!);
+    return { ...this.#start, lengths };
   }
 
   /** Whether the files have an extent that `now` has returned, in the page cache or on the disk. */
   has({ generation, lengths }: Extent, stage: 'consumed' | 'durable'): boolean {
-    return generation === this.generation &&
-      this.#logs.every((log, shard) => this.#lengths[shard]! + ((log[stage] - this.#positions[shard]!) | 0) >= lengths[shard]!);
+    return generation === this.generation && this.#logs.every(({ consumed, progress }, shard) => {
+      const length = stage === 'durable' ? progress.durableLength : progress.lengthAt(consumed);
+      return length + this.#surplus[shard]! >= lengths[shard]!;
+    });
   }
 }

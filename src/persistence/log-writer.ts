@@ -109,7 +109,7 @@ export class LogWriter {
   /** With `isAlways` all that is written is synced, and stays in the logs until then. */
   #work(isAlways: boolean): void {
     const { keeper } = this.#parts.control;
-    if (this.#takeSyncDuty()) for (const file of this.#files) file.wantsSync ||= file.log.written !== file.log.durable;
+    if (this.#takeSyncDuty()) for (const file of this.#files) file.wantsSync ||= !file.log.progress.isDurable(file.log.written);
     if (keeper.isLent && !isAlways && !this.#isBusy) return;
     this.#take();
     let errno = this.#write(isAlways);

@@ -185,8 +185,8 @@ function giveRoomBack(held: Held): void {
 function take(held: Held, mark: number, sink: StreamSink): void {
   const { pieces } = held;
   const marks = marksWith(held, mark);
-  // It is below 0 if the mark is among what was taken out of the log.
-  const length = (marks.positionAt(mark) - held.position) | 0;
+  // It is below 0 if the mark is among what was taken out of the log, which may be gigabytes.
+  const length = marks.lengthAt(mark) - held.log.log.progress.lengthAt(held.position);
   const heldBytes = pieces.length === 0 ? 0 : pieces.reduce((sum, piece) => sum + piece.length, 0);
   if (length + heldBytes > 0) {
     if (held.db >= 0 && held.db !== sink.db) select(held, sink);

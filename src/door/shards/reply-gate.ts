@@ -138,7 +138,7 @@ export class ReplyGate {
   isWritten({ shards, replies }: Batch): boolean {
     return this.#logControl === undefined || shards.every((shard) => {
       const { hasBegun, effectPosition } = replies[shard]!;
-      return !hasBegun || (((this.#links[shard]!.effects?.consumed ?? effectPosition) - effectPosition) | 0) >= 0;
+      return !hasBegun || this.#links[shard]!.effects?.progress.isConsumed(effectPosition) !== false;
     });
   }
 
@@ -173,7 +173,7 @@ export class ReplyGate {
     const log = this.#links[shard]!.effects;
     if (this.#logControl === undefined || log === undefined) return true;
     // Bug switch reply-before-the-aof-has-the-write: true.
-    return (((this.#logControl.policy === 'always' ? log.durable : log.consumed) - position) | 0) >= 0;
+    return log.progress.isSaved(position);
   }
 
   #isBeforeHorizon(place: number): boolean {

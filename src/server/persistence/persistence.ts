@@ -144,8 +144,8 @@ export class Persistence {
     if (this.#joinLogThread === undefined) return;
     const { logControl, pool } = this.#server;
     if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
-    const positions = pool.effectLogs.map((log) => log.written);
-    const isDurable = (): boolean => pool.effectLogs.every((log, shard) => ((log.durable - positions[shard]!) | 0) >= 0);
+    const lengths = pool.effectLogs.map((log) => log.progress.lengthAt(log.written));
+    const isDurable = (): boolean => pool.effectLogs.every((log, shard) => log.progress.durableLength >= lengths[shard]!);
     let failure: string | undefined;
     logControl.requestSync();
     while (!isDurable() && failure === undefined) {

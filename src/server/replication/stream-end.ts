@@ -104,7 +104,7 @@ export class StreamEnd implements StopWait {
     const { history } = this.#feed;
     if (!persistence.isLogging || !history.isExact || (!history.isOwn && hasOwnKeysNow(this.#host))) return;
     // Bug switch offset-kept-on-a-full-disk: true.
-    const isSaved = effectLogs.every(({ written, durable, control }) => written === durable && control.staleError === 0);
+    const isSaved = effectLogs.every(({ written, progress, control }) => progress.isDurable(written) && control.staleError === 0);
     if (isSaved && this.#positions === this.#written()) await keepHistory(logDirectory(values), history);
     else logger.warning('The append only files do not end where the replication stream does, so replicas will need a full sync');
   }

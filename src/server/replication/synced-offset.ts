@@ -3,8 +3,8 @@ import type { EffectLog } from '../../effects/effect-log.ts';
 
 interface Moment {
   readonly offset: number;
-  /** The position of each shard's log when the stream was executed up to `offset`. */
-  readonly positions: readonly number[];
+  /** The length of each shard's log when the stream was executed up to `offset`. */
+  readonly lengths: readonly number[];
 }
 
 export class SyncedOffset {
@@ -21,7 +21,7 @@ export class SyncedOffset {
    * executed.
    */
   at(offset: number): number {
-    const now = { offset, positions: this.#logs.map(({ written }) => written) };
+    const now = { offset, lengths: this.#logs.map(({ written, progress }) => progress.lengthAt(written)) };
     this.#unsynced ??= now;
     const kept = [now, this.#unsynced].find((moment) => this.#isKept(moment));
     if (kept !== undefined) {
@@ -31,9 +31,9 @@ export class SyncedOffset {
     return this.#synced;
   }
 
-  #isKept({ positions }: Moment): boolean {
+  #isKept({ lengths }: Moment): boolean {
     // Logs that have been ended after a failure look durable.
     if (this.#logs[0]!.control.staleError !== 0) return false;
-    return positions.every((position, shard) => ((this.#logs[shard]!.durable - position) | 0) >= 0);
+    return lengths.every((length, shard) => this.#logs[shard]!.progress.durableLength >= length);
   }
 }

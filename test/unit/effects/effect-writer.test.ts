@@ -228,6 +228,7 @@ const pxat = Buffer.from('PXAT');
 /** Makes a log look as if `position` bytes had gone through it already. */
 function startedAt(log: EffectLog, position: number): EffectLog {
   for (const word of [LogWord.head, LogWord.written, LogWord.consumed, LogWord.durable]) log.words[word] = position;
+  log.progress.format(position);
   log.words[LogWord.limit] = (position + log.capacityBytes) | 0;
   return log;
 }
