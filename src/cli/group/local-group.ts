@@ -14,6 +14,8 @@ import type { CreateGroupRequest } from './requests.ts';
 const askAgainMs = 100;
 /** Replicas may have to copy all data first. */
 const wellMsMax = 120_000;
+/** Waiting does not end these problems, and the group serves with them. */
+const lastingProblems = ['out-of-memory', 'newer-file-not-loaded'];
 
 export async function createGroup(request: CreateGroupRequest, terminal: Terminal): Promise<void> {
   const { memberCount, hasWitness, basePort } = request;
@@ -35,12 +37,15 @@ export async function startGroup(dir: string, terminal: Terminal): Promise<void>
 /** Waits until there is a primary, and those of `nodes` that are members answer and are in sync. */
 async function untilWell(nodes: readonly LocalNode[], signal: AbortSignal): Promise<GroupStatus> {
   const addresses = new Set(nodes.map(({ host, port }) => addressText(host, port)));
+  const seeds = nodes.map((node) => ({ address: node, access: node.access }));
   for (const endMs = performance.now() + wellMsMax; ; await delay(askAgainMs, undefined, { signal })) {
-    const status = await collectGroup(nodes.map((node) => ({ address: node, access: node.access })));
+    const status = await collectGroup(seeds, lastingProblems);
     const own = status.members.filter(({ address }) => addresses.has(address));
     // Once members have been added or removed, being well may depend on more than this directory.
     const hasChanged = own.length < Math.max(status.members.length, nodes.length);
-    if (status.isWell || (hasChanged && status.primary !== null && own.every(({ isReachable }) => isReachable))) return status;
+    if (status.isWell || (hasChanged && status.primary !== null && own.every(({ isReachable }) => isReachable))) {
+      return await collectGroup(seeds);
+    }
     if (performance.now() > endMs) throw new CommandError(`the group is not healthy after ${wellMsMax / 1000} s:\n    ${status.problems.join('\n    ')}`);
   }
 }

@@ -76,8 +76,8 @@ test.runIf(isLong)('a full group is restarted, and a journal that is left over e
   await until('it is full', async () => (await status()).problems.join().includes('memory is full'));
 
   await runProgram(['group', 'restart', '--dir', dir], undefined, { ...environment, ...killingAt('is back') });
-  await group('stop', dir);
-  await group('start', dir);
+  expect(await group('stop', dir)).toMatchObject({ code: 0, errors: '' });
+  expect(await group('start', dir)).toMatchObject({ code: 0, errors: '', output: expect.stringContaining('memory is full') });
   const path = join(environment.XDG_STATE_HOME, globSync('*/*.json', { cwd: environment.XDG_STATE_HOME })[0]!);
   const before = await runIds();
   expect(await restart()).toMatchObject({ code: 0, output: expect.stringContaining('Restarted 2 of 3 members') });
