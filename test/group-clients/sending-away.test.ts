@@ -5,7 +5,7 @@ import { ask, killMembers, listOf, nameOf, restart, settled, startMembers, viewO
 import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { cutOff, heal, next, open } from './support.ts';
+import { cutOff, heal, lead, next, open } from './support.ts';
 
 const config = { 'enable-debug-command': 'yes' };
 const refused = expect.stringMatching(/^-MASTERDOWN/);
@@ -80,4 +80,8 @@ test.runIf(isLong)('a member that loads its data answers as a Sentinel from its 
   });
   expect(await client.call('SENTINEL', 'SENTINELS', 'mymaster')).toHaveLength(2);
   expect(await say(client, 'PING', 'INFO persistence')).toEqual(['+PONG', expect.stringContaining(' loading:1')]);
+
+  await say(client, 'SUBSCRIBE +switch-master');
+  await lead(replica!, others);
+  expect(await next(client)).toContain(`mymaster ${placeOf(primary!)} ${placeOf(replica!)}`);
 });

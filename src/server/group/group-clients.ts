@@ -9,13 +9,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { GroupObserver, GroupView, Handover, MemberView } from '../../commands/call/group.ts';
 import type { GroupRoute, Standing } from '../../forward/view.ts';
-import { Message } from '../../messages/message.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { memberStops, primaryUnreachable } from '../../protocol/forward-errors.ts';
 import { after, waitMsMaxOf } from '../doors/forwarding.ts';
-import { DownEvents } from './down-events.ts';
 import type { GroupNode } from './group-node.ts';
 import type { Host } from '../host.ts';
+import type { Scout } from './scout.ts';
+import { DownEvents, publish, switchEvents } from './sentinel-events.ts';
 import { InternalClient, runInternally } from '../doors/internal-client.ts';
 
 type Surroundings = Pick<Host, 'door' | 'doors' | 'clock' | 'config' | 'messages' | 'onFault' | 'runId'>;
@@ -35,7 +35,7 @@ export class GroupClients implements Handover {
   readonly #downEvents: DownEvents;
   readonly #stopFollowing: () => void;
   /** The last primary that was announced, and the last that was given the scripts, with its epoch. */
-  #announced: MemberView | undefined;
+  #announced: string | undefined;
   #prepared = '';
   #changeCount = 0;
   #route: GroupRoute | undefined;
@@ -46,13 +46,15 @@ export class GroupClients implements Handover {
   /** Ends the time for which the doors go on with the primary that was found during the load. Undefined once that is over. */
   #endScouted: (() => void) | undefined;
 
-  /** `scouted` is the doors' route so far. It stays until the member has heard the others, so that its listening and blocked clients do too. */
-  constructor(host: Surroundings, group: Members, scouted: GroupRoute | undefined) {
+  /** The doors' route from the scout stays until the member has heard the others, so that its listening and blocked clients do too. */
+  constructor(host: Surroundings, group: Members, scout: Scout | undefined) {
+    const scouted = scout?.route;
+    this.#announced = scout?.lastPrimary ?? scout?.storedPrimary;
     this.#host = host;
     this.#group = group;
     this.#route = scouted;
-    this.#downEvents = new DownEvents(group, (channel, text) => this.#deliver(channel, text));
-    group.onReachability = () => this.#downEvents.look();
+    this.#downEvents = new DownEvents(group);
+    group.onReachability = () => publish(host, this.#downEvents.look());
     this.#endScouted = scouted && after(this.#stepMs(), () => {
       this.#endScouted = undefined;
       this.#follow();
@@ -193,7 +195,8 @@ export class GroupClients implements Handover {
     const serve = (): void => {
       if (change !== this.#changeCount) return;
       const isNew = this.#prepared !== term;
-      if (isNew) this.#noteAnnouncements(view, primary);
+      if (isNew) this.#announcements = switchEvents(view.name, this.#announced, primary.name);
+      this.#announced = primary.name;
       this.#prepared = term;
       this.#tell(standing);
       if (!isNew) return;
@@ -213,23 +216,8 @@ export class GroupClients implements Handover {
     else await this.#group.calls.callAll(name, commands, waitMsMaxOf(this.#host.config.values));
   }
 
-  #noteAnnouncements({ name }: GroupView, primary: MemberView): void {
-    const before = this.#announced;
-    this.#announced = primary;
-    this.#announcements = before === undefined || before.name === primary.name ? [] : [
-      ['+switch-master', `${name} ${before.host} ${before.port} ${primary.host} ${primary.port}`],
-      // Some clients, such as node-redis, look for the primary anew only at this message.
-      ['+slave', `slave ${before.name} ${before.host} ${before.port} @ ${name} ${primary.host} ${primary.port}`],
-    ];
-  }
-
   #publish(): void {
-    for (const [channel, text] of this.#announcements) this.#deliver(channel, text);
-    this.#downEvents.look(this.#announced?.name);
-  }
-
-  #deliver(channel: string, text: string): void {
-    this.#host.messages.deliver(new Message().to(Buffer.from(channel)).of(Buffer.from(text)));
+    publish(this.#host, [...this.#announcements, ...this.#downEvents.look(this.#announced)]);
   }
 
   #stepMs(): number {

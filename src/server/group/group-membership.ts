@@ -6,7 +6,6 @@ import { memberUser } from '../../commands/acl/access.ts';
 import type { GroupObserver } from '../../commands/call/group.ts';
 import { groupIdMin } from '../../commands/call/other-members.ts';
 import type { ConfigValues } from '../../config/options.ts';
-import type { GroupRoute } from '../../forward/view.ts';
 import { addressOf, compareRosters, fitsList, type Status } from '../../group/status.ts';
 import { attempt, StartError } from '../../lifecycle/start-error.ts';
 import { loginWords } from '../../socket/node-connection.ts';
@@ -24,7 +23,7 @@ import { moveAsideIfDamaged, readStateFile, stateFilePath } from './state-file.t
 /** The number of timeouts for which CONFIG SET waits until the server is the first primary. */
 const formingTimeouts = 5;
 
-type Surroundings = GroupHost & SettingsHost & Pick<Host, 'runId'>;
+type Surroundings = GroupHost & SettingsHost & Pick<Host, 'messages' | 'runId'>;
 
 export class GroupMembership {
   /** Undefined outside a group. */
@@ -109,10 +108,10 @@ export class GroupMembership {
   }
 
   /** Called once the data is loaded. `onJoin` is called when the node becomes a member, now or later, before it takes a role. Throws StartError. */
-  async start(onJoin: (node: GroupNode, scouted: GroupRoute | undefined) => void): Promise<void> {
+  async start(onJoin: (node: GroupNode, scout: Scout | undefined) => void): Promise<void> {
     const seat = this.#seat;
-    const scouted = this.#scout?.end();
-    this.#onJoin = (node) => onJoin(node, scouted);
+    this.#scout?.end();
+    this.#onJoin = (node) => onJoin(node, this.#scout);
     if (seat !== undefined) {
       const node = this.#join(seat);
       // It answers before it asks, so that of two members that start together at least one sees the other's list.

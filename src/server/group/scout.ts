@@ -11,8 +11,9 @@ import type { Host } from '../host.ts';
 import { lastHeardOf, memberViewOf } from './group-view.ts';
 import { keyLogin } from './member-calls.ts';
 import { type Logins, surveyMember } from './member-link.ts';
+import { publish, switchEvents } from './sentinel-events.ts';
 
-type Surroundings = Pick<Host, 'clock' | 'config' | 'doors' | 'logger' | 'onFault' | 'runId'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'doors' | 'logger' | 'messages' | 'onFault' | 'runId'>;
 type Findings = Pick<GroupRoute, 'login' | 'isPrimaryRecent' | 'reachable' | 'loadingRevision'>;
 
 export interface Scouted {
@@ -57,10 +58,13 @@ export class Scout implements GroupObserver {
     return this.#scouted.roster?.primary;
   }
 
-  /** Ends the search. Returns the doors' route if that leads to a primary. */
-  end(): GroupRoute | undefined {
-    this.#isOver = true;
+  /** The doors' route, if that leads to a primary. */
+  get route(): GroupRoute | undefined {
     return this.#route?.standing.kind === 'following' ? this.#route : undefined;
+  }
+
+  end(): void {
+    this.#isOver = true;
   }
 
   /** This member counts as silent, as it does for the others. */
@@ -104,6 +108,7 @@ export class Scout implements GroupObserver {
       .toSorted((a, b) => b.kept!.epoch - a.kept!.epoch)[0];
     this.#statuses = statuses;
     this.#primary = primary;
+    const before = this.lastPrimary ?? this.storedPrimary;
     this.lastPrimary = primary?.name ?? this.lastPrimary;
     for (const { name } of statuses) this.#heardMs.set(name, this.#host.clock.uptimeMs());
     // A member that has missed a change of the settings may have let the wrong clients in.
@@ -120,6 +125,8 @@ export class Scout implements GroupObserver {
     const news = JSON.stringify([standing, findings, [...findings.reachable]]);
     if (news !== this.#told) this.#route = tell(this.#host, standing, findings);
     this.#told = news;
+    const groupName = this.#host.config.values['group-name'];
+    if (primary !== undefined) publish(this.#host, switchEvents(groupName, before, primary.name));
   }
 }
 
