@@ -68,9 +68,11 @@ function ofReplication(info: Fields, rejections: readonly string[]): Finding[] {
   const primary = `${info.get('master_host')}:${info.get('master_port')}`;
   const isClosed = rejections.includes('MASTERDOWN');
   const state = info.get('master_sync_in_progress') === '1' ? `This replica is in a full sync with ${primary}.` : `This replica is not connected to ${primary}.`;
+  // A member of a group passes commands on without this link, and is reported if it is not in sync or loads its files.
+  const loadsFiles = info.get('loading') === '1' && info.get('master_total_sync_attempts') === '0';
+  const needsLink = !info.has('group_state') && !loadsFiles;
   return [
-    // A member of a group passes commands on without this link, and is reported if it is not in sync.
-    info.get('master_link_status') === 'down' && !info.has('group_state') && problem('primary-link-down', isClosed ? 'down' : 'error', 'the link to the primary is down',
+    info.get('master_link_status') === 'down' && needsLink && problem('primary-link-down', isClosed ? 'down' : 'error', 'the link to the primary is down',
       `${state} ${isClosed ? 'Clients get MASTERDOWN (replica-serve-stale-data).' : 'Its data may be old.'}`
       + (info.get('master_sync_in_progress') === '1' ? '' : ` ${linkAdvice}`)),
     rejections.includes('NOREPLICAS') && problem('too-few-replicas', 'error', 'too few replicas are connected', 'Writes get NOREPLICAS (min-replicas-to-write).'),

@@ -18,7 +18,13 @@ export interface ReplicationFigures {
   /** How often the node has taken the place of a primary that it had followed. */
   readonly promotions?: Incidents;
   /** How often replicas were sent all data, could go on where they were, or asked to go on and could not. */
-  readonly syncs: { readonly full: number; readonly continued: number; readonly refused: number };
+  readonly syncs: {
+    readonly full: number;
+    readonly continued: number;
+    readonly refused: number;
+    /** The full syncs that were backups. */
+    readonly backups?: number;
+  };
 }
 
 export interface FollowingFigures {
@@ -51,6 +57,8 @@ export interface ReplicaFigures {
   readonly acknowledgedMs: number;
   /** The number of bytes that were sent to the replica and that it has not taken yet. */
   readonly owedBytes: number;
+  /** Whether it takes only a snapshot. Monitors are not told of it, since they would miss a replica when it ends. */
+  readonly isBackup?: boolean;
 }
 
 /** Returns the whole seconds since a replica last acknowledged. */

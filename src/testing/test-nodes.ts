@@ -103,8 +103,10 @@ export abstract class TestNodes {
   async #tellCuts(): Promise<void> {
     const { answering } = this;
     const names = new Map(await Promise.all(answering.map(async (node) => [node, await this.partitionName(node)] as const)));
-    const follows = await Promise.all(answering.map(async (node) =>
-      String(await node.command('INFO', 'replication', 'group')).includes('master_link_status:up')));
+    const follows = await Promise.all(answering.map(async (node) => {
+      const info = String(await node.command('INFO', 'replication', 'group'));
+      return info.includes('master_link_status:up') && !info.includes('group_role:witness');
+    }));
     const tell = (node: TestServer): Promise<unknown> => {
       const missed = answering.filter((other) => other !== node && !this.reaches(node, other));
       return node.command('DEBUG', 'PARTITION', ...missed.map((other) => names.get(other)!));

@@ -28,6 +28,7 @@ export class Upstream {
 
   /** Says so if the link is down. */
   get trouble(): string | undefined {
+    if (this.#source.info.get('group_role') === 'witness') return `${this.#source.name} is a witness`;
     const isDown = this.isReplica && this.#info.get('master_link_status') !== 'up';
     return isDown ? `${this.#source.name} is a replica whose link to its primary is down` : undefined;
   }

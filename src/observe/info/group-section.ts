@@ -7,6 +7,7 @@ export function groupFields({ source }: InfoContext): readonly Field[] {
   return [
     ['group_name', name],
     ['group_myself', me],
+    ['group_role', members.find((member) => member.name === me)?.role ?? ''],
     ['group_state', state],
     ['group_error', trouble],
     ['group_epoch', epoch],

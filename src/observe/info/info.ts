@@ -13,7 +13,7 @@ import { groupFields } from './group-section.ts';
 import { keySizeFields } from './keysizes-section.ts';
 import { memoryFields } from './memory-section.ts';
 import { persistenceFields } from './persistence-section.ts';
-import { replicationFields } from './replication-section.ts';
+import { type ReplicationContext, replicationFields } from './replication-section.ts';
 import { requestFields, requestStatFields } from './requests-section.ts';
 import type { Field, InfoContext, Section } from './section.ts';
 import { clusterFields, cpuFields, hotKeyFields, serverFields } from './server-section.ts';
@@ -67,7 +67,8 @@ const sections: readonly Section[] = [
  * Returns the text. `wanted` has the words of the request in any letter case; without any, the default sections are meant.
  * Unknown words add nothing.
  */
-export function infoText(wanted: readonly string[], context: InfoContext): string {
+export function infoText(wanted: readonly string[], given: InfoContext): string {
+  const context = contextFor(wanted, given);
   return chosenSections(wanted, context).map((section) => {
     const task = section.task?.(context);
     return sectionText(section, context, task === undefined ? [] : context.source.doors.each(task));
@@ -75,7 +76,8 @@ export function infoText(wanted: readonly string[], context: InfoContext): strin
 }
 
 /** Resolves with the same text. The thread goes on with other work while doors answer, and between sections. */
-export async function infoTextInSlices(wanted: readonly string[], context: InfoContext, clock: Clock): Promise<string> {
+export async function infoTextInSlices(wanted: readonly string[], given: InfoContext, clock: Clock): Promise<string> {
+  const context = contextFor(wanted, given);
   const pause = timeSlices(clock);
   const texts: string[] = [];
   for (const section of chosenSections(wanted, context)) {
@@ -84,6 +86,10 @@ export async function infoTextInSlices(wanted: readonly string[], context: InfoC
     texts.push(sectionText(section, context, task === undefined ? [] : await context.source.doors.ask(task)));
   }
   return texts.join('\r\n');
+}
+
+function contextFor(wanted: readonly string[], context: InfoContext): ReplicationContext {
+  return { ...context, isForAll: wanted.some((word) => /^(?:all|everything)$/i.test(word)) };
 }
 
 function chosenSections(wanted: readonly string[], context: InfoContext): Section[] {

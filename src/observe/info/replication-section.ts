@@ -1,21 +1,34 @@
 /** Writes the section `replication` of INFO: the primary that the node follows, its replicas, and what it keeps for them. */
+import type { GroupObserver } from '../../commands/call/group.ts';
 import { type FollowingFigures, goodReplicaCount, lagSeconds, type ReplicationFigures } from '../replication-figures.ts';
 import { hundredths, nothingOf, type Field, type InfoContext } from './section.ts';
 
-export function replicationFields({ source, replication, nowMs, seesPrimary }: InfoContext): readonly Field[] {
+export interface ReplicationContext extends InfoContext {
+  readonly source: InfoContext['source'] & { readonly groupObserver?: GroupObserver | undefined };
+  /** Whether the request is for all sections, as those of monitoring agents are. */
+  readonly isForAll?: boolean;
+}
+
+export function replicationFields(context: ReplicationContext): readonly Field[] {
+  const { source, replication, nowMs, seesPrimary, isForAll } = context;
   const { values } = source.config;
-  const { history, replicas, backlog, failover } = replication;
-  const following = seesPrimary === true ? undefined : replication.following;
+  const { history, backlog, failover } = replication;
+  const replicas = replication.replicas.filter(({ isBackup }) => isBackup !== true);
+  const link = linkOf(context);
+  const following = seesPrimary === true ? undefined : link;
+  // A usual alert expects each server that has connected_slaves, but one, among the replicas.
+  const countsReplicas = !(isForAll === true && values.witness && values.group.length > 0);
   const goodCount = goodReplicaCount(values, replicas, nowMs);
   return [
     ['role', following === undefined ? 'master' : 'slave'],
-    ...(following === undefined ? [] : followingFields(following, history.offset, nowMs)),
+    ...(link === undefined ? [] : followingFields(link, history.offset, nowMs))
+      .filter(([name]) => following !== undefined || name.startsWith('master_link_')),
     ...(following === undefined ? [] : [
       ['slave_priority', values['replica-priority']],
       ['slave_read_only', values['replica-read-only'] ? 1 : 0],
       ['replica_announced', values['replica-announced'] ? 1 : 0],
     ] as const),
-    ['connected_slaves', replicas.length],
+    ...(countsReplicas ? [['connected_slaves', replicas.length] as const] : []),
     ...(goodCount === undefined ? [] : [['min_slaves_good_slaves', goodCount] as const]),
     ...replicas.map((replica, i) =>
       [`slave${i}`, `ip=${replica.ip},port=${replica.port},state=${replica.state},offset=${replica.offset},lag=${lagSeconds(replica, nowMs)}`] as const),
@@ -26,6 +39,22 @@ export function replicationFields({ source, replication, nowMs, seesPrimary }: I
     ['second_repl_offset', history.formerEnd],
     ...backlogFields(backlog),
   ];
+}
+
+/** A member of a group that loads its data is no primary, and a witness's link is up while it hears the primary. */
+function linkOf({ source, replication: { following }, nowMs }: ReplicationContext): FollowingFigures | undefined {
+  const { groupObserver: group, config } = source;
+  const isLoading = source.group === undefined;
+  if (group === undefined || !(isLoading || config.values.witness)) return following;
+  const { primary, members, me } = group.view();
+  const named = primary ?? members.find(({ name }) => name === (group.storedPrimary || me)) ?? members[0]!;
+  const { silentMs, roleMs } = group.lastHeard(named.name);
+  if (!isLoading && (following === undefined || primary === undefined)) return following;
+  return {
+    primary: named, state: isLoading ? 'connect' : 'connected', heardMs: nowMs - silentMs, downSinceMs: nowMs - roleMs,
+    upSinceMs: isLoading ? 0 : nowMs - roleMs, downMs: 0, attempts: { total: 0, current: 0 }, loss: undefined,
+    payload: undefined,
+  };
 }
 
 function backlogFields(backlog: ReplicationFigures['backlog']): readonly Field[] {

@@ -29,7 +29,7 @@ function trafficFields({ source, sampler, traffic, replication }: InfoContext): 
     ['instantaneous_input_repl_kbps', hundredths(sampler.replicationBytesIn.perSecond / 1024)],
     ['instantaneous_output_repl_kbps', hundredths(sampler.replicationBytesOut.perSecond / 1024)],
     ['rejected_connections', traffic.rejectedCount],
-    ['sync_full', replication.syncs.full],
+    ['sync_full', replication.syncs.full - (replication.syncs.backups ?? 0)],
     ['sync_partial_ok', replication.syncs.continued],
     ['sync_partial_err', replication.syncs.refused],
   ];

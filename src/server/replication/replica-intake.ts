@@ -18,7 +18,7 @@ export interface IntakeParts {
 }
 
 export class ReplicaIntake {
-  readonly counts = { full: 0, continued: 0, refused: 0 };
+  readonly counts = { full: 0, continued: 0, refused: 0, backups: 0 };
   readonly #host: IntakeHost;
   readonly #parts: IntakeParts;
   readonly #queue: SyncQueue;
@@ -54,6 +54,7 @@ export class ReplicaIntake {
       return true;
     }
     this.counts.full++;
+    if (replica.wantsDataOnly) this.counts.backups++;
     // A replica that names no history does not ask to go on.
     if (id !== undefined && id !== '?') this.counts.refused++;
     logger.notice(`Full resync requested by replica ${replica.name}`);

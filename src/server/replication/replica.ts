@@ -86,6 +86,7 @@ export class Replica {
   figures(): ReplicaFigures {
     const { ip, port, acknowledged: offset, acknowledgedMs } = this;
     const state = this.state === 'new' ? 'wait_bgsave' : this.state === 'loading' ? 'online' : this.state;
-    return { ip, port, owedBytes: this.session.connection.output.pendingBytes, state, offset, acknowledgedMs };
+    const owedBytes = this.session.connection.output.pendingBytes;
+    return { ip, port, owedBytes, state, offset, acknowledgedMs, isBackup: this.wantsDataOnly };
   }
 }

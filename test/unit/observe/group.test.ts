@@ -24,7 +24,8 @@ function infoOf(change: Partial<GroupView>, ...sections: string[]): string {
 
 test('INFO has the section by default, and only in a group', () => {
   expect(infoOf({})).toContain([
-    '# Group', 'group_name:shop', 'group_myself:a:6379', 'group_state:leading', 'group_error:', 'group_epoch:4', 'group_primary:a:6379',
+    '# Group', 'group_name:shop', 'group_myself:a:6379', 'group_role:primary',
+    'group_state:leading', 'group_error:', 'group_epoch:4', 'group_primary:a:6379',
     'group_members:3', 'group_reachable_members:3', 'group_in_sync_members:2',
     'member0:address=a:6379,role=primary,reachable=1,eligible=1,in_sync=1',
     'member1:address=b:6379,role=replica,reachable=1,eligible=1,in_sync=1,lag_bytes=2048',
