@@ -225,6 +225,10 @@ function importAtOnce(code: string, path: string): string {
   if (path === `${root}/src/families/load.ts`) {
     return 'export const codes = {}; export const loadCode = ({ name }) => codes[name];';
   }
+  // Servers of tests do not rehearse, and that code would bring all of a door into each program.
+  if (path === `${root}/src/server/rehearsal/rehearse.ts`) {
+    return 'export const rehearse = () => { throw new Error("servers of the testing library cannot rehearse"); };';
+  }
   const imports: string[] = [];
   const changed = code.replaceAll(/await import\('(\.[^']*)'\)|createRequire\(import\.meta\.url\)\(`(\.[^`$]*)\$\{.*?\}`\)/g, (_, module: string | undefined, sources: string | undefined) => {
     imports.push(`import * as late${imports.length} from '${module ?? `${sources}ts`}';\n`);

@@ -1,6 +1,9 @@
 /** Runs a worker. A pool with a single thread runs this as one long task. */
 import { nameThread } from '../src/base/thread-name.ts';
+import { prepareScripts } from '../src/shard/shard-scripts.ts';
 import { ShardThread, type ShardTask } from '../src/shard/shard-thread.ts';
+
+export { prepareScripts };
 
 export default function run(task: ShardTask): Promise<void> {
   nameThread(`shard-${task.index}`);

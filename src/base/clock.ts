@@ -26,6 +26,16 @@ export function shareMovedTime(shared: Float64Array): void {
   followHostClock();
 }
 
+/** Calls a function that attaches to another control block. This thread's clocks go on by the numbers that they have. */
+export function keepingTime<Result>(attach: () => Result): Result {
+  const kept = moved;
+  try {
+    return attach();
+  } finally {
+    moved = kept;
+  }
+}
+
 /** Moves all clocks forward. */
 export function advanceClocks(byMs: number): void {
   moved[0]! += byMs;

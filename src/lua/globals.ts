@@ -26,7 +26,7 @@ export interface GlobalsOptions {
   /** What a script gets of an error that it catches, in place of the error's value. */
   readonly shownError?: (value: LuaValue) => LuaValue;
   /** Without it, these globals have a state of their own. */
-  readonly shared?: SharedState;
+  readonly shared?: SharedState | undefined;
 }
 
 export function makeGlobals({ clock, shownError = (value) => value, shared }: GlobalsOptions): LuaTable {

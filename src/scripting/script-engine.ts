@@ -27,7 +27,7 @@ const parameters = ['KEYS', 'ARGV'];
 export class ScriptEngine {
   readonly #globals: LuaTable;
 
-  constructor(parts: RedisLibraryParts, shared: SharedState, clock: () => number) {
+  constructor(parts: RedisLibraryParts, shared: SharedState | undefined, clock: () => number) {
     const globals = makeGlobals({ clock, shownError, shared });
     const redis = redisLibrary(parts);
     globals.set('redis', redis);

@@ -12,6 +12,7 @@ import { Functions } from './functions.ts';
 import { firstKeyArgument } from './given-texts.ts';
 import { type CompiledScript, ScriptEngine } from './script-engine.ts';
 import { ScriptRefusal } from '../commands/scripting/script-flags.ts';
+import { compileSample } from './sample-script.ts';
 import { ScriptExecutor, type ScriptsParts, type SuspendedScript } from './script-executor.ts';
 
 const asyncWord = wordBytes('async');
@@ -37,6 +38,8 @@ export class Scripts implements ScriptRunner {
   /** Outlasts the look-ups above, which begin anew at each eviction. The scripts that were looked up last come last. */
   readonly #compiledByDigest = new Map<string, CompiledScript>();
   #generation = 0;
+
+  static readonly prepare = compileSample;
 
   /** `call` is that of the first command that needs scripts. */
   constructor(parts: ScriptsParts, call: Call) {

@@ -100,7 +100,7 @@ export async function openServer(
   await limitClients(config, openFilesMax(), logger);
   door.loading = true;
   doors.open();
-  await threads.open();
+  await threads.open(wire);
   const tls = new TlsConfiguration(node, (settings) => {
     listeners.useTls(settings);
     doors.each('confirm');

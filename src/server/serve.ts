@@ -16,8 +16,9 @@ import { addressSpaceWarnings, tooLittleAddressSpace } from './address-space.ts'
 import { openFilesMax, tooFewFiles } from './descriptor-limit.ts';
 import { fitToNode, fitToWitness } from './node-limits.ts';
 import { doorThreadCount } from './doors/door-count.ts';
+import { rehearses } from './rehearsal/rehearsal-time.ts';
 import { sizeFilePool } from './threads/file-pool.ts';
-import { startThread } from './threads/start-thread.ts';
+import { startWorker } from './threads/start-thread.ts';
 import { workersAtRest } from './threads/thread-rule.ts';
 
 type RunCommandLine = Extract<CommandLine, { action: 'run' }>;
@@ -38,7 +39,7 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   sizeFilePool(shards, config.values['cluster-enabled'] || config.values.group.length > 0);
   process.chdir(dir);
   config.onChange(['dir'], (values) => process.chdir(values.dir));
-  const threads = isSmall(config.values) ? [] : Array.from({ length: config.values['io-threads-always-active'] ? shards : workersAtRest(shards) }, () => startThread('shard'));
+  const threads = isSmall(config.values) ? [] : Array.from({ length: config.values['io-threads-always-active'] ? shards : workersAtRest(shards) }, () => startWorker(rehearses(config.values)));
   const { runNode } = await import('./run-node.ts');
   await runNode(config, [...warnings, ...reductions, ...addressSpaceWarnings(config.values)], threads);
 }

@@ -40,6 +40,7 @@ import { NodeIndexes } from './node-indexes.ts';
 import { DiskMonitor } from './persistence/disk-monitor.ts';
 import { Persistence } from './persistence/persistence.ts';
 import { rejectionsOf } from './observe/rejections.ts';
+import { rehearses } from './rehearsal/rehearsal-time.ts';
 import { Replication } from './replication/replication.ts';
 import { ScriptQuestions } from './script-questions.ts';
 import { Services } from './doors/services.ts';
@@ -190,7 +191,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
   const shards = pool.forDoor(clock, report);
   const links = new ShardLinks({ links: pool.links, control, clock, logControl, partsOf: (index) => shards.partsOf(index, stats) });
   const workers = new Workers(workerThreads, {
-    pool, links, startFailures: new StartFailures(clock, logger),
+    pool, links, startFailures: new StartFailures(clock, logger), rehearses: rehearses(values),
     onReport: (next) => { if (next.kind === 'question') questions.answer(next); else records.note(next); },
     confirm: () => void doors.each('confirm'),
     onFailure: (worker, error) => {

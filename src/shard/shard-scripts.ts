@@ -40,6 +40,11 @@ export function scriptsOf({ clock, control, askDoor, onLog, takesState }: Parts)
   return (call) => (scripts ??= new (load().Scripts)(parts, call));
 }
 
+/** Does ahead of the first script, and without locks, what takes most of its time. */
+export function prepareScripts(): void {
+  load().Scripts.prepare();
+}
+
 function load(): typeof Scripting {
   return createRequire(import.meta.url)(`../scripting/scripts.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`) as typeof Scripting;
 }

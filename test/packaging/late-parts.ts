@@ -11,7 +11,7 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
 /** What a server has to be started with for `useServerParts`, beside an `http-port`. */
-export const directives = { 'shards': '1', 'io-threads': '2', 'save': '', 'archive-url': 'file:///no/such/archive' } as const;
+export const directives = { 'shards': '1', 'io-threads': '2', 'save': '', 'rehearsal': 'yes', 'archive-url': 'file:///no/such/archive' } as const;
 
 /** The variables with which a program finds no packages of this machine. */
 export const withoutPackages = { NODE_PATH: '' };
@@ -24,6 +24,7 @@ const commandsByPart: Readonly<Record<string, readonly Exchange[]>> = {
   'src/shared/serve.js': [],
   'src/shared/run-node.js': [],
   'src/shared/worker.js': [],
+  'src/shared/rehearse.js': [],
   'workers/door.js': [],
   'workers/shard.js': [],
   'src/scripting/scripts.js': [['EVAL return(7) 0', 7]],

@@ -53,6 +53,7 @@ export function contestantsOf({ coreCounts, unsharedCores }: Plan, peer: Peer | 
       shards: Math.max(usualCounts(cores).shards, Math.min(cores, 4)),
       'io-threads': cores,
       'io-threads-always-active': 'yes',
+      rehearsal: 'no',
     },
   }));
   if (peer === undefined) return ours;

@@ -46,6 +46,7 @@ export const networkOptions = {
   'io-threads': integer(usualDoors(thisHost()), 1, threadCountMax, atStart),
   'io-threads-do-reads': yesNo(false, { ...atStart, ...foreign('threads that write to sockets read them, too') }),
   'io-threads-always-active': yesNo(false),
+  rehearsal: oneOf('auto', ['auto', 'yes', 'no'], atStart),
   'events-per-io-thread': integer(2, 0, int32Max, { hidden: true, ...foreign('a client stays with its thread') }),
   'prefetch-batch-max-size': integer(16, 0, 128, foreign('a shard takes whatever has arrived as one batch')),
   lookahead: integer(16, 1, int32Max, foreign('a shard takes whatever has arrived as one batch')),

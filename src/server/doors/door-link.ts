@@ -9,13 +9,13 @@ import { Mailbox, mailboxEnds, type MailboxParts } from '../../door/threads/mail
 import { TaskCalls } from '../../door/threads/task-calls.ts';
 import type { CommandReport } from '../../shard/thread-shards.ts';
 import type { DenialReport } from './guard.ts';
-import type { DoorTask } from './door-thread.ts';
+import type { DoorThreadTask } from './run-door.ts';
 
 /** How long the main thread waits for an answer before it sees to what the door may be waiting for. */
 const answerWaitMs = 1;
 
 export interface DoorLinkParts {
-  readonly task: Pick<DoorTask, 'door' | 'shards' | 'values' | 'loggerPort' | 'driver' | 'bell' | 'acceptQueue' | 'stats'>;
+  readonly task: Omit<DoorThreadTask, 'mail' | 'answers' | 'reports' | 'names' | 'answered'>;
   readonly mailbox: MailboxParts<Exclude<ToMain, TaskLetter | { kind: 'ready' }>>;
   /** Has all doors do a task that this one asks for. */
   readonly onTask: (name: string, args: readonly unknown[]) => unknown;
@@ -53,7 +53,7 @@ export class DoorLink {
     this.#names = names.port1.on('message', parts.onName);
     this.mailbox = new Mailbox(own, { ...parts.mailbox, read: (letter) => this.#read(letter) });
     this.calls = new TaskCalls((letter) => this.mailbox.post(letter), parts.onTask);
-    const task: DoorTask = {
+    const task: DoorThreadTask = {
       ...parts.task, mail, answers: answers.port2, reports: reports.port2, names: names.port2, answered: this.#answered.buffer,
     };
     this.#pool = thread;

@@ -7,11 +7,9 @@ import { BusyShare, usedUs } from '../../base/busy-share.ts';
 import { Clock, lookAtAlarms } from '../../base/clock.ts';
 import { CodeGrowth } from '../../base/code-growth.ts';
 import { threadLogger } from '../../base/logger.ts';
-import { freeStartGarbage } from '../../base/thread-start.ts';
 import { collectYoungGarbage } from '../../base/young-garbage.ts';
-import { noteAlive, setSleeper } from '../../base/sleep.ts';
+import { noteAlive } from '../../base/sleep.ts';
 import { Figure } from '../../channel/door-figures.ts';
-import { watchGarbageCollection } from '../../channel/gc-watch.ts';
 import { Counter, ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
 import type { ConfigValues } from '../../config/options.ts';
@@ -31,9 +29,7 @@ import { idleSocketOver } from '../../socket/accept.ts';
 import { NewSockets } from '../../socket/new-sockets.ts';
 import type { AcceptQueueHandle } from '../../socket/wire/accept-queue.ts';
 import { isAccepted } from '../../socket/wire/accepted-socket.ts';
-import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
-import { openDoorWire } from '../open-wire.ts';
 import { orderBatches } from '../replication/order-batches.ts';
 import { Movers } from '../threads/movers.ts';
 import { DoorAcceptor } from './door-acceptor.ts';
@@ -58,19 +54,16 @@ export interface DoorTask {
   /** One word, which counts the answers; -1 once the thread has ended. */
   readonly answered: SharedArrayBuffer;
   readonly stats: SharedArrayBuffer;
-  /** What serves sockets; undefined for Node's own. */
-  readonly driver: SocketDriver['name'] | undefined;
   readonly acceptQueue: AcceptQueueHandle | undefined;
-  /** The bell of the last thread that this door has had. */
-  readonly bell: number | undefined;
 }
 
 const tickMs = 100;
 
 export class DoorThread {
+  readonly door: Door;
+  readonly stats: ShardStats;
   readonly #task: DoorTask;
   readonly #clock = new Clock();
-  readonly #door: Door;
   readonly #shards: ThreadShards;
   readonly #wire: Wire | undefined;
   readonly #acceptor: DoorAcceptor | undefined;
@@ -84,22 +77,22 @@ export class DoorThread {
   readonly #codeGrowth = new CodeGrowth();
   readonly #message = new Message();
   readonly #stopped = Promise.withResolvers<void>();
-  readonly #stats: ShardStats;
   #usedUs = 0;
   #lockWaitUs = 0;
 
-  constructor(task: DoorTask) {
+  /** `scratchPortOf` returns the way to a worker in a rehearsal. */
+  constructor(task: DoorTask, wire: Wire | undefined, scratchPortOf?: (worker: number) => MessagePort) {
     const clock = this.#clock;
     const shards = attachShards(task.shards, clock);
     const { control, keyspaces, effectLogs } = shards;
     const logControl = effectLogs[0]!.control;
     const logger = threadLogger(task.loggerPort);
-    const stats = this.#stats = new ShardStats(task.stats, rows.length, task.shards.databaseCount);
-    const wire = this.#wire = task.driver && openDoorWire(task.driver, task.values, task.bell, logger);
+    const stats = this.stats = new ShardStats(task.stats, rows.length, task.shards.databaseCount);
     const toWorkers: BroadcastChannel[] = [];
-    const portOf = (worker: number): BroadcastChannel => toWorkers[worker] ??= channelBetween(task.shards, task.door, worker);
+    const portOf = scratchPortOf ?? ((worker: number) => toWorkers[worker] ??= channelBetween(task.shards, task.door, worker));
     const soon = wire?.soon ?? setImmediate;
     this.#task = task;
+    this.#wire = wire;
     this.#answered = new Int32Array(task.answered);
     this.#shards = new ThreadShards(shards, clock, (report) => task.reports.postMessage(report));
     const links = new ShardLinks({
@@ -138,7 +131,7 @@ export class DoorThread {
         if (acceptor.queue.hasPending()) await calls.call('confirm', []);
       },
     };
-    const door = this.#door = new Door({ links, control, stats, clock, services, soon, wire, arrivals, limits: services.requestLimits });
+    const door = this.door = new Door({ links, control, stats, clock, services, soon, wire, arrivals, limits: services.requestLimits });
     door.sessions.defaultUser = services.guard.access.defaultUser;
     this.#sockets = new NewSockets<Newcomer>({
       logger, wire,
@@ -156,36 +149,27 @@ export class DoorThread {
       },
     });
     door.throttle.commandCount = services.figures.figures[Figure.throttledCount]!;
-    if (wire !== undefined) {
-      wire.onBell = () => door.planTurn();
-      control.setDoorBell(task.door, wire.bell);
-    }
-    freeStartGarbage();
-    watchGarbageCollection(stats);
-    // The main thread may be waiting for an answer, where it hears of nothing else.
-    process.on('exit', () => {
-      Atomics.store(this.#answered, 0, -1);
-      Atomics.notify(this.#answered, 0);
-    });
+  }
+
+  /** Whether the door has no client, and nothing under way. */
+  get isIdle(): boolean {
+    return this.#movers.isIdle();
   }
 
   /** Serves until the letter `stop`. */
   async run(): Promise<void> {
     let ticks = 0;
-    setSleeper(this.#door.links.asSleeper());
     this.#usedUs = usedUs();
     const timer = setInterval(() => this.#tick(++ticks % (1000 / tickMs) === 0), tickMs);
     this.#mailbox.post({ kind: 'ready', bell: this.#wire?.bell });
     await this.#stopped.promise;
     clearInterval(timer);
-    setSleeper(undefined);
     this.#mailbox.close();
     this.#services.figures.figures.fill(0, Figure.largestInputBytes, Figure.busyMs);
-    if (this.#movers.isIdle()) await this.#wire?.close();
   }
 
   #read(letter: ToDoor): void {
-    const door = this.#door;
+    const door = this.door;
     const services = this.#services;
     switch (letter.kind) {
       case 'socket':
@@ -225,11 +209,11 @@ export class DoorThread {
 
   /** Does what the main thread has sent for a client, unless that has gone. */
   #forClient(position: number, action: (session: Session) => void): void {
-    const session = this.#door.sessions.at(position);
+    const session = this.door.sessions.at(position);
     try {
       if (session !== undefined) action(session);
     } catch (error) {
-      this.#door.endAfterDefect(session!, error);
+      this.door.endAfterDefect(session!, error);
     }
   }
 
@@ -241,8 +225,8 @@ export class DoorThread {
   }
 
   #answer(result: unknown): void {
-    this.#door.links.enqueue();
-    this.#door.planTurn();
+    this.door.links.enqueue();
+    this.door.planTurn();
     if (result !== undefined) this.#task.answers.postMessage(result);
     Atomics.add(this.#answered, 0, 1);
     Atomics.notify(this.#answered, 0);
@@ -256,8 +240,8 @@ export class DoorThread {
     const beforeUs = this.#usedUs;
     this.#usedUs = usedUs();
     // Spinning for a lock is no work: further doors would only spin too. CONFIG RESETSTAT sets the counter back.
-    const waitedUs = Math.max(0, this.#stats.get(Counter.lockWaitUs) - this.#lockWaitUs);
-    this.#lockWaitUs = this.#stats.get(Counter.lockWaitUs);
+    const waitedUs = Math.max(0, this.stats.get(Counter.lockWaitUs) - this.#lockWaitUs);
+    this.#lockWaitUs = this.stats.get(Counter.lockWaitUs);
     services.figures.figures[Figure.busyMs]! += Math.max(0, this.#usedUs - beforeUs - waitedUs) / 1000;
     services.figures.figures[Figure.isCompiling] = Number(this.#codeGrowth.isCompiling());
     if (!services.hasView) return;

@@ -16,3 +16,11 @@ export function startThread(kind: 'shard' | 'door' | 'search' | 'snapshot'): Pis
   // A pool replaces a thread that has failed, and the next one may fail without a task.
   return thread.on('error', () => undefined);
 }
+
+/** Starts a worker's thread. One that `rehearses` loads Lua before it takes any shard. */
+export function startWorker(rehearses: boolean): Piscina {
+  const thread = startThread('shard');
+  // What keeps the thread from starting also fails its real task.
+  if (rehearses) thread.run(undefined, { name: 'prepareScripts' }).catch(() => undefined);
+  return thread;
+}

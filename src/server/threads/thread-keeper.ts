@@ -6,10 +6,13 @@ import { fileSystem } from '../../base/lazy-modules.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
+import type { Wire } from '../../socket/wire/wire.ts';
 import { hasFilesForThreads, openFilesMax } from '../descriptor-limit.ts';
 import type { DoorLink } from '../doors/door-link.ts';
 import type { DoorThreads } from '../doors/door-threads.ts';
 import type { Host } from '../host.ts';
+import { rehearsalMs } from '../rehearsal/rehearsal-time.ts';
+import { rehearseFor } from '../rehearsal/rehearse-for.ts';
 import { type Load, type Move, restMs, samplePeriodMs, ThreadRule } from './thread-rule.ts';
 import type { Workers } from './workers.ts';
 
@@ -54,9 +57,9 @@ export class ThreadKeeper {
     return this.#doors.movedCount;
   }
 
-  /** Resolves when the threads run that the node begins with. */
-  async open(): Promise<void> {
-    const { config } = this.#host;
+  /** Resolves when the threads run that the node begins with, and those that serve clients have rehearsed. */
+  async open(wire: Wire | undefined): Promise<void> {
+    const { config, logger, pool } = this.#host;
     const follow = async (): Promise<void> => {
       const { 'io-threads-always-active': wantsAll } = config.values;
       await Promise.all([
@@ -67,6 +70,9 @@ export class ThreadKeeper {
     // Node starts its pool for file calls with the first of them, and aborts if it cannot. Later the load may have used up the threads.
     await Promise.all([follow(), fileSystem().stat('.').catch(() => undefined)]);
     config.onChange(['io-threads-always-active'], follow);
+    if (this.#doors.count > 1) return;
+    const { values, commandNames } = config;
+    await rehearseFor(rehearsalMs(values, true), { values, commandNames, control: pool.control, wire }, logger);
   }
 
   /** Resolves when no thread starts or ends any more, and no client moves. */

@@ -21,7 +21,7 @@ import type { StreamHandle } from '../../shard/stream-output.ts';
 import type { CommandReport } from '../../shard/thread-shards.ts';
 import { postToOwner, type ToWorker } from '../../shard/worker-mail.ts';
 import type { StartFailures } from './start-failures.ts';
-import { startThread } from './start-thread.ts';
+import { startWorker } from './start-thread.ts';
 import { workersToLoad } from './thread-rule.ts';
 
 export type ShardReport = CommandReport | SlowCycle | Question;
@@ -31,6 +31,7 @@ export interface WorkersParts {
   readonly pool: ShardPool;
   readonly links: ShardLinks;
   readonly startFailures: StartFailures;
+  readonly rehearses: boolean;
   readonly onReport: (report: ShardReport) => void;
   readonly onFailure: (worker: number, error: unknown) => void;
   /** Returns once no door acts on what it has read before the call. */
@@ -236,7 +237,7 @@ export class Workers {
     if (this.#workers[index]?.isLeaving === true) await this.#workers[index].ended;
     if (this.#workers[index]?.ended !== undefined) return true;
     try {
-      const thread = this.#spare.pop() ?? startThread('shard');
+      const thread = this.#spare.pop() ?? startWorker(this.#parts.rehearses);
       const worker = this.#open(index);
       worker.ended = this.#run(index, worker, thread).catch((error: unknown) => this.#parts.onFailure(index, error));
       return await worker.ready.promise;

@@ -1,0 +1,204 @@
+/**
+ * A node for a rehearsal, all in the calling thread: doors and workers of the real classes, on shards and a control block
+ * of their own. It shares only the wire and the time with the real node, so nothing else can reach that.
+ *
+ * There are two doors and up to two workers. V8 would tie code to the closures of a single one, and throw it away at the
+ * first call of the real thread's.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { effectBytesMin } from '../../base/capacities.ts';
+import { Clock, keepingTime } from '../../base/clock.ts';
+import { SLOT_COUNT } from '../../base/crc16.ts';
+import { type Control, Setting } from '../../channel/control.ts';
+import { ShardStats } from '../../channel/shard-stats.ts';
+import { rows } from '../../commands/table/table.ts';
+import type { ConfigValues } from '../../config/options.ts';
+import { ShardPool } from '../../door/shards/shard-pool.ts';
+import type { ToDoor, ToMain } from '../../door/threads/letters.ts';
+import { Mailbox, mailboxEnds } from '../../door/threads/mailbox.ts';
+import { EffectLog } from '../../effects/effect-log.ts';
+import { LogControl } from '../../effects/log-control.ts';
+import type { ShardOrder } from '../../shard/shard-orders.ts';
+import { ShardThread } from '../../shard/shard-thread.ts';
+import type { ToWorker } from '../../shard/worker-mail.ts';
+import type { Wire } from '../../socket/wire/wire.ts';
+import { DoorThread } from '../doors/door-thread.ts';
+import { ScratchClient } from './scratch-client.ts';
+
+/** What a rehearsal takes over from the real node. */
+export interface Model {
+  readonly values: ConfigValues;
+  readonly commandNames: ReadonlyMap<string, string>;
+  readonly control: Pick<Control, 'settings' | 'shardCount'>;
+  readonly wire: Wire | undefined;
+}
+
+export const databaseCount = 2;
+/** A door writes only into logs that have `effectBytesMin` free. Few of their pages are used. */
+export const logBytes = (): number => 2 * effectBytesMin;
+const shardCountMax = 4;
+const arenaBytesMax = 32 * 2 ** 20;
+const doorNumbers = [1, 2];
+/** The most steps that a worker takes in one turn. */
+const stepsMax = 64;
+
+/** The settings that choose the branches of common commands. */
+const copiedSettings = [
+  Setting.activeExpireEffort,
+  Setting.slowerThanUs,
+  Setting.maxBulkBytes,
+  Setting.latencyTracking,
+  Setting.clusterEnabled,
+  Setting.latencyThresholdMs,
+  Setting.largeRequestBytes,
+  Setting.largeReplyBytes,
+  Setting.evictionSamples,
+  Setting.evictionTenacity,
+  Setting.evictionPolicy,
+  Setting.lfuLogFactor,
+  Setting.lfuDecayMinutes,
+  Setting.hllSparseMaxBytes,
+];
+/** The directives that would hold the clients up, or have the doors connect to other nodes. */
+const overridden: Partial<ConfigValues> = {
+  'audit-log': '',
+  'notify-keyspace-events': '',
+  'cluster-forward': false,
+  databases: databaseCount,
+  group: [],
+  'connections-per-second-per-address': 0,
+  'commands-per-second-per-address': 0,
+  'commands-per-second-per-user': 0,
+};
+
+export class ScratchNode {
+  readonly clock = new Clock();
+  readonly logControl = LogControl.create();
+  readonly pool: ShardPool;
+  /** What doors and workers have reported that should not happen. */
+  readonly defects: unknown[] = [];
+  readonly #model: Model;
+  readonly #ports: MessagePort[] = [];
+  readonly #doors: readonly { thread: DoorThread; mailbox: Mailbox<ToDoor, ToMain>; ended: Promise<void> }[];
+  readonly #workers: readonly { thread: ShardThread; port: MessagePort }[];
+  #clientCount = 0;
+  #unansweredCount = 0;
+
+  constructor(model: Model) {
+    const { control: real, commandNames } = model;
+    const shardCount = real.shardCount === 1 ? 1 : shardCountMax;
+    const logs = Array.from({ length: shardCount }, () =>
+      EffectLog.create(logBytes(), this.logControl).withChecksums(),
+    );
+    const options = { databaseCount, maxArenaBytes: arenaBytesMax, doorCount: 1 + doorNumbers.length, commandNames };
+    this.#model = model;
+    this.pool = keepingTime(() => new ShardPool(logs, () => false, options));
+    const { settings, locks } = this.pool.control;
+    for (const setting of copiedSettings) settings[setting] = real.settings[setting]!;
+    settings.set(real.settings.subarray(Setting.valueLimits), Setting.valueLimits);
+    settings[Setting.activeExpire] = 1;
+    this.#workers = logs.slice(0, 2).map((_, index) => this.#openWorker(index));
+    locks.owners.count = this.#workers.length;
+    this.#doors = doorNumbers.map((door) => this.#openDoor(door));
+    this.configure({});
+  }
+
+  get areOrdersDone(): boolean {
+    return this.#unansweredCount === 0;
+  }
+
+  connect(): ScratchClient {
+    const index = this.#clientCount++;
+    const { door } = this.#doors[index % this.#doors.length]!.thread;
+    return new ScratchClient(this.#model.wire, (connection) => door.welcome(connection, { index, id: index + 1 }));
+  }
+
+  /** Gives the doors the real configuration with these changes. */
+  configure(changes: Partial<ConfigValues>): void {
+    const values = { ...this.#model.values, ...overridden, ...changes };
+    const situations = new Uint8Array(SLOT_COUNT);
+    const slots = values['cluster-enabled'] ? { situations, owners: [], importers: new Map() } : undefined;
+    this.tellDoors({ kind: 'view', view: { ...this.#doors[0]!.thread.door.view(), values, slots, isChanging: false } });
+  }
+
+  tellDoors(letter: ToDoor): void {
+    for (const { mailbox } of this.#doors) mailbox.post(letter);
+  }
+
+  tellAll(letter: ToDoor & ToWorker): void {
+    this.tellDoors(letter);
+    for (const { port } of this.#workers) port.postMessage(letter);
+  }
+
+  /** Gives all shards an order. */
+  order(order: ShardOrder): void {
+    const { door } = this.#doors[0]!.thread;
+    this.#unansweredCount += door.shardCount;
+    door.links.sendOrders(this.pool.links.map(() => ({ ...order, number: 0 })));
+    door.links.control.sequence.letGo();
+    door.planTurn();
+  }
+
+  /** Lets the workers do what they are called for, and the doors have a turn. */
+  async turn(): Promise<void> {
+    const { wire } = this.#model;
+    for (const { thread, port } of this.#workers) {
+      for (let steps = 0; steps < stepsMax && thread.step() === 0;) steps++;
+      for (let next = receiveMessageOnPort(port); next !== undefined; next = receiveMessageOnPort(port)) {
+        this.#takeReport(next.message as { kind: string });
+      }
+    }
+    await (wire === undefined ? nextTurn() : new Promise<void>(wire.soon));
+  }
+
+  async close(): Promise<void> {
+    this.tellDoors({ kind: 'stop' });
+    await Promise.all(this.#doors.map(({ ended }) => ended));
+    for (const port of this.#ports) port.close();
+  }
+
+  #openWorker(index: number): { thread: ShardThread; port: MessagePort } {
+    const { port1, port2 } = this.#channel();
+    return { thread: keepingTime(() => new ShardThread({ ...this.pool.memory, index, port: port2 })), port: port1 };
+  }
+
+  #openDoor(door: number): { thread: DoorThread; mailbox: Mailbox<ToDoor, ToMain>; ended: Promise<void> } {
+    const { values, wire } = this.#model;
+    const [own, mail] = mailboxEnds(this.#channel());
+    const { port1: reports, port2: port } = this.#channel();
+    reports.on('message', (report: { kind: string }) => this.#takeReport(report));
+    const task = {
+      door,
+      shards: this.pool.memory,
+      values: { ...values, ...overridden },
+      mail,
+      answers: port,
+      reports: port,
+      names: port,
+      loggerPort: port,
+      answered: new SharedArrayBuffer(4),
+      stats: ShardStats.create(rows.length, databaseCount).buffer,
+      acceptQueue: { descriptor: -1, inTransit: new Int32Array(1) },
+    };
+    const thread = keepingTime(() => new DoorThread(task, wire, (worker) => this.#workers[worker]!.port));
+    const mailbox = new Mailbox<ToDoor, ToMain>(own, {
+      soon: (callback) => callback(),
+      wake() {},
+      read() {},
+      readBytes() {},
+    });
+    return { thread, mailbox, ended: thread.run() };
+  }
+
+  #takeReport(report: { readonly kind?: string; readonly level?: string }): void {
+    if (report.kind === 'order') this.#unansweredCount--;
+    else if (report.kind === 'defect' || report.level === 'warning') this.defects.push(report);
+  }
+
+  #channel(): MessageChannel {
+    const channel = new MessageChannel();
+    this.#ports.push(channel.port1);
+    return channel;
+  }
+}

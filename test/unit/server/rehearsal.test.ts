@@ -1,0 +1,49 @@
+/** Whole rehearsals, which a server on a busy machine cuts short. Their scratch workers open channels of node:worker_threads. */
+import { expect, test } from 'vitest';
+import { advanceClocks, Clock } from '../../../src/base/clock.ts';
+import { Control, Setting } from '../../../src/channel/control.ts';
+import { type ConfigValues, defaultValues } from '../../../src/config/options.ts';
+import { valueLimits } from '../../../src/keyspace/value-limits.ts';
+import { rehearsalMs } from '../../../src/server/rehearsal/rehearsal-time.ts';
+import { rehearse } from '../../../src/server/rehearsal/rehearse.ts';
+import { longOnly } from '../../support/long-run.ts';
+
+function modelOf(changes: Partial<ConfigValues>) {
+  const values = { ...defaultValues(), ...changes };
+  const control = Control.create(values.shards);
+  const { settings } = control;
+  settings[Setting.maxBulkBytes] = values['proto-max-bulk-len'];
+  settings[Setting.evictionSamples] = values['maxmemory-samples'];
+  settings[Setting.clusterEnabled] = Number(values['cluster-enabled']);
+  for (const [i, { directive }] of Object.values(valueLimits).entries())
+    settings[Setting.valueLimits + i] = values[directive];
+  return { values, control, commandNames: new Map(), wire: undefined };
+}
+
+test.each<[string, Partial<ConfigValues>]>([
+  ['a cluster with synchronous replication', { shards: 16, 'cluster-enabled': true, 'sync-replication': 'yes' }],
+  ...longOnly<[string, Partial<ConfigValues>]>(['a lone server', { shards: 16 }], ['one shard', { shards: 1 }]),
+])('all commands of a rehearsal are answered without an error: %s', async (_, changes) => {
+  const { exchangeCount, problems } = await rehearse(modelOf(changes), () => false);
+  expect(problems).toEqual([]);
+  expect(exchangeCount).toBeGreaterThan(5000);
+});
+
+test("a rehearsal ends when its time is over, and leaves the thread with the real node's clock", async () => {
+  const model = modelOf({ shards: 2 });
+  advanceClocks(1e6);
+  let looks = 0;
+  expect((await rehearse(model, () => ++looks > 10)).exchangeCount).toBeLessThan(200);
+  expect(new Clock().now() - Date.now()).toBeGreaterThan(0.9e6);
+  advanceClocks(-1e6);
+  expect(model.control.settings[Setting.clock]).toBe(0);
+});
+
+const msOf = (changes: Partial<ConfigValues>, isAtStart = true) =>
+  rehearsalMs({ ...defaultValues(), ...changes }, isAtStart);
+
+test('a member has longer to rehearse than a lone server, and servers of tests have no time', () => {
+  const member = { rehearsal: 'yes', 'cluster-enabled': true } as const;
+  expect([msOf({}), msOf({ rehearsal: 'yes' }), msOf(member), msOf(member, false)]).toEqual([0, 800, 3000, 800]);
+  expect(msOf({ ...member, rehearsal: 'no' })).toBe(0);
+});
