@@ -60,7 +60,8 @@ class TableWalk implements Iteration {
       this.key = this.#place;
       if (this.value !== undefined) return true;
     }
-    const keys = (this.#otherKeys ??= this.#table.otherKeys);
+    if (this.#otherKeys === undefined) this.#at = this.#table.startOf((this.#otherKeys = this.#table.walkedKeys));
+    const keys = this.#otherKeys;
     while (this.#at < keys.length) {
       this.key = keys[this.#at++];
       this.value = this.#table.get(this.key);

@@ -5,6 +5,7 @@
  * place, unless the one that is there is not at home either: then that one moves. A key without a value keeps its place until
  * one comes that is at home there. A full table is laid out anew, from its last place to its first.
  */
+import { fitFor } from './long-key-map.ts';
 import type { LuaValue } from './value.ts';
 
 /** Returns the places of all keys, none of which has taken another's. The hash part had `firstSize` places at first. */
@@ -44,6 +45,10 @@ export class Places {
   readonly #keys: LuaValue[] = [];
   readonly #hashes: number[] = [];
   #lastFree: number;
+  /** The place of each key, from the first time that one was asked for which is not at home. */
+  #placeByKey: Map<LuaValue, number> | undefined = undefined;
+  /** No key before this place has a value. The table raises it, and lowers it when a key gets a value again. */
+  firstInUse = 0;
 
   constructor(size: number) {
     this.size = this.#lastFree = size;
@@ -51,6 +56,22 @@ export class Places {
       this.#keys.push(undefined);
       this.#hashes.push(0);
     }
+  }
+
+  /** The key in each place, or undefined. The array follows later changes. */
+  get keys(): readonly LuaValue[] {
+    return this.#keys;
+  }
+
+  /** Returns the place of a key, or -1. */
+  placeOf(key: LuaValue): number {
+    const home = this.#homeOf(key, hashOf(key));
+    if (this.#keys[home] === key) return home;
+    if (this.#placeByKey === undefined) {
+      this.#placeByKey = new Map();
+      for (const [place, known] of this.#keys.entries()) this.#notePlace(known, place);
+    }
+    return this.#placeByKey.get(key) ?? -1;
   }
 
   /** Returns the keys in the order of a traversal. */
@@ -73,8 +94,8 @@ export class Places {
   takeHome(key: LuaValue): void {
     const hash = hashOf(key);
     const home = this.#homeOf(key, hash);
-    this.#keys[home] = key;
-    this.#hashes[home] = hash;
+    this.#placeByKey?.delete(this.#keys[home]);
+    this.#put(home, key, hash);
   }
 
   /** Adds a key. There has to be a free place. */
@@ -88,12 +109,21 @@ export class Places {
       if (this.#homeOf(keys[home], this.#hashes[home]!) === home) {
         place = free;
       } else {
-        keys[free] = keys[home];
-        this.#hashes[free] = this.#hashes[home]!;
+        this.#put(free, keys[home], this.#hashes[home]!);
       }
     }
-    keys[place] = key;
+    this.#put(place, key, hash);
+  }
+
+  #put(place: number, key: LuaValue, hash: number): void {
+    this.#keys[place] = key;
     this.#hashes[place] = hash;
+    if (place < this.firstInUse) this.firstInUse = place;
+    this.#notePlace(key, place);
+  }
+
+  #notePlace(key: LuaValue, place: number): void {
+    if (this.#placeByKey !== undefined) this.#placeByKey = fitFor(this.#placeByKey, key).set(key, place);
   }
 
   /** Returns a key's main place: for strings and booleans the hash's last bits, for all else its remainder by an odd number. */

@@ -2,31 +2,42 @@
  * Lua's patterns. A pattern is read once into its parts; what is wrong with it is a part, too, and only an error when
  * matching comes there, as in Lua.
  */
-import { countBytes, countdown, countSteps, look } from './countdown.ts';
-import { fault } from './lua-error.ts';
+import { countSteps } from './countdown.ts';
 
-/** A part of a pattern. `set` has a 1 for each byte that fits. */
-type Part =
-  | { readonly kind: 'byte'; readonly set: Uint8Array; readonly repeat: '' | '*' | '+' | '-' | '?' }
-  | { readonly kind: 'frontier'; readonly set: Uint8Array }
-  | { readonly kind: 'balance'; readonly open: number; readonly close: number }
-  | { readonly kind: 'again'; readonly capture: number }
-  | { readonly kind: 'open' | 'position' | 'close' | 'end' }
-  | { readonly kind: 'fault'; readonly text: string };
+/** The first five are a byte of a set: once, and with `*`, `+`, `-` and `?` behind it. */
+export const Kind = {
+  once: 0, longest: 1, atLeastOnce: 2, shortest: 3, optional: 4,
+  frontier: 5, balance: 6, again: 7, open: 8, position: 9, close: 10, end: 11, fault: 12,
+} as const;
+export type Kind = (typeof Kind)[keyof typeof Kind];
+
+/** A part of a pattern. All kinds have one shape, so that the matcher reads them without a look-up. */
+export interface Part {
+  readonly kind: Kind;
+  /** Has a 1 for each byte that fits. */
+  readonly set: Uint8Array;
+  /** The two characters of %b, the digit of a capture, or what is wrong. */
+  readonly text: string;
+  /** Has a 1 for each byte with which the pattern from here on may begin; undefined if it may do without one. */
+  firstBytes: Uint8Array | undefined;
+}
 
 export interface Pattern {
   readonly isAnchored: boolean;
   readonly parts: readonly Part[];
+  /** The text with which each match begins, which may be empty. */
+  readonly prefix: string;
 }
 
-const capturesMax = 32;
-/** The lengths of captures that have none. */
-const unfinished = -1;
-const positionOnly = -2;
+export const capturesMax = 32;
 const cachedPatterns = 256;
 /** The steps that it takes to read one character of a pattern. */
 const stepsOfCharacter = 16;
 const cache = new Map<string, Pattern>();
+const repeats = '*+-?';
+const anyByte = new Uint8Array(256).fill(1);
+/** The sets of single characters and of classes, by how they are written. Scripts put ids into patterns. */
+const sharedSets = new Map<string, Uint8Array>();
 
 const classes: Readonly<Record<string, RegExp>> = {
   a: /[A-Za-z]/, c: /[^ -~\x80-\xff]/, d: /\d/, l: /[a-z]/, p: /[!-/:-@[-`{-~]/, s: /[ \t-\r]/, u: /[A-Z]/, w: /[A-Za-z\d]/, x: /[\dA-Fa-f]/, z: /\0/,
@@ -55,8 +66,11 @@ class PatternReader {
     const isAnchored = this.#text.startsWith('^');
     if (isAnchored) this.#at++;
     const parts: Part[] = [];
-    while (this.#at < this.#text.length && parts.at(-1)?.kind !== 'fault') parts.push(this.#part());
-    return { isAnchored, parts };
+    while (this.#at < this.#text.length && parts.at(-1)?.kind !== Kind.fault) parts.push(this.#part());
+    // A place may be skipped only if matching would meet no error there.
+    if (!haveSoundCaptures(parts)) return { isAnchored, parts, prefix: '' };
+    for (let i = parts.length - 1; i >= 0; i--) parts[i]!.firstBytes = firstBytesOf(parts[i]!, parts[i + 1]?.firstBytes);
+    return { isAnchored, parts, prefix: prefixOf(parts) };
   }
 
   #part(): Part {
@@ -64,54 +78,52 @@ class PatternReader {
     const character = text[this.#at]!;
     if (character === '(') {
       this.#at++;
-      if (text[this.#at] !== ')') return { kind: 'open' };
+      if (text[this.#at] !== ')') return partOf(Kind.open);
       this.#at++;
-      return { kind: 'position' };
+      return partOf(Kind.position);
     }
     if (character === ')' || (character === '$' && this.#at === text.length - 1)) {
       this.#at++;
-      return { kind: character === ')' ? 'close' : 'end' };
+      return partOf(character === ')' ? Kind.close : Kind.end);
     }
     if (character === '%') {
       const special = this.#special(text[this.#at + 1]);
       if (special !== undefined) return special;
     }
     const set = this.#set();
-    if (typeof set === 'string') return { kind: 'fault', text: set };
-    const repeat = /[*+?-]/.exec(text[this.#at] ?? '')?.[0] ?? '';
-    this.#at += repeat.length;
-    return { kind: 'byte', set, repeat: repeat as '' };
+    if (typeof set === 'string') return partOf(Kind.fault, set);
+    const kind = (this.#at < text.length ? repeats.indexOf(text[this.#at]!) + 1 : Kind.once) as Kind;
+    if (kind !== Kind.once) this.#at++;
+    return partOf(kind, '', set);
   }
 
   /** Reads an item that only looks like a class: %b, %f, or the number of a capture. */
   #special(letter: string | undefined): Part | undefined {
     const text = this.#text;
     if (letter === 'b') {
-      if (this.#at + 3 >= text.length) return { kind: 'fault', text: 'unbalanced pattern' };
+      if (this.#at + 3 >= text.length) return partOf(Kind.fault, 'unbalanced pattern');
       this.#at += 4;
-      return { kind: 'balance', open: text.charCodeAt(this.#at - 2), close: text.charCodeAt(this.#at - 1) };
+      return partOf(Kind.balance, text.slice(this.#at - 2, this.#at), sharedSet(text[this.#at - 2]!));
     }
     if (letter === 'f') {
       this.#at += 2;
-      if (text[this.#at] !== '[') return { kind: 'fault', text: "missing '[' after '%f' in pattern" };
+      if (text[this.#at] !== '[') return partOf(Kind.fault, "missing '[' after '%f' in pattern");
       const set = this.#set();
-      return typeof set === 'string' ? { kind: 'fault', text: set } : { kind: 'frontier', set };
+      return typeof set === 'string' ? partOf(Kind.fault, set) : partOf(Kind.frontier, '', set);
     }
     if (letter === undefined || !/\d/.test(letter)) return undefined;
     this.#at += 2;
-    return { kind: 'again', capture: Number(letter) - 1 };
+    return partOf(Kind.again, letter);
   }
 
   /** Returns the bytes that the next item fits, or what is wrong with it. */
   #set(): Uint8Array | string {
     const character = this.#text[this.#at++]!;
     if (character === '[') return this.#brackets();
-    if (character === '.') return new Uint8Array(256).fill(1);
-    if (character !== '%') return new Uint8Array(256).fill(1, character.charCodeAt(0), character.charCodeAt(0) + 1);
+    if (character === '.') return anyByte;
+    if (character !== '%') return sharedSet(character);
     if (this.#at === this.#text.length) return "malformed pattern (ends with '%')";
-    const set = new Uint8Array(256);
-    addClass(set, this.#text[this.#at++]!);
-    return set;
+    return sharedSet(`%${this.#text[this.#at++]!}`);
   }
 
   #brackets(): Uint8Array | string {
@@ -127,7 +139,7 @@ class PatternReader {
       const character = text[this.#at++]!;
       if (character === '%') {
         if (this.#at === text.length) return missing;
-        addClass(set, text[this.#at++]!);
+        addAll(set, sharedSet(`%${text[this.#at++]!}`));
       } else if (text[this.#at] === '-' && this.#at + 1 < text.length && text[this.#at + 1] !== ']') {
         const last = text.charCodeAt(this.#at + 1);
         if (last >= character.charCodeAt(0)) set.fill(1, character.charCodeAt(0), last + 1);
@@ -141,155 +153,61 @@ class PatternReader {
   }
 }
 
-/** Adds what a letter behind % stands for: its class, or in upper case all other bytes. Everything else stands for itself. */
-function addClass(set: Uint8Array, letter: string): void {
-  const members = classes[letter.toLowerCase()];
-  if (members === undefined) {
-    set[letter.charCodeAt(0)] = 1;
-    return;
-  }
-  const isNegated = letter !== letter.toLowerCase();
-  for (let byte = 0; byte < 256; byte++) if (members.test(String.fromCharCode(byte)) !== isNegated) set[byte] = 1;
+function partOf(kind: Kind, text = '', set: Uint8Array = anyByte): Part {
+  return { kind, set, text, firstBytes: undefined };
 }
 
-/** One subject and what has been captured of it. */
-export class Match {
-  readonly #subject: string;
-  readonly #parts: readonly Part[];
-  readonly #starts: number[] = [];
-  readonly #lengths: number[] = [];
+/**
+ * Returns the set of a character, or of % and a letter: its class, or in upper case all other bytes. Any other
+ * character behind % stands for itself.
+ */
+function sharedSet(written: string): Uint8Array {
+  const known = sharedSets.get(written);
+  if (known !== undefined) return known;
+  const set = new Uint8Array(256);
+  const letter = written.at(-1)!;
+  const members = written.length === 1 ? undefined : classes[letter.toLowerCase()];
+  const isNegated = letter !== letter.toLowerCase();
+  if (members === undefined) set[letter.charCodeAt(0)] = 1;
+  else for (let byte = 0; byte < 256; byte++) set[byte] = Number(members.test(String.fromCharCode(byte)) !== isNegated);
+  sharedSets.set(written, set);
+  return set;
+}
 
-  constructor(subject: string, { parts }: Pattern) {
-    this.#subject = subject;
-    this.#parts = parts;
-  }
+function addAll(set: Uint8Array, others: Uint8Array): Uint8Array {
+  for (let byte = 0; byte < 256; byte++) set[byte]! |= others[byte]!;
+  return set;
+}
 
-  /** Returns where a match that begins at `from` ends, or -1. */
-  from(from: number): number {
-    this.#starts.length = this.#lengths.length = 0;
-    return this.#match(from, 0);
+/** Whether opening and closing the captures cannot fail. */
+function haveSoundCaptures(parts: readonly Part[]): boolean {
+  let [count, openCount] = [0, 0];
+  for (const { kind } of parts) {
+    if (kind === Kind.open || kind === Kind.position) count++;
+    if (kind === Kind.open) openCount++;
+    if (kind === Kind.close && --openCount < 0) return false;
   }
+  return count <= capturesMax;
+}
 
-  get captureCount(): number {
-    return this.#starts.length;
-  }
+function isCaptureMark(kind: Kind): boolean {
+  return kind === Kind.open || kind === Kind.position || kind === Kind.close;
+}
 
-  capture(i: number): string | number {
-    const [start, length] = [this.#starts[i], this.#lengths[i]];
-    if (start === undefined) throw fault('invalid capture index');
-    if (length === positionOnly) return start + 1;
-    if (length === unfinished) throw fault('unfinished capture');
-    return this.#subject.slice(start, start + length!);
-  }
+/** `following` are the first bytes of the next part. */
+function firstBytesOf({ kind, set }: Part, following: Uint8Array | undefined): Uint8Array | undefined {
+  if (kind === Kind.once || kind === Kind.atLeastOnce || kind === Kind.balance) return set;
+  if (kind <= Kind.optional) return following && addAll(set.slice(), following);
+  return isCaptureMark(kind) ? following : undefined;
+}
 
-  #match(start: number, firstPart: number): number {
-    const subject = this.#subject;
-    let at = start;
-    for (let i = firstPart; i < this.#parts.length; i++) {
-      if (--countdown[0]! < 0) look();
-      const part = this.#parts[i]!;
-      switch (part.kind) {
-        case 'byte': {
-          if (part.repeat !== '') return this.#repeat(at, i, part.set, part.repeat);
-          if (at >= subject.length || part.set[subject.charCodeAt(at)] === 0) return -1;
-          at++;
-          break;
-        }
-        case 'open': case 'position': return this.#open(at, i, part.kind === 'open' ? unfinished : positionOnly);
-        case 'close': return this.#close(at, i);
-        case 'end': {
-          if (at !== subject.length) return -1;
-          break;
-        }
-        case 'frontier': {
-          const before = at === 0 ? 0 : subject.charCodeAt(at - 1);
-          const after = at === subject.length ? 0 : subject.charCodeAt(at);
-          if (part.set[before] === 1 || part.set[after] === 0) return -1;
-          break;
-        }
-        case 'balance': {
-          at = this.#balance(at, part.open, part.close);
-          if (at < 0) return -1;
-          break;
-        }
-        case 'again': {
-          const text = this.#captured(part.capture);
-          countBytes(text.length);
-          if (!subject.startsWith(text, at)) return -1;
-          at += text.length;
-          break;
-        }
-        default: throw fault(part.text);
-      }
-    }
-    return at;
+function prefixOf(parts: readonly Part[]): string {
+  let prefix = '';
+  for (const { kind, set } of parts) {
+    if (isCaptureMark(kind)) continue;
+    const byte = set.indexOf(1);
+    if (kind !== Kind.once || byte < 0 || set.includes(1, byte + 1)) break;
+    prefix += String.fromCharCode(byte);
   }
-
-  #repeat(start: number, i: number, set: Uint8Array, repeat: string): number {
-    const subject = this.#subject;
-    const fits = (at: number): boolean => at < subject.length && set[subject.charCodeAt(at)] === 1;
-    if (repeat === '-') {
-      for (let at = start; ; at++) {
-        const end = this.#match(at, i + 1);
-        if (end >= 0 || !fits(at)) return end;
-      }
-    }
-    const least = repeat === '+' ? start + 1 : start;
-    const most = repeat === '?' ? start + 1 : subject.length;
-    let at = start;
-    while (at < most && fits(at)) at++;
-    countBytes(at - start);
-    // Nothing that follows can fail.
-    if (i === this.#parts.length - 1) return at < least ? -1 : at;
-    for (; at >= least; at--) {
-      const end = this.#match(at, i + 1);
-      if (end >= 0) return end;
-    }
-    return -1;
-  }
-
-  #open(at: number, i: number, length: number): number {
-    if (this.#starts.length === capturesMax) throw fault('too many captures');
-    this.#starts.push(at);
-    this.#lengths.push(length);
-    const end = this.#match(at, i + 1);
-    if (end < 0) {
-      this.#starts.pop();
-      this.#lengths.pop();
-    }
-    return end;
-  }
-
-  #close(at: number, i: number): number {
-    const capture = this.#lengths.lastIndexOf(unfinished);
-    if (capture < 0) throw fault('invalid pattern capture');
-    this.#lengths[capture] = at - this.#starts[capture]!;
-    const end = this.#match(at, i + 1);
-    if (end < 0) this.#lengths[capture] = unfinished;
-    return end;
-  }
-
-  #balance(start: number, open: number, close: number): number {
-    const subject = this.#subject;
-    if (subject.charCodeAt(start) !== open) return -1;
-    let depth = 1;
-    for (let at = start + 1; at < subject.length; at++) {
-      const byte = subject.charCodeAt(at);
-      if (byte === close) {
-        if (--depth > 0) continue;
-        countBytes(at - start);
-        return at + 1;
-      } else if (byte === open) {
-        depth++;
-      }
-    }
-    countSteps(subject.length - start);
-    return -1;
-  }
-
-  #captured(i: number): string {
-    const [start, length] = [this.#starts[i], this.#lengths[i]];
-    if (start === undefined || length === unfinished) throw fault('invalid capture index');
-    return this.#subject.slice(start, start + Math.max(0, length!));
-  }
+  return prefix;
 }

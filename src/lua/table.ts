@@ -11,10 +11,13 @@
  */
 import type { FieldNames } from './field-names.ts';
 import { orderOf, placeKeys, type Places } from './key-order.ts';
+import { fitFor } from './long-key-map.ts';
 import type { LuaValue } from './value.ts';
 
 /** The number of keys that could be in the array part, by power of two. They are counted anew for each layout. */
 const counts = new Int32Array(32);
+/** A table with more keys than this keeps their places once it is walked, instead of finding them anew after each change. */
+const fewKeysMax = 32;
 
 export class LuaTable {
   metatable: LuaTable | undefined = undefined;
@@ -37,7 +40,10 @@ export class LuaTable {
   #hasNumbers = false;
   /** Whether a key of `hash` has lost its value, so that a new one may take its place. */
   #hasRemoved = false;
-  /** The places of the keys of `hash` once one has taken another's. Before that they follow from the order of the keys. */
+  /**
+   * The places of the keys of `hash`, once one has taken another's or many have been walked. Before that they follow
+   * from the order of the keys.
+   */
   #places: Places | undefined = undefined;
   #order: readonly LuaValue[] | undefined = undefined;
   /** The index at which `next` has found its last key. */
@@ -141,6 +147,20 @@ export class LuaTable {
     return (this.#order ??= this.#places?.inOrder() ?? orderOf(this.#hash, this.#firstHashSize));
   }
 
+  /** The same keys for a traversal that may end early. Those of a large table have gaps, and cost nothing to get. */
+  get walkedKeys(): readonly LuaValue[] {
+    if (this.#hash === undefined || this.#hash.size <= fewKeysMax) return this.otherKeys;
+    return (this.#places ??= placeKeys([...this.#hash.keys()], this.#firstHashSize)).keys;
+  }
+
+  /** Returns an index in `walkedKeys` before which no key has a value. */
+  startOf(keys: readonly LuaValue[]): number {
+    const places = this.#places;
+    if (places?.keys !== keys) return 0;
+    while (places.firstInUse < keys.length && this.named(keys[places.firstInUse]) === undefined) places.firstInUse++;
+    return places.firstInUse;
+  }
+
   /** Returns the key behind `key` in a traversal that has a value; undefined at the end, and null if `key` is not there. */
   next(key: LuaValue): LuaValue | null {
     const { array } = this;
@@ -151,12 +171,17 @@ export class LuaTable {
       for (; index < array.length; index++) if (array[index] !== undefined) return index + 1;
     }
     if (this.#hash === undefined && this.fieldNames === undefined) return index < 0 ? null : undefined;
-    const order = this.otherKeys;
-    let at = index >= 0 ? 0 : (order[this.#nextIndex] === key ? this.#nextIndex : order.indexOf(key)) + 1;
+    const order = this.walkedKeys;
+    let at = index >= 0 ? this.startOf(order) : this.#indexIn(order, key) + 1;
     if (index < 0 && at === 0) return null;
     while (at < order.length && this.named(order[at]) === undefined) at++;
     this.#nextIndex = at;
     return order[at];
+  }
+
+  #indexIn(keys: readonly LuaValue[], key: LuaValue): number {
+    if (keys[this.#nextIndex] === key) return this.#nextIndex;
+    return this.#places?.keys === keys ? this.#places.placeOf(key) : keys.indexOf(key);
   }
 
   #setInArray(key: number, value: LuaValue): void {
@@ -202,12 +227,14 @@ export class LuaTable {
 
   #setInHash(key: LuaValue, value: LuaValue): void {
     if (this.fieldNames !== undefined && this.#setField(this.fieldNames, key, value)) return;
-    const hash = this.#hash;
+    const hash = this.#hash && (this.#hash = fitFor(this.#hash, key));
+    if (this.#places !== undefined && this.#hasRemoved && value !== undefined) this.#noteRevived(this.#places, key);
     if (hash !== undefined && ((hash.size < this.#hashSize && !this.#hasRemoved) || hash.has(key))) {
       const { size } = hash;
       hash.set(key, value);
       if (value === undefined) this.#hasRemoved = true;
       if (hash.size === size) return;
+      this.#places?.add(key);
       this.#order = undefined;
       if (typeof key === 'number') this.#hasNumbers = true;
       return;
@@ -216,6 +243,12 @@ export class LuaTable {
     if (hash === undefined && this.#hashSize > 0) this.#hash = new Map();
     else this.#layOut(key);
     this.set(key, value);
+  }
+
+  /** Has traversals begin early enough for a key that had lost its value, if `key` is one. */
+  #noteRevived(places: Places, key: LuaValue): void {
+    if (places.firstInUse === 0 || this.#hash!.get(key) !== undefined || !this.#hash!.has(key)) return;
+    places.firstInUse = Math.min(places.firstInUse, places.placeOf(key));
   }
 
   /** Adds a key, perhaps in the place of one that has lost its value. Returns false if there is no room. */

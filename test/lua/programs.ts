@@ -4,10 +4,12 @@ import { connect, startRedis } from '../support/start-server.ts';
 import { escapeBytes, unescapeBytes } from '../support/quoting.ts';
 import { generateJsonProgram } from './json-program-generator.ts';
 import { generateLineProgram } from './line-program-generator.ts';
+import { generatePatternProgram } from './pattern-program-generator.ts';
 import { generateProgram } from './program-generator.ts';
 import { generateRecordProgram } from './record-program-generator.ts';
 import { generateSortProgram } from './sort-program-generator.ts';
 import { generateValueProgram } from './value-program-generator.ts';
+import { generateWalkProgram } from './walk-program-generator.ts';
 
 const LINE_END = '\n';
 
@@ -25,6 +27,8 @@ export const programSets: readonly ProgramSet[] = [
   { name: 'value-programs', count: 400, generate: generateValueProgram },
   { name: 'line-programs', count: 600, generate: generateLineProgram },
   { name: 'sort-programs', count: 200, generate: generateSortProgram },
+  { name: 'walk-programs', count: 100, generate: generateWalkProgram },
+  { name: 'pattern-programs', count: 300, generate: generatePatternProgram },
 ];
 
 /** Returns redis-server's answers in the order of the seeds. */

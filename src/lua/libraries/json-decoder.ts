@@ -3,6 +3,7 @@ import { charge, countdown, look } from '../countdown.ts';
 import { noFieldNames } from '../field-names.ts';
 import { fault, type LuaError } from '../lua-error.ts';
 import { parseNumber } from '../number-text.ts';
+import { fitFor } from '../long-key-map.ts';
 import { LuaTable } from '../table.ts';
 import { putText } from '../text-bytes.ts';
 import type { LuaValue, Userdata } from '../value.ts';
@@ -109,8 +110,7 @@ export class JsonDecoder {
         charge(bytesPerValue);
         const more = fields === undefined ? names.followedBy(name) : undefined;
         if (more === undefined) {
-          fields ??= names.mapOf(this.#take(from));
-          fields.set(name, value);
+          fields = fitFor<LuaValue, LuaValue>(fields ?? names.mapOf(this.#take(from)), name).set(name, value);
         } else {
           names = more;
           this.#values[this.#valueCount++] = value;

@@ -2,8 +2,9 @@
 import { badArgument, integerArgument, numberArgument, optionalInteger, textArgument } from '../arguments.ts';
 import { charge, countBytes, countSteps, settled } from '../countdown.ts';
 import { fault } from '../lua-error.ts';
+import { Match } from '../match.ts';
 import { index, isTrue, stringMeta, textOf } from '../operators.ts';
-import { Match, patternOf } from '../pattern.ts';
+import { patternOf } from '../pattern.ts';
 import { giving } from '../result-kinds.ts';
 import { format } from '../string-format.ts';
 import { LuaTable } from '../table.ts';
@@ -96,118 +97,104 @@ const find: LuaFunction = function find(value, pattern, from, isPlain) {
   }
   const found = search(text, sought, start);
   if (found === undefined) return undefined;
-  return [found.start + 1, found.end, ...capturesOf(found.match)];
+  return [found.start + 1, found.end, ...capturesOf(found)];
 };
 
 const matchFunction: LuaFunction = function matchFunction(value, pattern, from) {
   const text = textArgument(value, 1, 'match', arguments.length);
   const found = search(text, textArgument(pattern, 2, 'match', arguments.length), startOf(text, from, 'match'));
-  return found === undefined ? undefined : capturesOrWhole(text, found);
+  return found === undefined ? undefined : capturesOrWhole(found);
 };
-
-interface Found {
-  readonly match: Match;
-  readonly start: number;
-  readonly end: number;
-}
 
 /** Returns where `find` and `match` begin to look. A place behind the end counts as the end. */
 function startOf(text: string, from: LuaValue, name: string): number {
   return Math.min(text.length, Math.max(1, fromEnd(optionalInteger(from, 1, 3, name), text.length)) - 1);
 }
 
-function search(text: string, patternText: string, from: number): Found | undefined {
-  const pattern = patternOf(patternText);
-  const match = new Match(text, pattern);
-  for (let start = from; start <= text.length; start++) {
-    const end = match.from(start);
-    if (end >= 0) return { match, start, end };
-    if (pattern.isAnchored) break;
-  }
-  return undefined;
+function search(text: string, pattern: string, from: number): Match | undefined {
+  const match = new Match(text, patternOf(pattern));
+  return match.find(from) ? match : undefined;
 }
 
 function capturesOf(match: Match): LuaValue[] {
-  return Array.from({ length: match.captureCount }, (_, i) => match.capture(i));
+  const captures: LuaValue[] = [];
+  for (let i = 0; i < match.captureCount; i++) captures.push(match.capture(i));
+  return captures;
 }
 
-function capturesOrWhole(text: string, { match, start, end }: Found): LuaValue | LuaValue[] {
-  if (match.captureCount === 0) return text.slice(start, end);
+function capturesOrWhole(match: Match): LuaValue | LuaValue[] {
+  if (match.captureCount === 0) return match.whole;
   return match.captureCount === 1 ? match.capture(0) : capturesOf(match);
 }
 
 const gmatch: LuaFunction = function gmatch(value, pattern) {
   const text = textArgument(value, 1, 'gmatch', arguments.length);
-  const { parts } = patternOf(textArgument(pattern, 2, 'gmatch', arguments.length));
+  const sought = textArgument(pattern, 2, 'gmatch', arguments.length);
   // An anchor would make no sense, and is a plain character here.
-  const match = new Match(text, { isAnchored: false, parts });
+  const match = new Match(text, patternOf(sought.startsWith('^') ? `%${sought}` : sought));
   let from = 0;
   return () => {
-    for (let start = from; start <= text.length; start++) {
-      const end = match.from(start);
-      if (end < 0) continue;
-      from = end === start ? end + 1 : end;
-      return capturesOrWhole(text, { match, start, end });
-    }
-    from = text.length + 1;
-    return undefined;
+    const isFound = match.find(from);
+    from = isFound ? Math.max(match.end, match.start + 1) : text.length + 1;
+    return isFound ? capturesOrWhole(match) : undefined;
   };
 };
 
 const gsub: LuaFunction = function gsub(value, patternText, replacement, most) {
   const text = textArgument(value, 1, 'gsub', arguments.length);
   const pattern = patternOf(textArgument(patternText, 2, 'gsub', arguments.length));
-  const replace = replacer(text, replacement);
+  const replace = replacer(replacement);
   const limit = most === undefined ? Infinity : numberArgument(most, 4, 'gsub', arguments.length);
   const match = new Match(text, pattern);
   let result = '';
-  let at = 0;
   let copied = 0;
   let count = 0;
-  while (count < limit) {
-    const end = match.from(at);
-    if (end >= 0) {
-      count++;
-      const by = replace({ match, start: at, end });
-      result += text.slice(copied, at) + by;
-      copied = end;
-      charge(by.length);
-    }
-    if (end > at) at = end;
-    else if (at < text.length) at++;
-    else break;
+  for (let at = 0; count < limit && match.find(at); at = Math.max(match.end, match.start + 1)) {
+    count++;
+    const by = replace(match);
+    result += text.slice(copied, match.start) + by;
+    copied = match.end;
+    charge(by.length);
     if (pattern.isAnchored) break;
   }
   return [settled(result + text.slice(copied)), count];
 };
 
 /** Returns the function that replaces a match: by a text with its captures, by a table's field, or by what a function answers. */
-function replacer(text: string, replacement: LuaValue): (found: Found) => string {
+function replacer(replacement: LuaValue): (found: Match) => string {
   if (typeof replacement === 'string' || typeof replacement === 'number') {
     const template = textOf(replacement);
     if (!template.includes('%')) return () => template;
-    return (found) => template.replaceAll(/%([^]?)/g, (_, letter: string) => {
-      if (!/\d/.test(letter)) return letter === '' ? '\0' : letter;
-      return letter === '0' ? text.slice(found.start, found.end) : String(captureOrWhole(text, found, Number(letter) - 1));
-    });
+    return (found) => filled(template, found);
   }
   if (typeof replacement !== 'function' && !(replacement instanceof LuaTable)) {
     throw badArgument(3, 'gsub', 'string/function/table expected');
   }
   return (found) => {
-    const captures = capturesOrWhole(text, found);
+    const captures = capturesOrWhole(found);
     const firstCapture = Array.isArray(captures) ? captures[0] : (captures as LuaValue);
     const value = typeof replacement === 'function'
       ? first(Array.isArray(captures) ? replacement(...captures) : replacement(captures as LuaValue))
       : index(replacement, firstCapture, '');
-    if (!isTrue(value)) return text.slice(found.start, found.end);
+    if (!isTrue(value)) return found.whole;
     if (typeof value !== 'string' && typeof value !== 'number') throw fault(`invalid replacement value (a ${typeName(value)})`);
     return textOf(value);
   };
 }
 
-function captureOrWhole(text: string, { match, start, end }: Found, i: number): string | number {
-  return i === 0 && match.captureCount === 0 ? text.slice(start, end) : match.capture(i);
+/** Returns a replacement with the captures in the place of %0 to %9. */
+function filled(template: string, match: Match): string {
+  let text = '';
+  let from = 0;
+  for (let at = template.indexOf('%'); at >= 0; at = template.indexOf('%', from)) {
+    const letter = template[at + 1] ?? '\0';
+    text += template.slice(from, at);
+    if (letter < '0' || letter > '9') text += letter;
+    else if (letter === '0' || (letter === '1' && match.captureCount === 0)) text += match.whole;
+    else text += match.capture(Number(letter) - 1);
+    from = at + 2;
+  }
+  return text + template.slice(from);
 }
 
 /** The library, which strings use as well. No script can change either, so all have the same. */
