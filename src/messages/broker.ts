@@ -2,6 +2,7 @@
  * Which clients of one door are subscribed to which channel, and the way of a message to them. All threads learn from the audience
  * (channel/audience.ts) which doors a message has to go to.
  */
+import { ChurnMap, ChurnSet } from '../base/churn-map.ts';
 import { type Audience, Interest } from '../channel/audience.ts';
 import { Glob } from '../structures/glob.ts';
 import { countReceivers } from './count-receivers.ts';
@@ -41,7 +42,7 @@ interface Pattern<Client> {
   readonly name: string;
   readonly bytes: Uint8Array;
   readonly glob: Glob;
-  readonly subscribers: Set<Client>;
+  readonly subscribers: ChurnSet<Client>;
 }
 
 /** Messages of other nodes keep coming while the door's list waits for a disk or for replicas. They may take so much, each with its overhead. */
@@ -51,9 +52,9 @@ const overheadBytes = 512;
 export class Broker<Client extends Subscriber = Subscriber> {
   readonly #deliver: Deliver<Client>;
   readonly #parts: BrokerParts<Client>;
-  readonly #channels = new Map<string, Set<Client>>();
-  readonly #shardChannels = new Map<string, Set<Client>>();
-  readonly #patterns = new Map<string, Pattern<Client>>();
+  readonly #channels = new ChurnMap<string, ChurnSet<Client>>();
+  readonly #shardChannels = new ChurnMap<string, ChurnSet<Client>>();
+  readonly #patterns = new ChurnMap<string, Pattern<Client>>();
   readonly #encoder = new MessageEncoder();
   readonly #listeners: PublishListener[] = [];
   readonly #joining = new Set<Client>();
@@ -148,11 +149,11 @@ export class Broker<Client extends Subscriber = Subscriber> {
       this.#tell(subscribers, hears, undefined);
     }
     if (isSharded || this.#patterns.size === 0) return;
-    for (const { name, bytes, glob, subscribers: some } of this.#patterns.values()) {
-      if (!glob.matches(channelBytes, channelAt, channelLength)) continue;
+    this.#patterns.forEach(({ name, bytes, glob, subscribers: some }) => {
+      if (!glob.matches(channelBytes, channelAt, channelLength)) return;
       this.#encoder.message('pmessage', bytes, message);
       this.#tell(some, hears, name);
-    }
+    });
   }
 
   /** False if the client was subscribed already. */
@@ -196,9 +197,9 @@ export class Broker<Client extends Subscriber = Subscriber> {
   }
 
   #endShardChannels(isGone: (channel: string) => boolean): void {
-    for (const [name, subscribers] of this.#shardChannels) {
+    for (const name of this.#shardChannels.keys()) {
       if (!isGone(name)) continue;
-      for (const client of subscribers) {
+      for (const client of this.#shardChannels.get(name)!) {
         const left = client.subscriptions!.shardChannels.size - 1;
         this.unsubscribe(client, SubscriptionKind.shardChannel, name);
         this.#encoder.end('sunsubscribe', name, left);
@@ -211,7 +212,7 @@ export class Broker<Client extends Subscriber = Subscriber> {
 
   /** Channels or patterns with subscribers in this door, other than the links on which nodes fetch events for their own clients. */
   names(kind: SubscriptionKind): Iterable<string> {
-    return this.#tableOf(kind).keys().filter((name) => this.#subscribersOf(kind, name).values().some(({ modes }) => modes.isShared !== true));
+    return this.#tableOf(kind).keys().filter((name) => this.#subscribersOf(kind, name).keys().some(({ modes }) => modes.isShared !== true));
   }
 
   /** The number of those in all doors. */
@@ -228,9 +229,11 @@ export class Broker<Client extends Subscriber = Subscriber> {
     return this.#parts.audience.count(kind, name, 0, name.length);
   }
 
-  #tell(subscribers: ReadonlySet<Client>, hears: Hears<Client> | undefined, pattern: string | undefined): void {
+  #tell(subscribers: ChurnSet<Client>, hears: Hears<Client> | undefined, pattern: string | undefined): void {
     const { length } = this.#encoder;
-    for (const client of subscribers) if (hears === undefined || hears(client, pattern)) this.#deliver(client, this.#encoder.bytesFor(client.modes), length);
+    subscribers.forEach((_, client) => {
+      if (hears?.(client, pattern) !== false) this.#deliver(client, this.#encoder.bytesFor(client.modes), length);
+    });
     this.#encoder.clear();
   }
 
@@ -248,14 +251,14 @@ export class Broker<Client extends Subscriber = Subscriber> {
     audience.setInterest(Interest.messages, door, this.#listeners.length > 0 || this.#joining.size > 0);
   }
 
-  #tableOf(kind: SubscriptionKind): Map<string, unknown> {
+  #tableOf(kind: SubscriptionKind): Pick<ChurnMap<string, object>, 'has' | 'delete' | 'keys'> {
     if (kind === SubscriptionKind.pattern) return this.#patterns;
     return kind === SubscriptionKind.channel ? this.#channels : this.#shardChannels;
   }
 
-  #subscribersOf(kind: SubscriptionKind, name: string): Set<Client> {
+  #subscribersOf(kind: SubscriptionKind, name: string): ChurnSet<Client> {
     if (kind === SubscriptionKind.pattern) return found(this.#patterns, name, () => newPattern<Client>(name)).subscribers;
-    return found(kind === SubscriptionKind.channel ? this.#channels : this.#shardChannels, name, () => new Set<Client>());
+    return found(kind === SubscriptionKind.channel ? this.#channels : this.#shardChannels, name, () => new ChurnSet<Client>());
   }
 }
 
@@ -264,7 +267,7 @@ export function mayNameEvents(kind: SubscriptionKind, name: string): boolean {
   return kind === SubscriptionKind.pattern ? /^(?:__|_?[*?[\\])/.test(name) : kind === SubscriptionKind.channel && name.startsWith('__');
 }
 
-function found<Value>(table: Map<string, Value>, name: string, make: () => Value): Value {
+function found<Value extends object>(table: ChurnMap<string, Value>, name: string, make: () => Value): Value {
   let value = table.get(name);
   if (value === undefined) table.set(name, (value = make()));
   return value;
@@ -272,5 +275,5 @@ function found<Value>(table: Map<string, Value>, name: string, make: () => Value
 
 function newPattern<Client>(name: string): Pattern<Client> {
   const bytes = Buffer.from(name, 'latin1');
-  return { name, bytes, glob: new Glob().of(bytes), subscribers: new Set() };
+  return { name, bytes, glob: new Glob().of(bytes), subscribers: new ChurnSet() };
 }

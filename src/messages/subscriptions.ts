@@ -1,4 +1,5 @@
 /** What one client is subscribed to. Names and patterns are Latin-1 texts, one character a byte. */
+import { ChurnSet, type ReadonlyChurnSet } from '../base/churn-map.ts';
 import { Topic } from '../channel/audience.ts';
 
 export const SubscriptionKind = { channel: Topic.channel, pattern: Topic.pattern, shardChannel: Topic.shardChannel } as const;
@@ -11,17 +12,17 @@ export function bytesOfName(name: string): number {
 
 export class Subscriptions {
   usedBytes = 0;
-  readonly #names = [new Set<string>(), new Set<string>(), new Set<string>()] as const;
+  readonly #names = [new ChurnSet<string>(), new ChurnSet<string>(), new ChurnSet<string>()] as const;
 
-  get channels(): ReadonlySet<string> {
+  get channels(): ReadonlyChurnSet<string> {
     return this.#names[SubscriptionKind.channel];
   }
 
-  get patterns(): ReadonlySet<string> {
+  get patterns(): ReadonlyChurnSet<string> {
     return this.#names[SubscriptionKind.pattern];
   }
 
-  get shardChannels(): ReadonlySet<string> {
+  get shardChannels(): ReadonlyChurnSet<string> {
     return this.#names[SubscriptionKind.shardChannel];
   }
 
@@ -29,7 +30,7 @@ export class Subscriptions {
     return this.#names.every(({ size }) => size === 0);
   }
 
-  of(kind: SubscriptionKind): ReadonlySet<string> {
+  of(kind: SubscriptionKind): ReadonlyChurnSet<string> {
     return this.#names[kind];
   }
 

@@ -7,6 +7,7 @@
  *
  * A reader's keys are kept by the door of the client who is told. If that is another door, the reader is a guest there.
  */
+import { ChurnMap } from '../base/churn-map.ts';
 import { type Audience, Interest, Topic } from '../channel/audience.ts';
 import type { TrackedKeys } from '../channel/tracked-keys.ts';
 import type { InOrder } from './in-order.ts';
@@ -76,7 +77,7 @@ export class Tracking<Client extends TrackedClient> {
   /** The ids of connected clients whose keys were tracked. If they want it again, they are told of what they have read before. */
   readonly #former = new Set<number>();
   /** Maps each key to the id of its one reader, or to the set of several. Readers that have gone stay until the key changes. */
-  readonly #readers = new Map<string, number | Set<number>>();
+  readonly #readers = new ChurnMap<string, number | Set<number>>();
   /** Maps each prefix to the clients that are told, and to the keys that have changed since the last broadcast, each with the client that has changed it. */
   readonly #prefixes = new Map<string, { readonly clients: Set<Client>; readonly changed: Map<string, Client | undefined> }>();
   readonly #writer = new InvalidationWriter();
@@ -127,8 +128,8 @@ export class Tracking<Client extends TrackedClient> {
 
   #shrink(): void {
     const told = new Map<Client, string[]>();
-    for (const name of this.#readers.keys()) {
-      if (!this.#isOverLimit()) break;
+    while (this.#isOverLimit()) {
+      const name = this.#readers.nextKey()!;
       for (const client of this.#forget(name)) {
         const names = told.get(client);
         if (names === undefined) told.set(client, [name]);
@@ -169,13 +170,13 @@ export class Tracking<Client extends TrackedClient> {
   takeKeys(clients: readonly Client[]): Map<number, string[]> {
     const taken = new Map(clients.filter(({ id }) => this.#clients.has(id)).map(({ id }) => [id, [] as string[]]));
     if (taken.size === 0) return taken;
-    for (const [name, readers] of this.#readers) {
+    this.#readers.forEach((readers, name) => {
       for (const id of readers instanceof Set ? readers : [readers]) {
         if (taken.get(id)?.push(name) === undefined) continue;
         if (readers instanceof Set && readers.size > 1) this.itemCount -= Number(readers.delete(id));
         else this.#forget(name);
       }
-    }
+    });
     return taken;
   }
 
@@ -252,7 +253,7 @@ export class Tracking<Client extends TrackedClient> {
   /** The client at a position has been answered with what is under a key, which a shard has added to the tracked keys. */
   noteRead(position: number, name: string): void {
     this.#addReader(position, name);
-    if (this.#isOverLimit()) this.#invalidate(this.#readers.keys().next().value!, undefined);
+    if (this.#isOverLimit()) this.#invalidate(this.#readers.nextKey()!, undefined);
   }
 
   #addReader(position: number, name: string): void {

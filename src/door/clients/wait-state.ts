@@ -6,6 +6,8 @@ import { Wait } from './wait.ts';
 export class WaitState {
   /** The reason why the client's next command is not taken up. */
   reason: Wait = Wait.nothing;
+  /** The client's key among those that wait for this reason. */
+  ticket = -1;
   /** The client's command that has to wait. */
   held: Request | undefined;
   /** The shards of the command in hand, if there was no room for it. */

@@ -14,8 +14,36 @@ interface Shards {
   isReadingFor(position: number): boolean;
 }
 
+/**
+ * Clients in the order in which they came. Each wait has a new key, since a Set of thousands gets slow for a client
+ * that joins and leaves it again and again (base/churn-map.ts).
+ */
+class Line {
+  readonly #byTicket = new Map<number, Session>();
+  #ticket = 0;
+
+  get size(): number {
+    return this.#byTicket.size;
+  }
+
+  [Symbol.iterator](): MapIterator<Session> {
+    return this.#byTicket.values();
+  }
+
+  add(session: Session): void {
+    do this.#ticket = (this.#ticket + 1) & 0x3fff_ffff;
+    while (this.#byTicket.has(this.#ticket));
+    this.#byTicket.set((session.wait.ticket = this.#ticket), session);
+  }
+
+  delete({ wait }: Session): void {
+    this.#byTicket.delete(wait.ticket);
+    wait.ticket = -1;
+  }
+}
+
 export class Waiting {
-  readonly #clients = Object.values(Wait).map(() => new Set<Session>());
+  readonly #clients = Object.values(Wait).map(() => new Line());
   readonly #shards: Shards;
   readonly #attempt: (session: Session, action: (session: Session) => void) => void;
   readonly #resume: (session: Session) => void;
@@ -28,7 +56,7 @@ export class Waiting {
   }
 
   /** Returns the clients that wait for `reason`, the longest waiting first. */
-  for(reason: Wait): ReadonlySet<Session> {
+  for(reason: Wait): Pick<Line, 'size' | typeof Symbol.iterator> {
     return this.#clients[reason]!;
   }
 

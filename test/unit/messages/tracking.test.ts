@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { Control } from '../../../src/channel/control.ts';
 import { Tracking, type TrackedClient, type TrackingMode } from '../../../src/messages/tracking.ts';
+import { cpuMsOf } from '../../support/cpu-time.ts';
 import { inOrder } from './at-once.ts';
 
 const plain: TrackingMode<TrackedClient> = {
@@ -111,4 +112,21 @@ it('keeps the keys of another door\'s client that redirects to one of this door'
   expect([told, tracking.clientCount]).toEqual([['1 message __redis__:invalidate a', '7 is broken'], 0]);
   tracking.dropGuest(7);
   expect(tracking.isInUse).toBe(false);
+});
+
+it('takes no longer for a hot key among many, or at the limit, than for a new key', () => {
+  const { tracking, track, read } = rig();
+  const client = track(1);
+  for (let i = 0; i < 70_000; i++) read(client, `old:${i}`);
+  const cost = (nameOf: (i: number) => string, changes: boolean): number => cpuMsOf(() => {
+    for (let i = 0; i < 20_000; i++) {
+      read(client, nameOf(i));
+      if (changes) tracking.noteChange(nameOf(i), 0, true);
+    }
+  }, 1);
+  const boundMs = 2 * cost((i) => `new:${i}`, true) + 10;
+  expect(cost(() => 'hot', true)).toBeLessThan(boundMs);
+  tracking.limit(70_000);
+  expect(cost((i) => `more:${i}`, false)).toBeLessThan(boundMs);
+  expect(tracking.keyCount).toBe(70_000);
 });
