@@ -43,7 +43,7 @@ export function encodeText(text: string, { encoding, hasMark }: TextForm): Buffe
 
 /** Returns a text in the form that has one character for each byte. */
 export function byteText(text: string): string {
-  return encodeText(text, { encoding: 'utf8', hasMark: false }).toString('latin1');
+  return /[^ -~]/.test(text) ? encodeText(text, { encoding: 'utf8', hasMark: false }).toString('latin1') : text;
 }
 
 /** Reverses `byteText`. */

@@ -14,7 +14,7 @@ import { fatal, readConfigFile, readConfigText, ReadState } from './config-reade
 import type { CommandLine } from './command-line.ts';
 import { misfitOf } from './database-limits.ts';
 import { ignoredText, ignoredTexts } from './ignored.ts';
-import { isPattern, matchesPattern } from './name-pattern.ts';
+import { isPattern, matcherOf } from './name-pattern.ts';
 import { OptionError } from './option.ts';
 import type { Option } from './option.ts';
 import { defaultValues, findOption, isSensitive, options, optionsByName } from './options.ts';
@@ -25,6 +25,8 @@ import { systemReason } from './system-reason.ts';
 import { opensWhatIsClosed, plainPassword } from './user-lines.ts';
 import type { UserLine, WrittenUser } from './user-lines.ts';
 import { shardsToHold, usualCounts } from './thread-counts.ts';
+
+const visibleNames = [...optionsByName].filter(([, { option }]) => !option.hidden).map(([name]) => name);
 
 /** Called after values have changed. If it throws or rejects, the change is refused with the error's message as the reason. */
 export type ChangeHook = (values: ConfigValues) => void | Promise<void>;
@@ -181,16 +183,15 @@ export class Config {
 
   /** Returns the names and values that match any of the patterns. A name that is no pattern is returned as it was written. */
   configGet(patterns: readonly string[]): [name: string, value: string][] {
-    const matches = new Map<string, string>();
+    const matches = new Map<string, [name: string, value: string]>();
     for (const pattern of patterns) {
-      const names = isPattern(pattern) ? this.#visibleNames().filter((name) => matchesPattern(pattern, name)) : [pattern];
-      for (const name of names) {
-        const found = findOption(name);
-        const isNew = ![...matches.keys()].some((known) => known.toLowerCase() === name.toLowerCase());
-        if (found !== undefined && isNew) matches.set(name, this.#text(found));
+      for (const name of isPattern(pattern) ? visibleNames.filter(matcherOf(pattern)) : [pattern]) {
+        const key = name.toLowerCase();
+        const found = optionsByName.get(key);
+        if (found !== undefined && !matches.has(key)) matches.set(key, [name, this.#text(found)]);
       }
     }
-    return [...matches];
+    return [...matches.values()];
   }
 
   /** Whether the value of an option must be kept out of logs. */
@@ -348,10 +349,6 @@ export class Config {
     if (option.denyLoading && setter.isLoading) {
       throw new ConfigError('LOADING Redis is loading the dataset in memory');
     }
-  }
-
-  #visibleNames(): string[] {
-    return [...optionsByName].filter(([, { option }]) => !option.hidden).map(([name]) => name);
   }
 
   #text({ name, option }: NamedOption): string {

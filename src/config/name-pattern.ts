@@ -2,9 +2,12 @@
  * Matches option names against the patterns of CONFIG GET: `*`, `?`, `[abc]`, `[^a-z]` and `\` before a literal character, in any
  * letter case. It only ever returns to the last star, so the cost is at most the length of the pattern times that of the name.
  */
-export function matchesPattern(pattern: string, name: string): boolean {
+export function matcherOf(pattern: string): (name: string) => boolean {
   const elements = parsePattern(pattern.toLowerCase());
-  const text = name.toLowerCase();
+  return (name) => matches(elements, name.toLowerCase());
+}
+
+function matches(elements: readonly Element[], text: string): boolean {
   let element = 0;
   let at = 0;
   let starElement = -1;
@@ -12,6 +15,7 @@ export function matchesPattern(pattern: string, name: string): boolean {
   while (at < text.length) {
     const current = elements[element];
     if (current === 'star') {
+      if (element === elements.length - 1) return true;
       starElement = element;
       starAt = at;
       element += 1;

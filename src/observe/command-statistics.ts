@@ -90,8 +90,8 @@ export class CommandStatistics {
 export function percentileUs({ total, buckets }: Histogram, percentile: number): number {
   const wanted = Math.max(1, Math.floor((percentile / 100) * total + 0.5));
   let seen = 0;
-  for (const [bucket, count] of buckets.entries()) {
-    seen += count;
+  for (let bucket = 0; bucket < buckets.length; bucket++) {
+    seen += buckets[bucket]!;
     if (seen >= wanted) return bucketUpperUs(bucket);
   }
   return bucketUpperUs(histogramBuckets - 1);

@@ -7,7 +7,6 @@
  *
  * `maxmemory` limits what is used. Fragmentation is what is held and not used; Node's own memory does not count as such.
  */
-import { processResidentBytes } from '../base/system-memory.ts';
 import { type InfoSource, usedBytesOf } from './info/info-source.ts';
 import type { ReplicationFigures } from './replication-figures.ts';
 
@@ -27,7 +26,6 @@ export interface MemoryFigures {
   readonly fragmentationBytes: number;
   /** How much larger the process is than it would be without fragmentation. It is below 1 if a part of the data has been swapped out. */
   readonly fragmentationRatio: number;
-  readonly keyCount: number;
   /** The size of effects that the log thread has not taken yet. */
   readonly logBytes: number;
   /** The size of messages that wait to be sent to other nodes of the cluster. */
@@ -47,8 +45,10 @@ export interface ReplicationMemory {
   readonly replicaBytes: number;
 }
 
-export function memoryFigures(source: InfoSource, sampled: { readonly peakBytes: number; readonly startupBytes: number }): MemoryFigures {
-  const { keyspaces, links } = source.pool;
+export function memoryFigures(
+  source: InfoSource, sampled: { readonly peakBytes: number; readonly startupBytes: number }, residentBytes: number,
+): MemoryFigures {
+  const { keyspaces } = source.pool;
   const usedBytes = usedBytesOf(source);
   const { startupBytes } = sampled;
   const peakBytes = Math.max(sampled.peakBytes, usedBytes);
@@ -58,7 +58,6 @@ export function memoryFigures(source: InfoSource, sampled: { readonly peakBytes:
   }, 0);
   const datasetBytes = usedBytes - overheadBytes;
   const heldBytes = keyspaces.reduce((sum, { arena }) => sum + arena.residentBytes, 0);
-  const residentBytes = processResidentBytes();
   const fragmentationBytes = heldBytes - usedBytes;
   return {
     usedBytes, peakBytes, startupBytes, overheadBytes, datasetBytes,
@@ -67,12 +66,15 @@ export function memoryFigures(source: InfoSource, sampled: { readonly peakBytes:
     reservedBytes: keyspaces.reduce((sum, { arena }) => sum + arena.reservedBytes, 0),
     heldBytes, residentBytes, fragmentationBytes,
     fragmentationRatio: residentBytes / Math.max(residentBytes - fragmentationBytes, usedBytes),
-    keyCount: databaseKeys(source).reduce((sum, { keyCount }) => sum + keyCount, 0),
-    logBytes: links.reduce((sum, { effects }) => sum + (effects === undefined ? 0 : (effects.written - effects.consumed) | 0), 0),
+    logBytes: logBytesOf(source),
     scriptBytes: source.pool.control.scripts.usedBytes,
     functionBytes: source.pool.control.scripts.functions.usedBytes,
     clusterLinkBytes: source.cluster?.links().reduce((sum, { waitingBytes }) => sum + waitingBytes, 0) ?? 0,
   };
+}
+
+export function logBytesOf({ pool: { links } }: InfoSource): number {
+  return links.reduce((sum, { effects }) => sum + (effects === undefined ? 0 : (effects.written - effects.consumed) | 0), 0);
 }
 
 export function replicationMemory({ backlog, replicas }: ReplicationFigures): ReplicationMemory {
@@ -97,7 +99,9 @@ export function databaseKeys({ pool }: InfoSource): DatabaseKeys[] {
   const { keyspaces, stats } = pool;
   return Array.from({ length: keyspaces[0]!.databaseCount }, (_, db) => {
     let [keyCount, volatileCount, expiringFieldsCount, ttlMs] = [0, 0, 0, 0];
-    for (const [shard, keyspace] of keyspaces.entries()) {
+    for (let shard = 0; shard < keyspaces.length; shard++) {
+      const keyspace = keyspaces[shard]!;
+      if (keyspace.keyCount(db) === 0) continue;
       keyCount += keyspace.keyCount(db);
       volatileCount += keyspace.volatileCount(db);
       expiringFieldsCount += keyspace.expiringFieldsCount(db);

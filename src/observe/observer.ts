@@ -4,17 +4,22 @@
  */
 import { resolve } from 'node:path';
 import type { Clock } from '../base/clock.ts';
+import { OneAtATime } from '../base/one-at-a-time.ts';
+import { processResidentBytes } from '../base/system-memory.ts';
+import { timeSlices } from '../base/time-slices.ts';
 import { watchGarbageCollection } from '../channel/gc-watch.ts';
 import { CommandStatistics } from './command-statistics.ts';
 import { coldValuesOf } from './info/cold-fields.ts';
 import { allStats, type InfoSource } from './info/info-source.ts';
-import { infoText, infoTextInSlices } from './info/info.ts';
-import type { InfoContext, Viewer } from './info/section.ts';
+import { infoText, infoTextInSlices, takesLong } from './info/info.ts';
+import { PlainInfo } from './info/plain-info.ts';
+import type { DoorTask, InfoContext, Viewer } from './info/section.ts';
 import { LatencyMonitor } from './latency-monitor.ts';
 import { latencyGraph, latencyReport } from './latency-report.ts';
 import { LogSizes } from './log-sizes.ts';
-import { memoryFigures, type MemoryFigures, type ReplicationMemory, replicationMemory } from './memory-figures.ts';
+import { databaseKeys, memoryFigures, type MemoryFigures, type ReplicationMemory, replicationMemory } from './memory-figures.ts';
 import { memoryReport } from './memory-report.ts';
+import { ProcessFigures } from './process-figures.ts';
 import type { ReplicationFigures } from './replication-figures.ts';
 import { RequestLatencies } from './request-latencies.ts';
 import { Sampler } from './sampler.ts';
@@ -39,6 +44,12 @@ export class Observer {
   /** The directory of the append-only files, which stays the same as long as the process lives. */
   readonly #logDirectory: string;
   #logLookDueMs = 0;
+  #process: ProcessFigures;
+  readonly #plain = new PlainInfo();
+  readonly #sliced = new OneAtATime();
+  readonly #asked = new Map<DoorTask, { readonly afterCount: number; readonly answers: Promise<unknown[]> }>();
+  #slicedCount = 0;
+  #pause: (() => Promise<void>) | undefined;
 
   /** `namesById` has the commands' full names, in the order of their counters. */
   constructor(source: ObservedNode, namesById: readonly string[], nowMs: number) {
@@ -46,6 +57,7 @@ export class Observer {
     this.#traffic = new Traffic(source);
     this.#sampler = new Sampler(source, this.#traffic, nowMs);
     this.commands = new CommandStatistics(allStats(source), namesById);
+    this.#process = new ProcessFigures(source.stats, this.commands);
     this.requests = new RequestLatencies(source.doors.figures);
     const { dir, appenddirname } = source.config.values;
     this.#logDirectory = resolve(dir, appenddirname);
@@ -75,22 +87,46 @@ export class Observer {
     return infoText(wanted, this.#context(nowMs, viewer));
   }
 
-  /** Resolves with the same text, without holding the thread up for all of it. */
+  /** Returns the default sections as bytes, which are valid until the next call. */
+  plainInfo(nowMs: number, viewer: Viewer): Uint8Array {
+    return this.#plain.bytesFor(this.#context(nowMs, viewer));
+  }
+
+  /** Whether `info` would hold the thread up for more than a moment. */
+  takesLong(wanted: readonly string[]): boolean {
+    return takesLong(wanted, this.#source);
+  }
+
+  /**
+   * Resolves with the same text, without holding the thread up for all of it. Many at once take turns, and share the
+   * doors' answers if these were asked for after the call.
+   */
   infoInSlices(wanted: readonly string[], clock: Clock, viewer?: Viewer): Promise<string> {
-    return infoTextInSlices(wanted, this.#context(clock.now(), viewer), clock);
+    const number = ++this.#slicedCount;
+    const pause = (this.#pause ??= timeSlices(clock));
+    const ask = (task: DoorTask): Promise<unknown[]> => {
+      if ((this.#asked.get(task)?.afterCount ?? 0) < number) {
+        this.#asked.set(task, { afterCount: this.#slicedCount, answers: this.#source.doors.ask(task) });
+      }
+      return this.#asked.get(task)!.answers;
+    };
+    return this.#sliced.use(() => infoTextInSlices(wanted, this.#context(clock.now(), viewer), pause, ask));
   }
 
   #context(nowMs: number, viewer: Viewer = { db: 0 }): InfoContext {
     this.#sampler.noteMemory(nowMs);
     return {
       source: this.#source, sampler: this.#sampler, traffic: this.#traffic, commands: this.commands, logSizes: this.logSizes,
-      requests: this.requests, replication: this.#source.replication.figures(), nowMs, ...viewer,
+      process: this.#process, requests: this.requests, replication: this.#source.replication.figures(), nowMs,
+      db: viewer.db, seesPrimary: viewer.seesPrimary === true,
     };
   }
 
-  memory(): MemoryFigures & ReplicationMemory & { readonly clientBufferBytes: number } {
+  memory(): MemoryFigures & ReplicationMemory & { readonly clientBufferBytes: number; readonly keyCount: number } {
     return {
-      ...memoryFigures(this.#source, this.#sampler), ...replicationMemory(this.#source.replication.figures()),
+      ...memoryFigures(this.#source, this.#sampler, processResidentBytes()),
+      ...replicationMemory(this.#source.replication.figures()),
+      keyCount: databaseKeys(this.#source).reduce((sum, { keyCount }) => sum + keyCount, 0),
       clientBufferBytes: this.#traffic.measure().bufferBytes,
     };
   }
@@ -113,6 +149,7 @@ export class Observer {
   /** Carries out CONFIG RESETSTAT. Shards go on counting meanwhile, so a few of their latest counts may stay. */
   reset(nowMs: number): void {
     for (const stats of allStats(this.#source)) stats.reset();
+    this.#process = new ProcessFigures(this.#source.stats, this.commands);
     this.#traffic.reset();
     this.requests.reset();
     this.#sampler.reset(nowMs);

@@ -28,9 +28,17 @@ export class RequestLatencies {
   /** A copy for each of the last seconds, the oldest first. */
   #copies = [this.#atReset];
   #tickCount = 0;
+  readonly #ofDoors: readonly (readonly [name: string, parts: readonly Durations[]])[];
+  /** The last latencies, each with its number of requests, and the copy from which their last seconds count. */
+  #known = new Map<string, { readonly count: number; readonly latency: Latency }>();
+  #knownFrom: Copy | undefined;
 
   constructor({ requests }: DoorFigures) {
     this.#doors = requests;
+    this.#ofDoors = [
+      ['total', requests.map(({ whole }) => whole)],
+      ...waitCauses.map((name, cause) => [name, requests.map(({ byCause }) => byCause[cause]!)] as const),
+    ];
   }
 
   /** Has to be called ten times a second. */
@@ -45,15 +53,24 @@ export class RequestLatencies {
     this.#replicas.set(address, durations);
     if (this.#replicas.size > replicasMax) {
       const [oldest] = this.#replicas.keys();
-      for (const each of [this.#replicas, this.#atReset, ...this.#copies]) each.delete(oldest!);
+      for (const each of [this.#replicas, this.#known, this.#atReset, ...this.#copies]) each.delete(oldest!);
     }
     return durations;
   }
 
+  /** A latency that has not changed since the last call is the same object. */
   all(): Latency[] {
-    return Array.from(this.#copy(), ([name, now]) => {
+    const oldest = this.#copies[0]!;
+    if (oldest !== this.#knownFrom) [this.#known, this.#knownFrom] = [new Map(), oldest];
+    return this.#parts().map(([name, parts]) => {
+      const count = parts.reduce((sum, part) => sum + part.count, 0);
+      const known = this.#known.get(name);
+      if (known?.count === count) return known.latency;
+      const now = sumOf(parts);
       const since = (copy: Copy): Durations => new Durations().merge(now).merge(copy.get(name), -1);
-      return { name, isReplica: this.#replicas.has(name), sinceReset: since(this.#atReset), recent: since(this.#copies[0]!) };
+      const latency = { name, isReplica: this.#replicas.has(name), sinceReset: since(this.#atReset), recent: since(oldest) };
+      this.#known.set(name, { count, latency });
+      return latency;
     });
   }
 
@@ -68,11 +85,12 @@ export class RequestLatencies {
   }
 
   #copy(): Copy {
-    return new Map([
-      ['total', sumOf(this.#doors.map(({ whole }) => whole))],
-      ...waitCauses.map((name, cause) => [name, sumOf(this.#doors.map(({ byCause }) => byCause[cause]!))] as const),
-      ...Array.from(this.#replicas, ([address, durations]) => [address, sumOf([durations])] as const),
-    ]);
+    return new Map(this.#parts().map(([name, parts]) => [name, sumOf(parts)]));
+  }
+
+  /** Returns the histograms that add up to each latency. */
+  #parts(): (readonly [name: string, parts: readonly Durations[]])[] {
+    return [...this.#ofDoors, ...Array.from(this.#replicas, ([address, durations]) => [address, [durations]] as const)];
   }
 }
 

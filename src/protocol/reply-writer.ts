@@ -258,13 +258,14 @@ export class ReplyWriter {
   }
 
   /** Writes a text for people as UTF-8. In RESP3 its format is sent too. */
-  verbatim(format: 'txt' | 'mkd', text: string): void {
+  verbatim(format: 'txt' | 'mkd', text: string | Uint8Array): void {
+    const encoded = typeof text === 'string' ? Buffer.from(text, 'utf8') : text;
     if (this.resp === 2) {
-      this.bulkString(text);
+      this.bulk(encoded, 0, encoded.length);
       return;
     }
-    const encoded = Buffer.from(`${format}:${text}`, 'utf8');
-    this.#header(VERBATIM, encoded.length);
+    this.#header(VERBATIM, format.length + 1 + encoded.length);
+    this.#shortText(`${format}:`);
     this.raw(encoded, 0, encoded.length);
     this.#lineEnd();
   }

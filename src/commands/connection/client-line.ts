@@ -18,8 +18,25 @@ export function ownLine(call: AnyDoorCall): string {
 
 /** The line of a client that has not asked for it. */
 export function clientLine(session: Client, nowMs: number, request = waitingRequest(session)): string {
-  const shown = fieldsOf(session, request, nowMs);
-  return shown.filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${value}`).join(' ');
+  const { connection, who, modes, subscriptions, transaction } = session;
+  const { input, output, descriptor } = connection;
+  // Only Valkey has `capa`. It is shown only where it says something, so that all other lines are Redis's.
+  const capabilities = clientCapabilities(session);
+  return `id=${session.id} addr=${connection.peerAddress} laddr=${connection.localAddress}` +
+    `${descriptor === undefined ? '' : ` fd=${descriptor}`} name=${who.name}` +
+    ` age=${ageSeconds(session, nowMs)} idle=${idleSeconds(session, nowMs)} flags=${clientFlags(session)}` +
+    `${capabilities && ` capa=${capabilities}`} db=${modes.db} sub=${subscriptions?.channels.size ?? 0}` +
+    ` psub=${subscriptions?.patterns.size ?? 0} ssub=${subscriptions?.shardChannels.size ?? 0}` +
+    ` multi=${transaction?.count ?? -1} watch=${session.watchedKeys.size} qbuf=${request.queryBytes}` +
+    ` qbuf-free=${input.capacityBytes - input.length} argv-mem=${request.argumentBytes}` +
+    ` multi-mem=${transaction?.byteLength ?? 0} rbs=${output.chunkBytes} rbp=${output.recentPeakBytes}` +
+    ` obl=${output.collectedBytes} oll=${output.queuedChunks} omem=${output.queuedBytes + session.replies.earlyBytes}` +
+    ` tot-mem=${clientBytes(session, request.argumentBytes)}` +
+    ` events=${connection.reading ? 'r' : ''}${output.pendingBytes > 0 ? 'w' : ''}` +
+    ` cmd=${session.lastCommandName ?? 'NULL'} user=${who.isPrimary ? '(superuser)' : who.user}` +
+    ` redir=${modes.tracking?.redirectId ?? -1} resp=${modes.resp} lib-name=${who.libName} lib-ver=${who.libVersion}` +
+    ` io-thread=${session.door ?? 0} tot-net-in=${connection.receivedBytes} tot-net-out=${output.writtenBytes}` +
+    ` tot-cmds=${session.commandCount}`;
 }
 
 /** What a client has sent that is not answered, in bytes: all of it, and the arguments of the command whose turn it is. */
@@ -66,54 +83,6 @@ export function clientFlags(session: Client): string {
 /** Returns the letters of what CLIENT CAPA has told of the client. */
 export function clientCapabilities(session: Client): string {
   return session.modes.redirects ? 'r' : '';
-}
-
-function fieldsOf(
-  session: Client, { queryBytes, argumentBytes }: OpenRequest, nowMs: number,
-): (readonly [name: string, value: string | number | undefined])[] {
-  const { connection } = session;
-  const { input, output } = connection;
-  const queuedBytes = session.transaction?.byteLength ?? 0;
-  const outputBytes = output.queuedBytes + session.replies.earlyBytes;
-  return [
-    ['id', session.id],
-    ['addr', connection.peerAddress],
-    ['laddr', connection.localAddress],
-    ['fd', connection.descriptor],
-    ['name', session.who.name],
-    ['age', ageSeconds(session, nowMs)],
-    ['idle', idleSeconds(session, nowMs)],
-    ['flags', clientFlags(session)],
-    // Only Valkey has this field. It is shown only where it says something, so that all other lines are Redis's.
-    ['capa', clientCapabilities(session) || undefined],
-    ['db', session.modes.db],
-    ['sub', session.subscriptions?.channels.size ?? 0],
-    ['psub', session.subscriptions?.patterns.size ?? 0],
-    ['ssub', session.subscriptions?.shardChannels.size ?? 0],
-    ['multi', session.transaction?.count ?? -1],
-    ['watch', session.watchedKeys.size],
-    ['qbuf', queryBytes],
-    ['qbuf-free', input.capacityBytes - input.length],
-    ['argv-mem', argumentBytes],
-    ['multi-mem', queuedBytes],
-    ['rbs', output.chunkBytes],
-    ['rbp', output.recentPeakBytes],
-    ['obl', output.collectedBytes],
-    ['oll', output.queuedChunks],
-    ['omem', outputBytes],
-    ['tot-mem', clientBytes(session, argumentBytes)],
-    ['events', `${connection.reading ? 'r' : ''}${output.pendingBytes > 0 ? 'w' : ''}`],
-    ['cmd', session.lastCommandName ?? 'NULL'],
-    ['user', session.who.isPrimary ? '(superuser)' : session.who.user],
-    ['redir', session.modes.tracking?.redirectId ?? -1],
-    ['resp', session.modes.resp],
-    ['lib-name', session.who.libName],
-    ['lib-ver', session.who.libVersion],
-    ['io-thread', session.door ?? 0],
-    ['tot-net-in', connection.receivedBytes],
-    ['tot-net-out', output.writtenBytes],
-    ['tot-cmds', session.commandCount],
-  ];
 }
 
 /** Returns the bytes that a client takes, without those that are kept for every one. */

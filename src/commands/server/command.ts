@@ -5,6 +5,7 @@ import * as errors from '../../protocol/errors.ts';
 import { Glob } from '../../structures/glob.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import { aclCategoriesOf } from './acl-categories.ts';
+import { CommandDescriptions } from './command-descriptions.ts';
 import { replyCommandDocs } from './command-docs.ts';
 import type { FoundKey, ListedCommand } from './listed-command.ts';
 import { replyCommandInfo, replyKeyFlags } from './command-info.ts';
@@ -13,6 +14,8 @@ import { containerRow, doorRow, helpRow } from './family.ts';
 const perArgument = 'O(N) where N is the number of arguments to the command';
 const perCommand = 'O(N) where N is the number of commands to look up';
 const filterWord = wordBytes('filterby');
+const infos = new CommandDescriptions(replyCommandInfo);
+const docs = new CommandDescriptions(replyCommandDocs);
 
 export const command = containerRow('command', {
   arity: -1, flags: ['loading', 'stale'], acl: ['connection'],
@@ -85,18 +88,15 @@ function namedCommands(call: DoorCall): (ListedCommand | undefined)[] {
   return Array.from({ length: call.argc - 2 }, (_, i) => call.server.commandIndex.find(call.latin1(i + 2)));
 }
 
-function replyInfo({ reply }: DoorCall, commands: readonly (ListedCommand | undefined)[]): void {
-  reply.array(commands.length);
-  for (const one of commands) {
-    if (one === undefined) reply.nil();
-    else replyCommandInfo(reply, one);
-  }
+function replyInfo(call: DoorCall, commands: readonly (ListedCommand | undefined)[]): Promise<void> | void {
+  call.reply.array(commands.length);
+  return infos.reply(call, commands);
 }
 
-function replyDocs(call: DoorCall): void {
+function replyDocs(call: DoorCall): Promise<void> | void {
   const commands = call.argc === 2 ? call.server.commandIndex.topLevel : namedCommands(call).filter((one) => one !== undefined);
   call.reply.map(commands.length);
-  for (const one of commands) replyCommandDocs(call.reply, one);
+  return docs.reply(call, commands);
 }
 
 function replyList(call: DoorCall): void {

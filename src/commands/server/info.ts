@@ -18,7 +18,9 @@ export const info = doorRow('info', {
       return keySurveys.countSizes(() => !call.session.connection.isClosed).then(() => observer.infoInSlices(wanted, clock, viewer)).then(answer);
     }
     // Under synchronous replication the replies to all writes wait for this thread.
-    if (replication.sync.isOn && call.mayTakeTime) return observer.infoInSlices(wanted, clock, viewer).then(answer);
-    return answer(observer.info(wanted, clock.now(), viewer));
+    const isSliced = replication.sync.isOn && call.mayTakeTime && observer.takesLong(wanted);
+    if (isSliced) return observer.infoInSlices(wanted, clock, viewer).then(answer);
+    if (wanted.length > 0 || !call.mayTakeTime) return answer(observer.info(wanted, clock.now(), viewer));
+    return call.reply.verbatim('txt', observer.plainInfo(clock.now(), viewer));
   },
 });

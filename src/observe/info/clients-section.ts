@@ -4,7 +4,7 @@ import { Figure } from '../../channel/door-figures.ts';
 import type { ObservedTasks } from './info-source.ts';
 import type { Field, InfoContext } from './section.ts';
 
-export function clientsTask({ source: { doors } }: InfoContext): 'watchedKeys' | undefined {
+export function clientsTask({ source: { doors } }: Pick<InfoContext, 'source'>): 'watchedKeys' | undefined {
   return doors.figures.sum(Figure.watchingCount) === 0 ? undefined : 'watchedKeys';
 }
 

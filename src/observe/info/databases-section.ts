@@ -8,10 +8,14 @@ export function databaseFields(context: InfoContext): readonly Field[] {
   const fields: Field[] = [];
   for (let db = 0; db < keyspaces[0]!.databaseCount; db++) {
     const limit = values['database-maxmemory'].find((each) => each.db === db);
-    const usedBytes = keyspaces.reduce((sum, { accounts }) => sum + accounts.usedBytes(db), 0);
-    const counts = stats.map((one) => one.databaseCounts(db));
-    const total = (name: keyof (typeof counts)[number]): number => counts.reduce((sum, each) => sum + each[name], 0);
-    const [evictions, hits, misses] = [total('evictions'), total('hits'), total('misses')];
+    let [usedBytes, evictions, hits, misses] = [0, 0, 0, 0];
+    for (const { accounts } of keyspaces) usedBytes += accounts.usedBytes(db);
+    for (const one of stats) {
+      const counts = one.databaseCounts(db);
+      evictions += counts.evictions;
+      hits += counts.hits;
+      misses += counts.misses;
+    }
     if (limit === undefined && usedBytes + evictions + hits + misses === 0) continue;
     fields.push([
       `database_${db}`,

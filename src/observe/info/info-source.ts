@@ -176,8 +176,13 @@ export function usedBytesOf({ pool }: InfoSource): number {
 
 /** Returns a counter summed over all shards and doors. */
 export function counted({ pool, stats, doors }: InfoSource, counter: number): number {
-  const add = (sum: number, each: ShardStats): number => sum + each.get(counter);
-  return stats.get(counter) + doors.stats.reduce(add, 0) + pool.stats.reduce(add, 0);
+  return stats.get(counter) + sumOver(doors.stats, counter) + sumOver(pool.stats, counter);
+}
+
+function sumOver(stats: readonly ShardStats[], counter: number): number {
+  let sum = 0;
+  for (let i = 0; i < stats.length; i++) sum += stats[i]!.f64[counter]!;
+  return sum;
 }
 
 /** Returns the counters of every door and shard. */

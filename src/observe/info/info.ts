@@ -2,8 +2,6 @@
  * Writes the text of INFO: decides which sections a request means, and writes them. A field that this server cannot fill
  * truthfully is left out.
  */
-import type { Clock } from '../../base/clock.ts';
-import { timeSlices } from '../../base/time-slices.ts';
 import { moduleVersions } from '../../families/list.ts';
 import { archiveFields } from './archive-section.ts';
 import { clientFields, clientsTask } from './clients-section.ts';
@@ -15,7 +13,8 @@ import { memoryFields } from './memory-section.ts';
 import { persistenceFields } from './persistence-section.ts';
 import { type ReplicationContext, replicationFields } from './replication-section.ts';
 import { requestFields, requestStatFields } from './requests-section.ts';
-import type { Field, InfoContext, Section } from './section.ts';
+import { SectionText } from './section-text.ts';
+import type { DoorTask, Field, InfoContext, Section } from './section.ts';
 import { clusterFields, cpuFields, hotKeyFields, serverFields } from './server-section.ts';
 import { shardFields } from './shards-section.ts';
 import { keyspaceFields, statsFields } from './stats-section.ts';
@@ -30,7 +29,7 @@ const modules = [...moduleVersions].map(([name, version]) =>
 const sections: readonly Section[] = [
   { title: 'Server', names: ['server'], isDefault: true, fields: serverFields },
   { title: 'Clients', names: ['clients'], isDefault: true, task: clientsTask, fields: (context, watches) => [...clientFields(context, watches), ...passwordFields(context)] },
-  { title: 'Memory', names: ['memory'], isDefault: true, fields: memoryFields },
+  { title: 'Memory', names: ['memory'], isDefault: true, mayBeKept: true, fields: memoryFields },
   { title: 'Persistence', names: ['persistence'], isDefault: true, fields: persistenceFields },
   { title: 'Threads', names: ['threads'], isDefault: true, fields: threadFields },
   { title: 'Stats', names: ['stats'], isDefault: true, fields: statsFields },
@@ -45,56 +44,65 @@ const sections: readonly Section[] = [
     title: 'Audit', names: ['audit'], isDefault: true, isThere: ({ source }) => source.config.values['audit-log'] !== '',
     fields: ({ source }) => source.auditLog?.fields() ?? [],
   },
-  { title: 'CPU', names: ['cpu'], isDefault: true, fields: cpuFields },
+  { title: 'CPU', names: ['cpu'], isDefault: true, mayBeKept: true, fields: cpuFields },
   { title: 'Hotkeys', names: ['hotkeys'], isDefault: true, fields: hotKeyFields },
   { title: 'Modules', names: ['modules', 'module_list'], isDefault: true, fields: () => modules },
   { title: 'Search', names: ['search'], isDefault: false, isThere: ({ source }) => source.indexes !== undefined, fields: ({ source }) => source.indexes!.infoFields() },
   { title: 'Commandstats', names: ['commandstats'], isDefault: false, fields: commandFields },
   { title: 'Errorstats', names: ['errorstats'], isDefault: true, fields: errorFields },
   { title: 'Latencystats', names: ['latencystats'], isDefault: false, fields: latencyFields },
-  { title: 'Requests', names: ['requests'], isDefault: true, fields: requestFields },
+  { title: 'Requests', names: ['requests'], isDefault: true, mayBeKept: true, fields: requestFields },
   { title: 'Requeststats', names: ['requeststats'], isDefault: false, fields: requestStatFields },
   { title: 'Cluster', names: ['cluster'], isDefault: true, fields: clusterFields },
-  { title: 'Databases', names: ['databases'], isDefault: true, fields: databaseFields },
-  { title: 'Keyspace', names: ['keyspace'], isDefault: true, fields: keyspaceFields },
+  { title: 'Databases', names: ['databases'], isDefault: true, mayBeKept: true, fields: databaseFields },
+  { title: 'Keyspace', names: ['keyspace'], isDefault: true, mayBeKept: true, fields: keyspaceFields },
   { title: 'Keysizes', names: ['keysizes'], isDefault: false, isOnlyByName: true, fields: keySizeFields },
   { title: 'Throttling', names: ['throttling'], isDefault: true, task: throttlingTask, fields: throttlingFields },
   { title: 'Incidents', names: ['incidents'], isDefault: true, isThere: (context) => incidentFields(context).length > 0, fields: incidentFields },
-  { title: 'Shards', names: ['shards'], isDefault: true, fields: shardFields },
+  { title: 'Shards', names: ['shards'], isDefault: true, mayBeKept: true, fields: shardFields },
 ];
+const defaultSections = sections.filter(({ isDefault }) => isDefault);
+const sectionTexts = new Map(sections.map((section) => [section, new SectionText(section.title)]));
 
 /**
  * Returns the text. `wanted` has the words of the request in any letter case; without any, the default sections are meant.
- * Unknown words add nothing.
+ * Unknown words add nothing. `kept` has sections that need not be written anew, and gets those that may be kept.
  */
-export function infoText(wanted: readonly string[], given: InfoContext): string {
-  const context = contextFor(wanted, given);
-  return chosenSections(wanted, context).map((section) => {
-    const task = section.task?.(context);
-    return sectionText(section, context, task === undefined ? [] : context.source.doors.each(task));
-  }).join('\r\n');
-}
-
-/** Resolves with the same text. The thread goes on with other work while doors answer, and between sections. */
-export async function infoTextInSlices(wanted: readonly string[], given: InfoContext, clock: Clock): Promise<string> {
-  const context = contextFor(wanted, given);
-  const pause = timeSlices(clock);
+export function infoText(wanted: readonly string[], context: InfoContext, kept?: Map<Section, string>): string {
   const texts: string[] = [];
-  for (const section of chosenSections(wanted, context)) {
-    await pause();
+  for (const section of chosenSections(wanted)) {
+    if (section.isThere?.(context) === false) continue;
     const task = section.task?.(context);
-    texts.push(sectionText(section, context, task === undefined ? [] : await context.source.doors.ask(task)));
+    const text = kept?.get(section) ?? sectionText(section, context, task === undefined ? [] : context.source.doors.each(task).flat());
+    if (section.mayBeKept === true) kept?.set(section, text);
+    texts.push(text);
   }
   return texts.join('\r\n');
 }
 
-function contextFor(wanted: readonly string[], context: InfoContext): ReplicationContext {
-  return { ...context, isForAll: wanted.some((word) => /^(?:all|everything)$/i.test(word)) };
+/** Resolves with the same text. The thread goes on with other work while doors answer, and at each `pause`. */
+export async function infoTextInSlices(
+  wanted: readonly string[], context: InfoContext, pause: () => Promise<void>, ask: (task: DoorTask) => Promise<unknown[]>,
+): Promise<string> {
+  const texts: string[] = [];
+  for (const section of chosenSections(wanted)) {
+    if (section.isThere?.(context) === false) continue;
+    await pause();
+    const task = section.task?.(context);
+    texts.push(sectionText(section, context, task === undefined ? [] : (await ask(task)).flat()));
+  }
+  return texts.join('\r\n');
 }
 
-function chosenSections(wanted: readonly string[], context: InfoContext): Section[] {
-  const words = wanted.length === 0 ? ['default'] : wanted.map((word) => word.toLowerCase());
-  return sections.filter((section) => words.some((word) => asksFor(word, section)) && section.isThere?.(context) !== false);
+/** Whether the text needs answers of the doors, or has sections whose size depends on the load. */
+export function takesLong(wanted: readonly string[], source: InfoContext['source']): boolean {
+  return chosenSections(wanted).some(({ isDefault, task }) => !isDefault || task?.({ source }) !== undefined);
+}
+
+function chosenSections(wanted: readonly string[]): readonly Section[] {
+  if (wanted.length === 0) return defaultSections;
+  const words = wanted.map((word) => word.toLowerCase());
+  return sections.filter((section) => words.some((word) => asksFor(word, section)));
 }
 
 function passwordFields({ source: { config, access } }: InfoContext): readonly Field[] {
@@ -119,7 +127,6 @@ function asksFor(word: string, { names, isDefault, isOnlyByName }: Section): boo
   return names.includes(word) || word === 'all' || word === 'everything' || (word === 'default' && isDefault);
 }
 
-function sectionText({ title, fields }: Section, context: InfoContext, ofDoors: readonly unknown[]): string {
-  const lines = fields(context, ofDoors.flat() as never[]).map(([name, value]) => `${name}:${value}`);
-  return [`# ${title}`, ...lines].map((line) => `${line}\r\n`).join('');
+function sectionText(section: Section, context: InfoContext, ofDoors: readonly unknown[]): string {
+  return sectionTexts.get(section)!.of(section.fields(context, ofDoors as never[]));
 }

@@ -2,10 +2,8 @@
  * Writes the section `memory` of INFO. `used_memory` is what the shards' arenas hold, which maxmemory limits; `used_memory_rss`
  * is the memory of the whole process.
  */
-import { totalmem } from 'node:os';
 import { formatBytesHuman } from '../../base/memory-size.ts';
-import { memoryReturn, residentFileBytes } from '../../base/system-memory.ts';
-import { publishHeap } from '../../channel/gc-watch.ts';
+import { memoryReturn } from '../../base/system-memory.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { memoryFigures, replicationMemory } from '../memory-figures.ts';
 import { coldFields } from './cold-fields.ts';
@@ -15,9 +13,10 @@ import { counted } from './info-source.ts';
 import { hundredths, nothingOf, type Field, type InfoContext } from './section.ts';
 
 export function memoryFields(context: InfoContext): readonly Field[] {
-  const { source, sampler, traffic, replication } = context;
+  const { source, sampler, traffic, replication, process, nowMs } = context;
   const { values } = source.config;
-  const figures = memoryFigures(source, sampler);
+  const system = process.memory.get(nowMs);
+  const figures = memoryFigures(source, sampler, system.residentBytes);
   const { usedBytes, reservedBytes, heldBytes, residentBytes } = figures;
   const { backlogBytes, bufferBytes, replicaBytes } = replicationMemory(replication);
   return [
@@ -34,7 +33,7 @@ export function memoryFields(context: InfoContext): readonly Field[] {
     ['allocator_active', reservedBytes],
     ['allocator_resident', heldBytes],
     ...nothingOf('allocator_muzzy'),
-    ...withHuman('total_system_memory', totalmem()),
+    ...withHuman('total_system_memory', system.systemBytes),
     ...scriptFields(source),
     ...withHuman('maxmemory', values.maxmemory),
     ['maxmemory_policy', policyOf(context, context.db)],
@@ -57,7 +56,7 @@ export function memoryFields(context: InfoContext): readonly Field[] {
     ['mem_clients_normal', traffic.measure().bufferBytes],
     ['mem_cluster_links', figures.clusterLinkBytes],
     ['mem_aof_buffer', figures.logBytes],
-    ...processFields(source, residentBytes - heldBytes),
+    ...processFields(context, residentBytes - heldBytes),
     ['mem_allocator', 'arena'],
     // This tells what happens to pages that no key needs any more.
     ['mem_free_pages', memoryReturn() === undefined ? 'kept' : 'returned'],
@@ -72,14 +71,15 @@ export function memoryFields(context: InfoContext): readonly Field[] {
  * Returns the parts of `rss_overhead_bytes`, which is all that lies outside the arenas. Other threads have published their figures: workers
  * within the last second that they were free, doors at their last garbage collection. A part that the system does not tell is left out.
  */
-function processFields(source: InfoContext['source'], overheadBytes: number): readonly Field[] {
-  publishHeap(source.stats);
-  const parts = Object.entries({
-    heaps: counted(source, Counter.heapResidentBytes),
-    buffers: counted(source, Counter.bufferBytes),
-    rings: memoryReturn() === undefined ? undefined : counted(source, Counter.ringBytes),
-    program: residentFileBytes(),
-  }).flatMap(([name, bytes]) => (bytes === undefined ? [] : [[`mem_process_${name}`, bytes] as const]));
+function processFields({ source, process, nowMs }: InfoContext, overheadBytes: number): readonly Field[] {
+  process.heap.get(nowMs);
+  const { fileBytes } = process.memory.get(nowMs);
+  const parts: (readonly [string, number])[] = [
+    ['mem_process_heaps', counted(source, Counter.heapResidentBytes)],
+    ['mem_process_buffers', counted(source, Counter.bufferBytes)],
+  ];
+  if (memoryReturn() !== undefined) parts.push(['mem_process_rings', counted(source, Counter.ringBytes)]);
+  if (fileBytes !== undefined) parts.push(['mem_process_program', fileBytes]);
   return [...parts, ['mem_process_other', Math.max(0, parts.reduce((left, [, bytes]) => left - bytes, overheadBytes))]];
 }
 

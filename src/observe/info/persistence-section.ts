@@ -1,6 +1,6 @@
 /** Writes the section `persistence` of INFO: snapshots, the append-only files and their compaction, and how far data is loaded. */
 import { errnoText } from '../../base/errno-text.ts';
-import { memoryFigures } from '../memory-figures.ts';
+import { logBytesOf } from '../memory-figures.ts';
 import { hundredths, nothingOf, type Field, type InfoContext } from './section.ts';
 
 /** The value with which Redis says that something has not happened yet. */
@@ -80,12 +80,12 @@ function seconds(ms: number | undefined): number {
 }
 
 /** Returns the fields about append-only files. As in Redis, they are only there while such files are written. */
-function logFields({ source, sampler, logSizes }: InfoContext): readonly Field[] {
+function logFields({ source, logSizes }: InfoContext): readonly Field[] {
   return [
     ['aof_current_size', logSizes.totalBytes],
     ['aof_base_size', logSizes.baseBytes],
     ...nothingOf('aof_pending_rewrite'),
-    ['aof_buffer_length', memoryFigures(source, sampler).logBytes],
+    ['aof_buffer_length', logBytesOf(source)],
     ['aof_pending_bio_fsync', source.logControl.keeper.isSyncing ? 1 : 0],
     ['aof_delayed_fsync', source.logControl.slowSyncCount],
   ];

@@ -13,6 +13,7 @@ import type { Field, InfoContext } from './section.ts';
 
 /** The buckets that end at the powers of two from 16 microseconds to 8 seconds. */
 const shownBuckets = Array.from({ length: 20 }, (_, i) => 4 * (i + 4));
+const recentTexts = new WeakMap<Latency, string>();
 
 export function requestFields({ source, requests }: InfoContext): readonly Field[] {
   const { figures } = source.doors;
@@ -22,12 +23,18 @@ export function requestFields({ source, requests }: InfoContext): readonly Field
     ['total_forwarded_commands', counted(source, Counter.forwardedCommands)],
     ['latency_target_ms', source.config.values['latency-target']],
     ['oldest_request', `usec=${Math.round(oldest[Figure.oldestRequestUs]!)},cause=${waitCauses[oldest[Figure.oldestRequestCause]!]}`],
-    ...rowsOf('request', requests.all(), ({ name, recent }) => {
-      const percentile = (percent: number): number =>
-        (recent.count === 0 ? 0 : Math.round(percentileUs({ name, total: recent.count, buckets: recent.buckets }, percent)));
-      return `${sumsOf(recent)},p50=${percentile(50)},p99=${percentile(99)},max=${percentile(100)}`;
-    }),
+    ...rowsOf('request', requests.all(), recentText),
   ];
+}
+
+function recentText(latency: Latency): string {
+  if (recentTexts.has(latency)) return recentTexts.get(latency)!;
+  const { name, recent } = latency;
+  const histogram = { name, total: recent.count, buckets: recent.buckets };
+  const percentile = (percent: number): number => (recent.count === 0 ? 0 : Math.round(percentileUs(histogram, percent)));
+  const text = `${sumsOf(recent)},p50=${percentile(50)},p99=${percentile(99)},max=${percentile(100)}`;
+  recentTexts.set(latency, text);
+  return text;
 }
 
 export function requestStatFields({ requests }: InfoContext): readonly Field[] {

@@ -2,6 +2,7 @@
 import type { CommandStatistics } from '../command-statistics.ts';
 import type { ReplicationFigures } from '../replication-figures.ts';
 import type { LogSizes } from '../log-sizes.ts';
+import type { ProcessFigures } from '../process-figures.ts';
 import type { RequestLatencies } from '../request-latencies.ts';
 import type { Sampler } from '../sampler.ts';
 import type { Traffic } from '../traffic.ts';
@@ -13,6 +14,7 @@ export interface InfoContext {
   readonly source: InfoSource & { readonly stuckShards?: { readonly shards: readonly number[] } } &
     { readonly access?: { readonly needsPassword: boolean; readonly overriddenCount?: number } };
   readonly sampler: Sampler;
+  readonly process: ProcessFigures;
   readonly traffic: Traffic;
   readonly commands: CommandStatistics;
   readonly requests: RequestLatencies;
@@ -27,6 +29,8 @@ export interface InfoContext {
 
 export type Viewer = Pick<InfoContext, 'db' | 'seesPrimary'>;
 
+export type DoorTask = 'watchedKeys' | 'throttled';
+
 export interface Section {
   readonly title: string;
   /** The words in a request that ask for the section. */
@@ -35,10 +39,12 @@ export interface Section {
   readonly isDefault: boolean;
   /** Whether it costs so much that `all` and `everything` leave it out, which monitoring sends all the time. */
   readonly isOnlyByName?: true;
+  /** Whether it has only samples and figures about data, so that plain-info.ts may keep it for a moment. */
+  readonly mayBeKept?: true;
   /** Whether this server has the section; every server does if this is absent. */
   readonly isThere?: (context: InfoContext) => boolean;
   /** Returns the task that all doors have to do for the section now, if there is one. `fields` gets their results, in one list. */
-  readonly task?: (context: InfoContext) => 'watchedKeys' | 'throttled' | undefined;
+  readonly task?: (context: Pick<InfoContext, 'source'>) => DoorTask | undefined;
   readonly fields: (context: InfoContext, results: never[]) => readonly Field[];
 }
 

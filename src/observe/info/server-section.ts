@@ -6,6 +6,7 @@ import type { Field, InfoContext } from './section.ts';
 
 const secondsPerDay = 86_400;
 const usPerSecond = 1_000_000;
+let system: string | undefined;
 
 export function serverFields({ source, replication: { stopsAtMs }, nowMs }: InfoContext): readonly Field[] {
   const { values, filePath } = source.config;
@@ -17,7 +18,7 @@ export function serverFields({ source, replication: { stopsAtMs }, nowMs }: Info
     ['node_version', process.versions.node],
     ['redis_mode', values['cluster-enabled'] ? 'cluster' : 'standalone'],
     ['server_mode', values['cluster-enabled'] ? 'cluster' : 'standalone'],
-    ['os', `${type()} ${release()} ${machine()}`],
+    ['os', (system ??= `${type()} ${release()} ${machine()}`)],
     ['arch_bits', 64],
     ['monotonic_clock', 'POSIX clock_gettime'],
     ['multiplexing_api', source.wire?.driverName ?? (platform() === 'linux' ? 'epoll' : 'kqueue')],

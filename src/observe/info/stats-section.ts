@@ -71,9 +71,9 @@ function compactionFields({ source, nowMs }: InfoContext): readonly Field[] {
 }
 
 function otherFields(context: InfoContext): readonly Field[] {
-  const { source, sampler, commands } = context;
+  const { source, sampler, process, nowMs } = context;
   const { eventLoop, loopCycles, loopBusyTime } = sampler;
-  const commandUs = commands.counts().reduce((sum, { us }) => sum + us, 0);
+  const commandUs = process.commandUs.get(nowMs);
   return [
     ['pubsub_channels', source.messages.nameCount(SubscriptionKind.channel)],
     ['pubsub_patterns', source.messages.nameCount(SubscriptionKind.pattern)],

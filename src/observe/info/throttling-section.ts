@@ -8,7 +8,8 @@ import type { Field, InfoContext } from './section.ts';
 
 const shownCount = 10;
 
-export function throttlingTask({ source: { door: { throttle }, doors } }: InfoContext): 'throttled' | undefined {
+export function throttlingTask({ source }: Pick<InfoContext, 'source'>): 'throttled' | undefined {
+  const { door: { throttle }, doors } = source;
   return doors.figures.sum(Figure.throttledCount) + throttle.connectionCount === 0 ? undefined : 'throttled';
 }
 

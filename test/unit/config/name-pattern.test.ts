@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { isPattern, matchesPattern } from '../../../src/config/name-pattern.ts';
+import { isPattern, matcherOf } from '../../../src/config/name-pattern.ts';
 
-describe('matchesPattern', () => {
+describe('matcherOf', () => {
   it.each([
     ['*', 'anything', true],
     ['max*', 'maxmemory', true],
@@ -22,11 +22,11 @@ describe('matchesPattern', () => {
     ['', 'a', false],
     ['port', 'ports', false],
   ])('%j against %j is %s', (pattern, name, expected) => {
-    expect(matchesPattern(pattern, name)).toBe(expected);
+    expect(matcherOf(pattern)(name)).toBe(expected);
   });
 
   it('does not take exponential time on many stars', () => {
-    expect(matchesPattern(`${'a*'.repeat(40)}b`, 'a'.repeat(200))).toBe(false);
+    expect(matcherOf(`${'a*'.repeat(40)}b`)('a'.repeat(200))).toBe(false);
   });
 
   it('tells patterns from names', () => {

@@ -40,8 +40,62 @@ describe('sections', () => {
     expect(text).toMatch(/^# Clients\r\n[^]*watching_clients:2\r\n[^]*total_watched_keys:2\r\n[^]*\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n$/);
   });
 
+  it("that many want in slices share the doors' answers, but none from before the call", async () => {
+    node.doors.figures.ofDoors[1]![Figure.watchingCount] = 1;
+    const answers: PromiseWithResolvers<unknown>[] = [];
+    Object.assign(node.doors, { ask: () => answers[answers.push(Promise.withResolvers()) - 1]!.promise });
+    const clock = { now: () => nowMs, uptimeMs: () => 0 } as Clock;
+    const ask = async () => /watching_clients:(\d)/.exec(await observer.infoInSlices(['clients'], clock))![1];
+    const early = [ask(), ask()];
+    await expect.poll(() => answers.length).toBe(1);
+    const late = [ask(), ask()];
+    answers[0]!.resolve([[new Set(['0 a'])]]);
+    await expect.poll(() => answers.length).toBe(2);
+    answers[1]!.resolve([[]]);
+    expect(await Promise.all([...early, ...late])).toEqual(['1', '1', '0', '0']);
+  });
+
+  it('have current counts within one millisecond, while the time of all commands is a moment old', () => {
+    const [shard, requests] = [node.pool.stats[0]!, node.doors.figures.requests[0]!.whole];
+    for (const count of [1, 2]) {
+      shard.set(Counter.commandsProcessed, count);
+      shard.set(Counter.gcCount, count);
+      shard.countCalls(0, 1, 7000);
+      requests.add(100, 1, false);
+      const stats = { total_commands_processed: `${count}`, eventloop_duration_cmd_sum: '7' };
+      expect(fields('stats')).toMatchObject(stats);
+      expect(pairs(fields('shards')['shard0']!)).toMatchObject({ commands: `${count}`, gc_count: `${count}` });
+      expect(pairs(fields('requests')['request_total']!)['count']).toBe(`${count}`);
+    }
+    expect(fields('stats', nowMs + 21)['eventloop_duration_cmd_sum']).toBe('14');
+  });
+
+  it('lose the lines of fields that have gone', () => {
+    const before = observer.info(['errorstats'], nowMs);
+    node.stats.countError('NOPERM x');
+    expect(observer.info(['errorstats'], nowMs)).toContain('errorstat_NOPERM:count=1');
+    node.stats.reset();
+    expect(observer.info(['errorstats'], nowMs)).toBe(before);
+  });
+
   it('are apart by an empty line, and lines end with CR LF', () => {
     expect(observer.info(['cluster', 'keyspace'], nowMs)).toBe('# Cluster\r\ncluster_enabled:0\r\n\r\n# Keyspace\r\n');
+  });
+});
+
+describe('INFO without arguments', () => {
+  it.each<[string, () => void, number]>([
+    ['a moment', () => {}, 31],
+    ["a shard's command", () => node.pool.stats[1]!.add(Counter.commandsProcessed, 1), 12],
+    ["a door's read", () => node.stats.add(Counter.directCommands, 1), 12],
+    ["a primary's write", () => node.pool.stats[1]!.add(Counter.replicatedCommands, 1), 12],
+    ['another command of the main thread', () => node.stats.add(Counter.commandsProcessed, 1), 12],
+  ])('keeps the lines of shards until %s', (_, happen, laterMs) => {
+    plain(10);
+    node.pool.stats[0]!.set(Counter.gcCount, 55);
+    expect(plain(11)).not.toContain('gc_count=55');
+    happen();
+    expect(plain(laterMs)).toContain('gc_count=55');
   });
 });
 
@@ -241,6 +295,13 @@ describe('CONFIG RESETSTAT', () => {
     expect(fields('commandstats')).toEqual({});
   });
 });
+
+/** Sends INFO without arguments. The door counts a call once it is answered. */
+function plain(laterMs: number): string {
+  const text = Buffer.from(observer.plainInfo(nowMs + laterMs, { db: 0 })).toString();
+  node.stats.add(Counter.commandsProcessed, 1);
+  return text;
+}
 
 function titles(): string[] {
   return [

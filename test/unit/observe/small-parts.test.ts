@@ -55,7 +55,7 @@ describe('the memory report', () => {
   const mb = 2 ** 20;
   const figures: MemoryFigures = {
     usedBytes: 100 * mb, peakBytes: 100 * mb, startupBytes: 256, overheadBytes: mb, datasetBytes: 99 * mb, datasetPercent: 99, peakPercent: 100,
-    reservedBytes: 101 * mb, heldBytes: 101 * mb, residentBytes: 300 * mb, fragmentationBytes: mb, fragmentationRatio: 1, keyCount: 1000,
+    reservedBytes: 101 * mb, heldBytes: 101 * mb, residentBytes: 300 * mb, fragmentationBytes: mb, fragmentationRatio: 1,
     logBytes: 0, clusterLinkBytes: 0, scriptBytes: 0, functionBytes: 0,
   };
   it.each<[string, Partial<MemoryFigures>, number, string]>([
