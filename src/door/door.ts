@@ -254,12 +254,15 @@ export class Door {
     };
   }
 
-  /** Takes up a command that another door has parsed, for the client's stand-in. */
+  /** Executes a command that another door has parsed, for the client's stand-in. The next turn sends the reply. */
   execute(session: Session, request: Request): void {
     this.services.noteArrival();
     this.waiting.begin(session, Wait.turn, request);
+    if (!session.closing && !session.wait.isAlone) this.#defects.attempt(session, this.#retry);
     this.resume(session);
   }
+
+  readonly #retry = (session: Session): void => this.#dispatcher.retry(session);
 
   /** Begins the transaction of a client for whom the main thread has reserved the node, or gives the node back. */
   grant(session: Session): void {

@@ -52,6 +52,16 @@ export class LocalCommands {
     session.replies.releasePushes();
   }
 
+  /** Answers a command with the reply that an equal one has got. It is counted and shown like any other. */
+  answer(session: Session, request: Request, reply: Uint8Array): void {
+    const fromMs = session.lastInteractionMs = this.#parts.clock.now();
+    const call = this.#callOf(session, request, fromMs);
+    session.modes.asking = false;
+    session.commandCount++;
+    call.reply.raw(reply, 0, reply.length);
+    this.#finish(call, fromMs, this.#deliverReply);
+  }
+
   /** Executes a command of a transaction, which takes the reply. The client waits if that is not done at once. */
   executeFor(session: Session, request: Request, take: (reply: Uint8Array) => void): void {
     const fromMs = this.#parts.clock.now();

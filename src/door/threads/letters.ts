@@ -22,7 +22,11 @@ export interface Newcomer extends NewSocket {
 
 /** A command for the main thread, with all that it may have to know of the client. */
 export interface MainCall {
-  readonly request: Pick<Request, 'argc' | 'args' | 'bytes' | 'next'>;
+  /** The bytes of a short request are a Latin-1 text, so that JSON can hold the letter. */
+  readonly request: Pick<Request, 'id' | 'slot'> & {
+    readonly args: readonly number[];
+    readonly bytes: Uint8Array | string;
+  };
   readonly user: string;
   readonly name: string;
   readonly login: Login | undefined;

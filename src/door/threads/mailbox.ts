@@ -1,8 +1,10 @@
 /**
- * The way between the main thread and a front door. Letters, which are plain data, travel through a port, all of one turn in one envelope. Bytes from
- * or for clients go through a ring, or among the letters if those are waiting or the ring is full. All keeps its order.
+ * The way between the main thread and a front door. Letters, which are plain data, travel through a port, all of one
+ * turn in one envelope. Bytes from or for clients, and the short letters that each call takes, go through a ring, which
+ * costs a fraction of that. They travel among the letters if those are waiting or the ring is full. All keeps its order.
  *
- *   record word  1  the client   2  the number of bytes   3  the number of envelopes before them   4…  the bytes
+ *   record word  1  the client, or -1 for a letter   2  the number of bytes   3  the number of envelopes before them
+ *                4… the bytes, or the letter as JSON
  */
 import type { MessagePort } from 'node:worker_threads';
 import { mailboxRingBytes } from '../../base/capacities.ts';
@@ -12,6 +14,9 @@ import { Ring } from '../../channel/ring.ts';
 import { wakingLate } from '../../socket/late-wakes.ts';
 
 const headBytes = 16;
+const noClient = -1;
+/** The most bytes that a character takes in UTF-8. */
+const characterBytesMax = 3;
 
 type Envelope<Letter> = (Letter | [client: number, bytes: Uint8Array])[];
 
@@ -27,7 +32,7 @@ export interface MailboxParts<Letter> {
   readonly soon: (callback: () => void) => void;
   /** Has the other thread call `takeBytes`. */
   readonly wake: () => void;
-  /** Called before the letters of an envelope are read. */
+  /** Called before the letters of an envelope, or those in the ring, are read. */
   readonly begin?: () => void;
   readonly read: (letter: Letter) => void;
   /** The bytes are valid during the call. */
@@ -43,6 +48,8 @@ export class Mailbox<Out extends object, In extends object> {
   readonly #port: MessagePort;
   readonly #outgoing: Ring;
   readonly #incoming: Ring;
+  readonly #outgoingBytes: Buffer;
+  readonly #incomingBytes: Buffer;
   readonly #parts: MailboxParts<In>;
   readonly #envelope: Envelope<Out> = [];
   #postedCount = 0;
@@ -54,6 +61,8 @@ export class Mailbox<Out extends object, In extends object> {
     this.#port = port;
     this.#outgoing = new Ring(outgoing, 'producer');
     this.#incoming = new Ring(incoming, 'consumer');
+    this.#outgoingBytes = bufferOver(this.#outgoing.u8);
+    this.#incomingBytes = bufferOver(this.#incoming.u8);
     this.#parts = parts;
     port.on('message', wakingLate((envelope: Envelope<In>) => this.#open(envelope)));
     // Both sides would wait for ever for what did not arrive.
@@ -63,6 +72,18 @@ export class Mailbox<Out extends object, In extends object> {
   post(letter: Out): void {
     this.#envelope.push(letter);
     this.#plan();
+  }
+
+  /** Posts a short letter that JSON can hold. */
+  postShort(letter: Out): void {
+    const ring = this.#outgoing;
+    const text = JSON.stringify(letter);
+    const bytesMax = headBytes + text.length * characterBytesMax;
+    ring.startOver();
+    const at = this.#envelope.length === 0 && bytesMax <= mailboxRingBytes / 4 ? ring.reserve(bytesMax) : -1;
+    if (at < 0) return this.post(letter);
+    this.#publish(at, noClient, this.#outgoingBytes.write(text, at * 4 + headBytes, bytesMax - headBytes));
+    return this.#plan();
   }
 
   postBytes(client: number, bytes: Uint8Array, offset: number, length: number): void {
@@ -76,13 +97,8 @@ export class Mailbox<Out extends object, In extends object> {
         if (piece === mailboxRingBytes / 4) this.flush();
         continue;
       }
-      ring.i32[at + 1] = client;
-      ring.i32[at + 2] = piece;
-      ring.i32[at + 3] = this.#postedCount;
       copyBytes(ring.u8, at * 4 + headBytes, bytes, from, piece);
-      ring.commit(at, headBytes + piece);
-      ring.publish();
-      this.#hasBytes = true;
+      this.#publish(at, client, piece);
     }
     this.#plan();
   }
@@ -99,13 +115,24 @@ export class Mailbox<Out extends object, In extends object> {
     this.#hasBytes = false;
   }
 
-  /** Reads the bytes that have come, up to the next envelope. */
+  /** Reads what has come through the ring, up to the next envelope. */
   takeBytes(): void {
     const ring = this.#incoming;
     if (!ring.hasMore) return;
+    let hasBegun = false;
     for (let at = ring.next(); at >= 0 && ring.i32[at + 3] === this.#openedCount; at = ring.next()) {
       ring.advance(at);
-      this.#parts.readBytes(ring.i32[at + 1]!, ring.u8, at * 4 + headBytes, at * 4 + headBytes + ring.i32[at + 2]!);
+      const client = ring.i32[at + 1]!;
+      const start = at * 4 + headBytes;
+      const end = start + ring.i32[at + 2]!;
+      if (client !== noClient) {
+        this.#parts.readBytes(client, ring.u8, start, end);
+        continue;
+      }
+      const letter = JSON.parse(this.#incomingBytes.toString('utf8', start, end)) as In;
+      if (!hasBegun) this.#parts.begin?.();
+      hasBegun = true;
+      this.#parts.read(letter);
     }
     ring.release();
   }
@@ -113,6 +140,16 @@ export class Mailbox<Out extends object, In extends object> {
   close(): void {
     this.flush();
     this.#port.close();
+  }
+
+  #publish(at: number, client: number, length: number): void {
+    const ring = this.#outgoing;
+    ring.i32[at + 1] = client;
+    ring.i32[at + 2] = length;
+    ring.i32[at + 3] = this.#postedCount;
+    ring.commit(at, headBytes + length);
+    ring.publish();
+    this.#hasBytes = true;
   }
 
   #send(envelope: Envelope<Out>, moved: MessagePort[]): void {
@@ -142,4 +179,8 @@ export class Mailbox<Out extends object, In extends object> {
     this.#isPlanned = false;
     this.flush();
   };
+}
+
+function bufferOver({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, byteLength);
 }

@@ -42,7 +42,7 @@ import { perform } from './door-tasks.ts';
 import { RemoteClients } from './remote-clients.ts';
 
 export interface DoorThreadsParts {
-  readonly host: Pick<Host, 'config' | 'pool' | 'door' | 'cluster' | 'onFault' | 'noteDefect' | 'takeReports' | 'connectionsReceived' | 'workers'> &
+  readonly host: Pick<Host, 'clock' | 'config' | 'pool' | 'door' | 'cluster' | 'onFault' | 'noteDefect' | 'takeReports' | 'connectionsReceived' | 'workers'> &
     { readonly access: AccessControl };
   /** The main thread's own door. */
   readonly own: Pick<Services, 'tasks' | 'figures' | 'noteArrival'>;
@@ -83,14 +83,14 @@ export class DoorThreads implements AllDoors, SocketTakers {
 
   constructor(parts: DoorThreadsParts) {
     const { host, wire, logger, memberHosts } = parts;
-    this.#clients = new RemoteClients({ node: host, beforeCall: () => host.takeReports(), beforeGrant: this.#settle });
+    const soon = this.#soon = wire?.soon ?? setImmediate;
+    this.#clients = new RemoteClients({ node: host, soon, beforeCall: () => host.takeReports(), beforeGrant: this.#settle });
     this.delegation = wire && new AcceptDelegation({
       host, logger, memberHosts, listeners: wire.listeners, clients: this.#clients,
       active: () => this.active,
       askInPlace: (name) => this.#askInPlace(name, []),
     });
     this.#parts = parts;
-    this.#soon = wire?.soon ?? setImmediate;
     const newStats = (): ShardStats => ShardStats.create(rows.length, host.config.values.databases);
     this.stats = Array.from({ length: host.pool.control.doorCount - 1 }, newStats);
   }

@@ -10,9 +10,13 @@ import type { MainThread } from '../../door/door-services.ts';
 import type { Door } from '../../door/door.ts';
 import type { SocketFacts, ToClient, ToDoor, ToMain } from '../../door/threads/letters.ts';
 import type { Mailbox } from '../../door/threads/mailbox.ts';
+import { latin1 } from '../../protocol/ascii.ts';
 import type { Request } from '../../protocol/request.ts';
 import { WireConnection } from '../../socket/wire/wire-connection.ts';
 import type { DoorAcceptor } from './door-acceptor.ts';
+import { SharedAnswers } from './shared-answers.ts';
+
+const shortRequestBytes = 1024;
 
 /** The link of another node: the bytes that have come for it, and the memory in which the main thread reads how many of them have left. */
 interface Tunnel {
@@ -23,7 +27,7 @@ interface Tunnel {
 export class MainCalls implements MainThread {
   readonly #door: () => Door;
   readonly #mailbox: Mailbox<ToMain, ToDoor>;
-  /** The clients whose commands the main thread has. */
+  /** The clients that wait for an answer of the main thread. */
   readonly #calling = new Set<Session>();
   /** The reply so far to each listener among them, which becomes an entry of the door's ordered list once it is whole. */
   readonly #pieces = new Map<Session, Uint8Array[]>();
@@ -31,6 +35,11 @@ export class MainCalls implements MainThread {
   readonly #acceptor: DoorAcceptor | undefined;
   /** The positions about which letters have been sent, which a record in the acceptor's log could overtake. */
   readonly #inLetters = new Set<number>();
+  readonly #shared = new SharedAnswers({
+    ask: (session, request) => this.#ask(session, request),
+    answer: (session, request, reply) => this.#answer(session, request, reply),
+    isWaiting: (session) => this.#calling.has(session),
+  });
   #looksAgain = false;
 
   constructor(door: () => Door, mailbox: Mailbox<ToMain, ToDoor>, acceptor?: DoorAcceptor) {
@@ -40,18 +49,44 @@ export class MainCalls implements MainThread {
   }
 
   execute(session: Session, request: Request): void {
-    const { who: { user, name, relayed }, modes } = session;
-    const { db, resp, noTouch, readonlyMode, redirects, asking, isShown, isSilent } = modes;
-    const relayedAddress = relayed?.address;
-    const call = {
-      request: request.copy(), user, login: session.who.login, name, relayedAddress, isSilent,
-      modes: { db, resp, noTouch, readonlyMode, redirects, asking, isShown },
-    };
-    this.#mailbox.post({ kind: 'call', client: session.index, call, socket: factsOf(session) });
-    this.#inLetters.add(session.index);
+    const key = SharedAnswers.keyOf(session, request);
+    const repeated = key === undefined ? undefined : this.#shared.repeat(session, key);
+    if (repeated !== undefined) return this.#door().local.answer(session, request, repeated);
     this.#calling.add(session);
     if (session.listens && !session.wait.isAlone) this.#pieces.set(session, []);
     this.#door().waiting.begin(session, Wait.command);
+    return key === undefined ? this.#ask(session, request) : this.#shared.add(session, request, key);
+  }
+
+  #answer(session: Session, request: Request, reply: Uint8Array): void {
+    const door = this.#door();
+    try {
+      this.#calling.delete(session);
+      door.waiting.end(session);
+      door.local.answer(session, request, reply);
+      door.resume(session);
+    } catch (error) {
+      door.endAfterDefect(session, error);
+    }
+  }
+
+  #ask(session: Session, request: Request): void {
+    const { who: { user, name, relayed }, modes } = session;
+    const { db, resp, noTouch, readonlyMode, redirects, asking, isShown, isSilent } = modes;
+    const relayedAddress = relayed?.address;
+    const { id, slot, argc, at, next } = request;
+    const isShort = next - at <= shortRequestBytes;
+    const bytes = isShort ? latin1(request.bytes, at, next - at) : copyOf(request.bytes, at, next);
+    const args: number[] = [];
+    for (let i = 0; i < argc * 2; i++) args.push(request.args[i]!);
+    const call = {
+      request: { id, slot, args, bytes }, user, login: session.who.login, name, relayedAddress, isSilent,
+      modes: { db, resp, noTouch, readonlyMode, redirects, asking, isShown },
+    };
+    const letter = { kind: 'call', client: session.index, call, socket: factsOf(session) } as const;
+    if (isShort) this.#mailbox.postShort(letter);
+    else this.#mailbox.post(letter);
+    this.#inLetters.add(session.index);
     modes.asking = false;
     session.commandCount++;
   }
@@ -79,6 +114,7 @@ export class MainCalls implements MainThread {
     this.#pieces.delete(session);
     this.#tunnels.delete(session);
     this.#tellGone('closed', session.index);
+    this.#shared.end(session, false);
   }
 
   /** Gives up a client that has gone before it had a session. */
@@ -96,6 +132,7 @@ export class MainCalls implements MainThread {
   /** Takes bytes from the main thread for a client. */
   append(session: Session, bytes: Uint8Array, start: number, end: number): void {
     if (session.connection.isClosed) return;
+    this.#shared.note(session, bytes, start, end);
     const tunnel = this.#tunnels.get(session);
     const pieces = this.#pieces.get(session);
     if (pieces !== undefined) return void pieces.push(copyOf(bytes, start, end));
@@ -119,7 +156,10 @@ export class MainCalls implements MainThread {
     if (letter.kind === 'flow') session.connection.reading = letter.isReading;
     else if (letter.kind === 'blocked') session.wait.isPatient = true;
     else if (letter.kind === 'done' && letter.progress !== undefined) this.#tunnel(session, letter.progress);
-    if (letter.kind === 'done' || letter.kind === 'close') this.#end(session);
+    if (letter.kind === 'done' || letter.kind === 'close') {
+      this.#end(session);
+      this.#shared.end(session, letter.kind === 'done' && !session.connection.isClosed);
+    }
     if (letter.kind === 'close') session.closing = true;
     return letter.kind === 'close' && !letter.isAfterFlush ? door.closeNow(session) : door.resume(session);
   }

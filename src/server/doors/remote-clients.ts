@@ -1,13 +1,16 @@
 /** The clients of the doors that have threads, as the main thread knows them: by a few words, and by a stand-in once they have sent it a command. */
 import type { Socket } from 'node:net';
 import type { AccessControl } from '../../acl/access-control.ts';
+import { memberUser } from '../../commands/acl/access.ts';
+import { fullNames } from '../../commands/table/table.ts';
 import type { ClientLabel, NewLabel } from '../../door/clients/label.ts';
 import { takeClientId } from '../../door/clients/sessions.ts';
-import type { FromClient, SocketFacts } from '../../door/threads/letters.ts';
+import type { FromClient, MainCall, SocketFacts } from '../../door/threads/letters.ts';
 import { takeDescriptor } from '../../socket/accept.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
 import { peerOf } from '../../socket/peer-address.ts';
 import { type AcceptedSocket, isAccepted } from '../../socket/wire/accepted-socket.ts';
+import { CallQueue } from './call-queue.ts';
 import type { DoorLink } from './door-link.ts';
 import type { DoorNode } from './door-node.ts';
 import { StandIn } from './stand-in.ts';
@@ -16,14 +19,21 @@ interface RemoteClient extends ClientLabel {
   readonly id: number;
   link: DoorLink;
   standIn: StandIn | undefined;
+  /** The number of its letters that wait, and their queue. */
+  queuedCount: number;
+  queue?: CallQueue;
   /** Its earlier labels, the oldest first, for reports of changes that are still on their way. */
   former?: readonly (ClientLabel & { readonly beforeChange: number })[];
 }
 
 const formerLabelsMax = 64;
+/** The commands with which members and replicas open their links. */
+const linkIds = new Set(['group|tell', 'replconf', 'psync'].map((name) => fullNames.indexOf(name)));
 
 export interface RemoteClientParts {
-  readonly node: Pick<DoorNode, 'door' | 'config' | 'noteDefect' | 'pool'> & { readonly access: Pick<AccessControl, 'find'> };
+  readonly node: Pick<DoorNode, 'door' | 'clock' | 'config' | 'noteDefect' | 'pool'> & { readonly access: Pick<AccessControl, 'find'> };
+  /** Calls a function at the end of the turn. */
+  readonly soon: (callback: () => void) => void;
   /** Called before a command is taken up. */
   readonly beforeCall: () => void;
   /** Called before a door is told that its client has the node to itself. */
@@ -36,9 +46,14 @@ export class RemoteClients {
   readonly #parts: RemoteClientParts;
   /** A client stays until its position is another's, since shards may still report its slow commands. */
   readonly #byPosition = new Map<number, RemoteClient>();
+  readonly #queue: CallQueue;
+  /** Other nodes do not wait behind clients. */
+  readonly #nodesQueue: CallQueue;
 
   constructor(parts: RemoteClientParts) {
     this.#parts = parts;
+    this.#queue = new CallQueue(parts.node.clock, parts.soon);
+    this.#nodesQueue = new CallQueue(parts.node.clock, parts.soon);
   }
 
   at(position: number): Readonly<RemoteClient> | undefined {
@@ -64,7 +79,7 @@ export class RemoteClients {
 
   noteAccepted(link: DoorLink, position: number, id: number, address: string): void {
     this.#parts.node.door.sessions.noteJoined();
-    this.#byPosition.set(position, { id, link, address, name: '', user: 'default', standIn: undefined });
+    this.#byPosition.set(position, { id, link, address, name: '', user: 'default', standIn: undefined, queuedCount: 0 });
     link.connectionCount++;
   }
 
@@ -93,9 +108,20 @@ export class RemoteClients {
     return client?.former?.find(({ beforeChange }) => ((beforeChange - change) | 0) > 0) ?? client;
   }
 
+  /** Clients' commands wait in a queue, and so does whatever follows about the same client. */
   read(letter: FromClient): void {
-    const { node, beforeCall, beforeGrant } = this.#parts;
     const client = this.#byPosition.get(letter.client)!;
+    const isCall = letter.kind === 'call';
+    if (!isCall && client.queuedCount === 0) return this.#take(client, letter);
+    if (client.queuedCount++ === 0) client.queue = isCall && isFromNode(letter.call) ? this.#nodesQueue : this.#queue;
+    return client.queue!.add(() => {
+      client.queuedCount--;
+      this.#take(client, letter);
+    });
+  }
+
+  #take(client: RemoteClient, letter: FromClient): void {
+    const { node, beforeCall, beforeGrant } = this.#parts;
     switch (letter.kind) {
       case 'call':
         beforeCall();
@@ -119,4 +145,8 @@ export class RemoteClients {
     const { door, access } = this.#parts.node;
     return client.standIn ??= new StandIn(letter.client, client.id, letter.socket, { door, mailbox: () => client.link.mailbox, userNamed: (name) => access.find(name) });
   }
+}
+
+function isFromNode({ user, request }: MainCall): boolean {
+  return user === memberUser || linkIds.has(request.id);
 }

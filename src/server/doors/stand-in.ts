@@ -55,7 +55,7 @@ export class StandIn extends Connection implements StandInLink {
     session.modes.setReplies(isSilent ? 'off' : 'on');
     Object.assign(session.modes, modes);
     this.#state = 'calling';
-    door.execute(session, Object.assign(new Request(), request));
+    door.execute(session, requestOf(request));
   }
 
   /** Reserves the node for the client's transaction, once no other has it. `beforeGrant` is called last. */
@@ -102,7 +102,7 @@ export class StandIn extends Connection implements StandInLink {
     session.who.login = undefined;
     // The client may become another user, and then changes of this one do not concern it.
     session.authenticate(nodeItself);
-    return this.#post({ kind: 'done', client: this.#client });
+    return this.#parts.mailbox().postShort({ kind: 'done', client: this.#client });
   }
 
   protected followReading(): void {
@@ -125,6 +125,16 @@ export class StandIn extends Connection implements StandInLink {
   #post(letter: ToClient): void {
     this.#parts.mailbox().post(letter);
   }
+}
+
+function requestOf({ id, slot, args, bytes }: MainCall['request']): Request {
+  const request = new Request(new Int32Array(args));
+  request.id = id;
+  request.slot = slot;
+  request.argc = args.length / 2;
+  request.bytes = typeof bytes === 'string' ? Buffer.from(bytes, 'latin1') : bytes;
+  request.next = request.bytes.length;
+  return request;
 }
 
 const noChunks = new ChunkPool();

@@ -26,8 +26,9 @@ it.each([1, 2, 3])('letters and bytes keep their order, also when the ring is fu
   for (let i = 0; i < 400; i++) {
     const [client, length] = [random.below(3), 1 + random.below(random.below(8) === 0 ? 1_500_000 : 100)];
     if (random.below(4) === 0) {
-      sender.post({ text: `letter ${i}` });
-      sent!.push(`letter ${i}`);
+      const text = `letter ${i} \0\xff€\ud800`;
+      sender[random.below(2) === 0 ? 'post' : 'postShort']({ text });
+      sent!.push(text);
     }
     sender.postBytes(client, new Uint8Array(length + 1).fill(i % 251, 1), 1, length);
     note(sent!, client, i % 251, length);
