@@ -5,13 +5,15 @@
  *     npm run bench -- [--parts applications,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
  *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N]
  *                      [--warm SECONDS] [--kills N] [--quiet-minutes N] [--node-timeout MS] [--by-cores]
- *                      [--recordings DIR] [--checkout DIR [--give-up-us N]]
+ *                      [--recordings DIR] [--checkout DIR [--give-up-us N]] [--rate N]
  *
  * --queues-from names another folder with the packages bullmq and ioredis. --only runs the workloads whose names contain a text.
  * --quick does a fifth of the work, and --smoke only shows that the parts run. These three save nothing unless --out names a directory.
  * For `applications`, --only takes several names, such as cache,jobs, and --warm is each Tessera's warm-up for each load.
  * So it is for `second-core`. There --recordings keeps each load's measurement, and replays those that it already has.
  * --checkout measures another built checkout and saves nothing; --give-up-us is how long its doors wait for a lock.
+ * For `day`, --only names events, such as snapshot,burst, and --cores one or several sizes of Tessera (16,2 unless
+ * given). --rate sets the exchanges a second, and --warm the seconds of load before an event that follows no restart.
  * --by-cores compares each part with one shard and with the defaults of 16 and 64 cores, in bench/results/by-cores.md.
  */
 import { spawnSync } from 'node:child_process';

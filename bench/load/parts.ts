@@ -30,7 +30,7 @@ export const optionTable = {
   parts: text, cores: text, 'queues-from': text, 'no-save': flag, out: text, quick: flag, smoke: flag,
   only: text, rounds: text, warm: text, shards: text, keys: text, requests: text, vectors: text,
   kills: text, 'quiet-minutes': text, 'node-timeout': text, 'by-cores': flag, 'on-cores': text,
-  recordings: text, checkout: text, 'give-up-us': text,
+  recordings: text, checkout: text, 'give-up-us': text, rate: text,
 };
 
 type Values = ReturnType<typeof parseArgs<{ options: typeof optionTable }>>['values'];
@@ -57,6 +57,15 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
       await measureApplications(contestants, { ...effort(3), ...(isAlone && { rounds: 6 }), warmUpSeconds, queuesFrom: values['queues-from'] ?? '.' }, report);
     },
     ...(!values['by-cores'] && {
+      day: async (report: Report) => {
+        const { measureDay } = await import('./day/measure.ts');
+        const ours = (values.cores ?? '16,2').split(',').map((cores) => tesseraFor(Number(cores)));
+        await measureDay([...ours, ...peers(['redis'])], {
+          ...effort(1),
+          warmUpSeconds: Number(values.warm ?? 6 / hurry),
+          perSecond: values.rate === undefined ? undefined : Number(values.rate),
+        }, report);
+      },
       'second-core': async (report: Report) => {
         const { measureSecondCore } = await import('./second-core/measure.ts');
         await measureSecondCore({

@@ -42,9 +42,13 @@ export class Report {
   }
 
   chart(chart: Chart, show = round): void {
+    this.picture(chart.title, drawChart(chart, show));
+  }
+
+  picture(title: string, svg: string): void {
     const file = `${this.part}${this.charts.size === 0 ? '' : `-${this.charts.size + 1}`}.svg`;
-    this.charts.set(file, drawChart(chart, show));
-    this.#parts.push(`![${chart.title}](${file})\n`);
+    this.charts.set(file, svg);
+    this.#parts.push(`![${title}](${file})\n`);
   }
 
   /** Keeps a figure that the docs can quote by its name (results.ts). */

@@ -1,7 +1,7 @@
 /**
  * Keeps each part's results in a file of its own, and the docs in step with those files, so that no figure is copied by hand. A page quotes a
  * figure as a link whose title is the figure's name, `[1.8](bench/results/cores.md "GET, 2 doors")`, and shows a part's first chart behind a
- * line `<!-- chart: PART -->`.
+ * line `<!-- chart: PART -->`, and its first table behind `<!-- table: PART -->`.
  */
 import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
@@ -11,6 +11,7 @@ const root = join(import.meta.dirname, '../..');
 export const resultsDir = join(root, 'bench/results');
 const quote = /\[[^\][]*\](\([./]*bench\/results\/([\w-]+)\.md "([^"]+)"\))/g;
 const chartPlace = /^<!-- chart: ([\w-]+) -->\n(?:!\[.*\n)?/gm;
+const tablePlace = /^<!-- table: ([\w-]+) -->\n(?:\|.*\n)*/gm;
 
 export function saveResult(dir: string, { part, markdown, charts, figures }: Report, facts: readonly string[]): void {
   mkdirSync(dir, { recursive: true });
@@ -33,6 +34,7 @@ export function stalePages(): { path: string; text: string }[] {
     const before = readFileSync(join(root, path), 'utf8');
     const text = before
       .replaceAll(quote, (_, target: string, part: string, name: string) => `[${figureOf(part, name) ?? '?'}]${target}`)
+      .replaceAll(tablePlace, (_, part: string) => `<!-- table: ${part} -->\n${tableOf(part)}`)
       .replaceAll(chartPlace, (_, part: string) => `<!-- chart: ${part} -->\n${chartOf(part, dirname(join(root, path)))}`);
     return text === before ? [] : [{ path, text }];
   });
@@ -40,6 +42,10 @@ export function stalePages(): { path: string; text: string }[] {
 
 function figureOf(part: string, name: string): string | undefined {
   return resultOf(part).split('\n').find((line) => line.startsWith(`${name} = `))?.slice(`${name} = `.length);
+}
+
+function tableOf(part: string): string {
+  return /^(?:\|.*\n)+/m.exec(resultOf(part))?.[0] ?? '';
 }
 
 function chartOf(part: string, from: string): string {

@@ -10,13 +10,17 @@ export interface Answered {
   readonly p99Ms: number;
 }
 
-type Clients = Pick<Load, 'clientCount' | 'overTls' | 'reconnects' | 'workers'>;
+interface Clients extends Pick<Load, 'clientCount' | 'overTls' | 'reconnects' | 'workers'> {
+  /** Where all clients go once one is told MOVED, or at `moveOn`. Refused exchanges are sent again there. */
+  readonly nextPort?: number | undefined;
+}
 
 interface Client {
   readonly number: number;
-  readonly replies: ReplyCounter;
+  replies: ReplyCounter;
   socket: BareSocket | undefined;
-  next: RoundTrip | undefined;
+  port: number;
+  sent: RoundTrip | undefined;
   beganMs: number;
 }
 
@@ -27,7 +31,7 @@ const receivedAddress = addressOf(received);
 
 export class Generator {
   readonly #load: Clients;
-  readonly #port: number;
+  #port: number;
   readonly #exchanges: readonly RoundTrip[];
   readonly #readiness = new Readiness();
   /** Those that send exchanges, and then the workers. */
@@ -37,6 +41,7 @@ export class Generator {
   readonly #idle: Client[];
   #sentCount = 0;
   #latenciesMs: number[] = [];
+  #onAnswer: ((dueMs: number, latencyMs: number) => void) | undefined;
 
   constructor(load: Clients, exchanges: readonly RoundTrip[], port: number, password?: string) {
     const { clientCount = usualClientCount, workers, reconnects } = load;
@@ -50,7 +55,8 @@ export class Generator {
       number,
       replies: new ReplyCounter(),
       socket: undefined,
-      next: undefined,
+      port,
+      sent: undefined,
       beganMs: 0,
     }));
     this.#idle = this.#clients.slice(0, clientCount);
@@ -91,6 +97,30 @@ export class Generator {
     return { count, p50Ms: sorted[Math.floor(count * 0.5)]!, p99Ms: sorted[Math.floor(count * 0.99)]! };
   }
 
+  /** Sends at a rate that may change, until it is 0. No exchange is left out, however late the server is. */
+  play(perSecond: () => number, onAnswer: (dueMs: number, latencyMs: number) => void): void {
+    let dueMs = performance.now();
+    let endMs = Infinity;
+    let intervalMs = 0;
+    this.#onAnswer = onAnswer;
+    while (dueMs < endMs || this.#idle.length < this.#senderCount) {
+      const nowMs = performance.now();
+      const rate = perSecond();
+      if (rate > 0) intervalMs = 1000 / rate;
+      else endMs = Math.min(endMs, nowMs);
+      if (nowMs > dueMs + patienceSeconds * 1000) throw new Error(`the server is ${patienceSeconds} s behind`);
+      for (; dueMs <= nowMs && dueMs < endMs && this.#idle.length > 0; dueMs += intervalMs) this.#begin(dueMs);
+      const isHeld = this.#idle.length === 0 || dueMs >= endMs;
+      this.#readAll(isHeld ? waitMsMax : Math.max(0, Math.min(dueMs - performance.now(), waitMsMax)));
+    }
+    this.#onAnswer = undefined;
+  }
+
+  /** Has each client send its next exchange to `nextPort`. */
+  moveOn(): void {
+    this.#port = this.#load.nextPort!;
+  }
+
   close(): void {
     for (const { socket } of this.#clients) socket?.close();
     this.#readiness.close();
@@ -102,29 +132,45 @@ export class Generator {
     this.#send(client, this.#exchanges[this.#sentCount++ % this.#exchanges.length]!);
   }
 
-  #send(client: Client, { address, bytes, replyCount, next }: RoundTrip): void {
-    if (client.socket === undefined) {
+  #send(client: Client, sent: RoundTrip): void {
+    if (client.socket === undefined || client.port !== this.#port) {
+      client.socket?.close();
+      client.port = this.#port;
       client.socket = new BareSocket(this.#port, this.#load.overTls === true);
       this.#readiness.watch(client.socket, client.number);
     }
-    client.replies.owed = replyCount;
-    client.next = next;
-    client.socket.write(address, bytes.length);
+    client.replies.owed = sent.replyCount;
+    client.sent = sent;
+    client.socket.write(sent.address, sent.bytes.length);
   }
 
   #readAll(waitMs: number): void {
     for (let i = 0, count = this.#readiness.wait(waitMs); i < count; i++) {
       const client = this.#clients[this.#readiness.numberAt(i)]!;
-      read(client);
+      try {
+        read(client);
+      } catch (error) {
+        this.#follow(client, error as Error);
+      }
       if (client.replies.owed > 0) continue;
-      const next = client.number < this.#senderCount ? client.next : this.#workersRequest;
+      const next = client.number < this.#senderCount ? client.sent!.next : this.#workersRequest;
       if (next === undefined) this.#finish(client);
       else this.#send(client, next);
     }
   }
 
+  #follow(client: Client, error: Error): void {
+    const { nextPort = client.port } = this.#load;
+    if (nextPort === client.port || !error.message.includes('MOVED')) throw error;
+    this.moveOn();
+    client.replies = new ReplyCounter();
+    this.#send(client, client.sent!);
+  }
+
   #finish(client: Client): void {
-    this.#latenciesMs.push(performance.now() - client.beganMs);
+    const latencyMs = performance.now() - client.beganMs;
+    if (this.#onAnswer === undefined) this.#latenciesMs.push(latencyMs);
+    else this.#onAnswer(client.beganMs, latencyMs);
     this.#idle.push(client);
     if (!this.#load.reconnects) return;
     client.socket!.close();
