@@ -101,7 +101,6 @@ export function databaseKeys({ pool }: InfoSource): DatabaseKeys[] {
     let [keyCount, volatileCount, expiringFieldsCount, ttlMs] = [0, 0, 0, 0];
     for (let shard = 0; shard < keyspaces.length; shard++) {
       const keyspace = keyspaces[shard]!;
-      if (keyspace.keyCount(db) === 0) continue;
       keyCount += keyspace.keyCount(db);
       volatileCount += keyspace.volatileCount(db);
       expiringFieldsCount += keyspace.expiringFieldsCount(db);
