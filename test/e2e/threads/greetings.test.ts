@@ -1,7 +1,7 @@
 /** What libraries send on connecting is cheap, current, and holds up neither a group's writes nor its lease. */
 import { expect, onTestFinished, test } from 'vitest';
 import { mainThreadSeconds, processorSeconds } from '../../../src/benchmark/processor-time.ts';
-import { deployGroup } from '../../crash/group/tessera-group.ts';
+import { claimPort } from '../../support/free-port.ts';
 import { isLong, sized } from '../../support/long-run.ts';
 import { hasReference } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
@@ -10,6 +10,21 @@ import { connect, startReference, startTessera } from '../../support/start-serve
 import { until } from '../../support/until.ts';
 
 const isLinux = process.platform === 'linux';
+
+/** Returns the primary of two copies and a witness. Its timeout is long enough for a busy host. */
+async function startGroup(): Promise<Server> {
+  const ports = [await claimPort(), await claimPort(), await claimPort()];
+  const config = { group: ports.map((port) => `127.0.0.1:${port}`).join(' '), 'group-timeout': '4000' };
+  const members = await Promise.all(
+    ports.map((port, i) => startTessera({ port, shards: 2, config: { ...config, witness: i === 2 ? 'yes' : 'no' } })),
+  );
+  onTestFinished(async () => void (await Promise.all(members.map((member) => member.kill()))));
+  const [client] = await clientsOf(members[0]!, 1);
+  const [, port] = await until('the group is in sync', async () =>
+    /group_primary:\S+:(\d+)[^]*group_in_sync_members:2/.exec(String(await client!.call('INFO', 'group'))),
+  );
+  return members[ports.indexOf(Number(port))]!;
+}
 
 async function clientsOf(server: Server, count: number): Promise<RespClient[]> {
   const clients: RespClient[] = [];
@@ -22,10 +37,7 @@ async function clientsOf(server: Server, count: number): Promise<RespClient[]> {
 test.runIf(isLinux)(
   "a group's write overtakes the questions of many clients, which all get current answers",
   async () => {
-    const group = await deployGroup({ hasWitness: true, appendonly: 'no' }, Array(3).fill('127.0.0.1'), 2);
-    const members = (await Promise.all(group.hosts.map((host) => host.start()))).flat();
-    onTestFinished(async () => void (await Promise.all(members.map((member) => member.kill()))));
-    const primary = members[group.hosts.indexOf(await until('the group is healthy', () => group.healthyPrimary()))]!;
+    const primary = await startGroup();
     const [writer, watcher, ...clients] = await clientsOf(primary, sized(600, 1500));
     await writer!.call('SET', 'first', 1);
     // Equal questions share an answer, which a word that differs prevents. With a watch, INFO has to ask the doors.
