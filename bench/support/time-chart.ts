@@ -78,7 +78,7 @@ function curve(
     );
     return points.length === 0 ? [] : `M${points.join(' ')}`;
   });
-  return `<path d="${strokes.join('')}" fill="none" stroke="${colourOf(name)}" stroke-width="1.3" stroke-linejoin="round"/>`;
+  return `<path d="${strokes.join('')}" fill="none" stroke="${colourOf(name)}" stroke-width="1.3"/>`;
 }
 
 function key(name: string, x: number, y: number): string {

@@ -69,7 +69,8 @@ class PatternReader {
     while (this.#at < this.#text.length && parts.at(-1)?.kind !== Kind.fault) parts.push(this.#part());
     // A place may be skipped only if matching would meet no error there.
     if (!haveSoundCaptures(parts)) return { isAnchored, parts, prefix: '' };
-    for (let i = parts.length - 1; i >= 0; i--) parts[i]!.firstBytes = firstBytesOf(parts[i]!, parts[i + 1]?.firstBytes);
+    let following: Uint8Array | undefined;
+    for (const part of parts.toReversed()) following = part.firstBytes = firstBytesOf(part, following);
     return { isAnchored, parts, prefix: prefixOf(parts) };
   }
 

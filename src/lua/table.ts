@@ -16,7 +16,7 @@ import type { LuaValue } from './value.ts';
 
 /** The number of keys that could be in the array part, by power of two. They are counted anew for each layout. */
 const counts = new Int32Array(32);
-/** A table with more keys than this keeps their places once it is walked, instead of finding them anew after each change. */
+/** A table with more keys keeps their places once it is walked, instead of finding them anew after each change. */
 const fewKeysMax = 32;
 
 export class LuaTable {

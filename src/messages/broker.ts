@@ -212,7 +212,8 @@ export class Broker<Client extends Subscriber = Subscriber> {
 
   /** Channels or patterns with subscribers in this door, other than the links on which nodes fetch events for their own clients. */
   names(kind: SubscriptionKind): Iterable<string> {
-    return this.#tableOf(kind).keys().filter((name) => this.#subscribersOf(kind, name).keys().some(({ modes }) => modes.isShared !== true));
+    return this.#tableOf(kind).keys()
+      .filter((name) => this.#subscribersOf(kind, name).keys().some(({ modes }) => modes.isShared !== true));
   }
 
   /** The number of those in all doors. */
@@ -258,7 +259,8 @@ export class Broker<Client extends Subscriber = Subscriber> {
 
   #subscribersOf(kind: SubscriptionKind, name: string): ChurnSet<Client> {
     if (kind === SubscriptionKind.pattern) return found(this.#patterns, name, () => newPattern<Client>(name)).subscribers;
-    return found(kind === SubscriptionKind.channel ? this.#channels : this.#shardChannels, name, () => new ChurnSet<Client>());
+    const channels = kind === SubscriptionKind.channel ? this.#channels : this.#shardChannels;
+    return found(channels, name, () => new ChurnSet<Client>());
   }
 }
 

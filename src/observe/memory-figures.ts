@@ -74,7 +74,7 @@ export function memoryFigures(
 }
 
 export function logBytesOf({ pool: { links } }: InfoSource): number {
-  return links.reduce((sum, { effects }) => sum + (effects === undefined ? 0 : (effects.written - effects.consumed) | 0), 0);
+  return links.reduce((sum, { effects }) => sum + (effects ? (effects.written - effects.consumed) | 0 : 0), 0);
 }
 
 export function replicationMemory({ backlog, replicas }: ReplicationFigures): ReplicationMemory {

@@ -17,7 +17,9 @@ import type { DoorTask, InfoContext, Viewer } from './info/section.ts';
 import { LatencyMonitor } from './latency-monitor.ts';
 import { latencyGraph, latencyReport } from './latency-report.ts';
 import { LogSizes } from './log-sizes.ts';
-import { databaseKeys, memoryFigures, type MemoryFigures, type ReplicationMemory, replicationMemory } from './memory-figures.ts';
+import {
+  databaseKeys, memoryFigures, type MemoryFigures, type ReplicationMemory, replicationMemory,
+} from './memory-figures.ts';
 import { memoryReport } from './memory-report.ts';
 import { ProcessFigures } from './process-figures.ts';
 import type { ReplicationFigures } from './replication-figures.ts';

@@ -68,7 +68,8 @@ export class RequestLatencies {
       if (known?.count === count) return known.latency;
       const now = sumOf(parts);
       const since = (copy: Copy): Durations => new Durations().merge(now).merge(copy.get(name), -1);
-      const latency = { name, isReplica: this.#replicas.has(name), sinceReset: since(this.#atReset), recent: since(oldest) };
+      const isReplica = this.#replicas.has(name);
+      const latency = { name, isReplica, sinceReset: since(this.#atReset), recent: since(oldest) };
       this.#known.set(name, { count, latency });
       return latency;
     });

@@ -1,4 +1,4 @@
-/** Work whose cost must not grow with the size of a table or a text, each compared with work that is known to be cheap. */
+/** Work whose cost must not grow with the size of a table or a text, each compared with work that is cheap. */
 import { expect, test } from 'vitest';
 import { cpuMsOf } from '../support/cpu-time.ts';
 import { evaluate } from './sandbox.ts';

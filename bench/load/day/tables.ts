@@ -90,7 +90,7 @@ export function reportDay({ contestants, scenes, outcomes, perSecond, highest }:
     name,
     periods: new Map(outcomes[i]![0]!.map((outcome) => [outcome.name, outcome.stepsMs])),
   }));
-  const legend = `Each point is the longest wait in ms among the requests that were due within ${stepMs} ms, in the first round.`;
+  const legend = `A point is the longest wait in ms of the requests that were due within ${stepMs} ms (first round).`;
   report.picture(title, drawTimeChart({ title, legend, periods: events.map(({ name }) => name), series }));
 
   const details: Record<string, (some: Outcome[]) => number> = {

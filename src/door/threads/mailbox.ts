@@ -1,7 +1,7 @@
 /**
  * The way between the main thread and a front door. Letters, which are plain data, travel through a port, all of one
  * turn in one envelope. Bytes from or for clients, and the short letters that each call takes, go through a ring, which
- * costs a fraction of that. They travel among the letters if those are waiting or the ring is full. All keeps its order.
+ * is much cheaper. They travel among the letters if those are waiting or the ring is full. All keeps its order.
  *
  *   record word  1  the client, or -1 for a letter   2  the number of bytes   3  the number of envelopes before them
  *                4… the bytes, or the letter as JSON

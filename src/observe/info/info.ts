@@ -73,7 +73,8 @@ export function infoText(wanted: readonly string[], context: InfoContext, kept?:
   for (const section of chosenSections(wanted)) {
     if (section.isThere?.(context) === false) continue;
     const task = section.task?.(context);
-    const text = kept?.get(section) ?? sectionText(section, context, task === undefined ? [] : context.source.doors.each(task).flat());
+    const ofDoors = task === undefined ? [] : context.source.doors.each(task).flat();
+    const text = kept?.get(section) ?? sectionText(section, context, ofDoors);
     if (section.mayBeKept === true) kept?.set(section, text);
     texts.push(text);
   }
@@ -82,7 +83,8 @@ export function infoText(wanted: readonly string[], context: InfoContext, kept?:
 
 /** Resolves with the same text. The thread goes on with other work while doors answer, and at each `pause`. */
 export async function infoTextInSlices(
-  wanted: readonly string[], context: InfoContext, pause: () => Promise<void>, ask: (task: DoorTask) => Promise<unknown[]>,
+  wanted: readonly string[], context: InfoContext,
+  pause: () => Promise<void>, ask: (task: DoorTask) => Promise<unknown[]>,
 ): Promise<string> {
   const texts: string[] = [];
   for (const section of chosenSections(wanted)) {

@@ -31,7 +31,8 @@ function recentText(latency: Latency): string {
   if (recentTexts.has(latency)) return recentTexts.get(latency)!;
   const { name, recent } = latency;
   const histogram = { name, total: recent.count, buckets: recent.buckets };
-  const percentile = (percent: number): number => (recent.count === 0 ? 0 : Math.round(percentileUs(histogram, percent)));
+  const percentile = (percent: number): number =>
+    (recent.count === 0 ? 0 : Math.round(percentileUs(histogram, percent)));
   const text = `${sumsOf(recent)},p50=${percentile(50)},p99=${percentile(99)},max=${percentile(100)}`;
   recentTexts.set(latency, text);
   return text;

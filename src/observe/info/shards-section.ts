@@ -29,7 +29,7 @@ export function shardFields({ source, sampler, process, nowMs }: InfoContext): r
     const line = doorLine(connectionCount, figures[Figure.busyPercent]!, source.doors.stats[index]!);
     return [`sockets${index}`, `${line},running=${figures[Figure.isRunning]}`];
   });
-  const workers = source.threads.workerPercents.map((percent, index): Field => [`worker${index}`, `busy_percent=${percent}`]);
+  const workers = source.threads.workerPercents.map((percent, i): Field => [`worker${i}`, `busy_percent=${percent}`]);
   process.heap.get(nowMs);
   const busyPercent = Math.min(100, Math.round(sampler.doorWork.perSecond / usPerPercent));
   const door = doorLine(source.door.sessions.count, busyPercent, source.stats);

@@ -84,7 +84,8 @@ export class DoorThreads implements AllDoors, SocketTakers {
   constructor(parts: DoorThreadsParts) {
     const { host, wire, logger, memberHosts } = parts;
     const soon = this.#soon = wire?.soon ?? setImmediate;
-    this.#clients = new RemoteClients({ node: host, soon, beforeCall: () => host.takeReports(), beforeGrant: this.#settle });
+    const beforeCall = (): void => host.takeReports();
+    this.#clients = new RemoteClients({ node: host, soon, beforeCall, beforeGrant: this.#settle });
     this.delegation = wire && new AcceptDelegation({
       host, logger, memberHosts, listeners: wire.listeners, clients: this.#clients,
       active: () => this.active,

@@ -31,7 +31,8 @@ const formerLabelsMax = 64;
 const linkIds = new Set(['group|tell', 'replconf', 'psync'].map((name) => fullNames.indexOf(name)));
 
 export interface RemoteClientParts {
-  readonly node: Pick<DoorNode, 'door' | 'clock' | 'config' | 'noteDefect' | 'pool'> & { readonly access: Pick<AccessControl, 'find'> };
+  readonly node: Pick<DoorNode, 'door' | 'clock' | 'config' | 'noteDefect' | 'pool'> &
+    { readonly access: Pick<AccessControl, 'find'> };
   /** Calls a function at the end of the turn. */
   readonly soon: (callback: () => void) => void;
   /** Called before a command is taken up. */
@@ -79,7 +80,8 @@ export class RemoteClients {
 
   noteAccepted(link: DoorLink, position: number, id: number, address: string): void {
     this.#parts.node.door.sessions.noteJoined();
-    this.#byPosition.set(position, { id, link, address, name: '', user: 'default', standIn: undefined, queuedCount: 0 });
+    const client = { id, link, address, name: '', user: 'default', standIn: undefined, queuedCount: 0 };
+    this.#byPosition.set(position, client);
     link.connectionCount++;
   }
 

@@ -69,8 +69,8 @@ export class SharedAnswers {
   ): string | undefined {
     if (!questionIds.has(id) || next - at > requestBytesMax || listens || wait.isAlone || modes.isSilent)
       return undefined;
-    const view = `${modes.resp} ${modes.db} ${modes.readonlyMode} ${modes.redirects} ${connection.kind} ${connection.isIpv6}`;
-    return `${view} ${who.user} ${latin1(bytes, at, next - at)}`;
+    const view = `${modes.resp} ${modes.db} ${modes.readonlyMode} ${modes.redirects}`;
+    return `${view} ${connection.kind} ${connection.isIpv6} ${who.user} ${latin1(bytes, at, next - at)}`;
   }
 
   /** Returns the reply to the client's previous command, if it answers this one too. */

@@ -48,7 +48,7 @@ test.runIf(isLinux)(
       expect(await writer!.call('SET', 'first', 2)).toBe('OK');
       const writeSeconds = mainThreadSeconds(primary.pid) - fromSeconds;
       const replies = await Promise.all(clients.map(async (client) => String(await client.readReply())));
-      // CPU time does not depend on the host's load. A door reads some questions before the write, and others behind it.
+      // CPU time does not depend on the host's load. The write comes behind most of the questions.
       expect(writeSeconds).toBeLessThan(0.05 + (mainThreadSeconds(primary.pid) - fromSeconds) / 2);
       const expected = line.startsWith('CONFIG') ? /maxmemory/ : /db0:keys=1,/;
       expect(replies.filter((reply) => !expected.test(reply))).toEqual([]);
