@@ -98,6 +98,7 @@ interface Keys {
 }
 
 const found = new AddressList();
+/** Int32 indexes into an arena, which are unsigned. */
 const drawnRoots = new AddressList();
 
 export class Candidates {
@@ -277,7 +278,7 @@ export class Candidates {
     drawnRoots.clear();
     found.clear();
     this.#roots.rootsOfRanks(db, random.below(step), step, drawnRoots);
-    for (let i = 0; i < drawnRoots.length; i++) found.push(this.#keys.table.random(drawnRoots.at(i), random));
+    for (let i = 0; i < drawnRoots.length; i++) found.push(this.#keys.table.random(drawnRoots.at(i) >>> 0, random));
     touchRecords(this.#arena.i32, found);
     for (let i = 0; i < found.length; i++) if (this.#isIn(List.evict, found.at(i))) out.push(found.at(i));
     this.#updateDensity(db);

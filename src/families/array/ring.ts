@@ -16,6 +16,7 @@ const [at, last, zero] = [new WideIndex(), new WideIndex(), new WideIndex()];
 /** The size that a ring is to have, and the one that it has: the array's last index plus 1. */
 const [size, span] = [new WideIndex(), new WideIndex()];
 const revWord = wordBytes('rev');
+/** Int32 indexes into an arena, which are unsigned. */
 const words = new AddressList();
 
 export function arinsert(call: Call): void {
@@ -88,7 +89,7 @@ export function arlastitems(call: Call): void {
   arrays.seekLast(entry, last);
   collectBackwards(call, entry, count);
   call.reply.array(count);
-  for (let i = 0; i < count; i++) replyElement(call, words.at(isReversed ? i : count - 1 - i));
+  for (let i = 0; i < count; i++) replyElement(call, words.at(isReversed ? i : count - 1 - i) >>> 0);
 }
 
 /** Puts into `words` the places from the last insertion backwards, which go on at the array's end, the index `last`. */

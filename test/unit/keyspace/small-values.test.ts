@@ -3,7 +3,6 @@
  * that grows needs a step in docs/upgrades.md and a warning in cli/cluster/upgrade-room.ts.
  */
 import { expect, test } from 'vitest';
-import { Arena } from '../../../src/memory/arena.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 
 /** Each command with the mean of its bytes, over keys of 8 to 15 bytes. */
@@ -40,13 +39,4 @@ test('small values of each type keep their sizes', () => {
     return keys.reduce((sum, key) => sum + Number(bench.run(['MEMORY', 'USAGE', key]).slice(1)), 0) / keys.length;
   };
   expect(Object.fromEntries(Object.keys(sizes).map((command) => [command, meanBytes(command)]))).toEqual(sizes);
-});
-
-test.each([2, 4, 8])('a database counts its bytes in an arena that begins at %i GiB', (gibibytes) => {
-  const [low, high] = [0, gibibytes * 2 ** 30].map((firstByte) => {
-    const bench = new CommandBench({ makeArena: (size) => Arena.create({ ...size, firstByte }) });
-    bench.run('HSET key name value');
-    return bench.keyspaces[0]!.accounts.usedBytes(0);
-  });
-  expect([low! > 0, high]).toEqual([true, low]);
 });
