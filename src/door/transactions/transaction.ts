@@ -8,6 +8,7 @@ import type { DoorCommand } from '../../commands/table/command.ts';
 import { Place, placeOf, rows } from '../../commands/table/table.ts';
 import { hasConditions } from '../../commands/transactions/conditions.ts';
 import { partWord, PlanMode, planWord, nextPart } from '../../commands/transactions/plan.ts';
+import { MAX_COMMAND_BYTES } from '../../protocol/request-limits.ts';
 import { ExecRequest } from './exec-request.ts';
 import { Request } from '../../protocol/request.ts';
 
@@ -92,6 +93,11 @@ export class Transaction {
 
   /** Adds a command with these CommandFlag bits for database `db`, all of whose keys are in `home`. */
   add(request: Request, flags: number, home: number, db: number, shardCount: number): void {
+    // All commands have to fit into one EXEC, whatever client-query-buffer-limit allows.
+    if (this.#exec.request.next + request.next - request.at > MAX_COMMAND_BYTES) {
+      this.isBroken = true;
+      return;
+    }
     if (isForDoor[request.id] === 1) this.needsDoor = true;
     if (home !== Home.any) this.#settle(request.slot, home);
     this.#starts.push(this.#exec.request.next);
