@@ -19,7 +19,7 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await borrowTessera({ shards: 3 });
+  server = await borrowTessera();
 });
 afterAll(async () => {
   await server.stop();

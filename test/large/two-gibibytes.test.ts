@@ -49,6 +49,11 @@ test.runIf(isLong)('such a transaction is discarded, whatever the limit of its c
   expect(await client.call('EXISTS', 'list')).toBe(0);
 });
 
+function write(log: StreamLog, place: number, length: number): void {
+  log.log.append(Buffer.alloc(length, place), 0, length);
+  log.mark(place, 0);
+}
+
 test.runIf(isLong)('the stream for replicas keeps its order when that much waits behind a horizon', () => {
   const reader = { published() {}, interrupt() {} };
   const [first, second] = [0, 1].map(() => StreamLog.create(2 ** 26, LogControl.create(), reader));
@@ -59,10 +64,6 @@ test.runIf(isLong)('the stream for replicas keeps its order when that much waits
   };
   const merger = new StreamMerger([first!, second!], [], { db: -1, append, moment() {} });
   first!.log.onFull = () => merger.pump(() => 0);
-  const write = (log: StreamLog, place: number, length: number): void => {
-    log.log.append(Buffer.alloc(length, place), 0, length);
-    log.mark(place, 0);
-  };
   write(first!, 1, 2 ** 26);
   write(second!, 2, 1);
   for (let place = 3; place < 38; place++) write(first!, place, 2 ** 26);

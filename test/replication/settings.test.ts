@@ -18,7 +18,7 @@ describe.each(hasRedis() ? ['redis-server', 'Tessera'] : ['Tessera'])('CONFIG SE
   let replica: RespClient;
 
   beforeAll(async () => {
-    server = name === 'Tessera' ? await borrowTessera({ shards: 2, config }) : await startRedis({ config });
+    server = name === 'Tessera' ? await borrowTessera({ config }) : await startRedis({ config });
     client = await connect(server, 'tcp', waitMs);
     replica = await connect(server, 'tcp', waitMs);
     replica.write('PSYNC ? -1\r\n');

@@ -5,6 +5,7 @@ import { afterAll, afterEach, expect } from 'vitest';
 import { chargeTo, nobody } from '../../src/memory/payer.ts';
 import { seed } from '../unit/base/seed.ts';
 import { cleanUp } from './at-exit.ts';
+import { useHeadStartOf } from './head-start.ts';
 import { endLoans } from './server-pool.ts';
 import { Server } from './server.ts';
 import { varyThreadsOf } from './thread-mix.ts';
@@ -12,6 +13,7 @@ import { varyThreadsOf } from './thread-mix.ts';
 // Without a seed, fast-check would try other values in each run.
 configureGlobal({ seed });
 varyThreadsOf(expect.getState().testPath!, seed);
+useHeadStartOf(expect.getState().testPath!, seed);
 // The last command of the file before may have named a database that this file's keyspaces lack.
 chargeTo(nobody);
 afterAll(() => endLoans().finally(cleanUp));
@@ -22,6 +24,6 @@ afterAll(() => flushCompileCache());
 afterEach(async ({ task }) => {
   const error = task.result?.errors?.[0];
   if (error === undefined) return;
-  const reports = [...Server.inUse].slice(-6).map(async (server) => `\n\nThe server on port ${server.address.port} said last:\n${await server.lastWords()}`);
+  const reports = [...Server.inUse].slice(-6).map(async (server) => `\n\nThe server on port ${server.address.port} (TESSERA_HEAD_START=${server.headStart}) said last:\n${await server.lastWords()}`);
   error.message += (await Promise.all(reports)).join('');
 });

@@ -1,6 +1,8 @@
 /**
  * Warm Tesseras that tests borrow. Each process of vitest has a pool, whose servers outlive its test files.
  *
+ * They run as users' servers do: the launcher starts the shipped bundle, with `cores 16` and threads on demand.
+ *
  * A returned server is reset, and kept only if its state equals the one that it had when new (server-reset.ts). Any
  * other is stopped. A kept server moves to another port, out of reach of its former clients, and sleeps under SIGSTOP.
  */
@@ -19,7 +21,7 @@ import { drawThreads } from './thread-mix.ts';
 import { patienceMs, until } from './until.ts';
 
 export interface BorrowOptions {
-  /** Two when absent. */
+  /** Sixteen when absent. Name a number only if the test depends on it: each needs servers of its own. */
   readonly shards?: number;
   /** Directives that CONFIG SET accepts. */
   readonly config?: Settings;
@@ -45,7 +47,7 @@ const idle: Member[] = [];
 const loans = new Set<Loan>();
 
 /** Returns a Tessera that is as new, with an empty log. `stop` or the end of the test file gives it back. */
-export async function borrowTessera({ shards = 2, config = {} }: BorrowOptions = {}): Promise<Loan> {
+export async function borrowTessera({ shards, config = {} }: BorrowOptions = {}): Promise<Loan> {
   const doors = drawThreads()['io-threads']!;
   const kind = `${shards} ${doors}`;
   const index = idle.findLastIndex((member) => member.kind === kind);
@@ -119,10 +121,13 @@ export class Loan extends Server {
   }
 }
 
-async function startMember(kind: string, shards: number, doors: string): Promise<Member> {
+async function startMember(kind: string, shards: number | undefined, doors: string): Promise<Member> {
   const dir = mkdtempSync(join(tmpdir(), 'tessera-pool-'));
   atProcessExit(() => removeTempDir(dir));
-  const server = await startTessera({ shards, dir, config: { 'io-threads': doors }, outlivesFile: true });
+  // Runs and files that ask for several doors get them all at once.
+  const threads = doors === '1' ? { hasManyCores: true } : { shards: 2, config: { 'io-threads': doors } };
+  const named = shards === undefined ? {} : { shards };
+  const server = await startTessera({ ...threads, ...named, dir, asOperatorsDo: true, outlivesFile: true });
   Server.inUse.delete(server);
   const { port } = server.address;
   return await withClient(port, async (client) => {

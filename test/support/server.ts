@@ -51,6 +51,7 @@ export class Server {
   readonly address: ServerAddress;
   readonly dir: string;
   readonly pid: number;
+  readonly headStart: string;
   readonly #child: ChildProcess;
   readonly #exited: Promise<number | string>;
   readonly #readyTimeoutMs: number;
@@ -64,12 +65,14 @@ export class Server {
     if ('owner' in launch) {
       this.dir = launch.owner.dir;
       this.pid = launch.owner.pid;
+      this.headStart = launch.owner.headStart;
       this.#child = launch.owner.#child;
       this.#exited = launch.owner.#exited;
       this.#readyTimeoutMs = launch.owner.#readyTimeoutMs;
       return;
     }
     this.dir = launch.dir;
+    this.headStart = launch.environment?.['TESSERA_HEAD_START'] ?? '';
     this.#readyTimeoutMs = launch.readyTimeoutMs ?? 2 * patienceMs;
     const words = guarded(launch);
     this.#child = spawn(words[0]!, words.slice(1), {

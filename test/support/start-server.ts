@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { quickCommand, type LaunchCommand } from '../../src/testing/launch-command.ts';
 import { certificates } from './certificates.ts';
 import { claimPort } from './free-port.ts';
+import { headStart } from './head-start.ts';
 import { commandOf, REFERENCE_VERSION } from './redis-binary.ts';
 import { RespClient } from './resp-client.ts';
 import type { Target } from './resp-client.ts';
@@ -21,6 +22,8 @@ export interface StartOptions {
   readonly config?: Readonly<Record<string, string | readonly string[]>>;
   /** Shard count of Tessera; redis-server has none. */
   readonly shards?: number;
+  /** True to leave the doors and shards that the test does not name to `cores 16`, with threads on demand. */
+  readonly hasManyCores?: boolean;
   readonly tls?: boolean;
   readonly unixSocket?: boolean;
   /** True to have Tessera started as operators do, with the options for a server that runs for long. It takes half as much processor time again. */
@@ -48,12 +51,12 @@ export const everyTessera: { config?: StartOptions['config']; onStarted?: (serve
 
 const root = new URL('../..', import.meta.url).pathname;
 /**
- * Most servers of tests end before optimized code or a full garbage collection has paid. Without the last option, the shared buffers that a thread
- * gets at its start would cause such a collection.
+ * Most servers of tests end before optimized code or a full garbage collection has paid. With
+ * `--external-memory-accounted-in-global-limit`, a thread that attaches to arenas of 8 GiB would collect all the time.
  */
 const shortLifeOptions = [
   '--invocation-count-for-maglev=2000', '--invocation-count-for-turbofan=10000',
-  '--initial-old-space-size=128', '--external-memory-accounted-in-global-limit',
+  '--initial-old-space-size=128',
 ];
 
 /** redis-server of this host, ready. */
@@ -80,7 +83,7 @@ export async function startProgram(command: string, options: StartOptions = {}):
 /** Tessera from this source tree, ready. Unless the test says otherwise, thread-mix.ts decides on its doors and shards. */
 export async function startTessera(options: StartOptions = {}): Promise<Server> {
   const shards = options.shards === undefined ? {} : { shards: String(options.shards) };
-  const threads: Record<string, string> = { ...drawThreads(), ...shards };
+  const threads: Record<string, string> = { ...(options.hasManyCores ? { cores: '16' } : drawThreads()), ...shards };
   // A test that asks for several doors gets them at once, with a worker for each shard. All others run with threads on demand.
   const isAlwaysActive = Number(options.config?.['io-threads'] ?? threads['io-threads']) > 1 ? 'yes' : 'no';
   // On a busy machine the default timeout would cut searches short.
@@ -164,7 +167,7 @@ async function launch({ program, words, environment }: LaunchCommand, { args, ad
   const server = new Server({
     command: program,
     args: [...words, ...args],
-    environment: { ...environment, ...options.environment },
+    environment: { ...environment, TESSERA_HEAD_START: headStart(), ...options.environment },
     address,
     dir,
     outlivesFile: options.outlivesFile === true,

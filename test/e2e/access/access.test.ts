@@ -24,7 +24,7 @@ function digestOf(lines: readonly string[]): string {
 describe('users who come and go', () => {
   let server: Server;
   beforeAll(async () => {
-    server = await borrowTessera({ shards: 2 });
+    server = await borrowTessera();
   });
   afterAll(() => server.stop());
   beforeEach(async () => {

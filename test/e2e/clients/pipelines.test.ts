@@ -1,5 +1,5 @@
 /** Pipelines over real sockets: door commands among shards' commands, silence, pauses, and how connections end. */
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { maxRingCommandBytes } from '../../../src/base/capacities.ts';
 import { Random } from '../../../src/base/random.ts';
 import { maxRingArguments } from '../../../src/channel/records.ts';
@@ -8,13 +8,13 @@ import { seed } from '../../unit/base/seed.ts';
 import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { borrowSubject } from '../../support/server-pool.ts';
-import { connect, subjectIsRedis } from '../../support/start-server.ts';
+import { connect, startSubject, subjectIsRedis } from '../../support/start-server.ts';
 
 let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await borrowSubject({ shards: 3 });
+  server = await borrowSubject();
 });
 afterAll(async () => {
   await server.stop();
@@ -155,10 +155,15 @@ test('CLIENT REPLY SKIP skips one command whose value is large', async () => {
 });
 
 test('a pause of all clients can be made longer, then everything that waited is answered in order', async () => {
+  // A server of the pool may have started further doors.
+  const own = await startSubject();
+  onTestFinished(() => own.kill());
+  client.close();
+  client = await connect(own);
   const startMs = performance.now();
   client.write(Buffer.concat([encodeCommand(['CLIENT', 'PAUSE', 150]), encodeCommand(['CLIENT', 'PAUSE', 150, 'WRITE'])]));
   expect(String(await client.readReply())).toBe('+OK\r\n');
-  const others = await Promise.all(Array.from({ length: 5 }, async () => await connect(server)));
+  const others = await Promise.all(Array.from({ length: 5 }, async () => await connect(own)));
   const answers = Promise.all(others.map(async (other, i) => await other.pipeline([['SET', `k${i}`, i], ['INCR', `k${i}`], ['PING'], ['GET', `k${i}`]])));
   expect(String(await client.readReply())).toBe('+OK\r\n');
   expect(performance.now() - startMs).toBeGreaterThan(140);

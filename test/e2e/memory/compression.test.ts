@@ -26,7 +26,7 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await borrowTessera({ shards: 3, config: { appendonly: 'no', save: '' } });
+  server = await borrowTessera({ config: { appendonly: 'no', save: '' } });
   client = await connect(server);
 }, testMs);
 

@@ -14,7 +14,7 @@ let client: RespClient;
 let subscriber: RespClient;
 
 beforeAll(async () => {
-  server = await borrowSubject({ shards: 3 });
+  server = await borrowSubject();
   [client, subscriber] = [await connect(server), await connect(server)];
   await client.call('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
   await subscriber.call('PSUBSCRIBE', '__*');
@@ -166,7 +166,7 @@ test('fields expire without being asked for', async () => {
 });
 
 test('a replica tells its own subscribers of what its primary does', async () => {
-  const replica = await borrowTessera({ shards: 2, config: { 'notify-keyspace-events': 'Sh' } });
+  const replica = await borrowTessera({ config: { 'notify-keyspace-events': 'Sh' } });
   const [control, listener] = [await connect(replica), await connect(replica)];
   try {
     await client.call('FLUSHALL');

@@ -5,7 +5,7 @@ import { borrowSubject } from '../../support/server-pool.ts';
 import { until } from '../../support/until.ts';
 
 test('subscribers hear applications, scripts, transactions and keys', async () => {
-  const server = await borrowSubject({ shards: 2, config: { 'notify-keyspace-events': 'Ex$' } });
+  const server = await borrowSubject({ config: { 'notify-keyspace-events': 'Ex$' } });
   const { host, port } = server.address;
   const [subscriber, publisher] = [new Redis(port, host), new Redis(port, host)];
   const heard: string[] = [];

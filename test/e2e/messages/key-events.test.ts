@@ -19,14 +19,14 @@ test.each([...longOnly(1), 3])('subscribers are told of every event as by redis-
 
 test.runIf(isLong && hasReference())('new keys are told of at the same moments as by the reference', async () => {
   const lines = readEventLines();
-  const server = await borrowSubject({ shards: 3 });
+  const server = await borrowSubject();
   expect(await eventsOfServer(server, lines, 'An')).toEqual(await eventsOfRedis(lines, 'An'));
 }, 120_000);
 
 describe('a server', () => {
   let server: Server;
   beforeAll(async () => {
-    server = await borrowSubject({ shards: 3 });
+    server = await borrowSubject();
   });
   afterAll(() => server.stop());
 

@@ -17,7 +17,7 @@ async function linesUntil(client: RespClient, mark: string): Promise<string[]> {
 }
 
 test('commands are shown in the order of their client', async () => {
-  const server = await borrowSubject({ shards: 3 });
+  const server = await borrowSubject();
   const [monitor, client] = [await connect(server), await connect(server)];
   expect(await monitor.call('MONITOR')).toBe('OK');
   await client.pipeline([
@@ -36,7 +36,7 @@ test('commands are shown in the order of their client', async () => {
 });
 
 test('scripts and functions are shown, what they call, and transactions that are refused', async () => {
-  const server = await borrowSubject({ shards: 3 });
+  const server = await borrowSubject();
   const [monitor, client] = [await connect(server), await connect(server)];
   expect(await monitor.call('MONITOR')).toBe('OK');
   const script = "redis.call('set', KEYS[1], 'a\"') redis.pcall('nosuch') redis.pcall('lpush', KEYS[1], 1) return redis.call('select', 2)";

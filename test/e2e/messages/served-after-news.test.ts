@@ -5,7 +5,7 @@ import { connect } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 test('the reply to a blocking command has its place among the invalidations, whichever shards have the keys', async () => {
-  const server = await borrowTessera({ shards: 3 });
+  const server = await borrowTessera();
   const [cache, writer] = await Promise.all([connect(server), connect(server)]);
   await cache.callRaw('HELLO', '3');
   await cache.call('CLIENT', 'TRACKING', 'on');

@@ -7,7 +7,7 @@ import { until } from '../../support/until.ts';
 const messageCount = 60;
 
 test('client-output-buffer-limit pubsub closes who does not read, and nobody else', async () => {
-  const server = await borrowSubject({ shards: 2, config: { 'client-output-buffer-limit': 'pubsub 8mb 0 0' } });
+  const server = await borrowSubject({ config: { 'client-output-buffer-limit': 'pubsub 8mb 0 0' } });
   const [slow, reader, publisher] = [await connect(server), await connect(server), await connect(server)];
   for (const client of [slow, reader]) await client.call('SUBSCRIBE', 'news');
   slow.socket.pause();

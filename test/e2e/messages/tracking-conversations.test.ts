@@ -9,7 +9,7 @@ const conversations = 2;
 const stepCount = 80;
 
 test.runIf(hasRedis())('clients are told what redis-server tells them, message by message', async () => {
-  const [tessera, redis] = await Promise.all([borrowTessera({ shards: 3 }), startRedis()]);
+  const [tessera, redis] = await Promise.all([borrowTessera(), startRedis()]);
   const first = Number(process.env['TEST_SEED'] ?? 37);
   for (let seed = first; seed < first + conversations; seed++) {
     const steps = drawSteps(seed, stepCount);

@@ -13,7 +13,7 @@ let server: Server;
 const clients: RespClient[] = [];
 
 beforeAll(async () => {
-  server = await borrowSubject({ shards: 3 });
+  server = await borrowSubject();
 });
 afterAll(async () => {
   for (const client of clients) client.close();

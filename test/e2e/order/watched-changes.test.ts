@@ -181,7 +181,7 @@ let watcher: RespClient;
 let other: RespClient;
 
 beforeAll(async () => {
-  server = await borrowSubject({ shards: 3 });
+  server = await borrowSubject();
   [watcher, other] = [await connect(server), await connect(server)];
   await freeze(other);
 });

@@ -46,7 +46,7 @@ const table: readonly (readonly [title: string, commands: string, counts: string
 ];
 
 const subjects: readonly { readonly name: string; readonly start: () => Promise<Server> }[] = [
-  { name: 'Tessera', start: () => borrowTessera({ shards: 2 }) },
+  { name: 'Tessera', start: () => borrowTessera() },
   ...(hasRedis() ? [{ name: 'redis-server', start: () => startRedis() }] : []),
 ];
 

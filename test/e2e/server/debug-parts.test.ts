@@ -9,7 +9,7 @@ import { connect, startRedis, startTessera } from '../../support/start-server.ts
 const servers: Server[] = [];
 const clients: RespClient[] = [];
 beforeAll(async () => {
-  servers.push(...await Promise.all([borrowTessera({ shards: 2 }), ...(hasRedis() ? [startRedis()] : [])]));
+  servers.push(...await Promise.all([borrowTessera(), ...(hasRedis() ? [startRedis()] : [])]));
   clients.push(...await Promise.all(servers.map(async (server) => await connect(server))));
 });
 afterAll(async () => {

@@ -14,7 +14,7 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await borrowTessera({ shards: 3 });
+  server = await borrowTessera();
   client = await connect(server);
 });
 afterAll(async () => {

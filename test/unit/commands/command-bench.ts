@@ -10,6 +10,7 @@
  */
 import { assert } from '../../../src/base/assert.ts';
 import { keySlot } from '../../../src/base/crc16.ts';
+import { firstArenaByte } from '../../../src/base/head-start.ts';
 import { Random } from '../../../src/base/random.ts';
 import { Control, Setting } from '../../../src/channel/control.ts';
 import { ShardStats } from '../../../src/channel/shard-stats.ts';
@@ -35,6 +36,7 @@ import { ReplyWriter } from '../../../src/protocol/reply-writer.ts';
 import { Request } from '../../../src/protocol/request.ts';
 import { AddressList } from '../../../src/structures/address-list.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
+import { headStart } from '../../support/head-start.ts';
 import { splitWords } from '../../support/quoting.ts';
 import { decodeReply, type Reply } from '../../support/resp-reply.ts';
 import { effectText, RecordedEffects, type RecordedEffect } from './recorded-effects.ts';
@@ -92,7 +94,8 @@ export class CommandBench {
     const hash = new KeyHash(seed, 0x5eed);
     this.keyspaces = Array.from({ length: shards }, (_, shard) => {
       const keyspace = new Keyspace(
-        makeArena({ initialBytes: 2 ** 20, maxBytes }), hash, { shard, shardCount: shards, databaseCount: databases }, { ...defaultLimits, ...limits },
+        makeArena({ initialBytes: 2 ** 20, maxBytes, firstByte: firstArenaByte(shard, Number(headStart()) || undefined) }),
+        hash, { shard, shardCount: shards, databaseCount: databases }, { ...defaultLimits, ...limits },
         coldFilesOf?.(shard),
       );
       keyspace.format();

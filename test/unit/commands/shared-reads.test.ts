@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { sharesLock } from '../../../src/commands/table/command.ts';
 import { flagsOf, fullNames } from '../../../src/commands/table/table.ts';
+import { Arena } from '../../../src/memory/arena.ts';
 import { CommandBench } from './command-bench.ts';
 
 const ofAnyType = 'exists, expiretime, pexpiretime, pttl, ttl, touch, type';
@@ -41,9 +42,12 @@ it('has an example of each', () => {
   expect(shared).toEqual(expect.arrayContaining(['get', 'mget', 'hgetall', 'zrange', 'exists']));
 });
 
+/** The whole arena is compared, so it has no head start. */
+const makeArena = () => Arena.create({ initialBytes: 2 ** 20, maxBytes: 2 ** 23 });
+
 it.each(Object.entries(values))('leaves the memory of a small and a large %s as it is', (_, [writes, reads]) => {
   for (const size of [3, 3000]) {
-    const bench = new CommandBench({ maxBytes: 2 ** 23, limits: { listMaxListpackSize: 8, listCompressDepth: 1 } });
+    const bench = new CommandBench({ makeArena, limits: { listMaxListpackSize: 8, listCompressDepth: 1 } });
     for (let i = 0; i < size; i++) for (const words of commandsOf(writes.replaceAll('#', `${i}`))) bench.run(words);
     const { arena } = bench.keyspaces[0]!;
     // The bench closes the last written collection before each command.
