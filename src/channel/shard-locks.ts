@@ -54,8 +54,6 @@ const stepsWord = 2;
 export class ShardLocks {
   readonly owners: ShardOwners;
   readonly node: NodeLock;
-  /** The number of one more lock, which guards no data (`LockSet.escalate`). */
-  readonly burstLock: number = 0;
   readonly #words: Int32Array;
   readonly #parkedCount: Int32Array;
   readonly #longCommands: Int32Array;
@@ -66,8 +64,7 @@ export class ShardLocks {
   readonly #slowCounts: Int32Array;
 
   constructor(layout: Layout, shardCount: number, hasQueuedParts: (shard: number) => boolean) {
-    this.burstLock = shardCount;
-    this.#words = layout.words((shardCount + 1) * lineWords);
+    this.#words = layout.words(shardCount * lineWords);
     this.#parkedCount = layout.words(1);
     this.#longCommands = layout.words(shardCount);
     this.#longWrites = layout.words(shardCount);
@@ -86,7 +83,7 @@ export class ShardLocks {
   /** Takes the lock, unless it is held in a conflicting mode or another thread waits for it. */
   tryLock(shard: number, mode: LockMode = exclusive): boolean {
     if (this.#tryLock(shard, mode)) return true;
-    this.#revoke(shard);
+    this.node.revoke();
     return this.#tryLock(shard, mode);
   }
 
@@ -105,7 +102,7 @@ export class ShardLocks {
     const at = shard * lineWords;
     let reservation = 0;
     for (let spinsLeft = spinsMax, sleepsLeft = sleepsMax; ;) {
-      this.#revoke(shard);
+      this.node.revoke();
       const state = this.#state(shard);
       if ((state & (conflictsOf(mode) | wanted | (reserved - reservation))) === 0) {
         if (this.#replace(shard, state, state - reservation + mode)) return true;
@@ -291,10 +288,6 @@ export class ShardLocks {
   countLong(shard: number, writes: boolean, change: number): void {
     this.#longCommands[shard]! += change;
     if (writes) this.#longWrites[shard]! += change;
-  }
-
-  #revoke(shard: number): void {
-    if (shard !== this.burstLock) this.node.revoke();
   }
 
   #state(shard: number): number {

@@ -2,11 +2,13 @@
  * Counters of one shard in shared memory (float64), written by the shard and read by the door at
  * any time, so that INFO answers while the shard is busy. A reader may see a counter one command old.
  *
- *   counters | errors by prefix | other errors: count, and 32 bytes of prefix | per door: shared reads
+ *   counters | per reason: queued, waited | errors by prefix | other errors: count, and 32 bytes of prefix | per door: shared reads
  *   | per database: hits, misses, evictions
  *   | per command: calls, usec, rejected, failed | per command: latency histogram | per database: mean time to live
  *   | per slot of the shard: usec, bytes in, bytes out
  */
+import { type Reason, reasonCount } from './reasons.ts';
+
 export const Counter = {
   commandsProcessed: 0,
   expiredKeys: 1,
@@ -102,7 +104,8 @@ export const errorPrefixes = [
 /** The number of buckets of a latency histogram: four an octave from 1 us. The last one holds everything slower than about 16 s. */
 export const histogramBuckets = 98;
 
-const counterCount = Object.keys(Counter).length;
+const firstReasonCount = Object.keys(Counter).length;
+const counterCount = firstReasonCount + 2 * reasonCount;
 const errorCount = 64;
 const otherErrorsMax = 64;
 const prefixBytesMax = 32;
@@ -116,6 +119,16 @@ const firstDatabaseCount = firstReaderCount + readersMax * perReader;
 const perCommand = 4;
 const perSlot = 3;
 const perDatabase = 3;
+
+/** Returns the counter of a door's commands that were queued for a reason. */
+export function queuedCounterOf(reason: Reason): number {
+  return firstReasonCount + 2 * reason;
+}
+
+/** Returns the counter of the times that a client has waited with a command for a reason. */
+export function waitedCounterOf(reason: Reason): number {
+  return firstReasonCount + 2 * reason + 1;
+}
 
 /** What is counted of one slot. */
 export interface SlotCounts {

@@ -7,11 +7,11 @@
  * (channel/position.ts). So a cache never sees a write before it has been told of an earlier one.
  */
 import { assert, assertsAll } from '../base/assert.ts';
+import { BlockedReply } from '../channel/blocked-reply.ts';
 import { NewsReader } from '../channel/news.ts';
 import { rankOfStep } from '../channel/position.ts';
 import { ReplyKind, Trait } from '../channel/records.ts';
 import { Horizon } from '../channel/sequence.ts';
-import { latin1 } from '../protocol/ascii.ts';
 import { rejectQueuedRuns } from './busy-replies.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
@@ -35,6 +35,8 @@ export interface DeliveryParts extends CommonParts {
   readonly keyWaits: KeyWaits;
   readonly timer: RequestTimer;
 }
+
+const blocked = new BlockedReply();
 
 export class Deliveries {
   readonly #parts: DeliveryParts;
@@ -270,7 +272,8 @@ export class Deliveries {
     try {
       session.replies.leave();
       if (progress === Progress.blocked) {
-        batch.deliverTimeout(client, { append: (bytes, offset, length) => keyWaits.onReply(session, latin1(bytes, offset + 1, length - 3)) });
+        batch.deliverTimeout(client, blocked);
+        keyWaits.onBlocked(session, blocked);
       }
       if (sessions.at(session.index) === session) agenda.touch(session);
     } catch (error) {

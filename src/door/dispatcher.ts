@@ -7,6 +7,7 @@
  * Between parsing and sending a shard command nothing is allocated.
  */
 import { assert, assertsAll } from '../base/assert.ts';
+import { Reason } from '../channel/reasons.ts';
 import { RequestFlag } from '../channel/records.ts';
 import { type DoorCommand, type ShardCommand } from '../commands/table/command.ts';
 import { execId, rows } from '../commands/table/table.ts';
@@ -30,6 +31,7 @@ import type { Monitors } from './monitors.ts';
 import type { Prefetch } from './prefetch.ts';
 import { copyKeys, flagsOfCall, noteWatches } from './requests.ts';
 import type { RollCall } from './roll-call.ts';
+import type { Router } from './route.ts';
 import type { Send } from './send.ts';
 import { presencePolicy, SlotAnswer, slotErrorText } from './slot-decision.ts';
 import type { Throttle } from './throttle.ts';
@@ -52,6 +54,7 @@ export interface DispatcherParts extends CommonParts {
   readonly memoryGate: MemoryGate;
   readonly alone: LoneTransaction;
   readonly monitors: Monitors;
+  readonly router: Router;
   readonly deliveries: Deliveries;
   readonly defects: ClientDefects;
 }
@@ -61,6 +64,7 @@ export class Dispatcher {
   readonly #checks: Checks;
   readonly #judge: Judge;
   readonly #send: Send;
+  readonly #router: Router;
   #audit: DoorAudit | undefined;
   /** Set while there is a memory limit. */
   #memoryGate: MemoryGate | undefined;
@@ -70,6 +74,7 @@ export class Dispatcher {
     this.#checks = parts.checks;
     this.#judge = parts.judge;
     this.#send = parts.send;
+    this.#router = parts.router;
   }
 
   /** Whether the client's next command may be taken up now. */
@@ -103,7 +108,7 @@ export class Dispatcher {
       if (session.wait.prefetched > 0) session.wait.prefetched--;
       if (status === ParseStatus.Empty) this.#endOneCommand(session);
       if (status !== ParseStatus.Complete) continue;
-      this.#send.bytesBehind = end - at;
+      this.#router.bytesBehind = end - at;
       if (throttle?.refuses(session) === true) this.#refuseForRate(session);
       else this.#execute(session, request);
     }
@@ -117,7 +122,7 @@ export class Dispatcher {
     const held = session.wait.held!;
     this.#parts.waiting.end(session);
     this.#begin(session);
-    this.#send.bytesBehind = session.connection.input.length;
+    this.#router.bytesBehind = session.connection.input.length;
     this.#execute(session, held);
     this.#send.closeRun();
   }
@@ -151,26 +156,11 @@ export class Dispatcher {
     if (this.#memoryGate?.holds(session, request, outcome) === true) return this.#hold(session, request, Wait.memory);
     this.#audit?.note(session, request, outcome, this.#judge.verdict);
     if (outcome !== Outcome.shard) return this.#carryOut(session, request, outcome);
-    const { shard } = this.#judge.verdict;
-    if (!this.#send.directlyOn(request, shard)) {
-      const wait = this.#show(session, request, shard) || this.#send.toShard(request, shard);
-      if (wait !== Wait.nothing) return this.#hold(session, request, wait);
-    }
+    const wait = this.#router.toShard(session, request, this.#judge.verdict.shard);
+    if (wait !== Wait.nothing) return this.#hold(session, request, wait);
     // What a subscriber publishes to itself comes before the reply to its next command.
     if (!session.isOrdinary && session.subscriptions !== undefined && goesToShard[request.id] === 1) this.#send.endPipeline();
     return this.#endOneCommand(session);
-  }
-
-  /** Shows monitors a command that is about to be sent. Returns what its client has to wait for first, or `Wait.nothing`. */
-  #show(session: Session, request: Request, shard: number): Wait {
-    return session.modes.isMonitored ? this.#parts.monitors.note(session, request, shard) : Wait.nothing;
-  }
-
-  /** The same for a command that may have several shards, whose line has to be in the batch that will take it. */
-  #showOver(session: Session, request: Request, shards: readonly number[]): Wait {
-    const { modes, replies } = session;
-    if (modes.isMonitored && shards.length > 1 && replies.batch !== undefined) return Wait.replies;
-    return this.#show(session, request, shards[0]!);
   }
 
   /** Does what the judge says, if that is more than to hand the command to a shard. */
@@ -217,9 +207,10 @@ export class Dispatcher {
   #sendByKeys(session: Session, request: Request, outcome: Outcome): void {
     const { shards, keys } = this.#judge.verdict.homes;
     const { sessionArgument, mayWait, mayTakeLong, leavesWatches, awaitsFreeing } = rows[request.id] as ShardCommand;
-    // A flush that is short frees its memory at once.
-    if (awaitsFreeing !== undefined && this.#send.directly(request, shards, 0)) return this.#endOneCommand(session);
+    const router = this.#router;
     if (awaitsFreeing !== undefined && this.#parts.services.main !== undefined) {
+      // A flush that is short frees its memory at once. The main thread waits for the end of any other.
+      if (router.tryDirect(session, request, shards, 0)) return this.#endOneCommand(session);
       return this.#carryOut(session, request, Outcome.door);
     }
     const { isSilent } = session.modes;
@@ -233,30 +224,20 @@ export class Dispatcher {
     if (outcome === Outcome.shardsDecide) sent = this.#withRedirect(session, sent);
     const isLong = mayTakeLong === true && session.mayPutOff;
     const flags = (waits ? RequestFlag.mayWait : 0) | (isLong ? RequestFlag.long : 0);
-    const isDirect = sent === request && awaitsFreeing === undefined && this.#send.directly(request, shards, flags);
-    const wait = isDirect ? Wait.nothing : this.#queueByKeys(session, request, sent, flags);
+    const wait = router.route(session, request, sent, shards, flags);
     if (wait !== Wait.nothing) return this.#hold(session, request, wait);
-    if (awaitsFreeing !== undefined && !session.who.isInternal) this.#answerWhenFreed(session, request);
+    const isDirect = router.reason === Reason.none;
+    if (awaitsFreeing !== undefined && !isDirect && !session.who.isInternal) this.#answerWhenFreed(session, request);
     if (leavesWatches === true) noteWatches(session, shards, keys, request);
     this.#endOneCommand(session);
     if (!waits) return;
     this.#checks.dropClient(session);
     const { keyWaits } = this.#parts;
     if (!isDirect) return keyWaits.begin(session, request, shards, this.#send.lastRun, isSilent);
-    const { blockedFor } = this.#send;
-    if (blockedFor === undefined) return;
+    const blocked = router.direct!.takeBlocked();
+    if (blocked === undefined) return;
     keyWaits.note(session, request, shards, this.#send.lastRun, isSilent);
-    keyWaits.onReply(session, blockedFor);
-  }
-
-  /** `sent` is the client's request, or a longer one. */
-  #queueByKeys(session: Session, request: Request, sent: Request, flags: number): Wait {
-    const { shards } = this.#judge.verdict.homes;
-    const wait = sent === request ? this.#send.defer(request, shards) : Wait.nothing;
-    if (wait !== Wait.nothing) return wait;
-    const isApart = flags !== 0 || sent !== request || shards.length > 1;
-    return this.#showOver(session, request, shards) ||
-      (isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!));
+    keyWaits.onBlocked(session, blocked);
   }
 
   /** Keeps back the reply to a command that has just been sent, if shards will free in steps what it removes. */
@@ -372,13 +353,7 @@ export class Dispatcher {
     else if (outcome === Outcome.wait) this.#hold(session, held, this.#judge.verdict.reason);
     if (outcome > Outcome.shardsDecide) return false;
     const sent = outcome === Outcome.shardsDecide ? this.#withRedirect(session, exec.request) : exec.request;
-    const { shards } = this.#judge.verdict.homes;
-    const mayBeDirect = sent === exec.request && session.transaction?.needsDoor === false;
-    let wait: Wait = Wait.nothing;
-    if (!mayBeDirect || !this.#send.directly(sent, shards, 0)) {
-      if (mayBeDirect) wait = this.#send.defer(sent, shards);
-      wait ||= this.#showOver(session, exec.request, shards) || this.#send.apart(sent, shards, 0);
-    }
+    const wait = this.#router.route(session, exec.request, sent, this.#judge.verdict.homes.shards, 0);
     if (wait === Wait.nothing) this.#endOneCommand(session);
     else this.#hold(session, held, wait);
     return wait === Wait.nothing;

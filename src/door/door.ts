@@ -34,6 +34,7 @@ import { Prefetch } from './prefetch.ts';
 import { Refusals } from './refusals.ts';
 import { type ArrivalTimes, RequestTimer } from './request-timer.ts';
 import { type DoorSockets, RollCall } from './roll-call.ts';
+import { Router } from './route.ts';
 import { Send } from './send.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
 import type { NodeView } from './threads/node-view.ts';
@@ -137,6 +138,7 @@ export class Door {
     };
     const throttle = this.throttle = new Throttle(common);
     const monitors = this.monitors = new Monitors(common);
+    const router = new Router(common, monitors);
     const local = this.local = new LocalCommands(common);
     const alone = this.alone = new LoneTransaction({
       ...common, local, monitors,
@@ -149,13 +151,13 @@ export class Door {
     const judge = this.judge = new Judge({
       shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, rollCall,
     });
-    const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, patience: local.patience });
+    const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, router, patience: local.patience });
     const timer = this.timer = new RequestTimer(common, given.wire);
     const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits, timer });
     const checks = new Checks({ control, links, services, judge, monitors, throttle, wire: given.wire });
     const dispatcher = this.#dispatcher = new Dispatcher({
       ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, rollCall, prefetch: new Prefetch(common, limits),
-      memoryGate: new MemoryGate(common), checks,
+      memoryGate: new MemoryGate(common), checks, router,
     });
     const turn = this.#turn = new Turn({
       ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, rollCall, timer, soon: given.soon,

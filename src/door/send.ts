@@ -1,6 +1,7 @@
 /**
- * Has clients' commands executed directly (direct-commands.ts), or else puts them into batches. A client has commands in one batch at a time. What that batch does not take waits until it has been
- * answered, so a client's commands take effect in the order sent, for every observer.
+ * Puts commands into batches, once route.ts has decided to queue them. A client has commands in one batch at a time.
+ * What that batch does not take waits until it has been answered, so a client's commands take effect in the order
+ * sent, for every observer.
  *
  * A client's batch takes no further command
  *   - that is not known to be short, if the batch is shared
@@ -9,28 +10,25 @@
  *   - that is short and would be executed beside a slow one of another shard, and so at a time before that has ended
  *   - before or behind one that is large, or may take long
  *
- * A batch that is queued behind a slow command would hold up others: a multi-shard one keeps its other shards locked,
- * and one with writes to several shards keeps all later replies waiting for the AOF. So its client first waits at that
- * shard alone. Lest it starve, it does so twice at most, or some times more if the waits are long.
+ * A batch with writes to several shards that is queued behind a slow command keeps all later replies waiting for the
+ * AOF. So a write for such a shard gets a batch for that shard alone.
  *
  * A defect stops nobody else: a run counts only once it is closed.
  */
-import { maxBatchRuns, maxRingCommandBytes, pipelinedMax, sharedArgcMax } from '../base/capacities.ts';
+import { maxBatchRuns, maxRingCommandBytes, sharedArgcMax } from '../base/capacities.ts';
 import { firstCount } from '../base/head-start.ts';
 import { runAfter } from '../channel/position.ts';
 import { maxRingArguments, packContext, RequestFlag, Trait } from '../channel/records.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
-import { isShortScript } from '../commands/call/extent.ts';
 import { CommandFlag } from '../commands/table/command.ts';
-import { execId, extentOf, flagsOf, quickArgcOf } from '../commands/table/table.ts';
+import { execId, flagsOf, quickArgcOf } from '../commands/table/table.ts';
 import { nextPart, partWord, PlanMode, planWord, replyId } from '../commands/transactions/plan.ts';
 import { databaseOf } from '../eviction/memory-guard.ts';
 import { expectedGrowthBytes, needsMemory } from '../eviction/queued-writes.ts';
 import { Request } from '../protocol/request.ts';
-import { isScript, sharesBatchOf } from '../shard/work-bound.ts';
+import { sharesBatchOf } from '../shard/work-bound.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
-import { DirectCommands, mayBeDirect } from './direct-commands.ts';
 import { flagsOfCall } from './requests.ts';
 import { anyShard, type Batch, noShard } from './shards/batch.ts';
 import type { Batches } from './shards/batches.ts';
@@ -42,27 +40,16 @@ import { ExecRequest } from './transactions/exec-request.ts';
 /** Holds Trait.writes for each command that is not known to only read. */
 const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.readonly) === 0 ? Trait.writes : 0));
 
-/** With about so many commands behind it, a command is queued: a batch looks their keys up together, and has one place in files and streams. */
-const deepPipeline = 8;
-/** So many commands behind one over several shards stay direct. The next such command would wait for their batch. */
-const ungroupedMax = 256;
-/** So many long waits count as one. */
-const longWaitsInOne = 4;
-/** A short command waits so often for its shards before it is queued. */
-const deferralsMax = 4;
 /** The door's own commands are neither answered nor counted. */
 const ownContext = packContext(0, 2, RequestFlag.silent | RequestFlag.internal);
 /** Has no keys, so that to fetch its values is only to wait for a shard. */
 const keyless = Request.of(execId, [Buffer.from('EXEC')]);
 /** These carry no commands (commands/transactions/plan.ts). */
-const [release, settlement] = [PlanMode.part, PlanMode.waits].map((mode) => new ExecRequest().as(mode).request);
+const release = new ExecRequest().as(PlanMode.part).request;
+export const settlement = new ExecRequest().as(PlanMode.waits).request;
 
 export class Send {
   readonly links: ShardLinks;
-  /** The bytes that the client in hand has sent behind its command. */
-  bytesBehind = 0;
-  readonly #direct: DirectCommands | undefined;
-  readonly #oneShard = [0];
   readonly #batches: Batches;
   readonly #scripts: ScriptStore;
   readonly #sender: Sender = { connection: 0, context: 0, number: firstCount('run') };
@@ -81,7 +68,11 @@ export class Send {
     this.links = links;
     this.#batches = links.batches;
     this.#scripts = scripts;
-    this.#direct = links.direct && new DirectCommands(links, links.direct);
+  }
+
+  /** How the commands of the client in hand are executed and answered. */
+  get context(): number {
+    return this.#context;
   }
 
   /** The number of the newest run. */
@@ -102,70 +93,17 @@ export class Send {
     this.links.direct?.bound.begin();
   }
 
-  /** Executes a command at once, if that is possible and pays. Returns whether it has. `flags` are bits of RequestFlag that hold for it alone. */
-  directly(request: Request, shards: readonly number[], flags: number): boolean {
-    const session = this.#session!;
-    if (this.#direct === undefined || session.replies.hasQueued || this.#isGrouped(request, shards)) return false;
-    if (!this.#direct.execute(session, request, shards, this.#senderOf(session, this.#context | (flags << 20)))) return false;
-    session.replies.shardWaits = 0;
-    session.commandCount++;
-    return true;
-  }
-
-  /** Whether a command is queued for speed, with the other commands of its pipeline for the same shard. */
-  #isGrouped({ id, at, next }: Request, shards: readonly number[]): boolean {
-    const { replies } = this.#session!;
-    const { links, bytesBehind } = this;
-    const staysDirect = shards.length > 1 || isScript(id);
-    if (bytesBehind === 0 || staysDirect || replies.ungroupedCount > 0) {
-      replies.ungroupedCount = bytesBehind === 0 ? 0 : staysDirect ? ungroupedMax : replies.ungroupedCount - 1;
-      return false;
-    }
-    if (bytesBehind < (next - at) * deepPipeline && ++links.pipelinedCount <= pipelinedMax) return false;
-    return (links.hasPipelines = true);
-  }
-
-  directlyOn(request: Request, shard: number): boolean {
-    this.#oneShard[0] = shard;
-    return this.directly(request, this.#oneShard, 0);
-  }
-
-  /** What the shard has said if the last direct command has blocked its client; else undefined. */
-  get blockedFor(): string | undefined {
-    return this.#direct!.blockedFor;
-  }
-
-  /**
-   * Has a short script, or a short command over several shards, wait until it can be tried directly again. Returns
-   * `Wait.nothing` if it is to be queued. The next such commands would then find its locks taken, and be queued too.
-   */
-  defer(request: Request, shards: readonly number[]): Wait {
-    const session = this.#session!;
-    const { id } = request;
-    if (this.#direct === undefined || session.who.isInternal || isLarge(request)) return Wait.nothing;
-    const isShort = isScript(id) ? isShortScript(this.#scripts, extentOf[id]!, request) :
-      shards.length > 1 && ((id === execId ? traitsOfExec(request) : this.#traitsOf(request)) & Trait.slow) === 0;
-    if (!isShort || !mayBeDirect(session, this.#context)) return Wait.nothing;
-    this.closeRun();
-    const { batch, shardWaits } = session.replies;
-    if (batch !== undefined) return (batch.traits & Trait.slow) === 0 ? Wait.replies : Wait.nothing;
-    const { locks, sequence } = this.links.control;
-    const taken = shards.find((shard) => locks.isSlow(shard) || !sequence.isEmpty(shard)) ??
-      shards.find((shard) => this.#batches.hasOpenRuns([shard])) ?? (isScript(id) ? shards[0] : undefined);
-    return taken !== undefined && shardWaits < deferralsMax ? this.#waitFor(taken) : Wait.nothing;
-  }
-
   /** Sends a command to a shard. Returns what its client has to wait for instead, or `Wait.nothing`. */
   toShard(request: Request, shard: number): Wait {
-    const traits = this.#traitsOf(request);
+    const traits = traitsOf(request);
     if (this.#lacksMemory(request, shard)) return this.#waitForWrites();
-    if (isLarge(request)) return this.#counted(this.#large(request, [shard], this.#context), shard);
+    if (isLarge(request)) return this.#reserve(this.#large(request, [shard], this.#context), shard);
     const isTaken = shard === this.#shard && this.#part!.continues(request) && ((traits & Trait.slow) === 0 || this.#batch!.isPrivate);
     const wait = isTaken ? Wait.nothing : this.#openRun(request, shard, undefined, traits, this.#context);
     if (wait !== Wait.nothing) return wait;
     this.#part!.add(request);
     this.#traits |= traits;
-    return this.#counted(wait, shard);
+    return this.#reserve(wait, shard);
   }
 
   /**
@@ -173,21 +111,21 @@ export class Send {
    * hold for it alone.
    */
   apart(request: Request, shards: readonly number[], flags: number): Wait {
-    let traits = request.id === execId ? traitsOfExec(request) : this.#traitsOf(request);
+    let traits = traitsOf(request);
     if ((flags & RequestFlag.long) !== 0 && shards.length === 1) traits |= Trait.long | Trait.slow;
     if (this.#lacksMemory(request, shards[0]!)) return this.#waitForWrites();
-    return this.#counted(this.#alone(request, shards, traits, this.#context | (flags << 20)), shards[0]!);
+    return this.#reserve(this.#alone(request, shards, traits, this.#context | (flags << 20)), shards[0]!);
   }
 
   /** Sends a command of the door's own among those of the client, who gets no reply to it. */
   beside(request: Request, shard: number): Wait {
-    return this.#uncounted(this.#alone(request, [shard], this.#traitsOf(request), ownContext));
+    return this.#uncounted(this.#alone(request, [shard], traitsOf(request), ownContext));
   }
 
   /** Sends such a command in a batch of its own, for which only later messages wait. Returns false if no shard can take it now. */
   notice(session: Session, request: Request): boolean {
     const shard = isLarge(request) ? -1 : this.links.freeShard(session.index);
-    if (shard >= 0) this.#unasked(session, request, [shard], true);
+    if (shard >= 0) this.unasked(session, request, [shard], true);
     return shard >= 0;
   }
 
@@ -196,42 +134,31 @@ export class Send {
     return this.#uncounted(this.#alone(request, [shard], 0, this.#context | ((RequestFlag.fetch | RequestFlag.silent) << 20)));
   }
 
+  /** Has the client, which is in no batch, wait until a shard has done what is queued for it. */
+  awaitShard(shard: number): Wait {
+    const wait = this.fetch(keyless, shard);
+    this.#session!.replies.waitsForShard = wait !== Wait.room;
+    return wait || Wait.replies;
+  }
+
   /** Ends all watches of a client, and what is left of its waits. Its earlier commands have been sent. */
   unwatch(session: Session): void {
-    for (const shard of session.watchedShards) this.#unasked(session, release!, [shard]);
+    for (const shard of session.watchedShards) this.unasked(session, release, [shard]);
     session.forgetWatches();
-  }
-
-  /** Ends waits of the client that are over, and serves who is next: each shard for itself, or all held together. */
-  settleWaits(session: Session, shards: readonly number[], isTogether: boolean): void {
-    if (isTogether) return this.#unasked(session, settlement!, shards);
-    for (const shard of shards) {
-      if (!this.#settlesDirectly(session, shard)) this.#unasked(session, settlement!, [shard]);
-    }
-    return undefined;
-  }
-
-  #settlesDirectly(session: Session, shard: number): boolean {
-    if (this.#direct === undefined || session.wait.reason !== Wait.nothing || session.replies.isBlocked) return false;
-    // The client would wait for a commit, and be closed if that fails.
-    if (this.links.control.rounds.isOn || session.listens) return false;
-    this.begin(session, session.context | (RequestFlag.silent << 20));
-    this.#oneShard[0] = shard;
-    return this.#direct.execute(session, settlement!, this.#oneShard, this.#senderOf(session, this.#context), false);
   }
 
   /**
    * Queues an internal command without a reply, behind the client's commands so far. Lanes always have room for it.
    */
-  #unasked(session: Session, request: Request, shards: readonly number[], isNotice = false): void {
+  unasked(session: Session, request: Request, shards: readonly number[], isNotice = false): void {
     this.barrier();
     const batch = this.links.privateBatch();
     const context = isNotice ? ownContext : session.context | (RequestFlag.silent << 20);
-    const part = this.#openIn(batch, request, shards[0]!, shards.length > 1 ? shards : undefined, this.#senderOf(session, context));
+    const part = this.#openIn(batch, request, shards[0]!, shards.length > 1 ? shards : undefined, this.senderOf(session, context));
     if (isNotice) batch.holdMessages();
     part.add(request);
     batch.join(session.index);
-    this.#closeIn(batch, shards[0]!, this.#traitsOf(request));
+    this.#closeIn(batch, shards[0]!, traitsOf(request));
     batch.unaskedFor = session.index;
     session.replies.owed++;
     this.links.enqueue();
@@ -266,13 +193,6 @@ export class Send {
     this.#shard = -1;
   }
 
-  #traitsOf(request: Request): number {
-    const { id } = request;
-    if (request.argc <= quickArgcOf[id]!) return writesOf[id]!;
-    const isWeighed = sharesBatchOf[id] === 1 && request.argc <= sharedArgcMax;
-    return writesOf[id]! | (isWeighed ? Trait.weighed : Trait.slow);
-  }
-
   /** Whether a write has to wait, since the queued ones could take memory beyond the margin of a limit. */
   #lacksMemory(request: Request, shard: number): boolean {
     const { control, memory } = this.links;
@@ -293,15 +213,13 @@ export class Send {
   #waitForWrites(): Wait {
     const { replies } = this.#session!;
     this.closeRun();
-    replies.ungroupedCount = ungroupedMax;
+    replies.keepDirect();
     return replies.batch === undefined ? Wait.room : Wait.replies;
   }
 
-  /** Counts a client's command as queued, and reserves its memory, unless it has to wait. */
-  #counted(wait: Wait, shard: number): Wait {
-    if (wait !== Wait.nothing || this.#session!.who.isInternal) return wait;
-    this.links.noteQueued();
-    if (this.#growthBytes === 0) return wait;
+  /** Reserves the memory of a command that has been queued. */
+  #reserve(wait: Wait, shard: number): Wait {
+    if (wait !== Wait.nothing || this.#growthBytes === 0) return wait;
     this.#batch!.replies[shard]!.reservedBytes += this.#growthBytes;
     this.#batches.writes.reserve(shard, this.#growthBytes);
     return wait;
@@ -345,12 +263,11 @@ export class Send {
     const { replies, who } = session;
     if (replies.batch === undefined && who.isInternal) this.links.enqueue();
     this.links.lookForBusy();
-    const awaited = this.links.hasLoads ? this.#awaitedShard(shard, shards, traits) : anyShard;
+    const awaited = this.links.hasLoads && shards === undefined && this.#isKeptApart(shard, traits) ? shard : anyShard;
     if (replies.batch !== undefined && !this.#takes(replies.batch, shard, shards, traits, awaited)) {
       replies.waitsForShard ||= replies.batch.onlyShard >= 0;
       return Wait.replies;
     }
-    if (shards !== undefined && awaited !== anyShard) return this.#waitFor(awaited);
     if (!(shards === undefined ? this.#batches.hasRoom(shard) : this.#batches.admits(shards))) {
       session.wait.room = shards === undefined ? [shard] : [...shards];
       session.wait.othersBytesMax = undefined;
@@ -359,35 +276,20 @@ export class Send {
     if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits, awaited), shard);
     this.#batch = replies.batch;
     replies.hasQueued = true;
-    this.#part = this.#openIn(replies.batch!, request, shard, shards, this.#senderOf(session, context));
+    this.#part = this.#openIn(replies.batch!, request, shard, shards, this.senderOf(session, context));
     // The node's own commands rely on it that all before them have been executed. The stream of a primary only has to come behind writes.
     this.#traits = traits | (!who.isInternal ? 0 : who.isPrimary ? Trait.behindLongWrites : Trait.behindLong);
     this.#shard = shard;
     return Wait.nothing;
   }
 
-  /** Returns the shard at which a command has to wait alone, or `anyShard`. */
-  #awaitedShard(shard: number, shards: readonly number[] | undefined, traits: number): number {
-    const { replies: { shardWaits, shardWaitFromMs }, who, wait } = this.#session!;
+  /** Whether a write gets a batch for its shard alone. At a shard that only may be slow, a pipeline does so once. */
+  #isKeptApart(shard: number, traits: number): boolean {
+    const { replies, who, wait } = this.#session!;
     const { loads, gate } = this.links;
-    if (who.isInternal || wait.isAlone) return anyShard;
-    if (shards === undefined) return loads[shard]! > shardWaits && (traits & (Trait.writes | Trait.slow)) === Trait.writes && gate.isLogging() ? shard : anyShard;
-    let worst = shard;
-    let hasFree = false;
-    for (const each of shards) {
-      if (loads[each]! > loads[worst]!) worst = each;
-      hasFree ||= loads[each] === Load.none;
-    }
-    const waits = shardWaits > 0 && this.links.isLongAgo(shardWaitFromMs) ? shardWaits / longWaitsInOne : shardWaits;
-    return hasFree && loads[worst]! > waits ? worst : anyShard;
-  }
-
-  /** Has the client wait until a shard has done what is queued for it. */
-  #waitFor(shard: number): Wait {
-    const wait = this.fetch(keyless, shard);
-    this.#session!.replies.waitsForShard = wait !== Wait.room;
-    this.#session!.replies.shardWaitFromMs = this.links.clock.now();
-    return wait || Wait.replies;
+    const isLoaded = loads[shard] === Load.busy || (loads[shard] === Load.mayBeSlow && replies.retryCount === 0);
+    const isQuickWrite = (traits & (Trait.writes | Trait.slow)) === Trait.writes;
+    return isLoaded && isQuickWrite && !who.isInternal && !wait.isAlone && gate.isLogging();
   }
 
   /** The client's first run follows, for `shard`. */
@@ -451,13 +353,22 @@ export class Send {
     this.#batches.take(batch, shard, bytes);
   }
 
-  #senderOf({ index }: Session, context: number): Sender {
+  /** Returns who sends the next run or direct command. It is valid until the next call. */
+  senderOf({ index }: Session, context: number): Sender {
     const sender = this.#sender;
     sender.connection = index;
     sender.context = context;
     sender.number = runAfter(sender.number);
     return sender;
   }
+}
+
+/** Returns the Trait bits that follow from the form of a command. */
+export function traitsOf(request: Request): number {
+  const { id, argc } = request;
+  if (id === execId) return traitsOfExec(request);
+  if (argc <= quickArgcOf[id]!) return writesOf[id]!;
+  return writesOf[id]! | (sharesBatchOf[id] === 1 && argc <= sharedArgcMax ? Trait.weighed : Trait.slow);
 }
 
 /** A transaction of quick commands may share a batch. */
@@ -468,6 +379,6 @@ function traitsOfExec({ args, argc }: Request): number {
   return argc > sharedArgcMax ? Trait.writes | Trait.slow : Trait.writes;
 }
 
-function isLarge({ at, next, argc }: Request): boolean {
+export function isLarge({ at, next, argc }: Request): boolean {
   return next - at > maxRingCommandBytes || argc > maxRingArguments;
 }

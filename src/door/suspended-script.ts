@@ -31,6 +31,5 @@ export function queueSuspended(links: ShardLinks, session: Session, request: Req
     batch.lent = big.bytes.buffer as SharedArrayBuffer;
     links.postBig(first, { ...big, suspended });
     batches.enqueueFirst(batch, place);
-    links.noteQueued();
   });
 }

@@ -12,6 +12,9 @@ export class DirectCommand {
   rank = 0.5;
   ticket = 0;
 
+  /** How much of `retriesMax` the command has used. */
+  retryCount = 0;
+
   /** Where the command stands in the sequence. */
   place = 0;
   isLogged = false;

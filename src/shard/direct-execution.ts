@@ -3,7 +3,7 @@
  *
  * The command has to be short, and its shards' queues empty. All earlier batches are then done on these shards and all
  * later ones wait, so the command stands in the sequence as a batch of its own would. The door waits for other doors
- * and executes short queued parts to get there. Behind slow work it gives up, and the caller queues the command.
+ * and executes short queued parts to get there. Behind slow work it gives up, and says why (door/route.ts).
  *
  * Common reads share their locks. One that finds something to change, such as an expired key, starts over with
  * exclusive locks.
@@ -12,6 +12,7 @@ import { keySlot } from '../base/crc16.ts';
 import { empty } from '../base/empty.ts';
 import { insertSorted } from '../base/insert-sorted.ts';
 import { type Control, Setting } from '../channel/control.ts';
+import { Reason, retriesMax } from '../channel/reasons.ts';
 import { contextDb, contextFlags, RequestFlag } from '../channel/records.ts';
 import { LockMode } from '../channel/shard-locks.ts';
 import { Counter } from '../channel/shard-stats.ts';
@@ -22,7 +23,6 @@ import { extentOf, flagsOf } from '../commands/table/table.ts';
 import { KeyEvent } from '../effects/key-events.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Request } from '../protocol/request.ts';
-import { mayServeWaiters } from './awaited-keys.ts';
 import { needsDisk } from './cold-work.ts';
 import { DirectCommand } from './direct-command.ts';
 import type { LockSet } from './lock-set.ts';
@@ -32,11 +32,9 @@ import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
 import { isScript, WorkBound } from './work-bound.ts';
 
-/** The result of one attempt. Unless the command is executed, nothing has changed. */
-const Attempt = { executed: 0, contended: 1, needsExclusiveLocks: 2, needsWorker: 3 } as const;
-type Attempt = (typeof Attempt)[keyof typeof Attempt];
-/** After so many attempts a command is queued, where it cannot be overtaken. */
-const attemptsMax = 6;
+/** The result of one attempt. Unless that is `Reason.none`, nothing has changed. */
+const needsExclusiveLocks = -1;
+type Attempt = Reason | typeof needsExclusiveLocks;
 
 export class DirectExecution {
   /** The caller fills in who sends the command, and finds the result here. */
@@ -58,7 +56,7 @@ export class DirectExecution {
   readonly #needed: number[] = [];
   /** How many of them are of the first two kinds. */
   #logCount = 0;
-  /** Whether a repeated script need not check each shard. No script can add what `isPlain` rules out. */
+  /** Whether a repeated script need not check each shard. No script can add what `needsNoChecks` rules out. */
   #skipsChecks = false;
 
   constructor(door: number, parts: readonly ShardParts[], shard: Shard, locks: LockSet, effectBytesMin: number) {
@@ -73,15 +71,14 @@ export class DirectExecution {
   }
 
   /**
-   * Returns whether the command was executed. `unsaved` are the shards in which its client has writes that are not in
+   * Returns why the command was not executed. `unsaved` are the shards in which its client has writes that are not in
    * the AOF yet: a further write must not survive a crash without them.
    */
-  tryExecute(request: Request, shards: readonly number[], unsaved: readonly number[]): boolean {
+  tryExecute(request: Request, shards: readonly number[], unsaved: readonly number[]): Reason {
     const isEscalated = shards.length > 1 && shards.length === this.#parts.length && isScript(request.id);
-    if (!isEscalated) this.locks.endBurst();
     const isRepeat = isEscalated && this.locks.escalate(this.#door) && shards[0] === this.#needed[0];
     this.command.isRepeat = isRepeat;
-    this.#skipsChecks = isRepeat && (this.#skipsChecks || this.#parts.every(isPlain));
+    this.#skipsChecks = isRepeat && (this.#skipsChecks || this.#parts.every(needsNoChecks));
     if (!isRepeat) this.#listNeeded(request, shards, unsaved);
     try {
       return this.#lockAndExecute(request, shards);
@@ -144,26 +141,27 @@ export class DirectExecution {
     return areAtHand;
   }
 
-  #lockAndExecute(request: Request, shards: readonly number[]): boolean {
-    const { locks } = this;
+  #lockAndExecute(request: Request, shards: readonly number[]): Reason {
+    const { locks, command } = this;
     let isShared = this.#mayShareLocks(request);
-    for (let attemptsLeft = attemptsMax; attemptsLeft > 0; attemptsLeft--) {
-      let attempt: Attempt = Attempt.contended;
-      this.#shard.moveTo(this.#parts[shards[0]!]!).pointAt(request, shards, this.command);
+    for (;;) {
+      let attempt: Attempt = Reason.contention;
+      this.#shard.moveTo(this.#parts[shards[0]!]!).pointAt(request, shards, command);
       if (locks.lockAll(this.#needed, isShared ? LockMode.shared : LockMode.exclusive)) {
         attempt = isShared ? this.#executeShared() : this.#executeExclusive(request, shards);
       }
-      if (attempt === Attempt.executed) {
+      if (attempt === Reason.none) {
         if (!this.isSuspended) locks.unlockOrKeep(this.#door);
-        return true;
+        return attempt;
       }
       locks.unlockAll();
-      this.command.isRepeat = this.#skipsChecks = false;
+      command.isRepeat = this.#skipsChecks = false;
       // Rare: a read starts over with exclusive locks.
-      if (attempt === Attempt.needsExclusiveLocks) isShared = false;
-      else if (attempt === Attempt.needsWorker || !locks.drainQueues(this.#needed)) return false;
+      if (attempt === needsExclusiveLocks) isShared = false;
+      else if (attempt !== Reason.contention) return attempt;
+      else if (!locks.drainQueues(this.#needed)) return Reason.slowShard;
+      else if (++command.retryCount >= retriesMax) return attempt;
     }
-    return false;
   }
 
   /** With slot statistics, `keymiss` events or DEBUG SET-ALL-COLD, reads write to their shards, as a listener's do. */
@@ -182,33 +180,34 @@ export class DirectExecution {
     const { command } = this;
     const shard = this.#shard;
     const flags = this.#flags.enter(this.#needed, shard.call.db);
-    if ((flags & ShardFlag.hasLongCommands) !== 0) return Attempt.needsWorker;
+    if ((flags & ShardFlag.hasLongCommands) !== 0) return Reason.slowShard;
     shard.readClock();
-    if (!this.bound.admitsRead(shard.call, flags)) return Attempt.needsWorker;
-    if (!this.#control.sequence.sharePlaceIfIdle(this.#needed, command, false)) return Attempt.contended;
+    if (!this.bound.admitsRead(shard.call, flags)) return Reason.longWork;
+    if (!this.#control.sequence.sharePlaceIfIdle(this.#needed, command, false)) return Reason.contention;
     command.isLogged = (flags & ShardFlag.isLogged) !== 0;
     command.isMarked = false;
     this.#listLogged();
-    return shard.executeShared(command, this.#door) ? Attempt.executed : Attempt.needsExclusiveLocks;
+    return shard.executeShared(command, this.#door) ? Reason.none : needsExclusiveLocks;
   }
 
   #executeExclusive(request: Request, shards: readonly number[]): Attempt {
     const { command, bound } = this;
     const shard = this.#shard;
-    if (!this.#enterShards()) return Attempt.needsWorker;
+    const reason = this.#enterShards();
+    if (reason !== Reason.none) return reason;
     shard.readClock();
     bound.cold.isPrefetched = (contextFlags(command.context) & RequestFlag.prefetched) !== 0;
     const saveWork = shard.saveWork.of(shard.call);
     const isShort = isScript(request.id) ? this.#admitsScript(request, saveWork) : bound.admits(shard.call, saveWork);
-    if (!isShort) return Attempt.needsWorker;
+    if (!isShort) return Reason.longWork;
     empty(command.awaited);
-    if (mayWrite(request) && !this.#skipsChecks && !this.#lockWaitersShards(request, shards)) return Attempt.contended;
-    if (!this.#takePlace(request)) return Attempt.contended;
+    if (mayWrite(request) && !this.#skipsChecks && !this.#lockWaitersShards(request, shards)) return Reason.contention;
+    if (!this.#takePlace(request)) return Reason.contention;
 
     shard.executeDirect(command);
     if (isScript(request.id)) bound.addTime(command);
     this.#countHeld(command);
-    return Attempt.executed;
+    return Reason.none;
   }
 
   #countHeld({ tookUs }: DirectCommand): void {
@@ -225,42 +224,33 @@ export class DirectExecution {
     return isShort && this.bound.admitsScript(call, saveWork);
   }
 
-  /** Updates this thread's views of the shards. Returns false if one has a long command, or a log lacks room. */
-  #enterShards(): boolean {
+  /** Updates this thread's views of the shards. Returns a reason if one has a long command, or a log lacks room. */
+  #enterShards(): Reason {
     const { keyspaces, effectWriters, stream, taps } = this.#parts[this.#shard.index]!;
     for (let i = 0; i < this.#logCount && !this.#skipsChecks; i++) {
       const shard = this.#needed[i]!;
-      if (this.#control.locks.longCount(shard, false) > 0) return false;
+      if (this.#control.locks.longCount(shard, false) > 0) return Reason.slowShard;
       keyspaces[shard]!.arena.refresh();
       const { log, enabled } = effectWriters[shard]!;
-      if (log.tapCount > 0 && !taps.admitDoor(shard)) return false;
-      if (enabled && !log.hasRoom(this.#effectBytesMin)) return false;
+      if (log.tapCount > 0 && !taps.admitDoor(shard)) return Reason.room;
+      if (enabled && !log.hasRoom(this.#effectBytesMin)) return Reason.room;
       if (enabled) log.startOver();
     }
-    if (stream === undefined) return true;
-    stream.takeOver();
-    return stream.hasRoom(this.#effectBytesMin);
+    stream?.takeOver();
+    return stream?.hasRoom(this.#effectBytesMin) === false ? Reason.room : Reason.none;
   }
 
-  /**
-   * A client that is blocked in several shards is served by the first write in the sequence (wait-order.ts), so all
-   * such shards have to be idle. If one is locked, the next attempt waits for it.
-   */
+  /** Adds the locks that wait-order.ts asks for. If one is taken, the next attempt waits for it. */
   #lockWaitersShards(request: Request, shards: readonly number[]): boolean {
-    const { keyspaces } = this.#shard;
     const { context, awaited } = this.command;
-    let hasWaiters = false;
-    for (let i = 0; i < shards.length; i++) hasWaiters ||= keyspaces[shards[i]!]!.waits.spanningCount > 0;
-    if (!hasWaiters || !mayServeWaiters(request, contextDb(context), keyspaces, this.#control.scripts)) return true;
-    for (let shard = 0; shard < keyspaces.length; shard++) {
-      const keyspace = keyspaces[shard]!;
-      if (keyspace.waits.spanningCount === 0) continue;
+    this.#shard.waitOrder.listRivals(request, shards, contextDb(context), awaited);
+    for (let i = 0; i < awaited.length; i++) {
+      const { shard, arena } = awaited[i]!;
       if (!this.#needed.includes(shard)) {
         this.#needed.push(shard);
         if (!this.locks.tryLock(shard)) return false;
       }
-      keyspace.arena.refresh();
-      awaited.push(keyspace);
+      arena.refresh();
     }
     return true;
   }
@@ -296,7 +286,7 @@ export class DirectExecution {
 }
 
 /** Whether a shard has no log that could fill up, and no client that waits for several shards. */
-function isPlain({ index, effectWriters, keyspaces }: ShardParts): boolean {
+function needsNoChecks({ index, effectWriters, keyspaces }: ShardParts): boolean {
   const { enabled, log } = effectWriters[index]!;
   return !enabled && log.tapCount === 0 && keyspaces[index]!.waits.spanningCount === 0;
 }

@@ -26,7 +26,6 @@ export class LockSet {
   readonly #stats: ShardStats;
   readonly #ascending: number[] = [];
   #mode: LockMode = LockMode.exclusive;
-  #isInBurst = false;
   #grant: Grant = Grant.refused;
   readonly #shardCount: number = 0;
 
@@ -49,14 +48,10 @@ export class LockSet {
   }
 
   /**
-   * Has a door run its scripts over all shards in a row, while the next door with such a script sleeps. If doors took
-   * turns call by call, each would spin for half of its time, and fetch all shards' cache lines from another core.
-   * It is only for speed: a door that has waited too long goes on without.
-   *
-   * `lockAll` has to follow. Returns whether no shard has had another holder since this door's last such script.
+   * Tries for the node lock. `lockAll` has to follow. Returns whether no shard has had another holder since this door's
+   * last script over all shards.
    */
   escalate(door: number): boolean {
-    this.#isInBurst ||= this.#wait(this.#locks.burstLock, LockMode.exclusive);
     this.#grant = this.#locks.node.tryLock(door);
     return this.#grant === Grant.unchanged;
   }
@@ -66,12 +61,6 @@ export class LockSet {
     if (this.#grant === Grant.refused || !this.#locks.node.tryKeep(door)) return this.unlockAll();
     this.#grant = Grant.refused;
     return empty(this.held);
-  }
-
-  /** Called before any other direct command, and at the end of the turn. */
-  endBurst(): void {
-    if (this.#isInBurst) this.#locks.unlock(this.#locks.burstLock);
-    this.#isInBurst = false;
   }
 
   /** Takes one exclusive lock, with no other held. Returns false if its holder is slow. */

@@ -3,6 +3,8 @@
  * otherwise, so a later write might get there first. Therefore a shard in which such a client waits executes what may serve anybody only when
  * all other shards of that kind have executed what comes earlier. Until then it is parked (runner.ts). The earliest write waits for no other,
  * so there is no deadlock, provided that each shard that waits has published its own position.
+ *
+ * A direct command has no place in the queues. It keeps the same order by locking those shards, with their queues empty.
  */
 import { assert } from '../base/assert.ts';
 import { withRoom } from '../base/with-room.ts';
@@ -33,7 +35,20 @@ export class WaitOrder {
 
   /** Whether a client waits here that also waits in another shard. */
   get isNeeded(): boolean {
-    return this.#keyspaces[this.#parts.index]!.waits.spanningCount > 0;
+    return this.#hasSpanning(this.#parts.index);
+  }
+
+  /** Adds the shards to `rivals` in which earlier work has to be done before a direct write to the locked `shards`. */
+  listRivals(write: Request, shards: readonly number[], db: number, rivals: Keyspace[]): void {
+    const keyspaces = this.#keyspaces;
+    let isNeeded = false;
+    for (let i = 0; i < shards.length; i++) isNeeded ||= this.#hasSpanning(shards[i]!);
+    if (!isNeeded || !mayServeWaiters(write, db, keyspaces, this.#control.scripts)) return;
+    for (let shard = 0; shard < keyspaces.length; shard++) if (this.#hasSpanning(shard)) rivals.push(keyspaces[shard]!);
+  }
+
+  #hasSpanning(shard: number): boolean {
+    return this.#keyspaces[shard]!.waits.spanningCount > 0;
   }
 
   /** Tells other shards that the run at index `run` of a part comes next here. */
@@ -62,7 +77,7 @@ export class WaitOrder {
   /** Whether a multi-shard batch may be executed now. `part` is its coordinator's. */
   allowsMultiShard(part: Part): boolean {
     let isNeeded = false;
-    for (let i = 0; i < part.word(requestWord.shardCount); i++) isNeeded ||= this.#keyspaces[part.word(requestWord.shards + i)]!.waits.spanningCount > 0;
+    for (let i = 0; i < part.word(requestWord.shardCount); i++) isNeeded ||= this.#hasSpanning(part.word(requestWord.shards + i));
     return !isNeeded || !this.#mayServeAny(part) || this.#isFirst(part, wholePart);
   }
 
@@ -92,7 +107,7 @@ export class WaitOrder {
     const isByRun = isCrossed && run !== wholePart;
     if ((part.traits & Trait.multiShard) === 0) sequence.awaitQueued();
     for (let shard = 0; shard < shardCount; shard++) {
-      if (shard === this.#parts.index || this.#keyspaces[shard]!.waits.spanningCount === 0 || isHeldBy(part, shard)) continue;
+      if (shard === this.#parts.index || !this.#hasSpanning(shard) || isHeldBy(part, shard)) continue;
       const place = sequence.nextPlace(shard);
       // Rare: two parts of one batch may serve the same blocked client.
       if (isCrossed && run === wholePart && place === part.place) return false;
@@ -108,7 +123,7 @@ export class WaitOrder {
     const { sequence, shardCount } = this.#control;
     for (let shard = 0; shard < shardCount; shard++) {
       const isHeld = shard === this.#parts.index || isHeldBy(part, shard);
-      if (!isHeld || this.#keyspaces[shard]!.waits.spanningCount === 0) continue;
+      if (!isHeld || !this.#hasSpanning(shard)) continue;
       assert(sequence.nextPlace(shard) === part.place, 'a part that waits has published its place in all its shards');
     }
     return false;

@@ -13,6 +13,7 @@ import type { Clock } from '../base/clock.ts';
 import { empty } from '../base/empty.ts';
 import { keySlot } from '../base/crc16.ts';
 import { withRoom } from '../base/with-room.ts';
+import { BlockedReply } from '../channel/blocked-reply.ts';
 import { claimOf, type Control, releasedClaim, Setting } from '../channel/control.ts';
 import type { NewsWriter } from '../channel/news.ts';
 import { contextDb, contextFlags, contextResp, ReplyKind, RequestFlag } from '../channel/records.ts';
@@ -49,6 +50,7 @@ interface Ready {
 }
 
 const noType = -1;
+const blocked = new BlockedReply();
 const buffer: ReplySink = { makeRoom: growBuffer };
 
 export class Waiters implements KeyWaits {
@@ -113,8 +115,7 @@ export class Waiters implements KeyWaits {
     this.#state = State.waits;
     call.host.watchesChanged();
     this.#stream.postpone();
-    if (cursor === undefined) call.reply.integer(timeoutMs);
-    else call.reply.simple(`${timeoutMs} ${cursor}`);
+    call.reply.raw(blocked.set(timeoutMs, cursor).bytes, 0, blocked.bytes.length);
     return true;
   }
 

@@ -1,4 +1,5 @@
 /** Wraps the server's locks so that they record events. Only the build of `buildWithProbes` has this module. */
+import { Reason } from '../../../src/channel/reasons.ts';
 import type { Sequence } from '../../../src/channel/sequence.ts';
 import type { ShardLocks } from '../../../src/channel/shard-locks.ts';
 import type { DirectExecution } from '../../../src/shard/direct-execution.ts';
@@ -18,16 +19,16 @@ export function probeShardLocks(locks: ShardLocks): void {
   locks.tryLock = function (shard, mode) {
     // The model needs each script's own hold of the shards, so none may leave them locked.
     if (shard === 0) this.node.revoke();
-    return tryLock.call(this, shard, mode) && (shard === this.burstLock || recordLock(shard, mode));
+    return tryLock.call(this, shard, mode) && recordLock(shard, mode);
   };
   locks.lock = function (shard, mode) {
-    return lock.call(this, shard, mode) && (shard === this.burstLock || recordLock(shard, mode));
+    return lock.call(this, shard, mode) && recordLock(shard, mode);
   };
   locks.tryLockOwn = function (shard) {
     return tryLockOwn.call(this, shard) && recordLock(shard);
   };
   locks.unlock = function (shard, mode) {
-    if (shard !== this.burstLock) refusesDirect = record(EventKind.unlock, shard) === 1;
+    refusesDirect = record(EventKind.unlock, shard) === 1;
     calibrateSometimes();
     unlock.call(this, shard, mode);
   };
@@ -60,7 +61,7 @@ export function probeSequence(sequence: Sequence): void {
 export function probeDirectExecution(execution: DirectExecution): void {
   const { tryExecute } = execution;
   execution.tryExecute = function (...args) {
-    return !refusesDirect && tryExecute.apply(this, args);
+    return refusesDirect ? Reason.contention : tryExecute.apply(this, args);
   };
 }
 

@@ -7,6 +7,7 @@
  */
 import { waitKeptBytes } from '../../base/capacities.ts';
 import { callAt } from '../../base/clock.ts';
+import type { BlockedReply } from '../../channel/blocked-reply.ts';
 import { claimOf, releasedClaim } from '../../channel/control.ts';
 import type { ShardCommand } from '../../commands/table/command.ts';
 import { rows } from '../../commands/table/table.ts';
@@ -16,6 +17,7 @@ import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { Request } from '../../protocol/request.ts';
 import type { CommonParts } from '../common-parts.ts';
 import type { Judge } from '../judge/judge.ts';
+import type { Router } from '../route.ts';
 import type { KeyWait } from './key-wait.ts';
 import type { Session } from './session.ts';
 import type { Patience } from './patience.ts';
@@ -31,6 +33,7 @@ interface Errand {
 
 export interface KeyWaitParts extends CommonParts {
   readonly judge: Judge;
+  readonly router: Router;
   readonly patience: Patience;
 }
 
@@ -56,7 +59,7 @@ export class KeyWaits {
     this.#parts.waiting.begin(session, Wait.answer);
   }
 
-  /** Keeps what the door has to know of a wait. For a direct command that has blocked its client, `onReply` follows at once. */
+  /** Keeps what the door has to know of a wait. For a direct command that has blocked its client, `onBlocked` follows at once. */
   note(session: Session, request: Request, shards: readonly number[], run: number, isSilent: boolean): void {
     const { wait } = session;
     const copy = wait.lastBlocking?.equals(request) === true ? wait.lastBlocking : request.copy();
@@ -64,12 +67,11 @@ export class KeyWaits {
     wait.keys = { run, request: copy, shards: shards.slice(), isSilent, untilMs: 0, decision: undefined, isLeft: false, isOver: false };
   }
 
-  /** Takes what a shard says when it blocks a client: the timeout, and maybe the cursor that the command has come to. */
-  onReply(session: Session, text: string): void {
-    const space = text.indexOf(' ');
+  /** Takes what a shard says when it blocks a client. */
+  onBlocked(session: Session, { timeoutMs, cursor }: BlockedReply): void {
     const wait = session.wait.keys!;
-    if (space >= 0) wait.request = reworded(wait.request, (words) => words.with(2, text.slice(space + 1)));
-    this.onWait(session, Number.parseFloat(text));
+    if (cursor !== undefined) wait.request = withCursor(wait.request, cursor);
+    this.onWait(session, timeoutMs);
   }
 
   /** Notes that a shard has blocked a client, which may have gone, for so many milliseconds; 0 is for ever. */
@@ -210,7 +212,7 @@ export class KeyWaits {
       if (session.connection.isClosed) continue;
       // Whoever is served now writes, so it waits while keys are locked or writes are paused.
       if (isCall && this.#parts.judge.keys.holdsWrites) this.#errands.push(errand);
-      else this.#parts.attempt(session, () => this.#parts.send.settleWaits(session, shards, isCall && shards.length > 1));
+      else this.#parts.attempt(session, () => this.#parts.router.settleWaits(session, shards, isCall && shards.length > 1));
     }
   }
 
@@ -263,6 +265,10 @@ export class KeyWaits {
     this.#errands.push(errand);
     this.#parts.agenda.resume(errand.session);
   }
+}
+
+function withCursor(request: Request, cursor: number): Request {
+  return reworded(request, (words) => words.with(2, String(cursor)));
 }
 
 function reworded(request: Request, change: (words: readonly string[]) => string[]): Request {

@@ -10,6 +10,9 @@ import type { Batch } from '../shards/batch.ts';
 import { type ChunkReceiver, nobody } from '../shards/part-replies.ts';
 import type { Forwarded } from './forwarded.ts';
 
+/** So many commands behind one that had to be direct stay direct. The next such command would wait for their batch. */
+const ungroupedMax = 256;
+
 export class Replies implements ChunkReceiver {
   /** The batch in which the client has commands that are not answered, and their number. */
   batch: Batch | undefined;
@@ -19,7 +22,7 @@ export class Replies implements ChunkReceiver {
   hasQueued = false;
   /** The batch of a suspended script, while the client's earlier replies wait in `batch`. */
   nextBatch: Batch | undefined;
-  /** How many further commands of the client's pipeline are not grouped by shard (send.ts). */
+  /** How many further commands of the client's pipeline are not grouped by shard (door/route.ts). */
   ungroupedCount = 0;
   /** Whether a shard has blocked the client's last command. */
   isBlocked = false;
@@ -27,11 +30,9 @@ export class Replies implements ChunkReceiver {
   heldBack = 0;
   /** The number of answers that shards still owe under the client's position, also after it has gone. */
   owed = 0;
-  /** How many batches in a row the client's next command has waited for a shard that may be slow, and whether it does so in this one. */
-  shardWaits = 0;
+  /** How much of `retriesMax` the client's next command has used, and whether it waits at a shard in this batch. */
+  retryCount = 0;
   waitsForShard = false;
-  /** When a command over several shards last began such a wait. */
-  shardWaitFromMs = -Infinity;
   /** Whether further commands wait while the client reads large replies, and how much it had taken when it was last seen not to read. */
   isPaced = false;
   stalledAtBytes = -1;
@@ -90,6 +91,11 @@ export class Replies implements ChunkReceiver {
     return this.#localBytes >= maxLocalBytes;
   }
 
+  /** Keeps the next commands of the client's pipeline from being grouped by shard. */
+  keepDirect(): void {
+    this.ungroupedCount = ungroupedMax;
+  }
+
   /** Drops all further replies, since the client has gone. */
   discard(): void {
     this.#output = nobody;
@@ -146,7 +152,7 @@ export class Replies implements ChunkReceiver {
   /** Notes that the client has all replies of its batch. */
   leave(): void {
     if (this.commands > 0 || this.batch === undefined) this.#fitWindow(this.commands, this.#replyBytes);
-    this.shardWaits = this.waitsForShard ? this.shardWaits + 1 : 0;
+    this.retryCount = this.waitsForShard ? this.retryCount + 1 : 0;
     this.waitsForShard = this.hasQueued = false;
     this.leftCount++;
     this.batch = this.nextBatch;

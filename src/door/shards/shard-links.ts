@@ -265,7 +265,6 @@ export class ShardLinks {
   publish(): void {
     const { queued } = this.batches;
     const firstNew = queued.length;
-    this.direct?.locks.endBurst();
     this.runQueues();
     if (this.#completeAll(this.#shared)) this.#completeAll(this.#private);
     this.enqueue();

@@ -4,8 +4,9 @@
  * `main_thread` and `door1`, `door2`, … repeat the lines `door` and `sockets0`, `sockets1`, …, whose names programs rely on.
  */
 import { Figure } from '../../channel/door-figures.ts';
-import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
-import { counted, type ShardKeys, type ShardRings } from './info-source.ts';
+import { Reason } from '../../channel/reasons.ts';
+import { Counter, queuedCounterOf, type ShardStats, waitedCounterOf } from '../../channel/shard-stats.ts';
+import { counted, type InfoSource, type ShardKeys, type ShardRings } from './info-source.ts';
 import type { Field, InfoContext } from './section.ts';
 
 /** The number of microseconds in one percent of a second. */
@@ -15,6 +16,9 @@ const heapCounters = [
   Counter.gcPauseMaxMs, Counter.gcPauseTotalMs, Counter.gcCount,
 ];
 const heapTexts = new WeakMap<ShardStats, { readonly values: readonly number[]; readonly text: string }>();
+const reasonNames = Object.entries(Reason)
+  .filter(([, reason]) => reason !== Reason.none)
+  .map(([name, reason]) => [name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`), reason] as const);
 
 export function shardFields({ source, sampler, process, nowMs }: InfoContext): readonly Field[] {
   const { stats, keyspaces, links } = source.pool;
@@ -38,6 +42,8 @@ export function shardFields({ source, sampler, process, nowMs }: InfoContext): r
     ['running_doors', Math.max(1, source.doors.figures.sum(Figure.isRunning))], ['running_workers', workers.length], ['moved_clients', source.threads.movedCount],
     ['direct_commands', counted(source, Counter.directCommands)],
     ['queued_commands', counted(source, Counter.queuedCommands)],
+    ['queued_by_reason', byReason(source, queuedCounterOf)],
+    ['waited_by_reason', byReason(source, waitedCounterOf)],
     ['lock_waits', counted(source, Counter.lockWaits)],
     ['lock_wait_usec', Math.round(counted(source, Counter.lockWaitUs))],
     ...(stuckCount === 0 ? [] : [['stuck_shards', stuckCount] as const]),
@@ -48,6 +54,16 @@ export function shardFields({ source, sampler, process, nowMs }: InfoContext): r
 
 function doorLine(clientCount: number, busyPercent: number, stats: ShardStats): string {
   return `clients=${clientCount},busy_percent=${busyPercent},${heap(stats)}`;
+}
+
+function byReason({ stats, doors }: InfoSource, counterOf: (reason: Reason) => number): string {
+  let text = '';
+  for (const [name, reason] of reasonNames) {
+    let count = stats.get(counterOf(reason));
+    for (const ofDoor of doors.stats) count += ofDoor.get(counterOf(reason));
+    text += `${text === '' ? '' : ','}${name}=${count}`;
+  }
+  return text;
 }
 
 function storage(keyspace: ShardKeys): string {

@@ -5,7 +5,6 @@ import { Setting } from '../../../src/channel/control.ts';
 import { LockMode } from '../../../src/channel/shard-locks.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { KeyEvent } from '../../../src/effects/key-events.ts';
-import { shortCallsMin } from '../../../src/scripting/placement.ts';
 import { DoorRig, type DoorRigOptions } from './door-rig.ts';
 
 function open(options: DoorRigOptions = {}) {
@@ -163,22 +162,6 @@ describe('beside a reader in another door', () => {
     await rig.drain();
     expect([client.received, counts()]).toEqual([`*2\r\n$9000\r\n${large}\r\n$-1\r\n`, [1, 1, 1]]);
   });
-});
-
-it('scripts over all shards keep the burst lock until another command or the end of the turn', async () => {
-  const { rig, send, a } = open();
-  const { locks } = rig.control;
-  const script = `EVAL "return redis.call('incr', ARGV[1])" 0 ${a}`;
-  // Doors run a script once its calls have been measured as short.
-  send(...Array<string>(shortCallsMin).fill(script));
-  await rig.drain();
-  const isHeldAfter = (line: string) => {
-    send(line);
-    return locks.isHeld(locks.burstLock);
-  };
-  expect([script, script, `GET ${a}`, script].map(isHeldAfter)).toEqual([true, true, false, true]);
-  await rig.settle();
-  expect(locks.isHeld(locks.burstLock)).toBe(false);
 });
 
 describe('with an AOF', () => {

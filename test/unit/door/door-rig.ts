@@ -39,6 +39,7 @@ export interface DoorRigOptions extends Omit<RigNodeOptions, 'clock'> {
 }
 
 export class DoorRig {
+  readonly doorStats: ShardStats[] = [];
   readonly node: RigNode;
   readonly doors: readonly Door[];
   /** The first door. */
@@ -108,7 +109,7 @@ export class DoorRig {
 
   #openDoor(links: ShardLinks, clock: Clock, soon: (turn: () => void) => void): Door {
     const { values, control, replication } = this;
-    const stats = ShardStats.create(rows.length);
+    const stats = this.doorStats[links.door] = ShardStats.create(rows.length);
     control.figures.ofDoors[links.door]![Figure.isRunning] = 1;
     const node = {
       config: { values }, stats, clock, version: '8.6.3', access: new DoorAccess(values), replication, pool: { control },

@@ -26,7 +26,7 @@ it('they neither lock a shard nor read the arena of one that they do not use', a
   using tryLock = vi.spyOn(locks, 'tryLock');
   using refresh = vi.spyOn(rig.node.keyspaces[5]!.arena, 'refresh');
   expect((await send(push(1), push(1))).received).toBe(':1\r\n:2\r\n');
-  expect([tryLock.mock.calls.map(([shard]) => shard), refresh.mock.calls.length]).toEqual([[locks.burstLock], 0]);
+  expect([tryLock.mock.calls.map(([shard]) => shard), refresh.mock.calls.length]).toEqual([[], 0]);
 });
 
 it('they break a watch that began between them', async () => {

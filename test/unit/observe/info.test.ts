@@ -250,7 +250,7 @@ describe('figures', () => {
     expect(Number(pairs(door!)['heap_used_bytes'])).toBeGreaterThan(1e6);
     expect(Object.keys(fields('shards'))).toEqual([
       'shard0', 'shard1', 'door', 'running_doors', 'running_workers', 'moved_clients',
-      'direct_commands', 'queued_commands', 'lock_waits', 'lock_wait_usec', 'main_thread',
+      'direct_commands', 'queued_commands', 'queued_by_reason', 'waited_by_reason', 'lock_waits', 'lock_wait_usec', 'main_thread',
     ]);
   });
 

@@ -1,5 +1,6 @@
 /** Who executes what: a door, a shard's worker, or the worker that coordinates a multi-shard batch. */
 import { describe, expect, it, vi } from 'vitest';
+import { Reason, retriesMax } from '../../../src/channel/reasons.ts';
 import { noOwner } from '../../../src/channel/shard-owners.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { DoorRig, type RigClient } from '../door/door-rig.ts';
@@ -118,14 +119,13 @@ describe('a command over several shards, of which one has a slow command', () =>
     expect([joint.received, (await send(`GET ${a}`)).received]).toEqual(['', '$-1\r\n']);
   });
 
-  it.each([['short', 1], ['long', 4]])('has its turn though that shard never runs out of them, after %s waits', async (length, waits) => {
+  it('has its turn though that shard never runs out of them', async () => {
     const { rig, send, a, b } = open();
     rig.control.locks.mayBeSlow = (shard) => shard === 1;
-    rig.doors[0]!.links.direct!.tryExecute = () => false;
-    rig.doors[0]!.links.isLongAgo = () => length === 'long';
+    rig.doors[0]!.links.direct!.tryExecute = () => Reason.contention;
     const joint = await send(`MSET ${a} 1 ${b} 1`);
-    for (let i = 0; i <= waits; i++) await rig.drain();
-    expect([joint.received, rig.node.shardStats[1]!.get(Counter.batches)]).toEqual(['+OK\r\n', waits + 1]);
+    for (let i = 0; i <= retriesMax; i++) await rig.drain();
+    expect([joint.received, rig.node.shardStats[1]!.get(Counter.batches)]).toEqual(['+OK\r\n', retriesMax + 1]);
   });
 });
 
@@ -169,7 +169,7 @@ describe('a multi-shard batch', () => {
     // As if another door had queued that a moment after this one has looked.
     rig.control.locks.mayBeSlow = () => false;
     const joint = rig.connect();
-    joint.session.replies.shardWaits = Infinity;
+    joint.session.replies.retryCount = retriesMax;
     joint.send(`MSET ${a} 1 ${b} 1`);
     await rig.settle();
     const [behind, other] = [await send(`GET ${a}`), await send(`GET ${c}`)];
