@@ -8,8 +8,10 @@ import { addIncrement, adoptBase, type LogPlace, type NextParts, type WrittenBas
 import { type Failure, failureOf, readableError } from '../src/persistence/file-error.ts';
 import { runJob, sideBySide } from '../src/persistence/file-job.ts';
 import { diskFiles } from '../src/persistence/files.ts';
+import { createShardLog } from '../src/persistence/generation.ts';
 import type { DumpPlan } from '../src/persistence/load-dump.ts';
 import { runSnapshotThread, type SnapshotResult, type SnapshotTask } from '../src/persistence/snapshot/snapshot-thread.ts';
+import { unsyncedFiles } from '../src/persistence/sync-generation.ts';
 
 /** The priority that these threads get. They then have a third of the share of processor time of the threads that serve clients. */
 const priority = 5;
@@ -36,6 +38,11 @@ export default async function run(task: SnapshotTask): Promise<SnapshotResult> {
 
 /** Does nothing, so that its answer comes once the thread has started. */
 export function prepare(): void {}
+
+/** Makes logs with empty bases. They are not synced. */
+export async function createLogs({ places }: { readonly places: readonly LogPlace[] }): Promise<void> {
+  await readably(() => places.map((place) => createShardLog(unsyncedFiles, place, 0)));
+}
 
 export async function beginCompaction({ places, sequences, isRdb }: {
   readonly places: readonly LogPlace[]; readonly sequences: readonly number[]; readonly isRdb: boolean;

@@ -51,6 +51,8 @@ export interface SnapshotHandle {
   readonly isCommands: boolean;
   /** The logs of all shards, in order. */
   readonly logs: readonly EffectLogHandle[];
+  /** Their second logs, which take whole values that find no room in the first. Without them writers wait for room. */
+  readonly overflowLogs?: readonly EffectLogHandle[];
   readonly reader: SharedArrayBuffer;
 }
 

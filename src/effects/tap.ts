@@ -102,6 +102,11 @@ export function setWritingKeys({ words }: EffectLog, isWriting: boolean): void {
   Atomics.store(words, writingKeysWord, Number(isWriting));
 }
 
+/** Whether the walk for a change feed may go on. The rest of the log is for changes. */
+export function hasRoomToWalk({ freeBytes, capacityBytes }: EffectLog): boolean {
+  return freeBytes >= (capacityBytes / 4) * 3;
+}
+
 /** Whether the walk has passed the key with this hash. */
 export function hasPassed({ words }: EffectLog, database: number, slot: number, hash: number): boolean {
   if (words[overWord] === 1) return true;

@@ -9,7 +9,7 @@ import { walkStepBytes, walkStepKeys } from '../base/capacities.ts';
 import { endlessStep, type Step } from '../base/step.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import { endWalk, isWalkOver, PartWord, readWalk, setWalk, type TapOptions, type WalkPlace } from '../effects/tap.ts';
-import { fieldExpiryFlag, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
+import { fieldExpiryFlag, isCold, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partsEnd } from '../keyspace/value-parts.ts';
@@ -211,6 +211,14 @@ export class KeyWalk {
 /** Whether a value is written in parts. One that may go to disk is not, since nobody is told when it does. */
 export function hasParts(keyspace: Keyspace, entry: number): boolean {
   return isLarge(keyspace, entry) && (keyspace.cold === undefined || !mayGoCold(keyspace, entry));
+}
+
+/** Returns about how many bytes a whole value takes in a snapshot; Infinity if it is cold, or too large to measure. */
+export function bytesToSave(keyspace: Keyspace, entry: number): number {
+  if (isCold(keyspace.arena, entry)) return Infinity;
+  const isString = typeOf(keyspace.arena, entry) === ValueType.string;
+  const isMeasured = isString || keyspace.kindOf(entry).blockCount(entry) <= wholeBlocksMax;
+  return isMeasured ? expandedBytes(keyspace, entry) : Infinity;
 }
 
 function isLarge(keyspace: Keyspace, entry: number): boolean {

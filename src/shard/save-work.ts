@@ -1,20 +1,24 @@
-/** The work that snapshots add to a command, in the elements of work-bound.ts: its keys are saved before they change or expire. */
+/** The work that snapshots and change feeds add to a command, in the elements of work-bound.ts: its keys are saved before they change or expire. */
+import { shortElements } from '../base/capacities.ts';
 import type { Call } from '../commands/call/call.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
 import { mayWrite, type ShardCommand } from '../commands/table/command.ts';
-import { execId, flagsOf, Place, placeOf, rows } from '../commands/table/table.ts';
-import { expiryFlag, expiryMs, fieldExpiryFlag, isCold, typeOf, ValueType } from '../keyspace/entry.ts';
-import { expandedBytes } from '../keyspace/expanded-bytes.ts';
+import { execId, flagsOf, Place, placeOf, rows, singleKeyOf } from '../commands/table/table.ts';
+import { expiryFlag, expiryMs, fieldExpiryFlag } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
 import { keysOf } from '../commands/call/call-keys.ts';
+import { bytesToSave } from './key-walk.ts';
 import type { ThreadTaps } from './thread-taps.ts';
 import { isScript } from './work-bound.ts';
 
-/** With this, short work saves 256 KB at most, for which a snapshot's log has room (snapshot-share.ts). */
-const savedBytesPerElement = 8;
-/** A collection of more blocks is not even measured. */
-const measuredBlocks = 4096;
+/** Short work may save 256 KB, for which a snapshot's log always has room (snapshot-share.ts). */
+const savedBytesPerElementMin = 8;
+/**
+ * It saves up to 4 MB if there is room. That takes some milliseconds, once for each key. A worker would take as long,
+ * and commands over several shards would wait for it all the same.
+ */
+const savedBytesPerElementMax = 128;
 /** The largest key that a door evicts during a snapshot, beside the work of its command. */
 const evictedBytesMax = 32 * 1024;
 /** Keys that expire within this time may be over when the command is executed. */
@@ -50,7 +54,9 @@ export class SaveWork {
       if (!(error instanceof UndeclaredKeyError)) throw error;
       return Infinity;
     }
-    return Math.ceil(bytes / savedBytesPerElement);
+    if (bytes === 0) return 0;
+    const roomPerElement = Math.floor(this.#taps.roomToSave(call.participants) / shortElements);
+    return Math.ceil(bytes / Math.min(savedBytesPerElementMax, Math.max(savedBytesPerElementMin, roomPerElement)));
   };
 
   #mayChangeOtherKeys(call: Call): boolean {
@@ -68,15 +74,12 @@ export class SaveWork {
     const keyspace = call.keyspaceOf(i);
     const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
     if (!writes && (entry === 0 || !mayExpire(keyspace, entry, call.nowMs))) return 0;
-    if (this.#taps.feeds(call.slotOf(i))) return Infinity;
-    return entry !== 0 && this.#taps.needsKey(call, i) ? bytesToSave(keyspace, entry) : 0;
+    const isFed = this.#taps.feeds(call.slotOf(i));
+    if (isFed && !this.#taps.feedsHaveRoom(call, i)) return Infinity;
+    // A change feed gets all of a value that goes to another key.
+    const isWritten = entry !== 0 && ((isFed && singleKeyOf[call.id] === 0) || this.#taps.needsKey(call, i));
+    return isWritten ? bytesToSave(keyspace, entry) : 0;
   }
-}
-
-function bytesToSave(keyspace: Keyspace, entry: number): number {
-  if (isCold(keyspace.arena, entry)) return Infinity;
-  const isMeasured = typeOf(keyspace.arena, entry) === ValueType.string || keyspace.kindOf(entry).blockCount(entry) <= measuredBlocks;
-  return isMeasured ? expandedBytes(keyspace, entry) : Infinity;
 }
 
 function mayExpire({ arena }: Keyspace, entry: number, nowMs: number): boolean {

@@ -7,6 +7,9 @@
  * The walk reads a view of the databases (keyspace/database-view.ts), so flushes and swaps do not concern it. Callers
  * pass the current number of a database, and everything else here uses its number in the view.
  *
+ * A value that finds no room in the log goes into a second, larger one. So no holder of the lock waits for the reader,
+ * which has a low priority and may be busy with other shards.
+ *
  * All state that outlives a command is in the log and in the shard's memory: whichever thread holds the lock saves keys here.
  */
 import type { Step } from '../base/step.ts';
@@ -19,8 +22,9 @@ import { isToldBefore } from '../effects/shared-effects.ts';
 import {
   loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotWord, type UseNotes,
 } from '../effects/snapshot-logs.ts';
-import { hasPassed, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
+import { hasPassed, isTapEmpty, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
 import type { DatabaseView } from '../keyspace/database-view.ts';
+import { isCold } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { PieceWriter } from '../persistence/rdb/piece-writer.ts';
@@ -28,12 +32,15 @@ import { writeIndexes, writeLibrary, writeRecord, writeRecordPart } from '../per
 import { AddressList } from '../structures/address-list.ts';
 import { emitAtOnce, emitNodeWide, type NodeWide } from './base-emitter.ts';
 import { CommandPieces } from './command-pieces.ts';
-import { KeyWalk } from './key-walk.ts';
+import { bytesToSave, KeyWalk, type KeyOutput } from './key-walk.ts';
 import { PartEmitter } from '../commands/part-emitter.ts';
 import { SavedKeys } from './saved-keys.ts';
 
-export class SnapshotShare {
+export class SnapshotShare implements KeyOutput {
+  readonly early: SavedKeys;
   readonly #log: EffectLog;
+  readonly #writer: EffectWriter;
+  readonly #overflow: EffectWriter | undefined;
   readonly #keyspace: Keyspace;
   readonly #handle: SnapshotHandle;
   readonly #view: DatabaseView;
@@ -41,30 +48,26 @@ export class SnapshotShare {
   readonly #pieces: PieceWriter;
   readonly #commands: CommandPieces;
   readonly #commandParts: PartEmitter;
-  readonly #saved: SavedKeys;
   readonly #place: WalkPlace = { database: 0, slot: 0, position: 0 };
   readonly #found = new AddressList();
   #hasUnpublished = false;
+  /** The writer that gets the chunks of `#pieces`. */
+  #target: EffectWriter;
 
-  constructor(keyspace: Keyspace, log: EffectLog, handle: SnapshotHandle) {
+  constructor(keyspace: Keyspace, log: EffectLog, handle: SnapshotHandle, overflowLog?: EffectLog) {
     this.#log = log;
     this.#keyspace = keyspace;
     this.#handle = handle;
-    const writer = new EffectWriter(log);
-    this.#pieces = new PieceWriter(handle.compresses, (bytes, length) => writer.raw(bytes, 0, length));
+    this.#target = this.#writer = new EffectWriter(log);
+    this.#overflow = overflowLog && new EffectWriter(overflowLog);
+    this.#pieces = new PieceWriter(handle.compresses, (bytes, length) => this.#target.raw(bytes, 0, length));
     this.#pieces.dialect = handle.dialect;
     this.#commands = new CommandPieces(this.#pieces);
     this.#commandParts = new PartEmitter(keyspace, this.#commands);
-    this.#saved = new SavedKeys(keyspace.arena, log);
+    this.early = new SavedKeys(keyspace.arena, log);
     const { shard, databaseCount } = keyspace;
     this.#view = keyspace.view(new Int32Array(handle.views, shard * databaseCount * 4, databaseCount));
-    this.#walk = new KeyWalk(keyspace, log, handle, {
-      get position() { return writer.position; },
-      early: this.#saved,
-      write: (db, entry) => this.#save(db, entry),
-      writePart: (db, entry, position) => this.#savePart(db, entry, position),
-      end: () => this.publish(),
-    }, this.#view);
+    this.#walk = new KeyWalk(keyspace, log, handle, this, this.#view);
   }
 
   /** Fixes the snapshot's moment on this shard. Only the thread that opens the snapshot calls this. */
@@ -84,7 +87,9 @@ export class SnapshotShare {
     this.publish();
   }
 
+  /** The walk waits until the second log is read, unless that in turn waits for the rest of a key in parts. */
   get mayStep(): boolean {
+    if (this.#overflow !== undefined && !isTapEmpty(this.#overflow.log) && !this.#walk.isWithinKey) return false;
     return this.#walk.mayStep && Atomics.load(this.#log.words, SnapshotWord.isHeld) === 0;
   }
 
@@ -94,7 +99,12 @@ export class SnapshotShare {
 
   /** Whether short commands can save their keys without waiting. The reader empties a log of which less than a quarter is free. */
   get hasRoom(): boolean {
-    return this.#log.freeBytes >= this.#log.capacityBytes >> 3;
+    return roomOf(this.#log) >= 0 && (this.#overflow === undefined || roomOf(this.#overflow.log) >= 0);
+  }
+
+  /** The bytes of further keys that can be saved without waiting. */
+  get overflowRoomBytes(): number {
+    return this.#overflow === undefined ? 0 : roomOf(this.#overflow.log);
   }
 
   /** Goes on for some dozens of keys, or for a part of one. Returns false if there is nothing to do, or no room for it. */
@@ -131,7 +141,7 @@ export class SnapshotShare {
       return;
     }
     try {
-      this.#saved.add(db, slot, hash);
+      this.early.add(db, slot, hash);
     } catch (error) {
       if (!(error instanceof ArenaFullError)) throw error;
       loseSnapshot(this.#log, SnapshotLoss.noMemory);
@@ -140,7 +150,7 @@ export class SnapshotShare {
     const found = this.#found;
     found.clear();
     this.#view.scanSlot(db, slot, hash >>> 0, found);
-    for (let i = 0; i < found.length; i++) if (this.#keyspace.hashOfEntry(found.at(i)) === hash) this.#save(db, found.at(i));
+    for (let i = 0; i < found.length; i++) if (this.#keyspace.hashOfEntry(found.at(i)) === hash) this.write(db, found.at(i));
   }
 
   /** Whether what happens to the key now is of no concern to the snapshot. */
@@ -149,7 +159,7 @@ export class SnapshotShare {
     const db = this.#view.numberOf(currentDb);
     if (db < 0) return true;
     const hash = this.#keyspace.hashOf(key, offset, length);
-    return (hasPassed(this.#log, db, slot, hash) && !this.#walk.isWithin(db, slot, hash)) || this.#saved.has(db, slot, hash);
+    return (hasPassed(this.#log, db, slot, hash) && !this.#walk.isWithin(db, slot, hash)) || this.early.has(db, slot, hash);
   }
 
   /** Publishes the keys that commands have saved. The reader is woken for them only if the log fills up. */
@@ -170,8 +180,34 @@ export class SnapshotShare {
 
   /** Gives back what the shard's memory holds for the snapshot. */
   close(): void {
-    this.#saved.drop();
+    this.early.drop();
     this.#view.release();
+  }
+
+  // For the walk.
+
+  get position(): number {
+    return this.#writer.position;
+  }
+
+  end(): void {
+    this.publish();
+  }
+
+  write(db: number, entry: number): void {
+    const overflow = this.#overflow;
+    const fits = overflow === undefined || isCold(this.#keyspace.arena, entry) ||
+      bytesToSave(this.#keyspace, entry) <= roomOf(this.#log) - this.#pieces.length;
+    if (fits) return this.#save(db, entry);
+    // Rare: a value goes into the second log of a snapshot.
+    this.#pieces.flush();
+    overflow.log.startOver();
+    this.#target = overflow;
+    this.#save(db, entry);
+    this.#pieces.flush();
+    this.#target = this.#writer;
+    overflow.log.announce();
+    return overflow.log.save();
   }
 
   #save(db: number, entry: number): void {
@@ -192,7 +228,7 @@ export class SnapshotShare {
   }
 
   /** The commands of a part are a record of their own, which any others may follow. */
-  #savePart(db: number, entry: number, position: number): number {
+  writePart(db: number, entry: number, position: number): number {
     this.#hasUnpublished = true;
     this.#pieces.select(db);
     if (!this.#handle.isCommands) return writeRecordPart(this.#pieces, this.#keyspace, entry, this.#notesOf(db), position);
@@ -200,4 +236,9 @@ export class SnapshotShare {
     this.#pieces.flush();
     return next;
   }
+}
+
+/** Returns the free bytes of a log beyond the eighth that is kept for short commands and wrong estimates. */
+function roomOf({ freeBytes, capacityBytes }: EffectLog): number {
+  return freeBytes - (capacityBytes >> 3);
 }

@@ -1,7 +1,8 @@
 /**
  * One shard's share of a change feed: the keys of some slots and databases, a little at a time between the batches of commands, and what is done to
- * those that are written. The walk waits while the tap is half full, so that there is room for the effects of the commands. Where it is stands in the tap.
+ * those that are written. The walk waits while a quarter of the tap is full, so that there is room for the effects of the commands. Where it is stands in the tap.
  */
+import { effectBytesMin } from '../base/capacities.ts';
 import type { Step } from '../base/step.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import { emitEntry } from '../commands/emit-entry.ts';
@@ -12,7 +13,7 @@ import { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
 import { type EffectReader, isToldBefore } from '../effects/shared-effects.ts';
-import { hasPassed, setWritingKeys } from '../effects/tap.ts';
+import { hasPassed, hasRoomToWalk, setWritingKeys } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { KeyWalk, type WalkPath } from './key-walk.ts';
 
@@ -36,7 +37,7 @@ export class TapShare implements EffectReader {
   }
 
   get mayStep(): boolean {
-    return this.#walk.mayStep;
+    return this.#walk.mayStep && hasRoomToWalk(this.#writer.log);
   }
 
   /** Whether there is room for the keys that a door may evict. Serving blocked clients could add any amount. */
@@ -45,10 +46,18 @@ export class TapShare implements EffectReader {
     return log.freeBytes >= log.capacityBytes >> 3 && this.#keyspace.waits.count === 0;
   }
 
+  /** Whether a write to a key finds the room that other logs keep for a door, and has no large key to finish first. */
+  takesShortWrite(db: number, slot: number, key: Uint8Array, offset: number, length: number): boolean {
+    const { log } = this.#writer;
+    if (this.#path.slots[slot] === 0) return true;
+    if (log.freeBytes < Math.max(effectBytesMin, log.capacityBytes / 2)) return false;
+    return !this.#walk.isWithinKey || !this.#walk.isWithin(db, slot, this.#keyspace.hashOf(key, offset, length));
+  }
+
   /** Goes on; false if there is nothing to do, or no room for it. */
   step(step: Step): boolean {
     const tap = this.#writer.log;
-    if (!this.#walk.mayStep) return false;
+    if (!this.mayStep) return false;
     setWritingKeys(tap, true);
     try {
       this.#walk.step(step);

@@ -3,7 +3,7 @@
  * shared memory and changes only under that shard's lock, so all threads agree on it.
  *
  * The main thread announces each one to all doors and workers. Until a door has heard of it, workers do the writes.
- * They also do those to the slots of a change feed: the main thread reads that, and a door must not wait for it.
+ * The main thread reads change feeds, and a door must not wait for it. So doors write to one only while it has ample room.
  */
 import { assert } from '../base/assert.ts';
 import { noteGarbage } from '../base/large-garbage.ts';
@@ -74,6 +74,18 @@ export class ThreadTaps implements EffectReader {
     return count === this.#logs[shard]!.tapCount;
   }
 
+  /** Returns how many bytes of large values all that is open on these shards takes without a wait. */
+  roomToSave(shards: readonly number[]): number {
+    let bytes = Infinity;
+    for (const tap of this.#known) {
+      for (const shard of shards) {
+        const share = tap.shareOf(shard);
+        if (share !== undefined) bytes = Math.min(bytes, share instanceof SnapshotShare ? share.overflowRoomBytes : 0);
+      }
+    }
+    return bytes;
+  }
+
   /** While any are, `keep` has to be called before commands that write. */
   areOpenOn(shards: readonly number[]): boolean {
     if (this.#known.length === 0 && this.#parts.readMail === undefined) return false;
@@ -102,6 +114,16 @@ export class ThreadTaps implements EffectReader {
   feeds(slot: number): boolean {
     for (const tap of this.#known) if (!tap.isSnapshot && tap.handle.slots[slot] === 1) return true;
     return false;
+  }
+
+  /** Whether the change feeds of key argument `i` take a short write to it without a wait. */
+  feedsHaveRoom(call: Call, i: number): boolean {
+    const slot = call.slotOf(i);
+    for (const tap of this.#known) {
+      const share = tap.shareOf(slot % this.#logs.length);
+      if (share instanceof TapShare && !share.takesShortWrite(call.db, slot, call.bytes, call.offset(i), call.length(i))) return false;
+    }
+    return true;
   }
 
   /** Whether some snapshot has yet to save key argument `i`. */
@@ -170,21 +192,25 @@ class KnownTap implements EffectReader {
   openedCount = 0;
   readonly #parts: ThreadTapsParts;
   readonly #logs: readonly EffectLog[];
+  readonly #overflowLogs: readonly EffectLog[];
   readonly #shares: (Share | undefined)[];
 
   constructor(handle: TapHandle, parts: ThreadTapsParts, deferred: ThreadTaps['deferred']) {
     const reader: LogReader =
       'reader' in handle ? new SnapshotReader(handle.reader) : doorAsReader(parts.control, handle.mayFallBehind);
     const wake = (): void => reader.published(this.#logs[0]!);
-    this.handle = handle;
-    this.isSnapshot = 'reader' in handle;
-    this.#parts = parts;
-    this.#logs = EffectLog.attachAll(handle.logs, {
+    const deferredReader = {
       published: () => deferred.call(wake),
       interrupt: () => reader.interrupt(),
       mayFallBehind: reader.mayFallBehind === true,
       isDoor: reader.isDoor === true,
-    });
+    };
+    this.handle = handle;
+    this.isSnapshot = 'reader' in handle;
+    this.#parts = parts;
+    this.#logs = EffectLog.attachAll(handle.logs, deferredReader);
+    const overflowLogs = 'reader' in handle ? handle.overflowLogs : undefined;
+    this.#overflowLogs = overflowLogs === undefined ? [] : EffectLog.attachAll(overflowLogs, deferredReader);
     this.#shares = this.#logs.map(() => undefined);
   }
 
@@ -214,9 +240,15 @@ class KnownTap implements EffectReader {
     const { handle } = this;
     const keyspace = this.#parts.keyspaces[shard]!;
     const log = this.#logs[shard]!;
-    if (!('reader' in handle)) return new TapShare(keyspace, log, handle);
+    const isDoor = this.#parts.readMail === undefined;
+    if (!('reader' in handle)) {
+      if (isDoor) log.onFull = () => log.lose();
+      return new TapShare(keyspace, log, handle);
+    }
     const reader = new SnapshotReader(handle.reader);
-    if (this.#parts.readMail === undefined) log.onFull = () => reader.awaitRoomOrLose(log);
-    return new SnapshotShare(keyspace, log, handle);
+    const overflow = this.#overflowLogs[shard];
+    if (isDoor) log.onFull = () => reader.awaitRoomOrLose(log);
+    if (isDoor && overflow !== undefined) overflow.onFull = () => reader.awaitRoomOrLose(overflow);
+    return new SnapshotShare(keyspace, log, handle, overflow);
   }
 }

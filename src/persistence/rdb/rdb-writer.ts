@@ -14,6 +14,8 @@ import { parseInteger } from '../../protocol/ascii.ts';
 const FIRST_BYTES = 256;
 /** Longer strings are not looked at as integers, as in Redis. */
 const INTEGER_DIGITS_MAX = 11;
+/** No writer compresses so short a string, as in Redis. */
+const SHORT_STRING_BYTES_MAX = 20;
 
 /**
  * Whose newer types are written where a value needs one. With `plain` hashes are written without the expiries of their fields, so that
@@ -70,7 +72,15 @@ export class RdbWriter {
   /** Writes a string; the decimal form of an int32 becomes an integer. */
   string(source: Uint8Array, offset: number, length: number): void {
     if (length <= INTEGER_DIGITS_MAX && this.#integer(parseInteger(source, offset, length))) return;
-    this.blob(source, offset, length);
+    if (length > SHORT_STRING_BYTES_MAX) return this.blob(source, offset, length);
+    // Most elements of collections are this short, and the general way takes twice as long for them.
+    this.#reserve(1 + length);
+    const { bytes } = this;
+    let at = this.length;
+    bytes[at++] = length;
+    for (let i = 0; i < length; i++) bytes[at++] = source[offset + i]!;
+    this.length = at;
+    return undefined;
   }
 
   /** Writes a string as it is, even if it is an integer. */

@@ -7,7 +7,7 @@ import { snapshotPausingBytes } from '../../base/capacities.ts';
 import { Control } from '../../channel/control.ts';
 import { EffectLog, type EffectLogHandle } from '../../effects/effect-log.ts';
 import { loseSnapshot, SnapshotLoss, SnapshotReader, SnapshotWord } from '../../effects/snapshot-logs.ts';
-import { isWalkOver } from '../../effects/tap.ts';
+import { isWalkOver, PartWord } from '../../effects/tap.ts';
 import { SnapshotEncoder, type SnapshotForm } from '../rdb/snapshot-encoder.ts';
 import { ChunkMerger } from './chunk-merger.ts';
 import { FileOutput, type FilePlace } from './file-output.ts';
@@ -20,6 +20,7 @@ export interface SnapshotTask {
   /** The node's control block, for waking shards. */
   readonly control: SharedArrayBuffer;
   readonly logs: readonly EffectLogHandle[];
+  readonly overflowLogs: readonly EffectLogHandle[];
   readonly reader: SharedArrayBuffer;
   readonly form: SnapshotForm;
   /** The memory of LateFacts, which stand at the end of the file; undefined if there are none. */
@@ -53,9 +54,10 @@ export interface SnapshotOutput {
 const sleepMs = 100;
 const shortSleepMs = 2;
 
-export async function runSnapshotThread({ control, logs, reader, form, lateFacts, to, spoolPath }: SnapshotTask): Promise<SnapshotResult> {
+export async function runSnapshotThread(task: SnapshotTask): Promise<SnapshotResult> {
+  const { control, logs, overflowLogs, reader, form, lateFacts, to, spoolPath } = task;
   const output: SnapshotOutput = 'path' in to ? new FileOutput(to) : new PortOutput(to);
-  const intake = new Intake(Control.attach(control, logs.length), logs, new SnapshotReader(reader));
+  const intake = new Intake(Control.attach(control, logs.length), [...logs, ...overflowLogs], new SnapshotReader(reader));
   const spool = new Spool(spoolPath);
   try {
     const encoder = new SnapshotEncoder(form, (block) => output.put(block));
@@ -81,6 +83,7 @@ class Intake {
   readonly #reader: SnapshotReader;
   readonly #logs: readonly EffectLog[];
 
+  /** `logs` are those of all shards, and then their second ones, in which no walk goes on. */
   constructor(control: Control, logs: readonly EffectLogHandle[], reader: SnapshotReader) {
     this.#control = control;
     this.#reader = reader;
@@ -122,11 +125,15 @@ class Intake {
    * shard does not see. `consumed` are the positions in the logs before the last step of the merger.
    */
   #paceWalks(merger: ChunkMerger, consumed: readonly number[]): void {
-    for (const [shard, log] of this.#logs.entries()) {
-      const mayWalk = merger.mayWalk(shard);
+    const { shardCount } = this.#control;
+    for (let shard = 0; shard < shardCount; shard++) {
+      const [log, overflow] = [this.#logs[shard]!, this.#logs[shardCount + shard]!];
+      const isWithinKey = log.words[PartWord.isWithin] !== 0;
+      const mayWalk = merger.mayWalk(shard) && (isWithinKey || merger.mayWalk(shardCount + shard));
       const wasHeld = Atomics.exchange(log.words, SnapshotWord.isHeld, Number(!mayWalk)) === 1;
       const spareBytes = log.freeBytes - log.capacityBytes / 2;
-      const hadNoRoom = spareBytes < ((log.consumed - consumed[shard]!) | 0);
+      const hadNoRoom =
+        spareBytes < ((log.consumed - consumed[shard]!) | 0) || overflow.consumed !== consumed[shardCount + shard];
       if (mayWalk && !isWalkOver(log) && spareBytes >= 0 && (wasHeld || hadNoRoom)) this.#control.wakeShard(shard);
     }
   }

@@ -83,6 +83,14 @@ export class LogCompaction implements Compaction {
     await this.#running;
   }
 
+  /** Compacts the logs of a generation in preparation. The caller holds `fileChanges`. `end` gives this up too. */
+  async replaceEmptyBases(generation: number): Promise<void> {
+    if (this.#running !== undefined) return await this.#writeBases(generation);
+    this.#isCancelled = false;
+    this.#running = this.#writeBases(generation).finally(() => { this.#running = undefined; });
+    return await this.#running;
+  }
+
   /** Gives up the compaction that is under way. The files stay whole. */
   async end(): Promise<void> {
     if (this.#running === undefined) return;
@@ -138,11 +146,15 @@ export class LogCompaction implements Compaction {
   }
 
   async #compactLogs(): Promise<void> {
-    const { config: { values }, pool } = this.#server;
-    const { root, generation } = this.#logs;
     // Files that have taken the place of the node's own must not get parts of these.
     const loss = await this.#logs.directory.look();
     if (loss !== '') throw new PersistenceError(loss);
+    await this.#writeBases(this.#logs.generation);
+  }
+
+  async #writeBases(generation: number): Promise<void> {
+    const { config: { values }, pool } = this.#server;
+    const { root } = this.#logs;
     const places = pool.links.map((_, shard): LogPlace => ({ root, generation, shard, appendFilename: values.appendfilename }));
     const isRdb = values['aof-use-rdb-preamble'];
     const parts = await this.#addIncrements(places, isRdb);
@@ -187,7 +199,7 @@ export class LogCompaction implements Compaction {
   async #writeBase(place: LogPlace, parts: NextParts, isRdb: boolean): Promise<void> {
     const { config: { values } } = this.#server;
     const { generation, shard } = place;
-    if (this.#isCancelled) throw new SnapshotError(SnapshotLoss.cancelled);
+    if (this.#isCancelled || this.#snapshots.arePostponed) throw new SnapshotError(SnapshotLoss.cancelled);
     // The orders and the newest transaction id have to belong to one place among the commands, so nothing is awaited in between.
     const foldedId = this.#logs.newestTransactionId;
     const switched = carryOut(

@@ -30,13 +30,13 @@ import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { type ForeignPlan, type OwnPlan, planRecovery, type RecoveryPlan } from '../../persistence/recovery-plan.ts';
 import { LeftOut } from '../../persistence/rdb/left-out.ts';
 import { keepsCount, openForeign, repairLog } from '../../persistence/recovery.ts';
-import { syncGeneration } from '../../persistence/sync-generation.ts';
 import type { OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import { Backup } from './backup.ts';
 import { carryOut } from './carry-out.ts';
 import { damageBehind, DamagedFiles } from './damaged-files.ts';
 import { DataDirectory } from './data-directory.ts';
 import { DumpFile } from './dump-file.ts';
+import { writeFirstBases } from './first-bases.ts';
 import { loadThroughDoor } from './foreign-loader.ts';
 import type { Host } from '../host.ts';
 import { recordOwnDump, reportIgnoredDump } from './ignored-dump.ts';
@@ -46,7 +46,7 @@ import { LoadWatch } from './load-watch.ts';
 import { type LoadedLogs, loadOwnLogs } from './own-logs.ts';
 import { RdbSaves } from './rdb-saves.ts';
 import { type TakeOverHost, takeOverFile } from '../replication/staged-sync.ts';
-import { Snapshots, type SnapshotsHost } from './snapshots.ts';
+import { SnapshotError, Snapshots, type SnapshotsHost } from './snapshots.ts';
 import { startLogThread } from './start-log-thread.ts';
 import { recordSavedLogs, reportIgnoredLogs } from './unloaded-files.ts';
 import { unsavedError } from './unsaved-error.ts';
@@ -160,6 +160,7 @@ export class Persistence {
   /** Ends the background work that needs the shards: backups, compaction, and snapshots that are under way. */
   async endBackgroundWork(): Promise<void> {
     clearInterval(this.#everySecond);
+    this.#everySecond = undefined;
     await this.backup.end();
     await this.compaction.end();
     await this.snapshots.end();
@@ -413,19 +414,16 @@ export class Persistence {
   }
 
   /** Makes every shard write its content as a base, and log from there on. `obsolete` files are removed once that is safe. */
-  async #beginGeneration(obsolete: readonly string[] = []): Promise<void> {
+  async #beginGeneration(obsolete: readonly string[] = [], areServed = false): Promise<void> {
     const root = this.root;
-    const { appendfilename: appendFilename } = this.#server.config.values;
-    const { effectLogs } = this.#server.pool;
     this.logLengths = undefined;
     try {
       const generation = await runJob(beginGeneration(diskFiles, root));
-      await this.#order(() => ({ order: 'begin-log', root, appendFilename, generation, foldedId: this.newestTransactionId }));
-      await syncGeneration(root, generation, effectLogs.length);
+      const lengths = await writeFirstBases(this.#server, this, generation, areServed);
       await runJob(commitGeneration(diskFiles, root, generation, this.#server.pool.links.length, obsolete));
       this.generation = generation;
       await this.directory.noteFiles('logs');
-      this.logLengths = this.#lastLengths = new LogLengths(effectLogs, { generation, lengths: effectLogs.map(() => 0), lostBaseBytes: 0 });
+      this.logLengths = this.#lastLengths = lengths;
     } catch (error) {
       if (this.isOn) this.#refuseWrites(error);
       // Shards that did begin must not go on with a generation that never comes into force.
@@ -443,18 +441,18 @@ export class Persistence {
   async #follow(isWanted: boolean): Promise<void> {
     if (isWanted === this.isOn) return;
     await this.#changeFiles(async () => {
-      if (isWanted) await this.#switchOn();
+      if (isWanted) await this.#beginLogs();
       else await this.#endLogs();
       if (!isWanted) this.#unlock();
       this.isOn = isWanted;
       this.#setStale(0);
-    });
-  }
-
-  async #switchOn(): Promise<void> {
-    await this.#beginLogs().catch((error: unknown) => {
-      this.#logger.warning('Could not begin the append only files', { error: error as Error });
-      throw new Error('Unable to turn on AOF. Check server logs.', { cause: error });
+    }).catch(async (error: unknown) => {
+      // A load has replaced the data of the bases.
+      if (error instanceof SnapshotError && error.isCancelled && this.#everySecond !== undefined) {
+        return await this.snapshots.prepare().then(() => this.#follow(isWanted));
+      }
+      if (isWanted) this.#logger.warning('Could not begin the append only files', { error: error as Error });
+      throw isWanted ? new Error('Unable to turn on AOF. Check server logs.', { cause: error }) : error;
     });
   }
 
@@ -462,7 +460,7 @@ export class Persistence {
     await this.lock();
     try {
       this.#startLogThread();
-      await this.#beginGeneration();
+      await this.#beginGeneration([], true);
     } catch (error) {
       this.#unlock();
       throw error;

@@ -30,6 +30,9 @@ const snapshotsMax = 16;
 /** A thread takes some 20 MB, so it waits only for the next step of a rewrite. */
 const idleThreadMs = 300;
 
+/** Each shard's second log for a snapshot. Fewer shards have larger ones, up to the second size in all. */
+const [overflowLogBytesMin, overflowLogsBytes] = [8 * 2 ** 20, 32 * 2 ** 20];
+
 const lossTexts: Record<SnapshotLoss, string> = {
   [SnapshotLoss.none]: '',
   [SnapshotLoss.cancelled]: 'it was cancelled',
@@ -42,9 +45,11 @@ const lossTexts: Record<SnapshotLoss, string> = {
 /** Tells that a snapshot was lost. The message says why, for the log. */
 export class SnapshotError extends Error {
   override readonly name = 'SnapshotError';
+  readonly isCancelled: boolean;
 
   constructor(loss: SnapshotLoss) {
     super(`The snapshot was given up: ${lossTexts[loss]}`);
+    this.isCancelled = loss === SnapshotLoss.cancelled;
   }
 }
 
@@ -84,6 +89,10 @@ export class Snapshots {
     while (this.#load !== undefined) await this.#load;
   }
 
+  get arePostponed(): boolean {
+    return this.#load !== undefined;
+  }
+
   /** Keeps new snapshots from seeing half-loaded data, until the returned function is called. Running ones go on. */
   postpone(): () => void {
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -110,7 +119,7 @@ export class Snapshots {
   }
 
   /** Makes one of the snapshot threads do something with files (workers/snapshot.ts). */
-  async inThread(name: 'beginCompaction' | 'endCompaction' | 'checksum', task: object = {}): Promise<unknown> {
+  async inThread(name: 'createLogs' | 'beginCompaction' | 'endCompaction' | 'checksum', task: object = {}): Promise<unknown> {
     return await this.#threads.run(task, { name });
   }
 
@@ -131,19 +140,24 @@ export class Snapshots {
     if (this.#open.size >= snapshotsMax) throw new Error(`there are ${snapshotsMax} snapshots under way already`);
     if (this.#load !== undefined) throw new Error('the data set is being loaded');
     const reader = new SnapshotReader();
-    const logs = pool.links.map((_, shard) => {
+    const createLogs = (bytes: number): EffectLog[] => pool.links.map((_, shard) => {
       const isLeftOut = (options.shard ?? shard) !== shard;
-      const log = EffectLog.create(isLeftOut ? unusedLogBytes : snapshotLogBytes, logControl, reader);
+      const log = EffectLog.create(isLeftOut ? unusedLogBytes : bytes, logControl, reader);
       if (isLeftOut) endWalk(log);
       return log;
     });
-    const handle = this.#handle(options, logs, reader);
+    const shareBytes = 2 ** Math.floor(Math.log2(overflowLogsBytes / pool.links.length));
+    const [logs, overflows] = [createLogs(snapshotLogBytes), createLogs(Math.max(overflowLogBytesMin, shareBytes))];
+    overflows.forEach(endWalk);
+    const overflowLogs = overflows.map((log) => log.handle);
+    const handle = { ...this.#handle(options, logs, reader), overflowLogs };
     const lose = (loss: SnapshotLoss): void => {
-      for (const log of logs) loseSnapshot(log, loss);
+      for (const log of [...logs, ...overflows]) loseSnapshot(log, loss);
       reader.interrupt();
     };
     const task: SnapshotTask = {
       control: pool.control.buffer, logs: handle.logs, reader: reader.buffer, form: this.#form(options), lateFacts: memoryOf(options), to,
+      overflowLogs,
       spoolPath: join('path' in to ? dirname(to.path) : config.values.dir, `temp-${process.pid}.${handle.id}`),
     };
     this.announce(handle);
@@ -175,7 +189,7 @@ export class Snapshots {
     } finally {
       await close();
       // The logs themselves last until every thread has collected its garbage.
-      for (const { ring } of task.logs) shrinkRing(new Uint8Array(ring), headerBytes);
+      for (const { ring } of [...task.logs, ...task.overflowLogs]) shrinkRing(new Uint8Array(ring), headerBytes);
       noteDroppedRings(bytesOfLogs(task.logs));
     }
   }

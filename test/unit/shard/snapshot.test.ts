@@ -78,6 +78,7 @@ function stepOnce(rig: ShardRig): void {
 class Reading {
   readonly id: string;
   readonly log: EffectLog;
+  readonly overflowLog: EffectLog;
   /** The digest of the data set when the snapshot began. */
   readonly expected: string;
   readonly #rig: ShardRig;
@@ -88,19 +89,20 @@ class Reading {
   /** Whether the file takes chunks. */
   hasRoom = true;
 
-  constructor(rig: ShardRig, id: string, compresses = true, spoolPath = join(dir, `${id}.spool`)) {
+  constructor(rig: ShardRig, id: string, compresses = true, spoolPath = join(dir, `${id}.spool`), logBytes = ringBytes) {
     this.id = id;
     this.#rig = rig;
     this.expected = digestOf(rig.keyspace);
     const reader = new SnapshotReader();
-    this.log = EffectLog.create(ringBytes, LogControl.create('no'), reader);
+    this.log = EffectLog.create(logBytes, LogControl.create('no'), reader);
+    this.overflowLog = EffectLog.create(ringBytes, LogControl.create('no'), reader);
     this.#encoder = new SnapshotEncoder({ dialect: 'redis', isCommands: false, checksum: true, aux: [['a', 'b']], sizes: [{ db: 0, keyCount: 5, expiringCount: 1 }] }, (block) => void this.#blocks.push(block));
     this.#spool = new Spool(spoolPath);
-    this.#merger = new ChunkMerger([this.log], this.#spool, this);
+    this.#merger = new ChunkMerger([this.log, this.overflowLog], this.#spool, this);
     const slots = new Uint8Array(16384).fill(1);
     rig.taps.open({
       id, notes, slots, databases: new Uint8Array(databaseCount).fill(1), compresses, dialect: 'redis',
-      isCommands: false, logs: [this.log.handle], reader: reader.buffer,
+      isCommands: false, logs: [this.log.handle], overflowLogs: [this.overflowLog.handle], reader: reader.buffer,
       views: new SharedArrayBuffer(databaseCount * 4),
     });
     rig.shard.takeOver();
@@ -268,6 +270,21 @@ describe('a snapshot', () => {
       reading.read();
     }
     expect(turnsWithinKeys).toBeGreaterThan(10);
+    expect(reading.finish()).toBe(reading.expected);
+  });
+
+  it('saves values that are larger than its log with no reader, also while the walk is within a key', () => {
+    const rig = new ShardRig();
+    const entry = `* field ${'x'.repeat(1000)}`;
+    // The string is in the first slot, so the walk begins with it.
+    execute(rig, ['SETRANGE {06S} 2000000 x']);
+    for (const key of ['written', 'walked']) for (let i = 0; i < 30; i++) execute(rig, Array<string>(50).fill(`XADD ${key} ${entry}`));
+    const reading = new Reading(rig, 'overflow', false, undefined, 1 << 20);
+    for (let i = 0; i < 3; i++) rig.taps.step(onePiece);
+    reading.read();
+    expect(reading.log.words[PartWord.isWithin]).toBe(1);
+    execute(rig, [`XADD written ${entry}`]);
+    expect(reading.overflowLog.freeBytes).toBeLessThan(ringBytes - 1_500_000);
     expect(reading.finish()).toBe(reading.expected);
   });
 

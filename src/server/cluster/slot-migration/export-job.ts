@@ -7,7 +7,7 @@ import { SLOT_COUNT } from '../../../base/crc16.ts';
 import { guarded } from '../../../base/guarded.ts';
 import { noteGarbage } from '../../../base/large-garbage.ts';
 import type { EffectLog } from '../../../effects/effect-log.ts';
-import { createTapLogs, doorAsReader, emptyTap, isTapEmpty, isWalkOver, isWritingKeys, takeFromTap } from '../../../effects/tap.ts';
+import { createTapLogs, doorAsReader, emptyTap, hasRoomToWalk, isTapEmpty, isWalkOver, isWritingKeys, takeFromTap } from '../../../effects/tap.ts';
 import { ExportTask } from '../../../cluster/migration/export-task.ts';
 import type { ExportOutput, ExportParts, ExportState } from '../../../cluster/migration/export-task.ts';
 import type { SourceMessage } from '../../../cluster/migration/message.ts';
@@ -135,7 +135,7 @@ export class ExportJob {
         if (isWritingKeys(tap)) this.#keyBytes += piece.length;
         this.#link.sendData(shard, piece);
       }
-      if (!isWalkOver(tap) && tap.freeBytes >= tap.capacityBytes / 2) control.wakeShard(shard);
+      if (!isWalkOver(tap) && hasRoomToWalk(tap)) control.wakeShard(shard);
     }
     if (!this.#isRunning) this.#look();
   });
@@ -160,7 +160,7 @@ export class ExportJob {
   }
 
   #mayTake(tap: EffectLog): boolean {
-    return !isTapEmpty(tap) && (this.#unappliedBytes < migrationWindowBytes || tap.freeBytes < tap.capacityBytes / 4);
+    return !isTapEmpty(tap) && (this.#unappliedBytes < migrationWindowBytes || tap.freeBytes < (tap.capacityBytes / 8) * 5);
   }
 
   /** Tells the task how far the stream is. */

@@ -1,5 +1,6 @@
 /** Tests what a door executes itself, and what it leaves to a shard's worker. */
 import { describe, expect, it } from 'vitest';
+import { effectBytesMin } from '../../../../src/base/capacities.ts';
 import { keySlot } from '../../../../src/base/crc16.ts';
 import { Setting } from '../../../../src/channel/control.ts';
 import { firstCommandOf } from '../../../../src/channel/records.ts';
@@ -85,17 +86,24 @@ describe('a door', () => {
     expect(await executes(rig, 'SET k v')).toBe(true);
   });
 
-  it('leaves only the writes to migrating slots to the worker', async () => {
+  it.each([
+    [effectBytesMin * 2, 'RENAME {moving}large {moving}other'],
+    [effectBytesMin / 2, 'SET moving v', 'EXPIRE {moving}large 1000', 'RENAME {moving}large {moving}other'],
+  ])('writes to migrating slots while their feed of %d bytes has room for it', async (bytes, ...forWorker) => {
     const rig = new DoorRig(1, { doorsExecute: true });
-    const logs = createTapLogs(1, 4096, rig.logControl, doorAsReader(rig.control, false)).map(({ handle }) => handle);
+    await executes(rig, 'SETRANGE {moving}large 400000 x');
+    const logs = createTapLogs(1, bytes, rig.logControl, doorAsReader(rig.control, false)).map(({ handle }) => handle);
     const slots = new Uint8Array(16384).with(keySlot(Buffer.from('moving'), 0, 6), 1);
     const feed = { id: 'one', slots, databases: new Uint8Array(16).fill(1), mayFallBehind: false, logs };
     for (const taps of rig.node.threadTaps) taps.follow([feed]);
     rig.node.workers[0]!.taps.open(feed);
     for (const count of [1, 40]) {
       for (const line of ['SET moving v', 'GET moving', 'SET staying v']) {
-        expect([line, await executes(rig, ...times(count, () => line))]).toEqual([line, line !== 'SET moving v']);
+        expect([line, await executes(rig, ...times(count, () => line))]).toEqual([line, !forWorker.includes(line)]);
       }
+    }
+    for (const line of ['EXPIRE {moving}large 1000', 'RENAME {moving}large {moving}other']) {
+      expect([line, await executes(rig, line)]).toEqual([line, !forWorker.includes(line)]);
     }
   });
 
