@@ -6,6 +6,7 @@
  * awaits `saved` before it answers. All changes happen in one thread, one after the other.
  */
 import * as clusterErrors from '../protocol/cluster-errors.ts';
+import type { BusDriver, LinkView } from './bus-driver.ts';
 import type { ClusterHost } from './cluster-host.ts';
 import { clusterInfoText, type FormingInfo } from './cluster-info.ts';
 import { ClusterCore } from './core/cluster-core.ts';
@@ -34,25 +35,6 @@ import { SyncState } from './sync/sync-state.ts';
 import { Term } from './sync/term.ts';
 import { clusterShards, servedRanges } from './topology.ts';
 import type { ClusterShard, ServedRange } from './topology.ts';
-
-/** Owns the sockets of the bus, and carries out what the node wants done with them. */
-export interface BusDriver {
-  /** The number of links that were cut because their send buffer outgrew its limit. */
-  readonly linksOverLimit: number;
-  perform(output: Output): void;
-  /** Returns the number of bytes that wait to be sent over a link. */
-  waitingBytes(link: number): number;
-  /** Called when nodes.conf could not be written, and other nodes may come to rely on what is not in it. */
-  failedToSave(reason: string): void;
-}
-
-/** A link as CLUSTER LINKS shows it. */
-export interface LinkView {
-  readonly isInbound: boolean;
-  readonly nodeId: string;
-  readonly createdMs: number;
-  readonly waitingBytes: number;
-}
 
 const tickMs = 100;
 
@@ -207,6 +189,11 @@ export class ClusterNode {
    */
   obstacleToTaking(sourceEpoch: bigint): string | undefined {
     return this.#core.obstacleToTaking(this.#host.now(), sourceEpoch);
+  }
+
+  /** Returns the replicas that could be elected in a primary's place. `linkedIds` are nodes that are connected to it. */
+  electableReplicas(primaryId: string, linkedIds: readonly string[] = []): NodeInfo[] {
+    return this.#core.electableReplicas(this.#host.now(), primaryId, linkedIds);
   }
 
   /** Sets which clients wait while slots are handed over. */

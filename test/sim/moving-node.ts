@@ -8,10 +8,11 @@ import { ImportTask } from '../../src/cluster/migration/import-task.ts';
 import type { ImportOutput } from '../../src/cluster/migration/import-task.ts';
 import type { Answer, SourceMessage } from '../../src/cluster/migration/message.ts';
 import { isInRanges } from '../../src/cluster/migration/ranges.ts';
+import { findLaggingReplica } from '../../src/cluster/migration/replicas.ts';
 import { finishSync, watchExport, watchImport } from '../../src/cluster/migration/watch.ts';
 import { checkEstablish, checkRequest } from '../../src/cluster/migration/checks.ts';
 import type { Output } from '../../src/cluster/core/output.ts';
-import { isPrimary } from '../../src/cluster/node-info.ts';
+import { type NodeInfo, isPrimary } from '../../src/cluster/node-info.ts';
 import { maxEpoch, myself } from '../../src/cluster/state.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { destinationOf } from '../../src/cluster/sync/holding.ts';
@@ -104,6 +105,10 @@ export class MovingNode extends SimNode {
     finishSync(task, this.node, this.now());
   }
 
+  awaitedReplicas(linkedIds: readonly string[]): NodeInfo[] {
+    return this.node.electableReplicas(this.state.myId, linkedIds);
+  }
+
   /** Acts when a successor of this node would know all that it does now, which only synchronous replication sees to. */
   whenCommitted(_: SourceMessage['kind'], act: () => void): void {
     act();
@@ -176,7 +181,7 @@ export class MovingNode extends SimNode {
         task.kept(this.now(), this.node.changeMoves(output.change));
         break;
       case 'sync':
-        if (this.node.term === undefined) this.#whenReplicated(() => this.finishSync(task));
+        if (this.node.term === undefined) this.#whenReplicated(task);
         else this.#later(() => this.whenCommitted('sync', () => this.finishSync(task)));
         break;
       case 'drop':
@@ -254,13 +259,17 @@ export class MovingNode extends SimNode {
     });
   }
 
-  /** Calls `done` when the replicas that are connected have what this node has now. */
-  #whenReplicated(done: () => void): void {
+  /** Lets the task go on when the replicas that could be elected have what this node has now, or else fails it. */
+  #whenReplicated(task: ImportTask): void {
     const { last } = this.link;
+    const endMs = this.now() + this.settings.nodeTimeoutMs;
     const look = (): void => {
-      const replicas = this.world.running.filter(({ link }) => link.isFollowing(this.ip));
-      if (last === undefined || replicas.every(({ link }) => hasWrite(link.last, last))) done();
-      else this.#later(look, pollMs);
+      const links = this.world.running.filter(({ link }) => link.isFollowing(this.ip)).map(({ lastId, ip, link }) =>
+        ({ nodeId: lastId, ip, port: 0, offset: Number(last === undefined || hasWrite(link.last, last)) }));
+      const lagging = findLaggingReplica(this.awaitedReplicas(links.map(({ nodeId }) => nodeId)), links, 1);
+      if (lagging !== undefined && this.now() < endMs) return this.#later(look, pollMs);
+      if (lagging !== undefined) task.broken(lagging.reason);
+      return this.finishSync(task);
     };
     this.#later(look);
   }

@@ -18,6 +18,13 @@ class TakesAsReplica extends MovingNode {
   }
 }
 
+/** Takes slots without waiting for replicas that are not connected. */
+class IgnoresAbsentReplicas extends MovingNode {
+  override awaitedReplicas(linkedIds: readonly string[]) {
+    return super.awaitedReplicas(linkedIds).filter(({ id }) => linkedIds.includes(id));
+  }
+}
+
 describe('slots that move while replicas take places, nodes crash and networks break', () => {
   const playedCount = sized(10, seedCount);
 
@@ -31,6 +38,12 @@ describe('slots that move while replicas take places, nodes crash and networks b
     expect(() => {
       for (let seed = 1; seed <= seedCount; seed++) played(seed, TakesAsReplica);
     }).toThrow('one owner');
+  }, 300_000);
+
+  test('would be seen to lose their keys if a node did not wait for a replica that is cut off', () => {
+    expect(() => {
+      for (let seed = 1; seed <= seedCount; seed++) played(seed, IgnoresAbsentReplicas);
+    }).toThrow('does not have their keys');
   }, 300_000);
 });
 

@@ -44,6 +44,15 @@ const troubles: readonly Trouble[] = [
       network.cut(other, node);
     }
   },
+  (world, primary) => {
+    const replica = world.running.find(({ state }) => myself(state).primaryId === primary.lastId);
+    if (replica === undefined) return;
+    world.trace?.(`${replica.name} is cut off from ${primary.name}, which will crash`);
+    world.network.cut(primary, replica);
+    world.network.cut(replica, primary);
+    world.pass(world.random.below(troubleMaxMs));
+    primary.crash();
+  },
 ];
 
 /** Returns how many of the moves have come to their end. Throws a Violation if the slots do not have one owner with their keys. */

@@ -5,7 +5,7 @@
 import type { BusMessage } from '../../src/cluster/bus/message.ts';
 import { ClusterNode } from '../../src/cluster/cluster-node.ts';
 import type { ClusterHost } from '../../src/cluster/cluster-host.ts';
-import type { BusDriver } from '../../src/cluster/cluster-node.ts';
+import type { BusDriver } from '../../src/cluster/bus-driver.ts';
 import type { Output } from '../../src/cluster/core/output.ts';
 import { isPrimary } from '../../src/cluster/node-info.ts';
 import { parseNodesConf, printNodesConf } from '../../src/cluster/nodes-conf.ts';

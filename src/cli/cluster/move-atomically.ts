@@ -37,6 +37,7 @@ export async function moveAtomically(fleet: Fleet, from: Member, to: Member, slo
   const ranges = rangesOf(slots);
   const bounds = ranges.flatMap(({ start, end }) => [String(start), String(end)]);
   const asked = dialectOf(from) === 'redis' ? to : from;
+  await untilReplicasAreLinked(fleet, to);
   const earlier = new Set((await migrationsOf(fleet, asked)).map(({ id }) => id));
   await fleet.call(asked, 'CLUSTER', ...(asked === to ? ['MIGRATION', 'IMPORT', ...bounds] : ['MIGRATESLOTS', 'SLOTSRANGE', ...bounds, 'NODE', to.id]));
   let migration: Migration | undefined;
@@ -49,7 +50,18 @@ export async function moveAtomically(fleet: Fleet, from: Member, to: Member, slo
   });
   const owned = new Set(slotsIn(parseNodeLines(String(await fleet.call(to, 'CLUSTER', 'NODES'))).find(isMyself)!.slots));
   if (slots.every((slot) => owned.has(slot))) return;
-  throw new CommandError(`${slotsText(ranges)} did not move from ${from.name} to ${to.name}: ${migration?.failure || 'the migration was cancelled'}`);
+  // A Valkey source only sees its connection end.
+  const ofTarget = (await migrationsOf(fleet, to)).find(({ id }) => id === migration?.id)?.failure;
+  const reasons = [...new Set([migration?.failure, ofTarget].filter(Boolean))].join('; ') || 'the migration was cancelled';
+  throw new CommandError(`${slotsText(ranges)} did not move from ${from.name} to ${to.name}: ${reasons}`);
+}
+
+/** A Redis or Valkey would take the slots although one of its replicas gets no keys. */
+async function untilReplicasAreLinked(fleet: Fleet, primary: Member): Promise<void> {
+  await fleet.until((members) => {
+    const cutOff = members.find((one) => one.primaryId === primary.id && answers(one) && one.figures.isLinked !== true);
+    return cutOff && `${cutOff.name} is not connected to its primary, and would not get the keys`;
+  });
 }
 
 /** Says which member takes part in a migration that is under way; undefined if none does. */

@@ -16,6 +16,7 @@ import { slotsOfRanges } from '../migration/ranges.ts';
 import type { Range } from '../migration/ranges.ts';
 import { NodeFlag, hasFailed, isReplica } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
+import type { ClusterSettings } from '../settings.ts';
 import { replicasOf, withNode } from '../state.ts';
 import { bid, isCalledToLead } from '../sync/bid.ts';
 import { rosterOf } from '../sync/register.ts';
@@ -70,6 +71,22 @@ export function votingMs({ settings }: CoreContext): number {
   return Math.max(settings.nodeTimeoutMs * votingTime, votingMinMs);
 }
 
+/**
+ * Returns the members that could be elected in a primary's place, if their settings are like this node's. A replica
+ * that has failed is among them until its data is too old, since it may only be cut off. So is one that still follows
+ * the primary's predecessor. The nodes in `linkedIds` are connected to the primary, which the bus may not have told yet.
+ */
+export function electableReplicas(core: CoreContext, primaryId: string, linkedIds: readonly string[]): NodeInfo[] {
+  const { nodes } = core.state;
+  const shardId = nodes.get(primaryId)?.shardId;
+  const isFollowed = (id: string): boolean =>
+    id === primaryId || (Boolean(shardId) && nodes.get(id)?.shardId === shardId && !core.ownsSlots(id));
+  const isTooOld = (node: NodeInfo): boolean => hasFailed(node) &&
+    core.nowMs - Math.max(core.peer(node.id).failedSinceMs, core.startedMs) > validityMs(core.settings);
+  return core.members().filter((node) => (node.flags & NodeFlag.noFailover) === 0 &&
+    (linkedIds.includes(node.id) || (isFollowed(node.primaryId) && !isTooOld(node))));
+}
+
 function isToBeReplaced(core: CoreContext, primary: NodeInfo, isManual: boolean): boolean {
   if (core.sync !== undefined && isCalledToLead(core, core.sync)) return true;
   return (hasFailed(primary) || isManual) && (core.ownsSlots(primary.id) || Boolean(rosterOf(core.state, primary.id)?.holding));
@@ -84,10 +101,13 @@ function hindranceOf({ me, settings, nowMs, progress, copyOf, sync }: CoreContex
   // of any age.
   const isHeard = copyOf === shardOf(primary);
   if (!isHeard && (offset === 0 || settings.replicaValidityFactor > 0)) return 'this replica has not been connected to its primary since it started';
-  if (settings.replicaValidityFactor === 0) return undefined;
-  const ageMs = nowMs - heardMs - settings.nodeTimeoutMs;
-  const limitMs = settings.replicaPingMs + settings.nodeTimeoutMs * settings.replicaValidityFactor;
-  return ageMs > limitMs ? 'disconnected from its primary for longer than cluster-replica-validity-factor allows' : undefined;
+  const isTooOld = nowMs - heardMs > validityMs(settings);
+  return isTooOld ? 'disconnected from its primary for longer than cluster-replica-validity-factor allows' : undefined;
+}
+
+/** Returns for how long a replica may be elected after it has last heard its primary. */
+function validityMs({ replicaPingMs, nodeTimeoutMs, replicaValidityFactor }: ClusterSettings): number {
+  return replicaValidityFactor === 0 ? Infinity : replicaPingMs + nodeTimeoutMs * (replicaValidityFactor + 1);
 }
 
 /** Returns what identifies a shard. All replicas of a shard share one history of data, whoever of them leads. */

@@ -15,6 +15,7 @@ import type { ClusterState } from '../state.ts';
 import { advance } from '../sync/leadership.ts';
 import { settleAsynchronous } from '../sync/switching.ts';
 import { blacklist } from './blacklist.ts';
+import { electableReplicas } from './candidacy.ts';
 import { broadcastPong, composeHeader } from './compose.ts';
 import { CoreContext } from './context.ts';
 import type { CoreParts } from './context.ts';
@@ -169,6 +170,11 @@ export class ClusterCore {
   obstacleToTaking(nowMs: number, sourceEpoch: bigint): string | undefined {
     this.#core.nowMs = nowMs;
     return obstacleToTaking(this.#core, sourceEpoch);
+  }
+
+  electableReplicas(nowMs: number, primaryId: string, linkedIds: readonly string[]): NodeInfo[] {
+    this.#core.nowMs = nowMs;
+    return electableReplicas(this.#core, primaryId, linkedIds);
   }
 
   /** Returns the state together with times, offsets and links, which are seen but not kept. */

@@ -1,4 +1,5 @@
 /** The node's part in replication, as commands see it. */
+import type { ReplicaLink } from '../../cluster/migration/replicas.ts';
 import type { ReplicationFigures } from '../../observe/replication-figures.ts';
 import type { Client } from './client.ts';
 
@@ -49,6 +50,8 @@ export interface Replication {
   /** Count the replicas that have executed the stream up to `offset`, and those that have it on disk up to there. */
   acknowledged(offset: number): number;
   synced(offset: number): number;
+  /** Returns the connections of the replicas that acknowledge the stream, or will after their full sync. */
+  replicaLinks(): ReplicaLink[];
   askForAcks(): void;
   /** Calls back after each acknowledgement, and when `appendonly` changes. Returns a function that ends this. */
   onAcknowledged(callback: () => void): () => void;

@@ -4,6 +4,7 @@
  * takes it from one role to the other.
  */
 import { Incidents } from '../../base/incidents.ts';
+import type { ReplicaLink } from '../../cluster/migration/replicas.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { FailoverRequest, Replication as Commands, ReplicaFacts } from '../../commands/call/replication.ts';
@@ -48,6 +49,7 @@ export class Replication implements Commands, StreamSource {
   readonly #promotions: Incidents;
   /** Whether the node has been linked to a primary since it last led. */
   #hasFollowed = false;
+  #heardMs = 0;
   readonly sync: SyncReplication;
   readonly end: StreamEnd;
   archive: ArchivePart | undefined;
@@ -302,6 +304,11 @@ export class Replication implements Commands, StreamSource {
     return this.#count(({ synced }) => synced >= offset);
   }
 
+  replicaLinks(): ReplicaLink[] {
+    return [...this.#feed.replicas].filter(({ usesPsync, wantsDataOnly }) => usesPsync && !wantsDataOnly)
+      .map(({ nodeId, ip, port, isOnline, acknowledged }) => ({ nodeId, ip, port, offset: isOnline ? acknowledged : -1 }));
+  }
+
   askForAcks(): void {
     if (this.#role.stream !== undefined) this.#feed.askForAcknowledgements();
   }
@@ -321,7 +328,7 @@ export class Replication implements Commands, StreamSource {
       progress: () => ({
         offset: this.isReplica && !this.history.isExact ? 0 : this.history.offset,
         isConnected: this.follower?.isConnected === true,
-        heardMs: this.follower?.heardMs ?? 0,
+        heardMs: this.#lastHeardMs(),
       }),
       settle: async () => { await this.settle(); },
     };
@@ -395,6 +402,12 @@ export class Replication implements Commands, StreamSource {
 
   removeReader(reader: StreamReader): void {
     this.#feed.removeReader(reader);
+  }
+
+  /** Returns when a primary was last heard over a link that was up. Attempts to connect do not make the data newer. */
+  #lastHeardMs(): number {
+    if (this.follower?.isConnected === true) this.#heardMs = this.follower.heardMs;
+    return this.#heardMs;
   }
 
   #hasOwnStream(): boolean {

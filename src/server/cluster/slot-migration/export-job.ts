@@ -10,10 +10,11 @@ import type { EffectLog } from '../../../effects/effect-log.ts';
 import { createTapLogs, doorAsReader, emptyTap, hasRoomToWalk, isTapEmpty, isWalkOver, isWritingKeys, takeFromTap } from '../../../effects/tap.ts';
 import { ExportTask } from '../../../cluster/migration/export-task.ts';
 import type { ExportOutput, ExportParts, ExportState } from '../../../cluster/migration/export-task.ts';
-import type { SourceMessage } from '../../../cluster/migration/message.ts';
+import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
 import type { MoveChange } from '../../../cluster/migration/moves.ts';
 import { slotsOfRanges } from '../../../cluster/migration/ranges.ts';
 import { watchExport } from '../../../cluster/migration/watch.ts';
+import type { NodeInfo } from '../../../cluster/node-info.ts';
 import { maxEpoch } from '../../../cluster/state.ts';
 import { destinationOf } from '../../../cluster/sync/holding.ts';
 import type { JobView } from '../../../commands/call/moves.ts';
@@ -22,6 +23,7 @@ import { MigrationLink } from './migration-link.ts';
 import { internalError, takeStep } from './task-steps.ts';
 import type { TaskLink } from './task-link.ts';
 import { ValkeyLink } from './valkey-link.ts';
+import { awaitValkeyReplicas } from './valkey-replicas.ts';
 
 let jobCount = 0;
 
@@ -276,7 +278,8 @@ export class ExportJob {
     try {
       const link: TaskLink = new (this.#isToValkey ? ValkeyLink : MigrationLink)(server.config.values, peer, this.task.id, {
         onAnswer: (to, answer) => {
-          if (to !== 'request') this.#run((nowMs) => this.task.answered(nowMs, to, answer));
+          if (to === 'sync' && this.#isToValkey) this.#awaitValkeyReplicas(peer).catch(this.#fail);
+          else if (to !== 'request') this.#run((nowMs) => this.task.answered(nowMs, to, answer));
         },
         onApplied: (byteCount) => {
           this.#unappliedBytes -= byteCount;
@@ -300,6 +303,12 @@ export class ExportJob {
     } catch (error) {
       queueMicrotask(guarded(this.#fail, () => fail((error as Error).message)));
     }
+  }
+
+  async #awaitValkeyReplicas(destination: NodeInfo): Promise<void> {
+    const reason = await awaitValkeyReplicas(this.#host, destination);
+    const answer: Answer = reason === undefined ? { kind: 'ok' } : { kind: 'aborted', reason };
+    this.#run((nowMs) => this.task.answered(nowMs, 'sync', answer));
   }
 
   async #openStream(): Promise<void> {

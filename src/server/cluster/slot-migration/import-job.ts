@@ -299,7 +299,7 @@ export class ImportJob {
     const synced = this.task;
     try {
       await this.#host.sync();
-      await this.#host.replicate();
+      await this.#host.replicate(synced?.state === 'syncing');
     } catch (error) {
       if (this.task === synced) this.#run((_, task) => task.broken((error as Error).message));
     }

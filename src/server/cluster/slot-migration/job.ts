@@ -14,8 +14,13 @@ export interface JobHost {
   readonly settle: () => void;
   /** Syncs everything that was executed so far, if there is a log. */
   sync(): Promise<void>;
-  /** Resolves when all replicas that are connected have what was executed so far. */
-  replicate(): Promise<void>;
+  /** How long a destination's replicas are waited for. */
+  readonly replicaWaitMs: number;
+  /**
+   * Resolves when all replicas that could be elected have what was executed so far. Rejects with the reason if one has
+   * not in time. While the source's writes are paused, one that is not connected is not waited for.
+   */
+  replicate(areWritesPaused: boolean): Promise<void>;
   /**
    * Deletes the keys of slots that are not this node's, and syncs that. A replica's keys go when its primary deletes them. Resolves with false
    * if the node stops before that is done; nodes.conf then has the next start go on.

@@ -12,6 +12,7 @@ import { checkEstablish, checkImport, checkRequest, readExports, readPairs } fro
 import type { ExportLimits } from '../../../cluster/migration/export-task.ts';
 import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
 import { overlap, type Range } from '../../../cluster/migration/ranges.ts';
+import { findLaggingReplica, type LaggingReplica } from '../../../cluster/migration/replicas.ts';
 import { isNodeId, isPrimary } from '../../../cluster/node-info.ts';
 import { myself } from '../../../cluster/state.ts';
 import type { JobView } from '../../../commands/call/moves.ts';
@@ -19,6 +20,7 @@ import * as clusterErrors from '../../../protocol/cluster-errors.ts';
 import type { Session } from '../../../door/clients/session.ts';
 import { dropSlots } from '../drop-slots.ts';
 import type { Host } from '../../host.ts';
+import { awaitReplicas } from '../../replication/await-replicas.ts';
 import { ExportJob } from './export-job.ts';
 import { ImportJob } from './import-job.ts';
 import type { JobHost } from './job.ts';
@@ -30,8 +32,6 @@ import { ValkeySource } from './valkey-source.ts';
 const underWay = 'the task is under way';
 const tickMs = 50;
 const silenceMsMin = 2000;
-/** The time after which replicas are asked again how far they are. */
-const askAgainMs = 200;
 /** The time after which something is tried again that a defect has prevented. */
 const tryAgainMs = 1000;
 
@@ -167,17 +167,24 @@ export class SlotMigrations implements JobHost {
   // These methods are called by commands of other nodes.
 
   async establish(session: Session, id: string, sourceId: string, ranges: readonly Range[]): Promise<Answer> {
-    // Slots may come back before their old keys are deleted here. The wait ends well before the source takes this node for silent.
+    // Slots may come back before their old keys are deleted here, and no key is copied while a replica is not connected.
+    // The wait ends well before the source takes this node for silent.
+    const findAbsence = (): string | undefined => this.#laggingReplica(-Infinity)?.reason;
     const endMs = this.now() + this.#limits.silenceMs / 2;
-    while (this.#isCleaningUp(ranges) && this.now() < endMs) await delay(tickMs, undefined, { ref: false });
+    while ((this.#isCleaningUp(ranges) || findAbsence() !== undefined) && this.now() < endMs) {
+      await delay(tickMs, undefined, { ref: false });
+    }
     if (session.closing || this.#isStopped) return { kind: 'aborted', reason: 'the connection was lost' };
     const busy = this.#imports.filter((job) => job.id !== id && !job.isOver);
     const known = this.#imports.find((job) => job.id === id);
     const isBusy = known?.task !== undefined && !known.task.isOver;
     const failure = isBusy || known?.isCancelled === true
       ? 'the task is not to be begun now'
-      : checkEstablish(this.cluster.state, sourceId, ranges, busy);
-    if (failure !== undefined) return { kind: 'aborted', reason: failure };
+      : checkEstablish(this.cluster.state, sourceId, ranges, busy) ?? findAbsence();
+    if (failure !== undefined) {
+      if (known?.isRequested === true && !known.isOver && !isBusy) known.notBegun(failure);
+      return { kind: 'aborted', reason: failure };
+    }
     const job = known ?? new ImportJob(this, { id, peerId: sourceId, ranges }, false);
     if (known === undefined) this.#imports.push(job);
     this.#keepTicking();
@@ -271,21 +278,31 @@ export class SlotMigrations implements JobHost {
     await mine;
   }
 
-  async replicate(): Promise<void> {
+  /** It ends before the source takes this node for silent, so that the source hears the reason. */
+  get replicaWaitMs(): number {
+    return this.#limits.silenceMs * 0.75;
+  }
+
+  async replicate(areWritesPaused: boolean): Promise<void> {
     const { replication } = this.server;
+    const endMs = this.now() + Math.min(this.replicaWaitMs, areWritesPaused ? this.#limits.pauseMs / 2 : Infinity);
     await replication.settle();
     if (await this.cluster.term?.commit() === false) throw new Error('the destination is no longer the primary');
     const end = await new Promise<number>((resolve) => replication.findEnd(resolve));
-    const isThere = (): boolean => replication.acknowledged(end) === replication.acknowledged(0);
-    while (!this.#isStopped && !isThere()) {
-      replication.askForAcks();
-      const { promise, resolve } = Promise.withResolvers<void>();
-      const stop = replication.onAcknowledged(() => {
-        if (isThere()) resolve();
-      });
-      await Promise.race([promise, delay(askAgainMs)]);
-      stop();
-    }
+    await awaitReplicas(replication, () => {
+      const lagging = this.#laggingReplica(end);
+      return lagging === undefined || (areWritesPaused && !lagging.isConnected) || this.#isStopped || this.now() >= endMs;
+    });
+    const lagging = this.#laggingReplica(end);
+    if (lagging !== undefined) throw new Error(lagging.reason);
+  }
+
+  /** Under synchronous replication only in-sync replicas are elected, and a commit has waited for those. */
+  #laggingReplica(offset: number): LaggingReplica | undefined {
+    const { cluster, server } = this;
+    if (cluster.term !== undefined) return undefined;
+    const links = server.replication.replicaLinks();
+    return findLaggingReplica(cluster.electableReplicas(cluster.state.myId, links.map(({ nodeId }) => nodeId)), links, offset);
   }
 
   async drop(slots: readonly number[]): Promise<boolean> {

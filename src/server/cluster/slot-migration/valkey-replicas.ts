@@ -1,0 +1,65 @@
+/**
+ * A Valkey takes slots whether or not its replicas have the keys. So a source that has sent all keys to one reads its
+ * INFO, over a second connection, until the replicas that could be elected have acknowledged them.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { findLaggingReplica, type ReplicaLink } from '../../../cluster/migration/replicas.ts';
+import type { NodeInfo } from '../../../cluster/node-info.ts';
+import { Link, noPassword } from '../../../forward/link.ts';
+import { errorOf, valueOf } from '../../../forward/replies.ts';
+import { encodeRequest } from '../../../protocol/encode-request.ts';
+import { connectToNode, loginWords } from '../../../socket/node-connection.ts';
+import type { JobHost } from './job.ts';
+
+const question = encodeRequest('INFO', 'replication');
+const askAgainMs = 100;
+
+/** Resolves with why the migration has to fail, or with undefined once the replicas have what `destination` has now. */
+export async function awaitValkeyReplicas(host: JobHost, destination: NodeInfo): Promise<string | undefined> {
+  if (host.cluster.electableReplicas(destination.id).length === 0) return undefined;
+  let refusal = 'it does not answer';
+  const link = connect(host, destination, (reason) => (refusal = reason ?? refusal));
+  const endMs = host.now() + host.replicaWaitMs;
+  const timer = setTimeout(() => link.close(), 2 * host.replicaWaitMs);
+  try {
+    for (let offset: number | undefined; ; await delay(askAgainMs)) {
+      const replies = await link.call(question, 1);
+      const failure = Array.isArray(replies) ? errorOf(replies[0]) : refusal;
+      if (failure !== undefined) return `the destination does not tell how far its replicas are: ${failure}`;
+      const info = String(valueOf((replies as Buffer[])[0]!));
+      offset ??= Number(/master_repl_offset:(\d+)/.exec(info)?.[1] ?? Infinity);
+      const lagging = findLaggingReplica(host.cluster.electableReplicas(destination.id), linksIn(info), offset);
+      if (lagging === undefined || host.now() >= endMs) return lagging?.reason;
+    }
+  } finally {
+    clearTimeout(timer);
+    link.close();
+  }
+}
+
+function connect({ server }: JobHost, node: NodeInfo, onClose: (reason: string | undefined) => void): Link {
+  const { values } = server.config;
+  const port = values['tls-cluster'] ? node.tlsPort || node.port : node.port || node.tlsPort;
+  const link = new Link(
+    {
+      connect: (_, onConnected) => connectToNode(values, node.ip, port, onConnected),
+      soon: setImmediate,
+      onClose: (_, reason) => onClose(reason),
+    },
+    { host: node.ip, port, address: `${node.ip}:${port}`, isUp: true },
+    0,
+  );
+  const login = loginWords(values);
+  link.open([login.length === 0 ? { words: ['PING'] } : { words: login, tolerates: noPassword }]);
+  return link;
+}
+
+function linksIn(info: string): ReplicaLink[] {
+  const lines = info.matchAll(/^slave\d+:ip=([^,]*),port=(\d+),state=(\w+),offset=(\d+)/gm);
+  return Array.from(lines, ([, ip = '', port, state, offset]) => ({
+    nodeId: '',
+    ip,
+    port: Number(port),
+    offset: state === 'online' ? Number(offset) : -1,
+  }));
+}
