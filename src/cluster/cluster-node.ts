@@ -33,7 +33,7 @@ import { memberOf, myself, replicasOf } from './state.ts';
 import type { ClusterState, Outcome } from './state.ts';
 import { SyncState } from './sync/sync-state.ts';
 import { Term } from './sync/term.ts';
-import { clusterShards, servedRanges } from './topology.ts';
+import { clusterShards, servedRanges, splitShards } from './topology.ts';
 import type { ClusterShard, ServedRange } from './topology.ts';
 
 const tickMs = 100;
@@ -191,7 +191,7 @@ export class ClusterNode {
     return this.#core.obstacleToTaking(this.#host.now(), sourceEpoch);
   }
 
-  /** Returns the replicas that could be elected in a primary's place. `linkedIds` are nodes that are connected to it. */
+  /** Returns the replicas that could be elected in a primary's place. `linkedIds` are connected to it. */
   electableReplicas(primaryId: string, linkedIds: readonly string[] = []): NodeInfo[] {
     return this.#core.electableReplicas(this.#host.now(), primaryId, linkedIds);
   }
@@ -206,6 +206,11 @@ export class ClusterNode {
   setWholeSlots(slots: Uint8Array): void {
     this.#whole = { primaryId: this.myself.primaryId, slots };
     this.#replace(this.state, this.#isHeld);
+  }
+
+  /** What this replica's primary says about its open slots goes here. */
+  get primaryMarks(): Pick<ClusterCore, 'hearSetSlot' | 'resetPrimaryMarks'> {
+    return this.#core;
   }
 
   bumpEpoch(): string | undefined {
@@ -381,9 +386,11 @@ export class ClusterNode {
     const sentByType = this.#core.sentByType();
     const receivedByType = this.#core.receivedByType();
     const text = clusterInfoText(this.#table, { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit }, this.forming, this.term?.inSyncIds);
+    const splits = splitShards(this.state, (id) => this.isRedis(id)).map((ids) => ids.join('+')).join();
+    const all = splits === '' ? text : `${text}cluster_split_shards:${splits}\r\n`;
     const canVote = this.#gate.refusal === undefined;
     // Any other node ends when it cannot save.
-    return this.#settings.savesBestEffort ? `${text}cluster_can_vote:${Number(canVote)}\r\n` : text;
+    return this.#settings.savesBestEffort ? `${all}cluster_can_vote:${Number(canVote)}\r\n` : all;
   }
 
   links(): LinkView[] {

@@ -37,6 +37,19 @@ export function clusterShards(state: ClusterState): ClusterShard[] {
   }));
 }
 
+/**
+ * Returns the ids of the primaries of each shard that has several with slots, one of them without a replica. A primary
+ * that is replaced just after it has taken slots keeps those that its successor never heard of. A Redis is left out,
+ * since a replica keeps its shard id there when it is reset to become a primary of its own.
+ */
+export function splitShards(state: ClusterState, isRedis: (id: string) => boolean): string[][] {
+  const owners = [...state.owners.ids()].map((id) => nodeOf(state, id))
+    .filter((node) => isPrimary(node) && node.shardId !== '' && !isRedis(node.id));
+  return [...Map.groupBy(owners, ({ shardId }) => shardId).values()]
+    .map((nodes) => nodes.map(({ id }) => id).toSorted())
+    .filter((ids) => ids.length > 1 && ids.some((id) => replicasOf(state, id).length === 0));
+}
+
 function shardNode(node: NodeInfo): ShardNode {
   const isEmpty = isReplica(node) && node.replicationOffset === 0;
   return { ...node, role: isReplica(node) ? 'replica' : 'master', health: hasFailed(node) ? 'fail' : isEmpty ? 'loading' : 'online' };

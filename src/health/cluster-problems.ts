@@ -23,8 +23,21 @@ export function clusterProblems(info: Fields, nodes: string): Problem[] {
     },
     info.get('cluster_voting_witness') === ''
       && problem('witness-without-vote', 'warning', 'the witness does not vote, as when a member is no Tessera or a second witness', 'Its log names the node.'),
+    ...splitShardsIn(info).map((ids) => splitProblem(members.filter(({ id }) => ids.includes(id)))),
     ...members.map((member) => memberProblem(member, members)),
   ].filter((found) => found !== false);
+}
+
+/** Returns the ids of the primaries of each shard that has split, according to CLUSTER INFO. */
+export function splitShardsIn(info: Pick<Fields, 'get'>): string[][] {
+  return info.get('cluster_split_shards')?.split(',').map((ids) => ids.split('+')) ?? [];
+}
+
+function splitProblem(primaries: readonly Member[]): Problem {
+  const names = primaries.map(({ address }) => address).toSorted().join(' and ');
+  const detail = 'A failover during a migration has left each with slots, and one without a replica. ' +
+    '"tessera cluster rebalance" reunites them.';
+  return problem('shard-split', 'warning', `one shard has split into the primaries ${names}`, detail);
 }
 
 function causeOfOutage(members: readonly Member[], unassignedCount: number): string {

@@ -80,7 +80,7 @@ describe('among Tesseras', () => {
   test.each(['SYNC', 'TAKE'])('a replica that is cut off before %s fails the migration', async (step) => {
     const { destination, destinationReplica: replica } = shards;
     const { say, sendKey } = await beginImport();
-    if (step === 'TAKE') expect(await say('SYNC')).toBe('+OK\r\n');
+    expect(await say(step === 'TAKE' ? 'SYNC' : 'ALIVE')).toBe('+OK\r\n');
     await disconnect(replica, destination);
     await sendKey();
     const answer = step === 'TAKE' ? await say('TAKE', 9) : await say('SYNC');
@@ -106,6 +106,7 @@ describe('among Tesseras', () => {
     await reconnect(replica);
     await destination.when('it is completed', async () => (await status())['state'] === 'completed');
     await whenIdle(shards.source, destination);
+    expect((await jobs(shards.source))[0]).toMatchObject({ name: id, state: 'success' });
   });
 
   test('a replica that is never elected does not hold it up', async () => {

@@ -74,3 +74,10 @@ export async function failOver(cluster: MixedCluster, primary: ClusterMember, re
     await member.isUp();
   }
 }
+
+export async function swapRoles(cluster: MixedCluster, replica: ClusterMember, primary: ClusterMember): Promise<void> {
+  await replica.client.call('CLUSTER', 'FAILOVER');
+  await primary.sees(primary.port, /slave/);
+  await isLinked(primary);
+  await cluster.converge();
+}

@@ -3,6 +3,7 @@
  * no command goes to the wrong node when addresses change, or when a name stands for several nodes.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { splitShardsIn } from '../../health/cluster-problems.ts';
 import { healthOf } from '../../health/health.ts';
 import { needsRepair } from '../../health/problem.ts';
 import { plural } from '../amounts.ts';
@@ -232,7 +233,10 @@ export class Fleet {
       if (own.id !== line.id) throw new Error('it has been reset');
       const { problems } = healthOf({ info: figures });
       const isServing = state.includes('cluster_state:ok');
-      return { ...own, ...place, failure: undefined, view, info, figures: figuresOf(info), problems, isServing, inSyncIds: inSyncIdsIn(state) };
+      const ofShards = { inSyncIds: inSyncIdsIn(state), splitShards: splitShardsIn(parseInfo(state)) };
+      return {
+        ...own, ...place, failure: undefined, view, info, figures: figuresOf(info), problems, isServing, ...ofShards,
+      };
     } catch (error) {
       // No wait cures a login that is wrong.
       if (isErrorReply(error) && /^(NOPERM|NOAUTH|WRONGPASS)/.test(error.message)) {

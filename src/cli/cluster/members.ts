@@ -29,6 +29,8 @@ export interface Member extends NodeLine {
   readonly isServing: boolean;
   /** The in-sync nodes of its shard; undefined without `sync-replication yes`. */
   readonly inSyncIds?: readonly string[] | undefined;
+  /** The ids of the primaries of each shard that it sees as split. */
+  readonly splitShards?: readonly (readonly string[])[];
 }
 
 /** The fewest characters of an id that name a node. */

@@ -52,8 +52,9 @@ export async function moveAtomically(fleet: Fleet, from: Member, to: Member, slo
   if (slots.every((slot) => owned.has(slot))) return;
   // A Valkey source only sees its connection end.
   const ofTarget = (await migrationsOf(fleet, to)).find(({ id }) => id === migration?.id)?.failure;
-  const reasons = [...new Set([migration?.failure, ofTarget].filter(Boolean))].join('; ') || 'the migration was cancelled';
-  throw new CommandError(`${slotsText(ranges)} did not move from ${from.name} to ${to.name}: ${reasons}`);
+  const reasons = [...new Set([migration?.failure, ofTarget].filter(Boolean))].join('; ');
+  const reason = reasons || 'the migration was cancelled';
+  throw new CommandError(`${slotsText(ranges)} did not move from ${from.name} to ${to.name}: ${reason}`);
 }
 
 /** A Redis or Valkey would take the slots although one of its replicas gets no keys. */

@@ -6,7 +6,7 @@ import { plural } from '../amounts.ts';
 import { CommandError } from '../usage.ts';
 import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
-import { answers, isPrimary } from './members.ts';
+import { answers, hasSlots, isPrimary } from './members.ts';
 import type { Member } from './members.ts';
 
 export interface Pair {
@@ -54,7 +54,7 @@ export function refuseOpenSlots(members: readonly Member[]): void {
 /** Finishes the moves that an interrupted run, or redis-cli, has left open. */
 export async function closeOpenSlots(fleet: Fleet, members: readonly Member[]): Promise<void> {
   const marks = members.filter(isPrimary).flatMap((member) => member.open.map(({ slot, direction, nodeId }) => {
-    const other = members.find(({ id }) => id === nodeId);
+    const other = leaderOf(members, nodeId, member, slot);
     return { slot, direction, ...(direction === 'to' ? { from: member, to: other } : { from: other, to: member }) };
   }));
   for (const [slot, ofSlot] of Map.groupBy(marks, (mark) => mark.slot)) {
@@ -71,6 +71,16 @@ export async function closeOpenSlots(fleet: Fleet, members: readonly Member[]): 
     else if (owns(from) && !owns(to)) await moveByKey(fleet, { from, to, members }, [slot]);
     else throw unclear;
   }
+}
+
+/** Returns the node that a mark of `marked` stands for. A Redis goes on naming a primary that has been replaced. */
+function leaderOf(members: readonly Member[], id: string, marked: Member, slot: number): Member | undefined {
+  const named = members.find((member) => member.id === id);
+  if (named === undefined || hasSlots(named) || (answers(named) && isPrimary(named))) return named;
+  const isOtherEnd = (member: Member): boolean =>
+    isPrimary(member) && member.open.some((mark) => mark.slot === slot && mark.nodeId === marked.id);
+  const primary = members.find((member) => member.id === named.primaryId && member !== marked);
+  return members.find(isOtherEnd) ?? primary ?? named;
 }
 
 /** The target is told first, so that the slots always have a node that serves them. */

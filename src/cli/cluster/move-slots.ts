@@ -40,16 +40,20 @@ export async function untilNoneMigrates(fleet: Fleet): Promise<void> {
   await fleet.wait(async (advance) => await findMigrating(fleet, await fleet.look(), advance));
 }
 
-/** Plans the moves. Throws CommandError if a node would get more than its maxmemory. */
-export function chooseMoves(members: readonly Member[], distribution: Omit<Distribution, 'owners'>, { bytes }: SlotSizes): Move[] {
+/** Plans the moves that follow those in `first`. Throws CommandError if a node would get more than its maxmemory. */
+export function chooseMoves(
+  members: readonly Member[], distribution: Omit<Distribution, 'owners'>, { bytes }: SlotSizes,
+  first: readonly Move[] = [],
+): Move[] {
   const owners = Array.from({ length: SLOT_COUNT }, () => '');
   for (const { id, slots } of members) for (const { start, end } of slots) owners.fill(id, start, end + 1);
+  for (const { to, slots } of first) for (const slot of slots) owners[slot] = to.id;
   const byId = new Map(members.map((member) => [member.id, member]));
   const moves = planSlots({ ...distribution, owners }).map(({ from, to, slots }) => ({ from: byId.get(from)!, to: byId.get(to)!, slots }));
   // Nodes that only receive come first, so that the others have made room before they receive.
   const ordered = moves.toSorted((a, b) => Number(moves.some(({ from }) => from === a.to)) - Number(moves.some(({ from }) => from === b.to)));
   const used = new Map(members.map((member) => [member, member.figures.usedBytes]));
-  for (const { from, to, slots } of ordered) {
+  for (const { from, to, slots } of [...first, ...ordered]) {
     used.set(from, used.get(from)! - weightOf(bytes, slots)).set(to, used.get(to)! + weightOf(bytes, slots));
     const { maxBytes } = to.figures;
     if (maxBytes > 0 && used.get(to)! > maxBytes) {

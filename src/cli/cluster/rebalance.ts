@@ -11,6 +11,7 @@ import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } fro
 import type { Move } from './move-slots.ts';
 import { weightOf } from './plan-slots.ts';
 import type { Plan } from './report.ts';
+import { afterReunions, chooseReunions, reunionStep, untilReunited } from './reunite.ts';
 import { measureLoad, measureSizes, noiseBytes } from './slot-weights.ts';
 import type { Weights } from './slot-weights.ts';
 
@@ -20,21 +21,30 @@ const formats: Readonly<Record<Measure, (weight: number) => string>> = {
 
 export async function planRebalance(fleet: Fleet, { measure, tolerance, sampleMs }: RebalanceTask, isDryRun: boolean): Promise<Plan> {
   const members = await finishEarlierMoves(fleet, isDryRun);
-  const primaries = members.filter((member) => answers(member) && isPrimary(member));
+  const reunions = chooseReunions(members);
+  const reunited = afterReunions(members, reunions).filter(answers);
+  const primaries = reunited.filter(isPrimary);
   fleet.report.progress(measure === 'load' ? `Measuring the load of each slot for ${sampleMs / 1000} s` : 'Measuring the slots');
   const sizes = await measureSizes(fleet, members, measure === 'memory');
   const weights = measure === 'load'
     ? await measureLoad(fleet, members, sampleMs)
     : { memory: sizes.bytes, keys: sizes.keys, slots: new Float64Array(SLOT_COUNT).fill(1) }[measure];
-  const moves = chooseMoves(members, { weights, receivers: primaries.map(({ id }) => id), tolerance, noise: measure === 'memory' ? noiseBytes : 0 }, sizes);
-  const shares = primaries.map((primary) => shareOf(primary, moves, weights));
+  const noise = measure === 'memory' ? noiseBytes : 0;
+  const distribution = { weights, receivers: primaries.map(({ id }) => id), tolerance, noise };
+  const moves = chooseMoves(members, distribution, sizes, reunions);
+  const shares = primaries.map((primary) => shareOf(primary, [...reunions, ...moves], weights));
   for (const { node, before, after } of shares) fleet.report.progress(`  ${node}  ${measure} ${formats[measure](before)} -> ${formats[measure](after)}`);
   noteHeavySlot(fleet, weights, primaries.length, measure);
-  const assignments = chooseAssignments(primaries, members.filter((member) => answers(member) && isReplica(member)));
+  const assignments = chooseAssignments(primaries, reunited.filter(isReplica));
   return {
-    steps: [...moves.map((move) => moveStep(move, sizes)), ...assignments.map(assignmentStep)],
+    steps: [
+      ...reunions.flatMap((move) => [moveStep(move, sizes), reunionStep(move)]),
+      ...moves.map((move) => moveStep(move, sizes)), ...assignments.map(assignmentStep),
+    ],
     async run() {
-      const slotCount = await moveSlots(fleet, members, moves, sizes);
+      let slotCount = await moveSlots(fleet, members, reunions, sizes);
+      await untilReunited(fleet, reunions);
+      slotCount += await moveSlots(fleet, members, moves, sizes);
       await assignReplicas(fleet, assignments);
       const checked = await fleet.check((seen) => findUnmoved(seen, moves));
       noteSharedHosts(fleet, await fleet.look());

@@ -24,6 +24,7 @@ import { copiesToLeadWith } from '../sync/restart.ts';
 import { broadcastPong, composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
 import { majority } from './failure.ts';
+import { inheritMarks } from './open-slots.ts';
 import { voteForMyself } from './vote.ts';
 
 const delayMinMs = 500;
@@ -74,7 +75,7 @@ export function votingMs({ settings }: CoreContext): number {
 /**
  * Returns the members that could be elected in a primary's place, if their settings are like this node's. A replica
  * that has failed is among them until its data is too old, since it may only be cut off. So is one that still follows
- * the primary's predecessor. The nodes in `linkedIds` are connected to the primary, which the bus may not have told yet.
+ * the primary's predecessor. The nodes in `linkedIds` are connected to the primary, whatever the bus has told.
  */
 export function electableReplicas(core: CoreContext, primaryId: string, linkedIds: readonly string[]): NodeInfo[] {
   const { nodes } = core.state;
@@ -178,6 +179,7 @@ export function replacePrimary(core: CoreContext, epoch: bigint, taken: readonly
   // The primary may have claimed less lately, while it handed slots over. An old claim of its own must not get them back.
   for (const slot of slotsOfRanges(taken)) core.unclaimed.delete(slot);
   core.state = withNode(asPrimary({ ...state, owners }, me.id), me.id, { configEpoch: epoch });
+  inheritMarks(core);
   core.log('notice', `configEpoch set to ${epoch} after successful failover`);
   core.candidacy = undefined;
   core.manual = undefined;

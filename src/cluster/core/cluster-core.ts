@@ -24,6 +24,7 @@ import { beginHandshake } from './handshake.ts';
 import { prepareTimeout } from './lease.ts';
 import { beginFailover, notePaused } from './manual-failover.ts';
 import type { FailoverKind } from './manual-failover.ts';
+import { hearSetSlot, resetPrimaryMarks, settleMarks } from './open-slots.ts';
 import type { CoreLink, Output } from './output.ts';
 import { asSeen } from './peer.ts';
 import { receive } from './receive.ts';
@@ -164,6 +165,16 @@ export class ClusterCore {
     });
   }
 
+  // These methods take what a replica hears from its primary. They leave the state as it is.
+
+  hearSetSlot(args: readonly string[]): void {
+    hearSetSlot(this.#core, args);
+  }
+
+  resetPrimaryMarks(text: string): void {
+    resetPrimaryMarks(this.#core, text);
+  }
+
   // These methods show the state.
 
   /** Returns what speaks against taking slots that another node hands over whole, or undefined. */
@@ -222,6 +233,7 @@ export class ClusterCore {
       // The node goes on after an internal error in a command, so each member must have its peer then too.
       this.#core.syncPeers();
     }
+    if (sync === undefined && state !== this.#core.state) settleMarks(this.#core);
     if (sync === undefined) settleAsynchronous(this.#core);
     else if (sync.isDue || state !== this.#core.state) advance(this.#core, sync);
     updateServing(this.#core);

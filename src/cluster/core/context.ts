@@ -18,6 +18,7 @@ import { votersOf } from '../voters.ts';
 import type { ReplicationProgress } from '../replication-port.ts';
 import type { Candidacy } from './candidacy.ts';
 import type { ManualFailover } from './manual-failover.ts';
+import type { PrimaryMarks } from './open-slots.ts';
 import type { CoreLink, Output } from './output.ts';
 import { newPeer } from './peer.ts';
 import type { Peer } from './peer.ts';
@@ -61,6 +62,8 @@ export class CoreContext {
   /** This replica's attempt to take its failed primary's place, if one is under way. */
   candidacy: Candidacy | undefined;
   manual: ManualFailover | undefined;
+  /** The open slots of this replica's primary. */
+  primaryMarks: PrimaryMarks | undefined;
   /** The shard whose data this replica has received from a primary since the start. */
   copyOf = '';
   /** The last reason that was logged why this replica does not stand for election, or this witness does not vote. */

@@ -19,6 +19,7 @@ import type { Roster } from '../sync/register.ts';
 import { sendUpdate } from './compose.ts';
 import type { CoreContext } from './context.ts';
 import { endFailover } from './manual-failover.ts';
+import { followClaim } from './open-slots.ts';
 
 /**
  * Takes in that `claimant` claims these slots under that epoch. The claimant says so itself, or another node does. `wasReplica`:
@@ -50,6 +51,7 @@ export function takeClaim(core: CoreContext, claimant: NodeInfo, { configEpoch, 
   for (const slot of slotsIn(exceptSlots(held, claimed))) core.unclaimed.add(slot);
   if (taken.length === 0) return;
   core.state = { ...core.state, owners: owners.with(taken, claimant.id) };
+  followClaim(core, claimant, new Set(taken.map((slot) => owners.at(slot))), wasReplica);
   // With synchronous replication a shard stays together, since its roster has to learn that the slots are gone.
   const isOusted = lostCount > 0 && !core.ownsSlots(mainId) && (core.sync === undefined || claimant.shardId === core.me.shardId);
   // A successor may have a slot that this node has never heard of, or has forgotten in a power failure.

@@ -21,7 +21,7 @@ export interface LaggingReplica {
   readonly reason: string;
 }
 
-/** Returns one of `replicas` that has not acknowledged the stream up to `offset`; one without a link, if there is any. */
+/** Returns one of `replicas` that has not acknowledged the stream up to `offset`, preferably one without a link. */
 export function findLaggingReplica(
   replicas: readonly NodeInfo[],
   links: readonly ReplicaLink[],

@@ -12,6 +12,7 @@ export interface Replication {
 
   readonly isReplica: boolean;
   readonly end: StopWait;
+  readonly slotMarks: SlotMarks;
   readonly sync: {
     readonly isOn: boolean;
     /** Undefined unless the node is an elected primary under synchronous replication. */
@@ -55,6 +56,14 @@ export interface Replication {
   askForAcks(): void;
   /** Calls back after each acknowledgement, and when `appendonly` changes. Returns a function that ends this. */
   onAcknowledged(callback: () => void): () => void;
+}
+
+/** Lets SETSLOT wait, for two seconds at most, until connected replicas know what it does. */
+export interface SlotMarks {
+  /** Tells them that this node is about to take a slot that it imports, before any other node can hear of that. */
+  announceTaking(slot: number): Promise<void>;
+  /** Resolves when they have this node's marks as they are now. */
+  replicated(): Promise<void>;
 }
 
 export interface FailoverRequest {

@@ -239,7 +239,8 @@ function clusterRow(name: string, { execute, ...facts }: Omit<DoorFacts, 'execut
     execute(call) {
       const { cluster } = call.server;
       // A server outside the cluster may replay a primary's stream, as in a restore from its archive.
-      if (cluster === undefined) return namesSuccessor(call) ? call.reply.ok() : call.fail(clusterErrors.clusterDisabled);
+      if (cluster === undefined && (namesSuccessor(call) || isPrimarysSetSlot(call))) return call.reply.ok();
+      if (cluster === undefined) return call.fail(clusterErrors.clusterDisabled);
       return cluster.isSaving && call.mayTakeTime ? executeWhenSaved(call, cluster, execute) : execute(call, cluster);
     },
   });
@@ -279,13 +280,36 @@ function changeSlotRanges(change: 'add' | 'delete'): Handler {
 
 /** Changes a slot by hand. MIGRATING and IMPORTING are refused while slots move atomically. */
 function setSlot(call: DoorCall, cluster: ClusterNode): void | Promise<void> {
+  if (isPrimarysSetSlot(call)) {
+    cluster.primaryMarks.hearSetSlot(argumentsOf(call));
+    return call.reply.ok();
+  }
   const slot = call.int(FIRST);
   const activity = ['migrating', 'importing'].includes(call.latin1(FIRST + 1).toLowerCase()) ? call.server.migrations?.activityAt(slot) : undefined;
   if (activity !== undefined) return call.fail(activity === 'export' ? clusterErrors.slotExportInProgress : clusterErrors.slotImportInProgress);
-  const change = (): string | undefined => cluster.setSlot(argumentsOf(call));
+  const args = argumentsOf(call);
+  const change = (): string | undefined => cluster.setSlot(args);
   const isGivenAway = call.latin1(FIRST + 1).toLowerCase() === 'node' && cluster.state.owners.at(slot) === cluster.myself.id;
   if (cluster.term !== undefined) return committed(call, cluster.term, isGivenAway ? [slot] : [], change);
-  return isGivenAway ? settled(call, [slot], change) : answer(call, change());
+  return isGivenAway ? settled(call, [slot], change) : replicated(call, cluster, change);
+}
+
+function isPrimarysSetSlot(call: DoorCall): boolean {
+  return call.session.who.isReplaying && call.latin1(1).toLowerCase() === 'setslot';
+}
+
+/** Makes the change of a SETSLOT, and answers when the replicas know of it. */
+async function replicated(call: DoorCall, cluster: ClusterNode, change: () => string | undefined): Promise<void> {
+  const { slotMarks } = call.server.replication;
+  const [slot, { myId, importingFrom }] = [call.int(FIRST), cluster.state];
+  const isTaken = call.argc === FIRST + 3 && call.latin1(FIRST + 1).toLowerCase() === 'node' &&
+    call.latin1(FIRST + 2) === myId;
+  if (isTaken && importingFrom.has(slot)) await slotMarks.announceTaking(slot);
+  const failure = change() ?? await cluster.saved();
+  if (failure === undefined) await slotMarks.replicated();
+  // A manual failover may have been under way, during which the stream takes nothing.
+  const isLost = failure === undefined && call.server.replication.isReplica && !isTaken;
+  await answer(call, isLost ? clusterErrors.setSlotOnReplica : failure);
 }
 
 /** Makes a change as `settled` does, and answers when a replica that is elected would know of it. */

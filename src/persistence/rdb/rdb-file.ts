@@ -62,6 +62,8 @@ export interface KeyUse {
  * pass over facts that they do not know.
  */
 export const blessedFact = 'tessera-no-evict';
+/** The fact in which a Valkey tells its replica which slots it moves key by key. */
+export const openSlotsFact = 'cluster-slot-states';
 
 export interface RdbKey extends RdbKeyName, KeyUse {
   /** Eviction passes over the key. */
@@ -242,7 +244,8 @@ export class RdbFile {
     const scanner = this.#scanner;
     const name = Buffer.from(scanner.string()).toString('latin1');
     if (name === blessedFact) this.#isBlessed = true;
-    if (name.startsWith('repl-') || name === 'ctime' || name === settingsFact) this.facts[name] = Buffer.from(scanner.string()).toString('latin1');
+    const isKept = name.startsWith('repl-') || ['ctime', settingsFact, openSlotsFact].includes(name);
+    if (isKept) this.facts[name] = Buffer.from(scanner.string()).toString('latin1');
     else if (name === versionFact) this.definitionsVersion = Buffer.from(scanner.string()).toString('latin1');
     else scanner.skip(['string']);
   }

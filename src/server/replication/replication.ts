@@ -18,6 +18,7 @@ import { Feed } from './feed.ts';
 import { Failover } from './failover.ts';
 import { Follower, type FollowerParts, type FollowingHost } from './follower.ts';
 import { DiskHandOver, handSlotsOver } from './hand-slots-over.ts';
+import { OpenSlots } from './open-slots.ts';
 import type { PrimaryAddress } from './primary-connection.ts';
 import { Replica } from './replica.ts';
 import { type IntakeHost, ReplicaIntake } from './replica-intake.ts';
@@ -52,6 +53,7 @@ export class Replication implements Commands, StreamSource {
   #heardMs = 0;
   readonly sync: SyncReplication;
   readonly end: StreamEnd;
+  readonly slotMarks: OpenSlots;
   archive: ArchivePart | undefined;
 
   constructor(host: Surroundings) {
@@ -70,6 +72,9 @@ export class Replication implements Commands, StreamSource {
     this.end = new StreamEnd(host, this.#feed);
     this.#diskHandOver = new DiskHandOver(host, this.#feed);
     this.#wholeSlots = new WholeSlots({ host, feed: this.#feed, isLeading: () => this.#hasOwnStream(), settle: () => this.settle() });
+    this.slotMarks = new OpenSlots({
+      host, feed: this.#feed, history: this.history, replication: this, isLeading: () => this.#hasOwnStream(),
+    });
     this.sync = new SyncReplication(host, { feed: this.#feed, findEnd: (found) => this.findEnd(found), tellDoor: () => this.#tellDoor() });
     this.#feed.onRemoved = (replica) => this.sync.primary?.giveUp(replica);
     this.#intake = new ReplicaIntake(host, {
@@ -77,6 +82,7 @@ export class Replication implements Commands, StreamSource {
       onOnline: (replica) => {
         this.sync.primary?.greet(replica);
         this.#wholeSlots.repeat();
+        this.slotMarks.repeat();
         this.#tellDoor();
       },
     });
@@ -149,6 +155,7 @@ export class Replication implements Commands, StreamSource {
   pump(): void {
     this.sync.gather(false);
     this.#wholeSlots.pump();
+    this.slotMarks.pump();
     this.#role.stream?.pump();
     this.sync.pump();
     this.#feed.pump();
@@ -306,7 +313,8 @@ export class Replication implements Commands, StreamSource {
 
   replicaLinks(): ReplicaLink[] {
     return [...this.#feed.replicas].filter(({ usesPsync, wantsDataOnly }) => usesPsync && !wantsDataOnly)
-      .map(({ nodeId, ip, port, isOnline, acknowledged }) => ({ nodeId, ip, port, offset: isOnline ? acknowledged : -1 }));
+      .map(({ nodeId, ip, port, isOnline, acknowledged }) =>
+        ({ nodeId, ip, port, offset: isOnline ? acknowledged : -1 }));
   }
 
   askForAcks(): void {

@@ -6,6 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Arrival } from '../../persistence/arrival.ts';
 import type { DumpPlan, DumpReport } from '../../persistence/load-dump.ts';
+import { openSlotsFact } from '../../persistence/rdb/rdb-file.ts';
 import { beginLoading, type LoadingHost, loadWithCommands } from '../persistence/foreign-loader.ts';
 import type { Host } from '../host.ts';
 import { insist } from '../insist.ts';
@@ -14,7 +15,7 @@ import { ParallelLoad } from '../persistence/parallel-load.ts';
 import { replaceFunctions } from '../persistence/replace-functions.ts';
 
 /** What is needed of the node to take over a data set in place of its own. */
-export type TakeOverHost = LoadingHost & Pick<Host, 'persistence' | 'workers'>;
+export type TakeOverHost = LoadingHost & Pick<Host, 'cluster' | 'persistence' | 'workers'>;
 
 export interface ComingFile {
   readonly path: string;
@@ -51,6 +52,7 @@ async function takeStaged(host: TakeOverHost, file: ComingFile, beforeChange: ()
     await file.whole;
     file.expectGoingOn();
     await beforeChange();
+    host.cluster?.primaryMarks.resetPrimaryMarks(report.facts[openSlotsFact] ?? '');
     if (report.hasCommands) return false;
     await replaceFunctions(host, report.functions);
     host.pool.control.definitions.replace(report.definitions, report.definitionsVersion);

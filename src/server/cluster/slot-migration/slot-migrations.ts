@@ -167,7 +167,7 @@ export class SlotMigrations implements JobHost {
   // These methods are called by commands of other nodes.
 
   async establish(session: Session, id: string, sourceId: string, ranges: readonly Range[]): Promise<Answer> {
-    // Slots may come back before their old keys are deleted here, and no key is copied while a replica is not connected.
+    // Slots may come back before their old keys are deleted here, and no key is copied while a replica is absent.
     // The wait ends well before the source takes this node for silent.
     const findAbsence = (): string | undefined => this.#laggingReplica(-Infinity)?.reason;
     const endMs = this.now() + this.#limits.silenceMs / 2;
@@ -291,7 +291,8 @@ export class SlotMigrations implements JobHost {
     const end = await new Promise<number>((resolve) => replication.findEnd(resolve));
     await awaitReplicas(replication, () => {
       const lagging = this.#laggingReplica(end);
-      return lagging === undefined || (areWritesPaused && !lagging.isConnected) || this.#isStopped || this.now() >= endMs;
+      if (lagging === undefined || this.#isStopped) return true;
+      return (areWritesPaused && !lagging.isConnected) || this.now() >= endMs;
     });
     const lagging = this.#laggingReplica(end);
     if (lagging !== undefined) throw new Error(lagging.reason);
@@ -302,7 +303,8 @@ export class SlotMigrations implements JobHost {
     const { cluster, server } = this;
     if (cluster.term !== undefined) return undefined;
     const links = server.replication.replicaLinks();
-    return findLaggingReplica(cluster.electableReplicas(cluster.state.myId, links.map(({ nodeId }) => nodeId)), links, offset);
+    const replicas = cluster.electableReplicas(cluster.state.myId, links.map(({ nodeId }) => nodeId));
+    return findLaggingReplica(replicas, links, offset);
   }
 
   async drop(slots: readonly number[]): Promise<boolean> {
