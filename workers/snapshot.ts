@@ -10,6 +10,7 @@ import { runJob, sideBySide } from '../src/persistence/file-job.ts';
 import { diskFiles } from '../src/persistence/files.ts';
 import { createShardLog } from '../src/persistence/generation.ts';
 import type { DumpPlan } from '../src/persistence/load-dump.ts';
+import { makeEmptyParts } from '../src/persistence/snapshot/empty-parts.ts';
 import { runSnapshotThread, type SnapshotResult, type SnapshotTask } from '../src/persistence/snapshot/snapshot-thread.ts';
 import { unsyncedFiles } from '../src/persistence/sync-generation.ts';
 
@@ -19,6 +20,7 @@ const priority = 5;
 const tidyAfterMs = 300;
 
 let tidying: NodeJS.Timeout | undefined;
+const keptParts: object[] = [];
 
 nameThread('snapshot');
 
@@ -71,6 +73,11 @@ export function readChunk({ dump, shardCount, memory }: { dump: DumpPlan; shardC
   }
 }
 
+function tidy(): void {
+  keptParts.splice(0, Infinity, ...makeEmptyParts());
+  globalThis.gc?.();
+}
+
 /** Runs `action` in the background. Its error is made readable, since only its text gets to the other thread. */
 async function readably<Result>(action: () => Result | Promise<Result>): Promise<Result> {
   lowerPriority();
@@ -80,6 +87,6 @@ async function readably<Result>(action: () => Result | Promise<Result>): Promise
   } catch (error) {
     throw readableError(error);
   } finally {
-    tidying = setTimeout(() => globalThis.gc?.(), tidyAfterMs).unref();
+    tidying = setTimeout(tidy, tidyAfterMs).unref();
   }
 }

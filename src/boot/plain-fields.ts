@@ -8,6 +8,9 @@
  * V8 also takes a field for constant until its second store, and then discards all optimized code that reads it. So a
  * field that may change gets its first value twice. Otherwise the first disconnect would deoptimize the hot path.
  *
+ * The same happens at the first fraction in a field that has had small integers. So a time, whose name ends in `Ms` or
+ * `Us`, and a field of the type `Float` get a fraction as the first of the two values.
+ *
  * Such properties are enumerable, so a clone or a spread of an instance has them too.
  */
 import type { ESTree } from 'rolldown/utils';
@@ -80,12 +83,20 @@ function isVariable(member: ESTree.ClassElement): member is ESTree.PropertyDefin
   return member.readonly !== true && member.declare !== true && nameOf(member.key) !== '';
 }
 
-/** Turns the declaration `x = 0` into `x = this.x = 0`. */
+/** Turns the declaration `x = 0` into `x = this.x = 0`, or for a float into `x = (this.x = 0.5) && 0`. */
 function secondStore(field: ESTree.PropertyDefinition, names: ReadonlyMap<string, string>): Edit {
   const { key, value, typeAnnotation } = field;
   const name = key.type === 'PrivateIdentifier' ? names.get(key.name)! : nameOf(key);
+  if (value !== null && isFloat(field))
+    return { start: value.start, end: value.start, text: `(this.${name} = 0.5) && ` };
   if (value !== null) return { start: value.start, end: value.start, text: `this.${name} = ` };
   return { start: key.end, end: (typeAnnotation ?? key).end, text: ` = this.${name} = undefined` };
+}
+
+function isFloat({ key, value, typeAnnotation }: ESTree.PropertyDefinition): boolean {
+  const type = typeAnnotation?.typeAnnotation;
+  const isMarked = type?.type === 'TSTypeReference' && nameOf(type.typeName as ESTree.PropertyKey) === 'Float';
+  return value?.type === 'Literal' && typeof value.value === 'number' && (isMarked || /(Ms|Us)$/.test(nameOf(key)));
 }
 
 /** Returns the fields that the constructor assigns outside of any branch or loop. */

@@ -65,3 +65,16 @@ test('optimized code survives the first change of a field that it reads', () => 
 test('a brand check fails the build', () => {
   expect(() => built('class A { #a; is(b) { return #a in b; } }')).toThrow('#a in b');
 });
+
+test('the first fraction in a time or a float leaves the hidden class as it is', () => {
+  const checks = ['count = 0', 'atMs = 0', 'score: Float = 0'].map((field, i) => {
+    const name = /\w+/.exec(field)![0];
+    return `${stripTypeScriptTypes(built(`class A${i} { ${field}; }`))}
+      { const [one, other] = [new A${i}(), new A${i}()], first = one.${name}; one.${name} = 0.25;
+        console.log(String(first), String(%HaveSameMap(one, other))); }`;
+  });
+  const output = execFileSync(process.execPath, ['--allow-natives-syntax', '-e', checks.join('')], {
+    encoding: 'utf8',
+  });
+  expect(output.trim().split('\n')).toEqual(['0 false', '0 true', '0 true']);
+});

@@ -1,5 +1,6 @@
 /** What the door knows of one client: who it is, its modes, what it waits for, and how far its connection and its transaction are. */
 import { assert, assertsAll } from '../../base/assert.ts';
+import type { Float } from '../../base/float.ts';
 import type { User } from '../../acl/user.ts';
 import type { Control } from '../../channel/control.ts';
 import { packContext, RequestFlag } from '../../channel/records.ts';
@@ -109,7 +110,7 @@ export class Session implements Client, ConnectionOwner {
   readonly #control: SessionParts['control'];
   readonly #watchers: Set<Session>;
   readonly #events: ConnectionEvents;
-  #takenBytes = 0;
+  #takenBytes: Float = 0;
   #subscriptions: Subscriptions | undefined;
 
   constructor({ id, index, connection, limits, account, authenticated, nowMs, control, watchers, events }: SessionParts) {

@@ -9,6 +9,7 @@
  * After an ArenaFullError a hash is as before, though it may have become a table.
  */
 import { assert } from '../../base/assert.ts';
+import type { Float } from '../../base/float.ts';
 import type { Random } from '../../base/random.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
@@ -52,7 +53,7 @@ export class Hashes implements ExpiringKind {
   readonly #found = new AddressList();
   /** The walk's entry, its next position (in the listpack or of the hashes), and how far the records found are told. */
   #walked = 0;
-  #position = 0;
+  #position: Float = 0;
   #told = 0;
   /** The next record of the walk through fields that expire. */
   #expiring = 0;

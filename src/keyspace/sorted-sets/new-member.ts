@@ -2,8 +2,10 @@
  * A member that is to be put into a sorted set, with its score: one value through all layers. Whoever puts members has one and
  * fills it anew for each, so that nothing is allocated.
  */
+import type { Float } from '../../base/float.ts';
+
 export class NewMember {
-  score = 0;
+  score: Float = 0;
   /** The member is the `length` bytes of `bytes` from `offset` on. */
   bytes: Uint8Array = new Uint8Array(0);
   offset = 0;
