@@ -30,7 +30,8 @@ const ownIndexes = async ({ client }: ClusterMember): Promise<string[]> =>
 let server: Server;
 let single: RespClient;
 beforeAll(async () => {
-  server = await startTessera({ shards: 3 });
+  // The test of SKIPINITIALSCAN fails on an old server: see the order of writes in shard/key-readers.ts.
+  server = await startTessera({ shards: 3, environment: { TESSERA_HEAD_START: '' } });
   single = await connect(server);
   await single.pipeline([create, ...documents]);
 });
