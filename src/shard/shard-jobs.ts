@@ -41,8 +41,8 @@ const blocksPerPiece = 256;
 const expiryRestMs = 75;
 /** A step of expiry may have to wait for a log that has less room. */
 const expiryEffectBytes = 256 * 1024;
-/** The pause after shards were too busy to free memory in them. */
-const blockedRestMs = 2;
+/** The pause after a worker has freed all memory that it could. */
+const evictionRestMs = 2;
 const usualRingBytes = 1024 * 1024;
 
 export class ShardJobs {
@@ -82,7 +82,7 @@ export class ShardJobs {
       { restMs: () => nowIf(taps.mayStep), run: (step) => taps.step(step), mayBlock: hasValuesOnDisk },
       { ...parts.indexing, mayBlock: hasValuesOnDisk },
       { restMs: () => nowIf(keyspace.unlinked.hasAny), run: (step) => this.#freeUnlinked(step) },
-      { restMs: () => this.#evictionRestMs(), run: () => this.#evict(), locksItself: true },
+      { restMs: () => this.#untilEvictionMs(), run: () => this.#evict(), locksItself: true },
       {
         restMs: () => nowIf(keyspace.candidates.isIncomplete || memory.limits.areListsBehind(keyspace)),
         run: (step) => this.#listCandidates(step),
@@ -140,15 +140,15 @@ export class ShardJobs {
     return true;
   }
 
-  #evictionRestMs(): number {
+  #untilEvictionMs(): number {
     return this.#shard.memory.hasWork() ? Math.max(0, this.#evictionDueMs - this.#parts.clock.uptimeMs()) : Infinity;
   }
 
   /** It locks each shard for a few victims (shard-visits.ts). */
   #evict(): boolean {
     const end = this.#shard.memory.freeAsWorker();
-    if (end === End.blocked) this.#evictionDueMs = this.#parts.clock.uptimeMs() + blockedRestMs;
-    return end >= End.blocked;
+    if (end !== End.timedOut) this.#evictionDueMs = this.#parts.clock.uptimeMs() + evictionRestMs;
+    return true;
   }
 
   #listCandidates(step: Step): boolean {
