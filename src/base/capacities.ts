@@ -42,11 +42,19 @@ export const pipelinedMax = 32;
 export const sharedArgcMax = 1024;
 /** The most parts that a thread executes before it sees to its other work. */
 export const partsInRowMax = 256;
+/** The most parts of quick commands whose time is taken together. */
+export const quickPartsMax = 64;
 /**
  * The most work that is short. It takes about as long as a thousand quick commands; to wake a worker and be woken by it
  * takes some hundred.
  */
 export const shortElements = 32_768;
+/**
+ * Commands that are executed together may have so many arguments before their keys are checked for compressed values.
+ */
+export const unseenArgumentsMax = 256;
+/** The bytes that commands may copy at worst before their keys are looked up to know better. */
+export const unseenBytesMax = 16 * 2 ** 20;
 /** The free bytes that an effect log needs, since a door does not wait for the log thread. */
 export const effectBytesMin = 4 * 1024 * 1024;
 
@@ -87,6 +95,8 @@ export const forwardedBytesMax = 1024 * 1024;
 export const forwardedReportBytes = 64 * 1024;
 /** Replies of other nodes wait for the end of the turn while a client's output is shorter than this. */
 export const forwardedDeferredBytes = 16 * 1024;
+/** The door's own replies that a pipeline takes among those of the other node. */
+export const forwardedLocalBytesMax = 64 * 1024;
 /** Up to this size a write to another node is a copy, and the buffer is used again. */
 export const linkCopiedBytesMax = 64 * 1024;
 /** The number of answered commands from which on a link's queue is moved to the start of its arrays. */
@@ -128,6 +138,8 @@ export const scriptReplyKeptBytes = 1024 * 1024;
 export const effectLogBytes = 64 * 1024 * 1024;
 /** Each shard's log for one snapshot. The walk through the keys fills half of it, and the rest is for writers. */
 export const snapshotLogBytes = 2 * 2 ** 20;
+/** The size of the chunks in that log, which are taken only when they are whole. */
+export const snapshotChunkBytes = 64 * 1024;
 /** A step of a snapshot's walk ends after so many keys or so. */
 export const walkStepKeys = 64;
 /** It also ends with the bucket in which it has come to so many bytes. */
@@ -150,14 +162,22 @@ export const loadStepBytes = 32 * 1024;
 export const loadSectionsMax = 256;
 /** A shard's share of a chunk of loaded keys. An order costs about as much as to store a tenth of these bytes. */
 export const loadShareBytes = 512 * 1024;
+/** A smaller snapshot is read in the time that a thread takes to start. */
+export const loadThreadBytesMin = 64 * 2 ** 20;
 /** The commands of a Redis AOF are executed in pieces of about this size. */
 export const foreignChunkBytes = 32 * 1024;
 /** The entries of a shard's queue of reads from disk. A power of two. */
 export const coldQueueLength = 4096;
+/** The largest value on disk that is looked for in the system's memory. More takes as long as many commands. */
+export const coldBytesAtHandMax = 64 * 1024;
 /** The most bytes in one object of an archive, before compression. Half as many are uploaded without delay. */
 export const archiveObjectBytes = 16 * 2 ** 20;
 /** The most moments in one such object. */
 export const archiveMarksMax = 10_000;
+/** The most bytes that are handed to the archive at a time. */
+export const archiveSliceBytes = 256 * 1024;
+/** The bytes of the backlog that are copied for an object in one turn. */
+export const archiveCopiedBytesMax = 2 ** 20;
 
 // Replication.
 
@@ -169,20 +189,28 @@ export const doorLogBytes = 2 * 1024 * 1024;
 export const streamMarksMax = 8192;
 /** The backlog is made of blocks of this size. */
 export const backlogBlockBytes = 128 * 1024;
+/** The most blocks that it keeps for later. */
+export const backlogSpareBlocksMax = 64;
 /** The most bytes that a replica is given at once. */
 export const feedPieceBytes = 64 * 1024;
 /** The most bytes that wait for a replica outside of the backlog. */
 export const feedWaitingBytesMax = 1024 * 1024;
 /** A snapshot pauses while more of its bytes wait for a replica. */
 export const syncWaitingBytesMax = 1024 * 1024;
+/** The bytes of the stream that are written to a backup's file at a time. */
+export const streamFilePieceBytes = 128 * 1024;
 /** A stream is fast if replicas' last answer and those that they owe are for so many bytes together. */
 export const gatheringBytes = 32 * 1024;
 /** A replica stops reading from its primary while so many bytes wait. */
 export const primaryWaitingBytesMax = 4 * 1024 * 1024;
+/** The memory for one read from a primary. Less than an eighth of that is copied out of it. */
+export const primaryReadBytes = 256 * 1024;
 /** A piece of a primary's stream ends behind the command with which it becomes longer than this. */
 export const receivedPieceBytes = 2 * 1024 * 1024;
 /** The first size of the memory for these pieces. */
 export const receivedFirstBytes = 64 * 1024;
+/** Memory for them beyond this, which larger transactions have needed, is given back. */
+export const receivedKeptBytes = 16 * 1024 * 1024;
 /** The most bytes of the stream that a replica's main thread parses in one turn. */
 export const parsedBytesMax = 1024 * 1024;
 /** The most bytes that it copies in one turn. */
@@ -206,6 +234,8 @@ export const migrationPieceBytes = 128 * 1024;
 export const migrationWindowBytes = 128 * 1024;
 /** The keys of a slot that has left are deleted so many at a time. */
 export const droppedKeysAtOnce = 100;
+/** The bytes that MIGRATE sends at a time. */
+export const migratedKeyPieceBytes = 64 * 1024;
 
 // Memory.
 
@@ -218,6 +248,12 @@ export const initialArenaBytes = 16 * 1024 * 1024;
 export const arenaGrowthPages = 1024;
 /** The most victims that a round of eviction chooses. */
 export const victimsMax = 128;
+/** A step of eviction frees so many blocks of deleted values. */
+export const freedBlocksPerStep = 256;
+/** Or it compresses, or moves to disk, about so many bytes. */
+export const movedBytesPerStep = 64 * 1024;
+/** An incomplete list of candidates for eviction offers enough choice at this length. */
+export const ampleCandidateCount = 16_384;
 
 // Reserved address space, of which memory is taken as needed.
 

@@ -4,6 +4,7 @@
  *
  * All state is in shared memory, and whoever has the shard may use it. The place of a value is kept in its key's entry.
  */
+import { coldBytesAtHandMax } from '../base/capacities.ts';
 import { checksumOf, type ColdPlace, headerBytes } from './cold-record.ts';
 import type { ReadQueue, ReadRequest } from './read-queue.ts';
 import { SegmentCompaction } from './segment-compaction.ts';
@@ -25,8 +26,6 @@ export interface ColdFilesParts extends SegmentsParts {
 const valueBytesMax = 2 ** 24 - 1;
 /** A buffer for reading that has grown beyond this is given up again. */
 const keptBytes = 2 ** 20;
-/** To look for larger values in the system's memory takes as long as many commands. */
-const mostBytesAtHand = 64 * 1024;
 
 export class ColdFiles {
   /** Where the value lies that was stored last. */
@@ -146,7 +145,7 @@ export class ColdFiles {
     const segments = this.#segments;
     if (segments.isBuffered(segment, offset)) return true;
     const recordBytes = headerBytes + length;
-    return recordBytes <= mostBytesAtHand && segments.disk.readAtHand(segments.fileOf(segment), this.#bufferFor(recordBytes), recordBytes, offset);
+    return recordBytes <= coldBytesAtHandMax && segments.disk.readAtHand(segments.fileOf(segment), this.#bufferFor(recordBytes), recordBytes, offset);
   }
 
   /** Has `request` name the part of a file in which a value lies that is not at hand. */

@@ -2,6 +2,7 @@
  * One request that is being timed: the commands of one read from a socket, as far as the door takes them up together. What it waits for follows
  * from the state of its session, so the code that makes clients wait knows nothing of it.
  */
+import { relayPendingBytesMax } from '../base/capacities.ts';
 import { Cause, waitCauses } from '../base/wait-causes.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
@@ -10,8 +11,6 @@ import { Wait } from './clients/wait.ts';
 import type { Batch } from './shards/batch.ts';
 import { Verdict } from './shards/reply-verdict.ts';
 
-/** A member reads no further replies for a client that is so far behind (forward/group/relay.ts). */
-const unreadBytesMax = 1024 * 1024;
 
 export class TimedRequest {
   /** Undefined while the object is free. */
@@ -59,7 +58,7 @@ export class TimedRequest {
     const flags = lastCommand < 0 ? 0 : flagsOf[lastCommand]!;
     if (connection.isClosed || (flags & CommandFlag.admin) !== 0) return true;
     if (wait.reason === Wait.keys || wait.reason === Wait.remote || wait.isPatient || replies.isBlocked || replies.isPaced) return true;
-    if (replies.forwarded !== undefined) return (flags & CommandFlag.blocking) !== 0 || connection.output.pendingBytes >= unreadBytesMax;
+    if (replies.forwarded !== undefined) return (flags & CommandFlag.blocking) !== 0 || connection.output.pendingBytes >= relayPendingBytesMax;
     return wait.reason === Wait.command && (flags & (CommandFlag.readonly | CommandFlag.write)) === 0;
   }
 

@@ -5,13 +5,12 @@
  * Between `begin` and `end` the shards stay locked, and nothing compacts them or frees memory for a limit.
  */
 import { assert } from '../base/assert.ts';
+import { freedBlocksPerStep } from '../base/capacities.ts';
 import type { ColdOriginal } from '../keyspace/cold-originals.ts';
 import { isCold, keyLength, keyOffset } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { unnoticed } from '../persistence/cold-values.ts';
 import type { Limits } from './limits.ts';
-
-const blocksPerStep = 256;
 
 export class ColdLoans {
   readonly #limits: Limits;
@@ -48,6 +47,6 @@ export class ColdLoans {
     const { pendingCount } = unlinked;
     unnoticed(db, () => keyspace.install(db, slot, warm, entry));
     // A large collection has become the first of its database's unlinked values.
-    while (unlinked.pendingCount > pendingCount) unlinked.freeSomeOf(db, blocksPerStep);
+    while (unlinked.pendingCount > pendingCount) unlinked.freeSomeOf(db, freedBlocksPerStep);
   }
 }

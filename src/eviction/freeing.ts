@@ -5,6 +5,7 @@
  * (victims.ts). If that way is only in busy shards, the loop never evicts instead.
  */
 import { assert } from '../base/assert.ts';
+import { freedBlocksPerStep, movedBytesPerStep } from '../base/capacities.ts';
 import { Setting } from '../channel/control.ts';
 import { ChangedKey } from '../effects/changed-key.ts';
 import { KeyEvent } from '../effects/key-events.ts';
@@ -27,9 +28,6 @@ export type End = (typeof End)[keyof typeof End];
 const spareShare = 1 / 512;
 /** Whatever the deadline, one step may choose victims and one take them. */
 const stepsMin = 2;
-/** A step frees so many blocks of deleted values, or compresses or moves about so many bytes. */
-const blocksPerStep = 256;
-const movedBytesPerStep = 64 * 1024;
 
 export class Freeing {
   readonly limits: Limits;
@@ -114,8 +112,8 @@ export class Freeing {
       if (!limit.offers(keyspace, way) || !access.lock(keyspace.shard)) continue;
       this.limits.updateRules(keyspace);
       if (way === Way.walk) keyspace.candidates.walkOn();
-      else if (limit.db === allDatabases) keyspace.unlinked.freeSome(blocksPerStep);
-      else keyspace.unlinked.freeSomeOf(limit.db, blocksPerStep);
+      else if (limit.db === allDatabases) keyspace.unlinked.freeSome(freedBlocksPerStep);
+      else keyspace.unlinked.freeSomeOf(limit.db, freedBlocksPerStep);
       this.limits.report(keyspace);
       access.unlock(keyspace.shard);
       return true;
@@ -158,7 +156,9 @@ export class Freeing {
     const length = keyLength(arena, entry);
     assert(db < keyspace.databaseCount && !isBlessed(arena, entry), 'an evicted key is visible and not blessed');
     effects.change(KeyEvent.evicted, this.#changed.at(db, slot, arena.u8, offset, length));
+    // Bug switch eviction-is-not-logged: skip.
     effects.command(db, 'DEL', 1);
+    // Bug switch eviction-is-not-logged: skip.
     effects.bytes(arena.u8, offset, length);
     stats.countEviction(db);
     keyspace.remove(db, slot, entry);

@@ -8,6 +8,7 @@
  *
  * A report is a little above the truth, and stands while it stays so. Small writes thus seldom touch the shared line.
  */
+import { ampleCandidateCount } from '../base/capacities.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { allDatabases, List, Rule } from '../keyspace/candidates.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -36,8 +37,6 @@ const unitsMax = 2 ** (32 - wayBits) - 1;
 /** The reports of all shards overstate the memory by at most this share of the limit, and each by at most 64 KB. */
 const overstatedShare = 1 / 1024;
 const overstatedUnitsMax = 512;
-/** An incomplete list of this length offers enough choice. */
-const ampleCount = 16_384;
 /** The hottest values stay uncompressed: up to these shares of the limit, and of the compressed values' memory. */
 const hotShareOfLimit = 1 / 16;
 const hotShareOfCompressed = 1 / 8;
@@ -268,7 +267,7 @@ export class Limit {
     const list = listOf(this.#listWays & -this.#listWays);
     let count = 0;
     for (const { candidates } of this.#node.keyspaces) count += candidates.count(this.db, list);
-    return count >= ampleCount;
+    return count >= ampleCandidateCount;
   }
 
   #reportOf(keyspace: Keyspace, former: number, isIncomplete: boolean): number {

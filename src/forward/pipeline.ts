@@ -8,7 +8,9 @@
  * without a reply, as if it had been connected to that node itself: an error would say that the write did not happen.
  */
 import { assert, assertsAll } from '../base/assert.ts';
-import { forwardedBytesMax, forwardedDeferredBytes, forwardedReportBytes } from '../base/capacities.ts';
+import {
+  forwardedBytesMax, forwardedDeferredBytes, forwardedLocalBytesMax, forwardedReportBytes,
+} from '../base/capacities.ts';
 import type { Forwarded } from '../door/clients/forwarded.ts';
 import type { Session } from '../door/clients/session.ts';
 import { Wait } from '../door/clients/wait.ts';
@@ -34,8 +36,6 @@ export interface PipelineParts extends ForwarderParts {
 }
 
 const pooledCountMax = 256;
-/** The door's own replies that a pipeline takes among those of the other node. */
-const localBytesMax = 64 * 1024;
 /** About what a command takes beside its bytes. */
 const entryBytes = 128;
 
@@ -138,7 +138,7 @@ export class Pipeline implements Forwarded, Waiter {
     const entry = this.#entries[this.#count - 1]!;
     const { pos } = this.#kept;
     if (entry.localLength === 0) entry.localStart = pos;
-    if (!this.isRelayed || entry.localStart + entry.localLength !== pos || pos + length > localBytesMax) return false;
+    if (!this.isRelayed || entry.localStart + entry.localLength !== pos || pos + length > forwardedLocalBytesMax) return false;
     this.#kept.raw(bytes, 0, length);
     entry.localLength += length;
     this.earlyBytes += length;

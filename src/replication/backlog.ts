@@ -4,10 +4,8 @@
  * any more: V8 collects its whole heap for each 64 MB of new blocks, which takes longer than to fill them.
  */
 import { assert } from '../base/assert.ts';
-import { backlogBlockBytes } from '../base/capacities.ts';
+import { backlogBlockBytes, backlogSpareBlocksMax } from '../base/capacities.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
-
-const spareBlocksMax = 64;
 
 export class Backlog {
   /** The position behind the last byte. */
@@ -60,7 +58,7 @@ export class Backlog {
     this.#start = Math.max(this.#start, Math.min(position, this.end));
     const count = Math.floor((this.#start - this.#origin) / backlogBlockBytes);
     if (count === 0) return;
-    this.#spare.push(...this.#blocks.splice(0, count).slice(0, spareBlocksMax - this.#spare.length));
+    this.#spare.push(...this.#blocks.splice(0, count).slice(0, backlogSpareBlocksMax - this.#spare.length));
     this.#origin += count * backlogBlockBytes;
   }
 }

@@ -5,7 +5,7 @@
  *
  * The bytes are kept in shared memory, where shards can execute them.
  */
-import { receivedFirstBytes, receivedPieceBytes } from '../base/capacities.ts';
+import { receivedFirstBytes, receivedKeptBytes, receivedPieceBytes } from '../base/capacities.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import { noteGarbage } from '../base/large-garbage.ts';
 import { memoryReturn, wantHugePages } from '../base/system-memory.ts';
@@ -17,8 +17,6 @@ import { internalRequestLimits } from '../protocol/request-limits.ts';
 const multi = wordBytes('multi');
 const exec = wordBytes('exec');
 const select = wordBytes('select');
-/** Memory beyond this, which larger transactions have needed, is given back. */
-const keptBytesMax = 16 * 1024 * 1024;
 /** Offsets in the memory are int32. */
 const memoryBytesMax = 2 ** 31 - 1;
 
@@ -68,7 +66,7 @@ export class ReceivedStream<Routing = never> {
   readonly #heldBytesMax: number;
   readonly #router: Router<Routing> | undefined;
 
-  constructor({ question = 'replconf', databaseCount = Infinity, router, heldBytesMax = memoryBytesMax - keptBytesMax }: StreamOptions<Routing> = {}) {
+  constructor({ question = 'replconf', databaseCount = Infinity, router, heldBytesMax = memoryBytesMax - receivedKeptBytes }: StreamOptions<Routing> = {}) {
     this.#router = router;
     this.#heldBytesMax = heldBytesMax;
     this.#question = wordBytes(question);
@@ -151,12 +149,12 @@ export class ReceivedStream<Routing = never> {
     const kept = this.#end - this.#start;
     // A large value gets all its memory at once, so that it is never copied.
     const needed = Math.max(kept + length, Math.min(this.#heldBytesMax, this.#parsed - this.#start + this.#parser.neededBytes));
-    const isWasteful = old.length > keptBytesMax && needed <= keptBytesMax / 2;
+    const isWasteful = old.length > receivedKeptBytes && needed <= receivedKeptBytes / 2;
     if (needed > old.length || isWasteful) {
-      this.#bytes = sharedBytes(isWasteful ? keptBytesMax : Math.min(memoryBytesMax, Math.max(needed + Math.min(needed, keptBytesMax / 2), old.length * 2)));
+      this.#bytes = sharedBytes(isWasteful ? receivedKeptBytes : Math.min(memoryBytesMax, Math.max(needed + Math.min(needed, receivedKeptBytes / 2), old.length * 2)));
       copyBytes(this.#bytes, 0, old, this.#start, kept);
       // Workers may keep it from being collected.
-      if (old.length > keptBytesMax) memoryReturn()?.(old.buffer as SharedArrayBuffer, 0, old.length);
+      if (old.length > receivedKeptBytes) memoryReturn()?.(old.buffer as SharedArrayBuffer, 0, old.length);
       noteGarbage(old.length);
     } else {
       old.copyWithin(0, this.#start, this.#end);
@@ -168,7 +166,7 @@ export class ReceivedStream<Routing = never> {
 }
 
 function sharedBytes(length: number): Buffer {
-  if (length <= keptBytesMax) return Buffer.from(new SharedArrayBuffer(length));
+  if (length <= receivedKeptBytes) return Buffer.from(new SharedArrayBuffer(length));
   // Only memory that can grow begins at a page, and so takes advice.
   const memory = new SharedArrayBuffer(length, { maxByteLength: length });
   wantHugePages(memory, 0);

@@ -3,6 +3,7 @@
  * stretch of one quick command's executions, and after each slower command. Quick commands that a script or EXEC carries share the time
  * between two readings.
  */
+import { quickPartsMax } from '../base/capacities.ts';
 import { isGroupMember, Setting } from '../channel/control.ts';
 import { bucketOf, Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -12,7 +13,6 @@ import { Extra } from './executor.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { plainArgcOf } from './work-bound.ts';
 
-const quickPartsMax = 64;
 /** A door times each quick read at most once in this period. The calls in between count with the same duration. */
 const samplePeriodMs = 0.1;
 const sampledBytesMax = 4096;

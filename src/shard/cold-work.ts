@@ -1,4 +1,5 @@
 /** Tells what it takes to bring back the cold values of a command before it is executed, in the elements of work-bound.ts. */
+import { unseenArgumentsMax } from '../base/capacities.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import type { ColdPlace } from '../cold/cold-record.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -10,8 +11,6 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
 import { keysOf } from '../commands/call/call-keys.ts';
 
-/** Commands that are executed together may have so many arguments before their keys are looked up for small compressed values. */
-export const unseenArgumentsMax = 256;
 /** It takes as long to bring so many bytes back as to read an element. */
 const bytesPerElement = 16;
 

@@ -21,5 +21,6 @@ export function forbiddenRemovals(call: Call): number {
 export function assertHeldDataStays(call: Call, before: number): void {
   const removals = forbiddenRemovals(call) - before;
   if (Number.isNaN(removals)) return;
+  // Bug switch replica-read-deletes-field: skip.
   assert(removals <= 0 && !changeMark.isSet, 'a read changes no data on a replica, or while clients are paused');
 }

@@ -124,6 +124,7 @@ export class WaitOrder {
     for (let shard = 0; shard < shardCount; shard++) {
       const isHeld = shard === this.#parts.index || isHeldBy(part, shard);
       if (!isHeld || !this.#hasSpanning(shard)) continue;
+      // Bug switch suspended-script-hides-its-place: skip.
       assert(sequence.nextPlace(shard) === part.place, 'a part that waits has published its place in all its shards');
     }
     return false;

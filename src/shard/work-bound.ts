@@ -6,7 +6,7 @@
  * make any command long, and are counted here: the bytes of large strings and elements, and fields whose time is over, which go when a command
  * meets their key. A shard knows whether it has either, so keys are looked up only where it does. Cold values add their own (cold-work.ts).
  */
-import { shortElements } from '../base/capacities.ts';
+import { shortElements, unseenBytesMax } from '../base/capacities.ts';
 import { Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
 import { bytesPerElement, copiedBytesPerElement, elementsToRead, measuredBlocks, removedElement } from '../commands/call/extent.ts';
@@ -26,8 +26,6 @@ const elementsOfArgument = 8;
 const largeWriteBytes = 4096;
 /** The bytes of arguments that count as an element, since they may be hashed or compared, and are copied. */
 const argumentBytesPerElement = 64;
-/** The bytes that commands may copy at worst before their keys are looked up to know better. */
-const unseenBytesMax = 16 * 2 ** 20;
 /** The elements that take a microsecond. */
 const elementsPerUs = 32;
 const never = 0xffff;

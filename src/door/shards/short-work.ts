@@ -1,8 +1,7 @@
 /** Tells whether a part of a batch is short (shard/work-bound.ts), so that a door executes it itself. */
-import { effectBytesMin } from '../../base/capacities.ts';
+import { effectBytesMin, unseenArgumentsMax } from '../../base/capacities.ts';
 import { commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../../channel/records.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { unseenArgumentsMax } from '../../shard/cold-work.ts';
 import type { Shard } from '../../shard/shard.ts';
 import { isPlain, plainArgcOf, WorkBound } from '../../shard/work-bound.ts';
 

@@ -8,6 +8,7 @@
  * A piece is part of a record as it is, a whole string, or a string of more bytes than a chunk: its length alone, whose
  * parts follow. All numbers are little-endian.
  */
+import { snapshotChunkBytes } from '../../base/capacities.ts';
 import { RdbWriter } from './rdb-writer.ts';
 
 export const Piece = { raw: 0, string: 1, longString: 2, part: 3 } as const;
@@ -21,8 +22,6 @@ export const partFlag = 2 ** 30;
 const compressedLeastBytes = 21;
 /** Longer strings are not compressed either: a snapshot would need as much memory again. */
 const compressedMostBytes = 2 ** 28;
-const chunkBytes = 64 * 1024;
-const wholeStringMostBytes = 32 * 1024;
 
 export type TakeChunk = (bytes: Uint8Array, length: number) => void;
 
@@ -85,8 +84,8 @@ export class PieceWriter extends RdbWriter {
       return;
     }
     this.#endPiece();
-    if (length <= wholeStringMostBytes) {
-      if (this.length + pieceHeaderBytes + length > chunkBytes) this.#send(true, Piece.string);
+    if (length <= snapshotChunkBytes / 2) {
+      if (this.length + pieceHeaderBytes + length > snapshotChunkBytes) this.#send(true, Piece.string);
       else this.#beginPiece(Piece.string);
       return;
     }
@@ -109,8 +108,8 @@ export class PieceWriter extends RdbWriter {
 
   override raw(source: Uint8Array, offset: number, length: number): void {
     let done = 0;
-    while (this.length + length - done > chunkBytes && this.#kind !== Piece.string) {
-      const part = Math.max(0, Math.min(length - done, chunkBytes - this.length));
+    while (this.length + length - done > snapshotChunkBytes && this.#kind !== Piece.string) {
+      const part = Math.max(0, Math.min(length - done, snapshotChunkBytes - this.length));
       super.raw(source, offset + done, part);
       done += part;
       const kind = this.#kind;
@@ -122,7 +121,7 @@ export class PieceWriter extends RdbWriter {
 
   /** Ends a record. Between two records there may be one of another shard. */
   endRecord(): void {
-    if (this.#goesOn || this.length > chunkBytes / 2) this.flush();
+    if (this.#goesOn || this.length > snapshotChunkBytes / 2) this.flush();
   }
 
   /** Begins a part of a large record. Any writer into the same log may have written the part before. */
@@ -151,7 +150,7 @@ export class PieceWriter extends RdbWriter {
 
   /** A value may consist of numbers alone, which do not pass through `raw`. */
   #sendIfFull(): void {
-    if (this.length < chunkBytes) return;
+    if (this.length < snapshotChunkBytes) return;
     this.#endPiece();
     this.#send(true, Piece.raw);
   }

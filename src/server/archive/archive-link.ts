@@ -8,6 +8,7 @@ import type { Line, Point } from '../../archive/line.ts';
 import type { Snapshot } from '../../archive/objects.ts';
 import { readSnapshot, readStream } from '../../archive/playback.ts';
 import type { Vault } from '../../archive/vault.ts';
+import { archiveSliceBytes } from '../../base/capacities.ts';
 
 export interface Goal {
   readonly line: Line;
@@ -23,7 +24,6 @@ export interface LinkParts {
 /** Ends a link without anything being wrong. */
 export const newTerm = 'another server or process uploads now';
 
-const sliceBytes = 256 * 1024;
 const signOfLifeMs = 500;
 
 export class ArchiveLink extends EventEmitter {
@@ -94,14 +94,14 @@ export class ArchiveLink extends EventEmitter {
 
   async #send(pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
     for await (const { buffer, byteOffset, length } of pieces) {
-      for (let at = 0; at < length; at += sliceBytes) {
+      for (let at = 0; at < length; at += archiveSliceBytes) {
         while (this.#isPaused && !this.#isDestroyed) {
           await new Promise<void>((resolve) => { this.#wake = resolve; });
           // The replica executes what it has before it is given more.
           await nextTurn();
         }
         if (this.#isDestroyed) throw new Error('the link is closed');
-        this.emit('data', Buffer.from(buffer, byteOffset + at, Math.min(sliceBytes, length - at)));
+        this.emit('data', Buffer.from(buffer, byteOffset + at, Math.min(archiveSliceBytes, length - at)));
       }
     }
   }

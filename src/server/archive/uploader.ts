@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import { type LogSize, type Mark, partName, type SegmentHeader, segmentName, type SnapshotHeader, snapshotName } from '../../archive/objects.ts';
 import type { Vault } from '../../archive/vault.ts';
-import { archiveMarksMax, archiveObjectBytes } from '../../base/capacities.ts';
+import { archiveCopiedBytesMax, archiveMarksMax, archiveObjectBytes } from '../../base/capacities.ts';
 import type { Backlog } from '../../replication/backlog.ts';
 import type { Host } from '../host.ts';
 import { idleBytesMax, stepMs, type Tape } from './tape.ts';
@@ -36,7 +36,6 @@ export interface UploadedSnapshot {
   readonly bytes: number;
 }
 
-const copiedPerTurnBytes = 2 ** 20;
 const lookMs = 20;
 /** What a primary says to its replicas without changing anything. */
 const chatter = /\*1\r\n\$4\r\nPING\r\n|\*3\r\n\$8\r\nREPLCONF\r\n\$6\r\nGETACK\r\n\$\d+\r\n[^\r]*\r\n/g;
@@ -181,7 +180,7 @@ export class Uploader {
    */
   async #copy(from: number, to: number): Promise<boolean> {
     for (let [offset, restedAt] = [from, from]; offset < to;) {
-      if (offset - restedAt >= copiedPerTurnBytes && this.#backlog!.end - from <= archiveObjectBytes) {
+      if (offset - restedAt >= archiveCopiedBytesMax && this.#backlog!.end - from <= archiveObjectBytes) {
         restedAt = offset;
         await nextTurn();
         if (this.isOver) return false;

@@ -1,5 +1,6 @@
 /** Where a file is read into chunks: in a shard's worker, or in a thread of its own, which leaves all workers free to store. */
 import { statSync } from 'node:fs';
+import { loadThreadBytesMin } from '../../base/capacities.ts';
 import type { LoadSource, ReadOutcome } from '../../persistence/chunk-reading.ts';
 import type { DumpPlan } from '../../persistence/load-dump.ts';
 import type { Failure } from '../../persistence/file-error.ts';
@@ -18,12 +19,9 @@ export interface ChunkSource {
   close(): Promise<unknown>;
 }
 
-/** A smaller snapshot is read in the time that a thread takes to start. */
-const ownThreadBytes = 64 * 2 ** 20;
-
 /** `shard` is the one whose worker reads, unless a thread does. */
 export async function openSource(host: Surroundings, source: LoadSource, shard: number): Promise<ChunkSource> {
-  const isLarge = 'dump' in source && source.arrival === undefined && statSync(source.dump.path).size >= ownThreadBytes;
+  const isLarge = 'dump' in source && source.arrival === undefined && statSync(source.dump.path).size >= loadThreadBytesMin;
   return (isLarge ? await inThread(host, source.dump) : undefined) ?? inWorker(host, source, shard);
 }
 

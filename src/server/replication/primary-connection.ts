@@ -4,7 +4,7 @@
  */
 import { isIP, type OnReadOpts, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { primaryWaitingBytesMax, receivedPieceBytes } from '../../base/capacities.ts';
+import { primaryReadBytes, primaryWaitingBytesMax, receivedPieceBytes } from '../../base/capacities.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { openNodeSocket } from '../../socket/node-connection.ts';
@@ -35,8 +35,6 @@ export interface PrimarySource {
 }
 
 const lineBytesMax = 64 * 1024;
-/** The size of the memory for one read. Less than an eighth of that is copied out of it. */
-const readBytes = 256 * 1024;
 /** Reads seldom fill their memory, so those of one piece take much more than it has. */
 const spareCountMax = 48;
 const keepAliveMs = 15_000;
@@ -70,11 +68,11 @@ export class PrimaryConnection {
   /** When the speed was last looked at, and the bytes that have come since. */
   readonly #sample = { atMs: 0, bytes: 0 };
   readonly #onread: OnReadOpts = {
-    buffer: () => this.#spare.pop() ?? Buffer.allocUnsafeSlow(readBytes),
+    buffer: () => this.#spare.pop() ?? Buffer.allocUnsafeSlow(primaryReadBytes),
     callback: (byteCount, memory) => {
       const chunk = (memory as Buffer).subarray(0, byteCount);
-      if (byteCount < readBytes / 8) this.#spare.push(memory as Buffer);
-      this.#take(byteCount < readBytes / 8 ? Buffer.from(chunk) : chunk);
+      if (byteCount < primaryReadBytes / 8) this.#spare.push(memory as Buffer);
+      this.#take(byteCount < primaryReadBytes / 8 ? Buffer.from(chunk) : chunk);
       return true;
     },
   };
@@ -189,7 +187,7 @@ export class PrimaryConnection {
     do {
       const chunk = await this.chunk();
       take(chunk);
-      if (chunk.buffer.byteLength === readBytes && this.#spare.length < spareCountMax) this.#spare.push(Buffer.from(chunk.buffer));
+      if (chunk.buffer.byteLength === primaryReadBytes && this.#spare.length < spareCountMax) this.#spare.push(Buffer.from(chunk.buffer));
     } while (this.hasMore);
   }
 

@@ -1,11 +1,11 @@
 /** Writes a part of the stream to a file while it comes. Nothing but this waits for the disk. */
 import type { FileHandle } from 'node:fs/promises';
+import { streamFilePieceBytes } from '../../base/capacities.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import type { Backlog } from '../../replication/backlog.ts';
 import type { StreamReader } from './stream-source.ts';
 
-const pieceBytes = 128 * 1024;
 /** If more bytes than this are waiting, the disk is too slow for what clients write. */
 const owedBytesMax = 256 * 2 ** 20;
 /** More bytes than this come at once only with a large command or transaction, which says nothing about the disk. */
@@ -85,7 +85,7 @@ export class StreamFile implements StreamReader {
       }
       if (!hasBegun) await file.writeFile(encodeRequest('SELECT', String(this.db)));
       hasBegun = true;
-      const piece = this.#backlog!.read(this.position, Math.min(pieceBytes, end - this.position));
+      const piece = this.#backlog!.read(this.position, Math.min(streamFilePieceBytes, end - this.position));
       await file.writeFile(piece);
       this.position += piece.length;
     }

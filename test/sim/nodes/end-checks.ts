@@ -2,6 +2,7 @@
 import { fail } from '../violation.ts';
 import { Client } from './client.ts';
 import { clientIp } from './connection.ts';
+import { checkEvictions } from './eviction.ts';
 import { checkHistory, type Views } from './history.ts';
 import type { Node } from './node.ts';
 import type { Observations } from './observations.ts';
@@ -34,6 +35,7 @@ export function* readEnds(world: World, requests: Requests): Task<Map<string, re
 export function checkOperations(world: World, ends: ReadonlyMap<string, readonly string[]>, observations: Observations, views: Views): void {
   const operations = world.operations.splice(0);
   world.counts.operations += operations.length;
+  checkEvictions(world, operations);
   world.counts.checked += checkHistory(operations, world.losses, ends, { ...views, observe: (order) => observations.check(operations, ends, order) });
   for (const [kind, count] of Object.entries(observations.counts)) world.scheduler.count(`${kind} that were checked`, count);
 }

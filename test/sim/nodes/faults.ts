@@ -7,8 +7,10 @@ import { clockOffsetMsMax } from './clock-steps.ts';
 import type { Feature } from './configuration.ts';
 import { clientIp, Connection, type Words } from './connection.ts';
 import { deploy } from './definitions.ts';
+import { limitMemory } from './eviction.ts';
 import { hangDisks } from './hung-disks.ts';
 import { handOver, replaceMember } from './group.ts';
+import { extendExpiry } from './lagging-replica.ts';
 import type { Node } from './node.ts';
 import { ownerOf, type Pair, slotOf } from './operator.ts';
 import { drawThreads, type Topology } from './plan.ts';
@@ -77,6 +79,8 @@ export const faults: readonly Fault[] = [
   { name: 'successor cut off once it is elected', weight: 3, topologies: synchronous, play: cutSuccessor },
   { name: 'primary and one replica cut off', weight: 3, topologies: ['group'], play: splitOff },
   { name: 'replicas cut off under a quiet cache', weight: 1, topologies: ['group'], play: cutReplicas },
+  { name: 'expiry extended late', weight: 1, topologies: replicated, feature: 'replicas', play: extendExpiry },
+  { name: 'memory limit', weight: 0, play: limitMemory },
   { name: outageName, weight: 0, play: ({ world }) => world.archive!.outage(world.scheduler.spread(100, 8000)) },
   { name: 'BGSAVE', weight: 3, feature: 'snapshots', play: (scene) => inBackground(scene, 'BGSAVE') },
   { name: 'SAVE', weight: 1, play: save },

@@ -12,6 +12,10 @@ function done(sentMs: number, answeredMs: number, ...steps: Step[]): Operation {
 const unanswered = (sentMs: number, ...steps: Step[]): Operation => ({ ...done(sentMs, Infinity, ...steps), outcome: 'unknown' });
 const append = (key: string, token: string, seen: number): Step => ({ kind: 'append', key, token, seen });
 const read = (key: string, ...seen: string[]): Step => ({ kind: 'read', key, seen });
+const cached = (kind: Step['kind'], seen: string | null): Step => ({ kind, key: 'c', seen, mayVanish: true });
+const get = (atMs: number, seen: string | null): Operation => done(atMs, atMs + 1, cached('get', seen));
+const swap = (atMs: number, token: string, seen: string | null): Operation =>
+  done(atMs, atMs + 1, { ...cached('swap', seen), token });
 
 function check(operations: Operation[], ends: Record<string, string[]>, losses: Loss[] = [], streams: string[][] = []): () => number {
   return () => checkHistory(operations, losses, new Map(Object.entries(ends)), { streams });
@@ -53,6 +57,16 @@ test('counters, registers and queues do not go back', () => {
   const pushes = ['x', 'y'].map((token) => done(0, 1, { kind: 'push', key: 'q', token }));
   const pops = ['y', 'x'].map((seen, i) => done(2 + 2 * i, 3 + 2 * i, { kind: 'pop', key: 'q', seen }));
   expect(check([...pushes, ...pops], { q: [], 'q:done': ['x', 'y'] })).toThrow(/^serial order/);
+});
+
+test('a register that may be evicted may vanish, but has no older value and does not come back', () => {
+  expect(check([swap(0, 'x', null), get(2, 'x'), get(4, null), swap(6, 'y', null), get(8, 'y')], {})()).toBe(5);
+  expect(check([swap(0, 'x', null), get(2, null), get(4, 'x')], {})).toThrow(/^serial order/);
+  expect(check([swap(0, 'x', null), swap(2, 'y', null), get(4, 'x')], {})).toThrow(/^serial order/);
+  expect(check([swap(0, 'x', null), { ...get(2, null), mayBeStale: true }, get(4, 'x')], {})()).toBe(3);
+  const lasting = [swap(0, 'x', null), get(2, null)];
+  for (const { steps } of lasting) Object.assign(steps[0]!, { mayVanish: false });
+  expect(check(lasting, {})).toThrow(/^serial order/);
 });
 
 test('replicas get writes in an order that fits what clients have seen', () => {

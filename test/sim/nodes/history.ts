@@ -3,6 +3,8 @@
  * all its writes. Each reply then says that some operation came before another, and so do real time and the order within a connection. The
  * history is strictly serializable unless these make a cycle, as in Elle (Kingsbury and Alvaro 2020).
  *
+ * A register that may be evicted may be found empty. It still never has an older value, and none comes back.
+ *
  * Where the configuration allows a loss, the replies of that time are ignored, except for writes that WAIT or WAITAOF have confirmed.
  */
 import { fail, type Invariant } from '../violation.ts';
@@ -20,6 +22,8 @@ export interface Step {
   readonly key: string;
   /** What it writes. */
   readonly token?: string;
+  /** Whether its key, a register, may be evicted. */
+  readonly mayVanish?: boolean;
   /** What it has seen: the tokens of a key, their number after an append, a count, or one token. */
   seen?: readonly string[] | number | string | null;
 }
@@ -126,6 +130,10 @@ export function hasOnlyMessages({ steps }: Operation): boolean {
   return steps.every(({ kind }) => kind === 'publish');
 }
 
+function isEvicted({ mayVanish, seen }: Step): boolean {
+  return mayVanish === true && seen === null;
+}
+
 function concerns({ kind, fromMs, toMs }: Loss, operation: Operation): boolean {
   return operation.answeredMs >= fromMs && operation.sentMs <= toMs && kind !== operation.survives && (kind !== 'unsaved' || onlyReads(operation));
 }
@@ -201,15 +209,20 @@ class History implements Order {
   addRegister(key: string, uses: readonly Use[]): void {
     const writers = new Map(uses.map(([operation, { token }]) => [token, operation]));
     const trusted = this.#trustedOf(uses);
-    const writes = trusted.filter(([, { token }]) => token !== undefined).toSorted(([one], [other]) => one.answeredMs - other.answeredMs);
+    // To find that a key was evicted ends its value as a write does. A replica may just not have it yet.
+    const writes = trusted
+      .filter(([{ mayBeStale }, step]) => step.token !== undefined || (isEvicted(step) && !mayBeStale))
+      .toSorted(([one], [other]) => one.answeredMs - other.answeredMs);
     const replacers = new Map<unknown, Operation>();
-    for (const [operation, { kind, seen }] of writes) {
-      if (kind !== 'swap') continue;
+    for (const [operation, step] of writes) {
+      const { kind, seen } = step;
+      if (kind !== 'swap' || isEvicted(step)) continue;
       if (replacers.has(seen)) fail('acknowledged', `both replace ${seen}:\n  ${describe(replacers.get(seen)!)}\n  ${describe(operation)}`);
       replacers.set(seen, operation);
     }
-    for (const [operation, { kind, seen }] of trusted) {
-      if (kind === 'set') continue;
+    for (const [operation, step] of trusted) {
+      const { kind, seen } = step;
+      if (kind === 'set' || isEvicted(step)) continue;
       const writer = seen === null ? undefined : writers.get(seen as string);
       if (seen !== null && (writer?.outcome ?? 'refused') === 'refused') fail('serial order', `nobody has written what was read by ${describe(operation)}`);
       this.#add(writer, operation, `reads ${key}`);

@@ -9,7 +9,8 @@
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts), without the routine phase
  *   --faults none                             the routine phase alone (routine.ts)
  *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors,
- *                                             forwarding, or a feature, uneven data or a policy (configuration.ts)
+ *                                             queues, eviction, forwarding,
+ *                                             or a feature, uneven data or a policy (configuration.ts)
  *   --jobs 2                                  plays in so many processes at a time
  *   --memory 3000                             replaces a process that has more MB after a seed; not with --bug or --coverage
  *   --minutes 30                              stops after that time
@@ -17,6 +18,7 @@
  *   --traces DIR                              writes the trace of each failure into that directory
  *   --twice                                   plays each seed twice, and fails unless the traces are the same
  *   --bug NAME                                switches a planted bug on (planted-bugs.ts)
+ *   --anywhere                                searches for it in all seeds, with their own topologies and faults
  *   --bug all                                 tells how many seeds each planted bug takes
  *   --coverage                                tells for each folder how many of its functions were called
  *   --rest 60                                 lets the clients go on at their ease for so many simulated seconds in the end
@@ -78,6 +80,7 @@ const { values } = toolOptions(import.meta.filename, {
     twice: { type: 'boolean', default: false },
     coverage: { type: 'boolean', default: false },
     bug: { type: 'string' },
+    anywhere: { type: 'boolean', default: false },
     rounds: { type: 'string', default: '30' },
     rest: { type: 'string', default: '0' },
   },
@@ -102,11 +105,12 @@ else if (!await playInParts({ seeds: seedsFor(undefined), runCount, jobCount, en
 
 async function run(): Promise<void> {
   const bug = values.bug === undefined ? undefined : plantedBugs[oneOf('bug', values.bug, Object.keys(plantedBugs))];
+  const place = values.anywhere ? undefined : bug;
   const endCoverage = values.coverage ? await startCoverage() : undefined;
   const simulator = await Simulator.build(values.bug);
   const totals = new Totals();
   let [playedCount, checkedCount] = [0, 0];
-  for (const seed of seedsFor(bug).take(runCount)) {
+  for (const seed of seedsFor(place).take(runCount)) {
     if (performance.now() > endMs) break;
     if (isPart && playedCount > 0 && residentMegabytes() > megabytesMax) {
       leaveSeeds(runCount - playedCount);
@@ -114,7 +118,7 @@ async function run(): Promise<void> {
     }
     playedCount++;
     const options = {
-      topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults,
+      topology: topology ?? place?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? place?.faults,
       restMs, roundCount,
     };
     const outcome = await simulator.play(seed, options);
@@ -156,6 +160,7 @@ async function run(): Promise<void> {
 function findBugs(names: readonly string[]): void {
   for (const name of names) {
     const words = [import.meta.filename, '--bug', name, '--seed', values.seed, '--runs', values.runs];
+    if (values.anywhere) words.push('--anywhere');
     const { stdout, stderr } = spawnSync(process.execPath, [...process.execArgv, ...words], { encoding: 'utf8', maxBuffer: Infinity });
     const [, verdict] = /^verdict: (.*)/m.exec(stdout) ?? [];
     console.log(`${name}: ${verdict ?? stderr}`);
@@ -189,7 +194,7 @@ function explain(seed: number, outcome: Outcome): void {
   console.log(`seed ${seed} (${outcome.topology}): ${textOf(outcome.failure)}`);
   const options = (['topology', 'faults', 'bug'] as const).map((name) => (values[name] === undefined ? '' : ` --${name} '${values[name]}'`)).join('');
   const length = outcome.topology === 'steady' ? ` --rounds ${roundCount}` : restMs > 0 ? ` --rest ${values.rest}` : '';
-  const words = `--seed ${seed} --runs 1 --trace${options}${length}`;
+  const words = `--seed ${seed} --runs 1 --trace${options}${values.anywhere ? ' --anywhere' : ''}${length}`;
   if (!values['keep-going']) console.log(`the whole trace: npm run sim -- ${words}`);
 }
 

@@ -5,7 +5,7 @@ import type { MonitorLog, Observations } from './observations.ts';
 import { pause } from './subscriber.ts';
 import type { Task, World } from './world.ts';
 
-const write = /^[\d.]+ \[\d+ (\S+)\] "(?:APPEND|RPUSH|M?SET|S?PUBLISH|SETBIT)" "(?:\{[\w:]+\}|\w+:)?(?:(?:text|list|register|queue|jobs|news|shard)\d"|mark-)/i;
+const write = /^[\d.]+ \[\d+ (\S+)\] "(?:APPEND|RPUSH|M?SET|S?PUBLISH|SETBIT)" "(?:\{[\w:]+\}|\w+:)?(?:(?:text|list|register|cached|queue|jobs|news|shard)\d"|mark-)/i;
 const token = /(?<="|mark-)t0\w{4}\b/g;
 /** The time in which a line reaches a monitor once the faults are over. */
 const lateMs = 200;

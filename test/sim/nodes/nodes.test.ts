@@ -33,6 +33,8 @@ test.each<Case>([
     ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],
     ['a group loses nothing when its primary is cut off', ['--topology', 'group', '--runs', '1', '--faults', 'stalled and cut off,kill -9']],
     ['damaged nodes repair themselves', ['--topology', 'sync-cluster', '--runs', '2', '--faults', 'flipped bits,lost pages']],
+    ['a job queue is served while keys are evicted and the node is killed',
+      ['--topology', 'single', '--runs', '1', '--faults', 'kill -9', '--with', 'queues,eviction,aof']],
     ['seeds draw their own nodes and faults', ['--seed', '2', '--runs', '4']],
   ),
 ])('%s', patience, async (_, words) => {

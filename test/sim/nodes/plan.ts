@@ -28,6 +28,8 @@ export interface Plan extends Configuration {
   readonly drift: number;
   readonly directives: Directives;
   readonly capacities: Capacities;
+  /** The seed by which arenas begin large and counters old (src/base/head-start.ts); empty if they begin at 0. */
+  readonly headStart: string;
   /** The prefixes of keys. A command stays within one, which in a cluster is a hash tag. */
   readonly groups: readonly string[];
   readonly clientCount: number;
@@ -47,6 +49,12 @@ export interface Plan extends Configuration {
   readonly isCold: boolean;
   /** The policy while clients write at `maxmemory`; undefined if they stay below it. */
   readonly evictionPolicy?: string | undefined;
+  /** The policy by which nodes evict during each episode of faults; undefined if they do not. */
+  readonly episodePolicy: string | undefined;
+  /** The number of clients that wait for jobs without a timeout. */
+  readonly consumerCount: number;
+  /** Whether the nodes serve a job queue: they have consumers, many shards, and crowds (crowd.ts). */
+  readonly hasQueue: boolean;
   /** Whether one more client reads from replicas. */
   readonly readsReplicas: boolean;
   /** Whether a tool follows the stream for replicas. */
@@ -78,12 +86,15 @@ export const features = {
   subscribers: (plan) => plan.subscriberCount > 0,
   caches: (plan) => plan.cachingCount > 0,
   monitors: (plan) => plan.isMonitored,
+  queues: (plan) => plan.hasQueue,
+  eviction: (plan) => plan.episodePolicy !== undefined,
   forwarding: (plan) => plan.forwards || plan.topology === 'group',
   ...Object.fromEntries([...featureNames, ...unevenData, ...policyNames].map((name) =>
     [name, (plan: Plan) => [...plan.features, plan.limitPolicy].includes(name)])),
 } satisfies Record<string, (plan: Plan) => boolean>;
 
 const [kilobyte, megabyte] = [2 ** 10, 2 ** 20];
+const volatilePolicies = policyNames.filter((name) => name.startsWith('volatile'));
 const onDisk = { 'cold-directory': 'cold' };
 const compressed = { 'value-compression': 'yes', 'value-compression-idle': 0, 'list-compress-depth': 1 };
 
@@ -103,6 +114,8 @@ function drawDetails(scheduler: Scheduler, configuration: Configuration): Plan {
   const subscriberCount = pick(0, 0, 0, 1, 2, 3);
   const hasKeyEvents = scheduler.chance(subscriberCount > 0 ? 0.6 : 0.15);
   const forwards = isCluster && scheduler.chance(0.4);
+  // The keys of a command lie in one shard of a cluster's node.
+  const hasQueue = !isCluster && !has('one-hash-tag') && scheduler.chance(0.65);
   const directives: Directives = {
     'socket-driver': 'node',
     databases: 4,
@@ -145,7 +158,8 @@ function drawDetails(scheduler: Scheduler, configuration: Configuration): Plan {
     timeoutMs,
     drift: isSynchronous ? pick(0.001, 0.04) : 0.001,
     directives,
-    capacities: drawCapacities(scheduler),
+    capacities: drawCapacities(scheduler, hasQueue && scheduler.chance(0.7) ? { streamMarksMax: 8 } : {}),
+    headStart: scheduler.chance(0.75) ? String(scheduler.random.below(1e6)) : '',
     groups: has('one-hash-tag') ? ['{a}'] : isCluster ? ['{a}', '{b}', '{c}', '{d}', '{f}'] : [''],
     clientCount: 2 + scheduler.random.below(5),
     keysOfKind: 2,
@@ -157,8 +171,11 @@ function drawDetails(scheduler: Scheduler, configuration: Configuration): Plan {
     episodeCount: 1 + scheduler.random.below(4),
     preemptEvery: pick(Infinity, Infinity, 2000, 200),
     isCold,
+    episodePolicy: scheduler.chance(0.25) ? scheduler.pick(volatilePolicies) : undefined,
+    consumerCount: hasQueue ? pick(1, 2) : pick(0, 0, 0, 1),
+    hasQueue,
     readsReplicas: isSynchronous && scheduler.chance(0.5),
-    isWatched: topology === 'single' && scheduler.chance(0.4),
+    isWatched: topology === 'single' && scheduler.chance(hasQueue ? 0.8 : 0.3),
     subscriberCount,
     hasKeyEvents,
     cachingCount: pick(0, 0, 0, 1, 2),
@@ -175,20 +192,16 @@ function drawSteadyPlan(scheduler: Scheduler): Plan {
   const plan = drawDetails(scheduler, { topology: 'single', features: drawn, limitPolicy: undefined });
   const hasListeners = scheduler.chance(0.65);
   // A thread that waits for room in a small buffer causes inversions (platform/scheduler.ts).
-  const logBytes = 2 * megabyte;
+  const rings = ['effectLogBytes', 'streamLogBytes', 'doorLogBytes', 'replyRingBytes', 'mailboxRingBytes'];
+  const large = { ...Object.fromEntries(rings.map((name) => [name, 2 * megabyte])), snapshotLogBytes: 256 * kilobyte };
   return {
     ...plan,
     isSteady: true,
     directives: { ...plan.directives, 'auto-aof-rewrite-min-size': '64mb', maxmemory: 0, databases: 3 },
-    capacities: {
-      ...plan.capacities,
-      effectLogBytes: logBytes,
-      streamLogBytes: logBytes,
-      effectBytesMin: logBytes / 2,
-      replyRingBytes: 2 * megabyte,
-      // Simulated threads have no load, so the doors would end.
-      calmSamples: 10_000,
-    },
+    // Simulated threads have no load, so the doors would end.
+    capacities: drawCapacities(scheduler, { ...large, calmSamples: 10_000 }),
+    episodePolicy: undefined,
+    hasQueue: false,
     isCold: false,
     isWatched: scheduler.chance(0.3),
     subscriberCount: hasListeners ? 4 : 0,
@@ -214,6 +227,7 @@ export function drawRound(scheduler: Scheduler, plan: Plan): Plan {
     valueBytesMax: pick(20, 20, 20, 500, 500, 100 * kilobyte),
     preemptEvery: pick(Infinity, 3000, 1000, 300, 100),
     evictionPolicy: scheduler.chance(0.12) ? pick('noeviction', 'volatile-lru', 'volatile-random') : undefined,
+    consumerCount: pick(0, 0, 1, 2),
     subscriberCount,
     hasKeyEvents: subscriberCount > 0 && scheduler.chance(0.4),
     cachingCount: pick(0, scheduler.random.below(plan.cachingCount + 1)),
@@ -224,9 +238,11 @@ export function drawRound(scheduler: Scheduler, plan: Plan): Plan {
 /** Returns the directives that each start of a node may draw anew. */
 export function drawThreads({ scheduler, plan }: { readonly scheduler: Scheduler; readonly plan: Plan }): Directives {
   if (plan.isSteady) return { shards: 16, 'io-threads': 4, 'io-threads-always-active': 'no' };
+  // Threads on demand leave any number of shards with two workers.
+  const isAlwaysActive = !plan.hasQueue && scheduler.chance(0.4);
   return {
-    'shards': scheduler.pick(plan.nodeCount > 2 ? [1, 2, 2, 3] : [1, 2, 2, 3, 3, 4]),
+    'shards': scheduler.pick(plan.hasQueue ? [4, 5, 8] : plan.nodeCount > 2 ? [1, 2, 2, 3] : [1, 2, 2, 3, 3, 4]),
     'io-threads': scheduler.chance(plan.doorChance) ? scheduler.pick([2, 2, 3, 4]) : 1,
-    'io-threads-always-active': scheduler.pick(['yes', 'no', 'no']),
+    'io-threads-always-active': isAlwaysActive ? 'yes' : 'no',
   };
 }

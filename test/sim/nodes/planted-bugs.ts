@@ -13,7 +13,6 @@ export interface PlantedBug {
 }
 
 const hasAof = (plan: Plan): boolean => plan.directives['appendonly'] === 'yes';
-const hasFieldExpiry = (plan: Plan): boolean => plan.features.includes('field-expiry');
 const withSubscribers: PlantedBug = { topology: 'steady', faults: [], needs: features.subscribers };
 
 export const plantedBugs: Record<string, PlantedBug> = {
@@ -34,10 +33,15 @@ export const plantedBugs: Record<string, PlantedBug> = {
   'checksums-are-not-compared': { topology: 'group', faults: ['flipped bits'], needs: hasAof },
   'offset-kept-on-a-full-disk': { topology: 'pair', faults: ['SHUTDOWN FORCE on a full disk'], needs: hasAof },
   'cluster-state-is-not-synced': { topology: 'cluster', faults: ['power loss'] },
+  'eviction-is-not-logged': {
+    topology: 'single',
+    faults: ['kill -9'],
+    needs: (plan) => hasAof(plan) && features.eviction(plan) && !plan.isCold,
+  },
   'resumed-script-writes-twice': { topology: 'steady', faults: [] },
 
   // Replicas.
-  'replica-read-deletes-field': { topology: 'pair', faults: [], needs: hasFieldExpiry },
+  'replica-read-deletes-field': { topology: 'pair', faults: ['expiry extended late'] },
 
   // Progress.
   'idle-door-refuses-writes': { topology: 'single', faults: ['start on a full disk'] },
@@ -46,8 +50,12 @@ export const plantedBugs: Record<string, PlantedBug> = {
     faults: ['BGSAVE'],
     needs: ({ capacities, valueBytesMax }) => valueBytesMax > capacities.streamLogBytes,
   },
-  'suspended-script-hides-its-place': { topology: 'steady', faults: [] },
-  'full-stream-log-waits-for-the-horizon': { topology: 'steady', faults: [] },
+  'suspended-script-hides-its-place': { topology: 'single', faults: ['BGSAVE'], needs: features.queues },
+  'full-stream-log-waits-for-the-horizon': {
+    topology: 'single',
+    faults: ['BGSAVE'],
+    needs: (plan) => plan.hasQueue && plan.isWatched && plan.capacities.streamMarksMax <= 16,
+  },
   'import-never-answers-its-source': { topology: 'cluster', faults: ['slot moved whole', 'CLUSTER FAILOVER'] },
 
   // Order.

@@ -7,6 +7,8 @@ import { Archive, outageName } from './archive.ts';
 import { checkBallast, loadBallast } from './ballast.ts';
 import { Client } from './client.ts';
 import { pairsAmong } from './configuration.ts';
+import { type Consumer, consumersOf } from './consumer.ts';
+import { sendCrowd } from './crowd.ts';
 import { checkDefinitions, define } from './definitions.ts';
 import { checkCopies, checkLeftovers, checkMoves, checkOperations, checkRestart, readEnds, usedBytesOf } from './end-checks.ts';
 import { type Fault, faults } from './faults.ts';
@@ -96,13 +98,15 @@ function* story(world: World, lots: readonly Fault[], restMs: number, hasRoutine
   const clients = Array.from({ length: plan.clientCount }, (_, i) => new Client(world, requests, `c${i + 1}`));
   if (plan.readsReplicas) clients.push(new Client(world, requests, 'c0', { readsReplicas: true }));
   for (let count = 0; count < plan.cachingCount; count++) clients.push(new Client(world, requests, `c${clients.length + 1}`, { observations }));
-  const listeners: (Subscriber | Monitor)[] = Array.from({ length: plan.subscriberCount }, (_, i) => new Subscriber(world, observations, `s${i + 1}`));
+  const listeners: (Subscriber | Monitor | Consumer)[] = consumersOf(world);
+  for (let i = 1; i <= plan.subscriberCount; i++) listeners.push(new Subscriber(world, observations, `s${i}`));
   if (plan.isMonitored) listeners.push(new Monitor(world, observations));
   const ends = [...clients, ...listeners].map((client) => world.spawn(client.run()));
   const watcher = new StreamWatcher();
   if (plan.isWatched) ends.push(world.spawn(watcher.run(world, world.nodes[0]!)));
   for (let count = 0; count < plan.episodeCount && lots.length > 0; count++) {
     world.isInEpisode = true;
+    if (plan.hasQueue) yield* sendCrowd(world, requests);
     yield* episode(world, pairs, lots);
     world.endRepair();
     pairs = yield* settle(world);
@@ -150,8 +154,9 @@ function* settleAndDefine(world: World, former: Pair[], isFirst: boolean): Task<
 /** Draws the few kinds of faults that a seed has. These then meet each other far more often than if each seed had all (swarm testing). */
 function drawLots({ scheduler, plan }: World, wanted: readonly string[] | undefined): Fault[] {
   if (wanted !== undefined) return faults.filter(({ name }) => wanted.includes(name));
-  const all = faults.filter(({ topologies }) => topologies?.includes(plan.topology) ?? true).flatMap((fault) => Array<Fault>(fault.weight).fill(fault));
-  const ofFeatures = faults.filter(({ feature }) => feature !== undefined && plan.features.includes(feature));
+  const possible = faults.filter(({ topologies }) => topologies?.includes(plan.topology) ?? true);
+  const all = possible.flatMap((fault) => Array<Fault>(fault.weight).fill(fault));
+  const ofFeatures = possible.filter(({ feature }) => feature !== undefined && plan.features.includes(feature));
   return [...Array.from({ length: 3 + scheduler.random.below(6) }, () => scheduler.pick(all)), ...ofFeatures];
 }
 
@@ -160,6 +165,8 @@ function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]):
   const { scheduler, plan, nodes } = world;
   const drawn = Array.from({ length: 1 + scheduler.random.below(4) }, () => scheduler.pick(lots));
   const chosen = drawn[0]!.needsQuiet === true ? drawn.slice(0, 1) : drawn.filter(({ needsQuiet }) => needsQuiet !== true);
+  const limit = faults.find(({ name }) => name === 'memory limit')!;
+  if (plan.episodePolicy !== undefined && !chosen[0]!.needsQuiet && !chosen.includes(limit)) chosen.unshift(limit);
   Object.assign(scheduler.timing, { preemptEvery: chosen[0]!.needsQuiet === true ? Infinity : plan.preemptEvery, lateChance: scheduler.pick([0, 0.05, 0.3]) });
   // Either can keep a node from answering the others in time.
   if (plan.nodeCount > 1 && (plan.preemptEvery < Infinity || plan.valueBytesMax > 1e6)) world.causes.plant('overload');

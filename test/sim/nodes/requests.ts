@@ -2,6 +2,7 @@
 import { type Reply, ReplyError } from '../../support/resp-reply.ts';
 import { fail } from '../violation.ts';
 import type { Words } from './connection.ts';
+import { awaitedKeys } from './consumer.ts';
 import type { Step } from './history.ts';
 import type { World } from './world.ts';
 
@@ -23,13 +24,16 @@ const tokenBytes = 6;
 const eachToken = new RegExp(`.{1,${tokenBytes}}`, 'gs');
 /** This is more than a reply ring holds. */
 const messageBytesMax = 600_000;
-const kinds = ['text', 'list', 'counter', 'register', 'queue'] as const;
+const kinds = ['text', 'list', 'counter', 'register', 'queue', 'cached'] as const;
+type Kind = (typeof kinds)[number];
 
 export class Requests {
   readonly #world: World;
   /** Each seed has some forms of requests and some kinds of keys only, so that these meet more often. */
   readonly #forms: ((group: string) => Request)[];
-  readonly #kinds: readonly (typeof kinds)[number][];
+  readonly #kinds: readonly Kind[];
+  /** The kinds of keys that each of the seed's repeated scripts writes. */
+  readonly #scriptKinds: readonly (readonly Kind[])[];
   /** The keys that are still to be moved to the second database, once. */
   readonly #unmoved: string[] = [];
   readonly #hasMessages: boolean;
@@ -56,7 +60,13 @@ export class Requests {
     const called = (group: string): Request => commonScript([this.command(group), ...some(group)], asFunction);
     if (world.has('functions')) this.#forms.push(called);
     if (world.has('indexes') || world.has('field-expiry')) this.#forms.push((group) => this.#document(group));
-    this.#kinds = [scheduler.pick(['text', 'list'] as const), ...kinds.filter(() => scheduler.chance(0.5))];
+    const evicts = world.plan.episodePolicy !== undefined;
+    const further = kinds.filter((kind) => (kind === 'cached' ? evicts : scheduler.chance(0.5)));
+    this.#kinds = [scheduler.pick(['text', 'list'] as const), ...further];
+    if (evicts) this.#forms.push((group) => this.command(group, 0.7, 'cached'));
+    this.#scriptKinds = Array.from({ length: 3 }, () => [scheduler.pick(this.#kinds), scheduler.pick(this.#kinds)]);
+    if (world.plan.consumerCount > 0) this.#forms.push((group) => this.job(group));
+    if (scheduler.chance(0.3)) this.#forms.push((group) => this.repeatedScript(group));
   }
 
   addForms(forms: readonly (() => Request)[]): void {
@@ -103,14 +113,17 @@ export class Requests {
     return Math.floor(scheduler.spread(1, scheduler.chance(0.1) ? plan.valueBytesMax : Math.min(2000, plan.valueBytesMax))) - 1;
   }
 
-  command(group: string, readChance = 0.35): Command {
+  command(group: string, readChance = 0.35, kind = this.#world.scheduler.pick(this.#kinds)): Command {
     const { scheduler } = this.#world;
-    const kind = scheduler.pick(this.#kinds);
     const key = this.key(group, kind);
     if (scheduler.chance(readChance)) return kind === 'queue' ? pop(key) : read(key, kind);
-    if (kind === 'counter') return command(['INCR', key], { kind: 'add', key }, Number);
+    if (kind === 'counter') return increment(key);
     const token = this.token();
     if (kind === 'text') return append(key, token);
+    if (kind === 'cached') {
+      const words = ['SET', key, padded(token, scheduler.pick([20, 2000])), 'GET', 'EX', 1e6];
+      return command(words, { kind: 'swap', key, token, mayVanish: true }, tokenOf);
+    }
     if (kind === 'register') return command(['SET', key, padded(token, this.#size()), 'GET'], { kind: 'swap', key, token }, tokenOf);
     return command(['RPUSH', key, token], { kind: kind === 'list' ? 'append' : 'push', key, token }, Number);
   }
@@ -124,6 +137,15 @@ export class Requests {
     const key = this.key(group, isSharded ? 'shard' : 'news');
     const text = padded(token, Math.min(this.#size(), messageBytesMax));
     return command([isSharded ? 'SPUBLISH' : 'PUBLISH', key, text], { kind: 'publish', key, token }, Number, Number(isSharded));
+  }
+
+  /** Its text stays the same, so doors run it. It names its keys, so it locks only their shards. */
+  repeatedScript(group: string): Request {
+    return script(this.#world.scheduler.pick(this.#scriptKinds).map((kind) => this.command(group, 0, kind)));
+  }
+
+  job(group: string): Request {
+    return unchecked([['LPUSH', this.#world.scheduler.pick(awaitedKeys(group, 'work')), 'job']]);
   }
 
   #manyKeys(group: string): Request {
@@ -199,9 +221,14 @@ export function append(key: string, token: string): Command {
   return command(['APPEND', key, token], { kind: 'append', key, token }, (length) => Number(length) / tokenBytes);
 }
 
-export function read(key: string, kind: Exclude<(typeof kinds)[number], 'queue'>): Command {
+export function increment(key: string): Command {
+  return command(['INCR', key], { kind: 'add', key }, Number);
+}
+
+export function read(key: string, kind: Exclude<Kind, 'queue'>): Command {
   if (kind === 'list') return command(['LRANGE', key, 0, -1], { kind: 'read', key }, (tokens) => tokens as string[]);
   if (kind === 'text') return command(['GET', key], { kind: 'read', key }, (text) => (text as string | null)?.match(eachToken) ?? []);
+  if (kind === 'cached') return command(['GET', key], { kind: 'get', key, mayVanish: true }, tokenOf);
   return kind === 'counter' ? command(['GET', key], { kind: 'count', key }, Number) : command(['GET', key], { kind: 'get', key }, tokenOf);
 }
 

@@ -5,6 +5,7 @@
 import { Violation } from '../violation.ts';
 import { Applications, checkAborts } from './applications.ts';
 import { Client } from './client.ts';
+import { type Consumer, consumersOf } from './consumer.ts';
 import { checkLeftovers, checkOperations, readEnds, usedBytesOf } from './end-checks.ts';
 import { faults } from './faults.ts';
 import { checkJobs } from './jobs.ts';
@@ -113,7 +114,8 @@ function* runClients(world: World, requests: Requests, applications: Application
   const workloads = [...Array<Requests>(clientCount).fill(requests), ...applications.queueWorkloads];
   const clients = workloads.map((workload, i) => new Client(world, workload, `c${i + 1}`));
   for (const workload of applications.cachingWorkloads) clients.push(new Client(world, workload, `c${clients.length + 1}`, { observations }));
-  const listeners: (Subscriber | Monitor)[] = Array.from({ length: subscriberCount }, (_, i) => new Subscriber(world, observations, `s${i + 1}`));
+  const listeners: (Subscriber | Monitor | Consumer)[] = consumersOf(world);
+  for (let i = 1; i <= subscriberCount; i++) listeners.push(new Subscriber(world, observations, `s${i}`));
   if (isMonitored) listeners.push(new Monitor(world, observations));
   let isOver = false;
   world.isCalm = false;

@@ -3,7 +3,7 @@ import { Connection, encodeAll } from './connection.ts';
 import type { Node } from './node.ts';
 import type { Task, World } from './world.ts';
 
-const historyKey = /\b(text|list|register|queue|jobs)\d$/;
+const historyKey = /\b(text|list|register|cached|queue|jobs)\d$/;
 const token = /^t\w+/;
 
 export class StreamWatcher {

@@ -1,7 +1,7 @@
 /** All that one seed plays with: the nodes, the network between them, the history of the clients, and the trace. */
 import { Random } from '../../../src/base/random.ts';
 import { Network } from '../platform/network.ts';
-import { capacities } from '../platform/platform.ts';
+import { capacities, environment } from '../platform/platform.ts';
 import type { Site } from '../platform/process.ts';
 import { statePrefix } from '../platform/rare-states.ts';
 import type { Realms } from '../platform/realm.ts';
@@ -18,6 +18,11 @@ import type { SeenState } from './seen-states.ts';
 
 /** What clients and operators do over time. It yields a function that calls back when it may go on. */
 export type Task<Result = void> = Generator<(resume: () => void) => void, Result, void>;
+
+export interface Time {
+  readonly fromMs: number;
+  toMs: number;
+}
 
 /** How long anything may take that has to happen once the faults are over. */
 export const patienceMs = 30_000;
@@ -38,6 +43,8 @@ export class World implements Site {
   readonly losses: Loss[] = [];
   /** With synchronous replication, what the nodes may each have lost since they were last found well. It is lost only if no copy is left. */
   readonly risks: Loss[] = [];
+  /** The times in which nodes have had a memory limit during an episode of faults. */
+  readonly limitedTimes: Time[] = [];
   /** Operations are put into words only if somebody reads the trace. */
   readonly trace: { readonly atMs: number; readonly who: string; readonly what: string | Operation }[] = [];
   /** When the nodes were last found well and up to date. */
@@ -79,6 +86,7 @@ export class World implements Site {
       this.causes.plant('stalled thread');
     };
     Object.assign(capacities, this.plan.capacities);
+    environment['TESSERA_HEAD_START'] = this.plan.headStart;
     for (let left = this.plan.nodeCount; left > 0; left--) this.addNode(left <= this.plan.witnessCount);
   }
 

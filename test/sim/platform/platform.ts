@@ -12,7 +12,7 @@ import { workingDirectory } from './disk.ts';
 import { filePromises, files, fillRandom, LockedFile } from './files.ts';
 import type { Platform } from './realm.ts';
 import { running } from './scheduler.ts';
-import { NotedSharedArrayBuffer } from './shared-memory.ts';
+import { NotedSharedArrayBuffer, wasm } from './shared-memory.ts';
 import { Duplex, net } from './sockets.ts';
 import { atomics, loops, Piscina, workerThreads } from './threads.ts';
 
@@ -125,7 +125,10 @@ const modules: Record<string, unknown> = {
 
 export const platform: Platform = {
   modules,
-  globals: { ...timers, process: simulatedProcess, performance, SharedArrayBuffer: NotedSharedArrayBuffer, WeakRef: LastingRef },
+  globals: {
+    ...timers, process: simulatedProcess, performance, SharedArrayBuffer: NotedSharedArrayBuffer, WeakRef: LastingRef,
+    WebAssembly: wasm,
+  },
   atomics,
   checkpoint: () => running().checkpoint(0),
   dateNow,

@@ -2,6 +2,7 @@
  * A connection to the server that keys are sent to. There is one exchange at a time: a request is written in pieces, and its
  * replies are taken as they come. `timeoutMs` is how long each step may take, be it a piece to write or a reply to read.
  */
+import { migratedKeyPieceBytes } from '../../../base/capacities.ts';
 import { callAt, type Clock } from '../../../base/clock.ts';
 import { guarded } from '../../../base/guarded.ts';
 import type { ConfigValues } from '../../../config/options.ts';
@@ -10,7 +11,6 @@ import { valueOf } from '../../../forward/replies.ts';
 import { BusLink } from '../../../socket/bus-link.ts';
 import { openNodeSocket } from '../../../socket/node-connection.ts';
 
-const pieceBytes = 64 * 1024;
 const portMask = 0xffff;
 
 export interface Exchange {
@@ -87,9 +87,9 @@ export class Target {
         if (replies.length === replyCount || !this.isOpen) end(false);
         else stopTimer = whenLate(this.#clock, timeoutMs, () => end(true));
       };
-      const write = (): void => this.#socket.send(request.subarray(written, written + pieceBytes), guarded(reject, (error?: Error | null) => {
+      const write = (): void => this.#socket.send(request.subarray(written, written + migratedKeyPieceBytes), guarded(reject, (error?: Error | null) => {
         if (error instanceof Error) return;
-        written += pieceBytes;
+        written += migratedKeyPieceBytes;
         goOn();
         if (written < request.length) write();
       }));
