@@ -82,6 +82,16 @@ export class Scripts implements ScriptRunner {
     else call.reply.bulkLatin1(script.text);
   }
 
+  compileShort(forMs: number): void {
+    const { clock, store } = this.#parts;
+    const endMs = clock.uptimeMs() + forMs;
+    for (const text of store.texts()) {
+      if (clock.uptimeMs() > endMs) return;
+      const digest = digestOf(text);
+      if ((store.traitsOf(digest) & ScriptTrait.isShort) !== 0) this.#keep(digest, this.#engine.compile(digest, text));
+    }
+  }
+
   /** Returns the script that a door has suspended, if any. The store may have evicted it since. */
   #resumed(call: Call): CompiledScript | undefined {
     const resumed = call.host.handover?.resumed as SuspendedScript | undefined;
@@ -121,7 +131,7 @@ export class Scripts implements ScriptRunner {
     this.#forgetRemoved();
     const known = this.#byText.get(text);
     if (known !== undefined && traits === 0) return known;
-    const digest = crypto().hash('sha1', Buffer.from(text, 'latin1'), 'hex');
+    const digest = digestOf(text);
     try {
       const compiled = this.#compiledByDigest.get(digest) ?? this.#engine.compile(digest, text);
       if (!this.#parts.store.add(digest, { text, traits: traits | compiled.traits })) {
@@ -160,4 +170,8 @@ export class Scripts implements ScriptRunner {
     this.#byDigest.clear();
     this.#byText.clear();
   }
+}
+
+function digestOf(text: string): string {
+  return crypto().hash('sha1', Buffer.from(text, 'latin1'), 'hex');
 }

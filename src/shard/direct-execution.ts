@@ -70,6 +70,11 @@ export class DirectExecution {
     this.reply = shard.call.reply;
   }
 
+  /** Compiles the scripts that doors run ahead of their first calls, which would do that under their locks. */
+  prepareScripts(forMs: number): void {
+    this.#shard.call.host.scripts.compileShort(forMs);
+  }
+
   /**
    * Returns why the command was not executed. `unsaved` are the shards in which its client has writes that are not in
    * the AOF yet: a further write must not survive a crash without them.

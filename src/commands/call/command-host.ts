@@ -30,6 +30,8 @@ export interface ScriptRunner {
   exists(call: Call): void;
   flush(call: Call): void;
   show(call: Call): void;
+  /** Compiles the scripts that doors run, for about so long at most. It needs no lock. */
+  compileShort(forMs: number): void;
   readonly functions: FunctionRunner;
 }
 

@@ -17,6 +17,9 @@ export interface DoorThreadTask extends DoorTask {
   readonly rehearsalMs: number;
 }
 
+/** A large script of a job queue takes some 30 ms to compile. */
+const scriptsMsMax = 200;
+
 /** Serves until the letter `stop`. */
 export async function runDoor(task: DoorThreadTask): Promise<void> {
   const { values, shards } = task;
@@ -31,6 +34,7 @@ export async function runDoor(task: DoorThreadTask): Promise<void> {
   }
   freeStartGarbage();
   await rehearseFor(task.rehearsalMs, { values, commandNames: shards.commandNames, control, wire }, logger);
+  if (task.rehearsalMs > 0) door.links.direct?.prepareScripts(scriptsMsMax);
   watchGarbageCollection(thread.stats);
   // The main thread may be waiting for an answer, where it hears of nothing else.
   process.on('exit', () => {

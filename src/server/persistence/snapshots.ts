@@ -27,7 +27,7 @@ export interface SnapshotsHost extends Pick<Host, 'workers' | 'doors' | 'version
 const unusedLogBytes = 4096;
 /** The most snapshots that can be under way. Each has a thread of its own. */
 const snapshotsMax = 16;
-/** A thread takes some 20 MB, so it waits only for the next step of a rewrite. */
+/** A thread takes some 20 MB, so any but the first waits only for the next step of a rewrite. */
 const idleThreadMs = 300;
 
 /** Each shard's second log for a snapshot. Fewer shards have larger ones, up to the second size in all. */

@@ -1,6 +1,7 @@
 /** The scripts of a door and a worker, which share a store: what stays compiled, and how a suspended call is replayed. */
 import { afterEach, expect, test, vi } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
+import { crypto } from '../../../src/base/lazy-modules.ts';
 import { Call } from '../../../src/commands/call/call.ts';
 import type { ShardCommand } from '../../../src/commands/table/command.ts';
 import { flagsOf, fullNames, rows } from '../../../src/commands/table/table.ts';
@@ -32,7 +33,7 @@ function openThread(bench: CommandBench, isOnDoor: boolean) {
   };
   const executePart = () => (rows[call.id] as ShardCommand).execute(call);
   call.host = { ...call.host, handover, executePart, refusalOfWrite: () => '' };
-  const clock = { now: () => bench.nowMs } as ScriptsParts['clock'];
+  const clock = { now: () => bench.nowMs, uptimeMs: () => 0 } as ScriptsParts['clock'];
   const scripts = new Scripts(
     { clock, store: control.scripts, askDoor: undefined, log: (_, text) => log.push(text), leavesStateToOther: false },
     call,
@@ -44,7 +45,7 @@ function openThread(bench: CommandBench, isOnDoor: boolean) {
     scripts.evaluate(call, { isDigest: false, isReadOnly: false });
     return sink.take().toString();
   };
-  return { evaluate, handover, log };
+  return { evaluate, handover, log, scripts };
 }
 
 test('a script in use is compiled once, however many others are evicted', () => {
@@ -57,6 +58,17 @@ test('a script in use is compiled once, however many others are evicted', () => 
   }
   expect(bench.control.scripts.evictedCount).toBe(1000);
   expect(compile.mock.calls.filter(([, text]) => text === 'return "busy"')).toHaveLength(1);
+});
+
+test('a further door compiles the scripts that doors run ahead of their calls, and no others', () => {
+  const bench = new CommandBench();
+  const [worker, door] = [openThread(bench, false), openThread(bench, true)];
+  for (const text of ['return 1', 'return 2']) worker.evaluate(text);
+  bench.control.scripts.setShort(crypto().hash('sha1', 'return 1', 'hex'), true);
+  const compile = vi.spyOn(ScriptEngine.prototype, 'compile');
+  door.scripts.compileShort(100);
+  expect(compile.mock.calls.map(([, text]) => text)).toEqual(['return 1']);
+  expect([door.evaluate('return 1'), compile.mock.calls.length]).toEqual([':1\r\n', 1]);
 });
 
 // Other arguments stand for anything that differs between threads.
