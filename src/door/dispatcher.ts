@@ -267,8 +267,10 @@ export class Dispatcher {
   #executeHere(session: Session, request: Request): void {
     const { isImmediate, needsOnlySession } = rows[request.id] as DoorCommand;
     this.#send.closeRun();
+    const listensHere = session.listens && session.replies.forwarded === undefined;
+    const needsNoOrder = isImmediate === true || (isImmediate === 'unlessListening' && !listensHere);
     // Monitors would see MULTI before earlier commands.
-    const mayOvertake = isImmediate === true && !(needsOnlySession === true && session.modes.isMonitored);
+    const mayOvertake = needsNoOrder && !(needsOnlySession === true && session.modes.isMonitored);
     if (!session.replies.isSettled && !mayOvertake) return this.#hold(session, request, Wait.replies);
     const behind = mayOvertake ? undefined : this.#behindOf(session, request);
     if (behind === undefined) this.#executeNow(session, request);

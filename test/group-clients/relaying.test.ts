@@ -31,7 +31,7 @@ beforeAll(async () => {
   httpPort = await claimPort();
   const ports = await claimPorts(3);
   const config = { ...never, requirepass: password };
-  const witnessConfig = { witness: 'yes', 'http-port': String(httpPort), 'socket-driver': 'node' };
+  const witnessConfig = { witness: 'yes', 'http-port': String(httpPort), 'socket-driver': 'node', databases: '32' };
   [primary, replica, witness] = servers = await Promise.all([
     startMember(ports[0]!, ports, { ...config, 'io-threads': '2' }),
     startMember(ports[1]!, ports, { ...config, 'io-threads': '2' }, { shards: 1 }),
@@ -303,6 +303,7 @@ describe.each([['the primary', 0], ['another member', 2]])('a pipeline at %s wai
   test.each<[string, (i: number) => string[], (i: number) => string[]]>([
     ['transactions', () => ['MULTI', 'INCR n', 'EXPIRE n 600', 'EXEC'], (i) => [ok, queued, queued, `*2 :${i + 1} :1`]],
     ['SELECT', () => ['SELECT 0', 'INCR n', 'SELECT 99'], (i) => [ok, `:${i + 1}`, '-ERR DB index is out of range']],
+    ['PING and ECHO', () => ['PING', 'INCR n', 'ECHO a'], (i) => ['+PONG', `:${i + 1}`, '$1 a']],
     ['two databases', (i) => [`SELECT ${i % 2}`, 'INCR n'], (i) => [ok, `:${(i >> 1) + 1}`]],
     ['cached reads', () => ['CLIENT CACHING YES', 'MULTI', 'PTTL none', 'EXEC', 'INCR n'], (i) => [ok, ok, queued, '*1 :-2', `:${i + 1}`]],
   ])('with %s', async (name, linesOf, repliesOf) => {
@@ -317,6 +318,13 @@ describe.each([['the primary', 0], ['another member', 2]])('a pipeline at %s wai
     ).finally(() => process.kill(replica!.pid, 'SIGCONT'));
     expect(await replies).toEqual(units.flatMap(repliesOf));
   });
+});
+
+test('a client is closed whose SELECT the primary refuses in the middle of a pipeline', async () => {
+  const client = await logIn(witness!);
+  await say(client, 'GET n');
+  expect(await say(client, 'SET n 1', 'SELECT 20')).toEqual(['+OK', '-ERR DB index is out of range']);
+  expect(await next(client)).toBe('closed');
 });
 
 test('a member shows its subscribers, its caching clients, and the commands that it passes on', async () => {

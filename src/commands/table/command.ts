@@ -89,8 +89,11 @@ export interface DoorCommand extends RowBase {
   readonly place: 'door';
   /** Whether nodes say the command to each other, and clients are not told of it. */
   readonly isInternal?: true;
-  /** Whether the command concerns nothing that shards answer, and so does not wait for the client's earlier commands. */
-  readonly isImmediate?: true;
+  /**
+   * Whether the command concerns nothing that shards answer, and so does not wait for the client's earlier commands.
+   * With `unlessListening` a listener's does, since its reply tells that all messages so far have come.
+   */
+  readonly isImmediate?: true | 'unlessListening';
   /** Whether the command needs nothing of the node but its session, so that any node may execute it for the client. */
   readonly needsOnlySession?: true;
   /** Says that the command changes what its client listens to. With `ends` it only takes away. */
