@@ -79,7 +79,7 @@ export const faults: readonly Fault[] = [
   { name: 'successor cut off once it is elected', weight: 3, topologies: synchronous, play: cutSuccessor },
   { name: 'primary and one replica cut off', weight: 3, topologies: ['group'], play: splitOff },
   { name: 'replicas cut off under a quiet cache', weight: 1, topologies: ['group'], play: cutReplicas },
-  { name: 'expiry extended late', weight: 1, topologies: replicated, feature: 'replicas', play: extendExpiry },
+  { name: 'expiry extended late', weight: 2, topologies: replicated, play: extendExpiry },
   { name: 'memory limit', weight: 0, play: limitMemory },
   { name: outageName, weight: 0, play: ({ world }) => world.archive!.outage(world.scheduler.spread(100, 8000)) },
   { name: 'BGSAVE', weight: 3, feature: 'snapshots', play: (scene) => inBackground(scene, 'BGSAVE') },

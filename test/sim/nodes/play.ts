@@ -104,17 +104,22 @@ function* story(world: World, lots: readonly Fault[], restMs: number, hasRoutine
   const ends = [...clients, ...listeners].map((client) => world.spawn(client.run()));
   const watcher = new StreamWatcher();
   if (plan.isWatched) ends.push(world.spawn(watcher.run(world, world.nodes[0]!)));
-  for (let count = 0; count < plan.episodeCount && lots.length > 0; count++) {
+  const episodes = Array<readonly Fault[]>(lots.length > 0 ? plan.episodeCount : 0).fill(lots);
+  // Among other faults, a full sync mostly hides what this one has done.
+  if (hasRoutine && lots.length > 0 && plan.nodeCount > 1 && scheduler.chance(0.7)) {
+    episodes.unshift(faults.filter(({ name }) => name === 'expiry extended late'));
+  }
+  for (const [count, drawnFrom] of episodes.entries()) {
     world.isInEpisode = true;
     if (plan.hasQueue) yield* sendCrowd(world, requests);
-    yield* episode(world, pairs, lots);
+    yield* episode(world, pairs, drawnFrom);
     world.endRepair();
     pairs = yield* settle(world);
     world.isInEpisode = false;
     // The full sync of a later episode would hide a difference.
     world.isHalted = true;
     yield* checkSavesEnd(world);
-    if (count < plan.episodeCount - 1) yield* checkCopies(world, pairs);
+    if (count < episodes.length - 1) yield* checkCopies(world, pairs);
     if (world.archive !== undefined) yield* world.all(pairs.map(({ primary }) => world.archive!.noteMoment(primary)));
     pairs = yield* settleAndDefine(world, pairs, false);
     world.isHalted = false;
