@@ -47,7 +47,7 @@ test.runIf(isLong)('a snapshot, a replica and the AOF deoptimize few functions o
       appendonly: 'no',
       'repl-diskless-sync-delay': '0',
     },
-    environment: { NODE_OPTIONS: `--require=${preload}`, TESSERA_ASSERT_ALL: 'no' },
+    environment: { NODE_OPTIONS: `--require=${preload}`, TESSERA_ASSERT_ALL: 'no', TESSERA_HEAD_START: '' },
   });
   const admin = await connect(server);
   const clients = await Promise.all(Array.from({ length: clientCount }, () => connect(server)));
@@ -83,7 +83,7 @@ test.runIf(isLong)('a snapshot, a replica and the AOF deoptimize few functions o
     replicaAgain: await during(sync),
   };
   expect(await admin.call('INFO', 'stats')).toContain('sync_full:2');
-  expect(trace(), "the trace is the door's").toMatch(/dispatch|takeAll|tryExecute|executeShared/);
+  expect(/dispatch|takeAll|parseNext|nextPiece|enterShards/.test(trace()), "the trace is the door's").toBe(true);
   for (const [event, names] of Object.entries(lost)) {
     expect(names.length, `${event}: ${names.join(' ')}`).toBeLessThanOrEqual(
       deoptimizationsMax[event.endsWith('Again') ? 'again' : 'first'],
