@@ -73,6 +73,9 @@ export function takeExtensions(core: CoreContext, senderId: string, { extensions
   const told = whatItTells(core, sender, extensions);
   const fields = Object.keys(told) as (keyof typeof told)[];
   if (fields.some((field) => told[field] !== sender[field])) core.change(senderId, told);
+  // A node may have become a replica before it knew its primary's shard.
+  const { shardId } = extensions;
+  if (shardId && senderId === core.me.primaryId && shardId !== core.me.shardId) core.change(core.me.id, { shardId });
 }
 
 function whatItTells({ state }: CoreContext, sender: NodeInfo, extensions: PingExtensions): Pick<NodeInfo, ToldField> {
