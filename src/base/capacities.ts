@@ -140,6 +140,10 @@ export const effectLogBytes = 64 * 1024 * 1024;
 export const snapshotLogBytes = 2 * 2 ** 20;
 /** The size of the chunks in that log, which are taken only when they are whole. */
 export const snapshotChunkBytes = 64 * 1024;
+/** Each shard's second log for a snapshot, for values that find no room in the first. Its pages are seldom touched. */
+export const overflowLogBytesMin = 8 * 2 ** 20;
+/** Fewer shards have larger ones, up to this size in all. */
+export const overflowLogsBytes = 32 * 2 ** 20;
 /** A step of a snapshot's walk ends after so many keys or so. */
 export const walkStepKeys = 64;
 /** It also ends with the bucket in which it has come to so many bytes. */
@@ -150,6 +154,8 @@ export const spoolBytesMax = 16 * 2 ** 20;
 export const mergedBytesAtOnce = 128 * 1024;
 /** The file does not go on while more bytes than this are still to be handed on. */
 export const snapshotPausingBytes = 2 * 2 ** 20;
+/** With no more data, shards write the first bases of an AOF at once, while clients wait. */
+export const lockedBaseBytesMax = 4 * 1024 * 1024;
 /** The log through which the keys of an AOF's base are written as commands. */
 export const baseRingBytes = 64 * 1024;
 /** The bytes of a file that are read at a time while it is loaded. */
@@ -227,7 +233,7 @@ export const routedStretch = 256;
 // Slot migration.
 
 /** The size of each shard's log of keys and changes that the door has not sent yet. */
-export const tapBytes = 4 * 1024 * 1024;
+export const tapBytes = 8 * 1024 * 1024;
 /** The bytes that are taken from such a log at a time. */
 export const migrationPieceBytes = 128 * 1024;
 /** When more bytes than this are sent and not applied yet, the walk through the keys waits. */

@@ -17,7 +17,7 @@ import type { Accounting } from './accounting.ts';
 import type { SuspendedMarks } from './held-marks.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
-import { isPlain, plainArgcOf, WorkBound } from './work-bound.ts';
+import { hasQuickValues, plainArgcOf, WorkBound } from './work-bound.ts';
 
 /** Plain data. */
 export interface SuspendedCall {
@@ -57,7 +57,7 @@ export class ScriptHandover implements Handover {
     let isQuick = slots.length > 0 && made.argc <= plainArgcOf[made.id]!;
     for (let i = 0; isQuick && i < slots.length; i++) {
       const shard = slots[i]! % keyspaces.length;
-      isQuick = isPlain(keyspaces[shard]!, call.db) && !this.#shard.isTapped(shard);
+      isQuick = hasQuickValues(keyspaces[shard]!, call.db) && !this.#shard.isTapped(shard);
     }
     return isQuick || call.ofMade(made, this.#isWithinBound);
   }

@@ -51,7 +51,7 @@ export function isScript(id: number): boolean {
 }
 
 /** Whether the quick commands of a database take a few steps, whatever their keys are. */
-export function isPlain(keyspace: Keyspace, db: number): boolean {
+export function hasQuickValues(keyspace: Keyspace, db: number): boolean {
   keyspace.arena.refresh();
   return !keyspace.arena.hasLargeValues && keyspace.expiringFieldsCount(db) === 0 && !hasSlowValues(keyspace);
 }

@@ -14,7 +14,8 @@ const infoOf = async (server: Server, ...sections: string[]) =>
 async function alertsOf(servers: readonly Server[]) {
   const infos = await Promise.all(servers.map((server) => infoOf(server, 'ALL')));
   const primaryCount = infos.filter((info) => info.get('role') === 'master').length;
-  const counts = infos.flatMap((info) => info.get('connected_slaves') ?? []).map(Number);
+  const withData = infos.filter((info) => info.get('group_role') !== 'witness');
+  const counts = withData.map((info) => Number(info.get('connected_slaves')));
   return [
     primaryCount === 0 && 'no primary',
     primaryCount > 1 && 'several primaries',
@@ -37,7 +38,7 @@ test('alerts fire for a replica that loads and for a lost majority, and not for 
   const [primary, replica, witness] = servers;
   expect(await alertsOf(servers)).toEqual([]);
   for (const server of [replica, witness]) expect(await linkOf(server)).toEqual(['master', 'up', false]);
-  expect((await infoOf(witness, 'replication')).get('connected_slaves')).toBe('0');
+  expect((await infoOf(witness, 'ALL')).get('connected_slaves')).toBe('0');
 
   const figures = async () => {
     const info = await infoOf(primary);

@@ -83,7 +83,6 @@ const others: Record<string, readonly string[]> = {
     'dictionary-trainer smallBytesMax sampleBytesMax restCount',
     'busy-channels hashCount',
     'replies ungroupedMax',
-    'first-bases lockedBaseBytesMax',
     'shared-answers requestBytesMax',
     'main-calls shortRequestBytes',
     'limit unitBytes overstatedUnitsMax growthStepBytes',

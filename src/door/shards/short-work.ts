@@ -3,7 +3,7 @@ import { effectBytesMin, unseenArgumentsMax } from '../../base/capacities.ts';
 import { commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../../channel/records.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Shard } from '../../shard/shard.ts';
-import { isPlain, plainArgcOf, WorkBound } from '../../shard/work-bound.ts';
+import { hasQuickValues, plainArgcOf, WorkBound } from '../../shard/work-bound.ts';
 
 const bound = new WorkBound();
 
@@ -47,7 +47,7 @@ function arePlain(shard: Shard, db: number): boolean {
 }
 
 function isPlainIn(shard: Shard, index: number, db: number): boolean {
-  return isPlain(shard.keyspaces[index]!, db) && !shard.isTapped(index);
+  return hasQuickValues(shard.keyspaces[index]!, db) && !shard.isTapped(index);
 }
 
 /** Whether the commands of the part do little work in all, and read nothing from disk. */

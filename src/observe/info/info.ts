@@ -11,7 +11,7 @@ import { groupFields } from './group-section.ts';
 import { keySizeFields } from './keysizes-section.ts';
 import { memoryFields } from './memory-section.ts';
 import { persistenceFields } from './persistence-section.ts';
-import { type ReplicationContext, replicationFields } from './replication-section.ts';
+import { replicationFields } from './replication-section.ts';
 import { requestFields, requestStatFields } from './requests-section.ts';
 import { SectionText } from './section-text.ts';
 import type { DoorTask, Field, InfoContext, Section } from './section.ts';
@@ -68,8 +68,7 @@ const sectionTexts = new Map(sections.map((section) => [section, new SectionText
  * Returns the text. `wanted` has the words of the request in any letter case; without any, the default sections are meant.
  * Unknown words add nothing. `kept` has sections that need not be written anew, and gets those that may be kept.
  */
-export function infoText(wanted: readonly string[], given: InfoContext, kept?: Map<Section, string>): string {
-  const context = contextFor(wanted, given);
+export function infoText(wanted: readonly string[], context: InfoContext, kept?: Map<Section, string>): string {
   const texts: string[] = [];
   for (const section of chosenSections(wanted)) {
     if (section.isThere?.(context) === false) continue;
@@ -84,10 +83,9 @@ export function infoText(wanted: readonly string[], given: InfoContext, kept?: M
 
 /** Resolves with the same text. The thread goes on with other work while doors answer, and at each `pause`. */
 export async function infoTextInSlices(
-  wanted: readonly string[], given: InfoContext,
+  wanted: readonly string[], context: InfoContext,
   pause: () => Promise<void>, ask: (task: DoorTask) => Promise<unknown[]>,
 ): Promise<string> {
-  const context = contextFor(wanted, given);
   const texts: string[] = [];
   for (const section of chosenSections(wanted)) {
     if (section.isThere?.(context) === false) continue;
@@ -101,10 +99,6 @@ export async function infoTextInSlices(
 /** Whether the text needs answers of the doors, or has sections whose size depends on the load. */
 export function takesLong(wanted: readonly string[], source: InfoContext['source']): boolean {
   return chosenSections(wanted).some(({ isDefault, task }) => !isDefault || task?.({ source }) !== undefined);
-}
-
-function contextFor(wanted: readonly string[], context: InfoContext): ReplicationContext {
-  return { ...context, isForAll: wanted.some((word) => /^(?:all|everything)$/i.test(word)) };
 }
 
 function chosenSections(wanted: readonly string[]): readonly Section[] {

@@ -5,19 +5,15 @@ import { hundredths, nothingOf, type Field, type InfoContext } from './section.t
 
 export interface ReplicationContext extends InfoContext {
   readonly source: InfoContext['source'] & { readonly groupObserver?: GroupObserver | undefined };
-  /** Whether the request is for all sections, as those of monitoring agents are. */
-  readonly isForAll?: boolean;
 }
 
 export function replicationFields(context: ReplicationContext): readonly Field[] {
-  const { source, replication, nowMs, seesPrimary, isForAll } = context;
+  const { source, replication, nowMs, seesPrimary } = context;
   const { values } = source.config;
   const { history, backlog, failover } = replication;
   const replicas = replication.replicas.filter(({ isBackup }) => isBackup !== true);
   const link = linkOf(context);
   const following = seesPrimary === true ? undefined : link;
-  // A usual alert expects each server that has connected_slaves, but one, among the replicas.
-  const countsReplicas = !(isForAll === true && values.witness && values.group.length > 0);
   const goodCount = goodReplicaCount(values, replicas, nowMs);
   return [
     ['role', following === undefined ? 'master' : 'slave'],
@@ -28,7 +24,7 @@ export function replicationFields(context: ReplicationContext): readonly Field[]
       ['slave_read_only', values['replica-read-only'] ? 1 : 0],
       ['replica_announced', values['replica-announced'] ? 1 : 0],
     ] as const),
-    ...(countsReplicas ? [['connected_slaves', replicas.length] as const] : []),
+    ['connected_slaves', replicas.length],
     ...(goodCount === undefined ? [] : [['min_slaves_good_slaves', goodCount] as const]),
     ...replicas.map((replica, i) =>
       [`slave${i}`, `ip=${replica.ip},port=${replica.port},state=${replica.state},offset=${replica.offset},lag=${lagSeconds(replica, nowMs)}`] as const),

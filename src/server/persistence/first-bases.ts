@@ -1,4 +1,5 @@
 /** Has the shards log into a generation that is in preparation, and gives it bases with the data in memory. */
+import { lockedBaseBytesMax } from '../../base/capacities.ts';
 import type { LogPlace } from '../../persistence/compaction.ts';
 import { LogLengths } from '../../persistence/log-lengths.ts';
 import { syncGeneration } from '../../persistence/sync-generation.ts';
@@ -6,9 +7,6 @@ import type { Host } from '../host.ts';
 import { carryOut } from './carry-out.ts';
 import type { LogCompaction, RunningLogs } from './log-compaction.ts';
 import type { Snapshots } from './snapshots.ts';
-
-/** With no more data, shards write the first bases of an AOF at once, while clients wait. */
-const lockedBaseBytesMax = 4 * 1024 * 1024;
 
 type Surroundings = Parameters<typeof carryOut>[0] & Pick<Host, 'config' | 'pool'>;
 

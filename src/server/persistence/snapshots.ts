@@ -5,7 +5,7 @@
  */
 import { dirname, join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import { snapshotLogBytes } from '../../base/capacities.ts';
+import { overflowLogBytesMin, overflowLogsBytes, snapshotLogBytes } from '../../base/capacities.ts';
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { noteDroppedRings, shrinkRing } from '../../base/system-memory.ts';
 import { bytesOfLogs, EffectLog, headerBytes } from '../../effects/effect-log.ts';
@@ -30,8 +30,6 @@ const snapshotsMax = 16;
 /** A thread takes some 20 MB, so any but the first waits only for the next step of a rewrite. */
 const idleThreadMs = 300;
 
-/** Each shard's second log for a snapshot. Fewer shards have larger ones, up to the second size in all. */
-const [overflowLogBytesMin, overflowLogsBytes] = [8 * 2 ** 20, 32 * 2 ** 20];
 
 const lossTexts: Record<SnapshotLoss, string> = {
   [SnapshotLoss.none]: '',

@@ -85,7 +85,7 @@ export class ThreadRule {
   decide({ doors, workers, allShardsHeld = 0, mayPass, stuckCount, usedBytes, indexes, freeCores }: Load): Decision {
     const indexers = indexes === undefined ? 1
       : this.#indexers.next(workers.slice(0, indexes.workerCount), Math.ceil(indexes.usedBytes / bytesPerIndexer) || 1, freeCores);
-    // During a slot migration workers execute what doors do otherwise, so there are as many.
+    // Slow commands and background work grow with the load of the doors, so there are as many workers.
     const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, indexers, Math.ceil(usedBytes / bytesPerWorker));
     const excess = allShardsHeld - serialShareMax * doors.reduce((sum, share) => sum + share, 0);
     this.#serialExcess += (excess - this.#serialExcess) * newestWeight;

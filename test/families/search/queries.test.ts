@@ -30,8 +30,7 @@ const ownIndexes = async ({ client }: ClusterMember): Promise<string[]> =>
 let server: Server;
 let single: RespClient;
 beforeAll(async () => {
-  // The test of SKIPINITIALSCAN fails on an old server: see the order of writes in shard/key-readers.ts.
-  server = await startTessera({ shards: 3, environment: { TESSERA_HEAD_START: '' } });
+  server = await startTessera({ shards: 3 });
   single = await connect(server);
   await single.pipeline([create, ...documents]);
 });

@@ -162,10 +162,14 @@ export class ClusterClient {
   #doorCall(reply: ReplyWriter, words: readonly string[]): DoorCall {
     const config = { values: { 'cluster-enabled': this.node !== undefined, group: [] } };
     const logger = { warning: (_: string, details: unknown) => this.warnings.push(details) };
-    const server = { cluster: this.node, config, logger, stats: { countError: () => undefined }, settleWrites: async () => () => undefined };
+    const replication = { isReplica: false, slotMarks: { async announceTaking() {}, async replicated() {} } };
+    const stats = { countError: () => undefined };
+    const server = { cluster: this.node, config, logger, replication, stats, settleWrites };
     return new DoorCall(this.session as unknown as Session, server as unknown as Node, reply, Request.of(0, words.map((word) => Buffer.from(word, 'latin1'))));
   }
 }
+
+const settleWrites = async () => () => undefined;
 
 function findRow(words: readonly string[]): DoorCommand | string {
   const name = words[0]!.toLowerCase();

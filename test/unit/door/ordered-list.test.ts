@@ -5,6 +5,7 @@ import { Setting } from '../../../src/channel/control.ts';
 import { Behind } from '../../../src/door/deliveries.ts';
 import { KeyEvent } from '../../../src/effects/key-events.ts';
 import { Message } from '../../../src/messages/message.ts';
+import { Request } from '../../../src/protocol/request.ts';
 import { MainCalls } from '../../../src/server/doors/main-calls.ts';
 import { DoorRig } from './door-rig.ts';
 
@@ -80,8 +81,8 @@ it('a subscriber is closed once too many of those wait', async () => {
 
 it('a reply of the main thread follows the messages that have come meanwhile', async () => {
   const { rig, listener: { session }, heard } = await open();
-  const main = new MainCalls(() => rig.door, { post() {} } as never);
-  main.execute(session, { copy() {} } as never);
+  const main = new MainCalls(() => rig.door, { post() {}, postShort() {} } as never);
+  main.execute(session, Request.of(0, [Buffer.from('DEBUG')]));
   await leaveEventInRing(rig);
   main.append(session, Buffer.from('reply '), 0, 6);
   main.read(session, { kind: 'done', client: session.index });

@@ -75,7 +75,9 @@ export class Schedule {
       for (const { links } of this.rig.doors) orderBatches(links, handle);
     };
     const pool = { control, links: node.logs, prepareStream };
-    const host = { logControl, door, order: () => Promise.resolve(), doors: { prepareStream() {} }, workers: { prepareStream() {} }, pool };
+    const config = { values: { 'client-output-buffer-limit': { replica: { hardBytes: 0 } } } };
+    const threads = { doors: { prepareStream() {} }, workers: { prepareStream() {} } };
+    const host = { config, logControl, door, order: () => Promise.resolve(), ...threads, pool };
     const append = (bytes: Uint8Array, offset: number, length: number): void => { this.stream += Buffer.from(bytes.subarray(offset, offset + length)).toString('latin1'); };
     const stream = await ShardStream.open(host as unknown as Parameters<typeof ShardStream.open>[0], { append, position: 0 });
     door.services.afterReplies = () => stream.pump();

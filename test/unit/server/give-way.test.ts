@@ -15,6 +15,7 @@ test.each([
     disk: { isStalled: true, holdsReplies: true, writeWaitMs },
     logger: { warning() {} },
     pool: { effectLogs: [] },
+    stuckShards: { areAny: false },
   } as never;
   const feed = { replicas: [{ syncName: 'b', isOnline: true, leasedAtMs: 0, hasSlowDisk }] };
   const primary = new SyncPrimary(host, feed as never, { inSync: [], timeoutMs: 100 } as never, {} as never);

@@ -1,6 +1,6 @@
 /** Tests what a door executes itself, and what it leaves to a shard's worker. */
 import { describe, expect, it } from 'vitest';
-import { effectBytesMin } from '../../../../src/base/capacities.ts';
+import { effectBytesMin, tapBytes } from '../../../../src/base/capacities.ts';
 import { keySlot } from '../../../../src/base/crc16.ts';
 import { Setting } from '../../../../src/channel/control.ts';
 import { firstCommandOf } from '../../../../src/channel/records.ts';
@@ -87,7 +87,7 @@ describe('a door', () => {
   });
 
   it.each([
-    [effectBytesMin * 2, 'RENAME {moving}large {moving}other'],
+    [tapBytes, 'RENAME {moving}large {moving}other'],
     [effectBytesMin / 2, 'SET moving v', 'EXPIRE {moving}large 1000', 'RENAME {moving}large {moving}other'],
   ])('writes to migrating slots while their feed of %d bytes has room for it', async (bytes, ...forWorker) => {
     const rig = new DoorRig(1, { doorsExecute: true });
