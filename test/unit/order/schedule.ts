@@ -119,6 +119,7 @@ export class Schedule {
         runner.release(shard.index);
       }
       hasLock = !hasLock && runner.acquire(shard.index);
+      if (!hasLock) worker.deferred.flush();
       isAwake = hasLock || worker.isItsTurn;
     });
   }
