@@ -16,7 +16,7 @@ import {
   SKIPPED_PAGES, TOUCHED_PAGES,
 } from './layout.ts';
 import { BIN_COUNT, binOf } from './size-classes.ts';
-import { bufferOf, type WasmMemory } from './wasm-memory.ts';
+import { bufferOf, expectLargeOffsets, type WasmMemory } from './wasm-memory.ts';
 
 const hugeFromPages = 1024;
 
@@ -243,6 +243,7 @@ export class SharedPages {
     this.u16 = new Uint16Array(buffer, 0, bytes / 2);
     this.i32 = new Int32Array(buffer, 0, bytes / 4);
     this.f64 = new Float64Array(buffer, 0, bytes / 8);
+    if (bytes > 2 ** 31 && this.#viewPages * PAGE_BYTES <= 2 ** 31) expectLargeOffsets();
     this.#viewPages = pages;
   }
 

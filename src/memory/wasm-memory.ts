@@ -57,6 +57,14 @@ export function bufferOf(memory: WasmMemory): SharedArrayBuffer {
   return toResizableBuffer.call(memory);
 }
 
+/**
+ * Prepares all threads for offsets of 2^31 and more. Maglev, V8's middle compiler, takes each index for an int32 however
+ * often that has failed, so hot functions would be compiled and thrown away hundreds of times a second.
+ */
+export function expectLargeOffsets(): void {
+  setFlagsFromString('--no-maglev');
+}
+
 /** Compiles the code of a module, which any number of memories can be used with. */
 export function compileWasm(code: Uint8Array): object {
   codeLoads.count++;

@@ -1,5 +1,5 @@
 /** Routine events throw little of a warm door's optimized code away. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect as connectSocket } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -89,5 +89,24 @@ test.runIf(isLong)('a snapshot, a replica and the AOF deoptimize few functions o
       deoptimizationsMax[event.endsWith('Again') ? 'again' : 'first'],
     );
   }
+  await server.kill();
+});
+
+test.runIf(isLong)('a shard beyond 2 GiB keeps its optimized code', async () => {
+  const preload = join(makeTempDir('trace'), 'trace.cjs');
+  writeFileSync(preload, "require('node:v8').setFlagsFromString('--trace-deopt --redirect-code-traces');");
+  const server = await startTessera({
+    shards: 1,
+    asOperatorsDo: true,
+    environment: { NODE_OPTIONS: `--require=${preload}`, TESSERA_ASSERT_ALL: 'no', TESSERA_HEAD_START: '1' },
+  });
+  const client = await connect(server);
+  for (let round = 0; round < 300; round++) {
+    await client.pipeline(Array.from({ length: 1000 }, (_, i) => ['HSET', `hash:${round % 50}:${i}`, 'field', round]));
+  }
+  const traces = readdirSync(server.dir).filter((name) => name.endsWith('.asm'));
+  const trace = traces.map((name) => readFileSync(join(server.dir, name), 'latin1')).join('');
+  expect(trace).toContain('deoptimiz');
+  expect(trace.split('reason: not int32').length).toBeLessThan(50);
   await server.kill();
 });
