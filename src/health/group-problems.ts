@@ -23,8 +23,9 @@ function memberProblem({ address, role, condition, lagBytes, canVote, canWrite }
   }
   if (!canVote || !canWrite) {
     const what = [!canVote && 'its votes', !canWrite && 'its data'].filter((part) => part !== false).join(' or ');
-    const detail = `Do not count on it in ${canVote ? 'a failover' : 'an election'} until its disk has room or is repaired. Its log says what fails.`;
-    return { ...problem(canWrite ? 'member-cannot-vote' : 'member-cannot-write', 'warning', `the ${role} ${address} cannot write ${what} to disk`, detail), nodeId: address };
+    const detail = `Do not count on it in ${canVote ? 'a failover' : 'an election'} until it is repaired. ` +
+      'Its log says whether its disk is full or fails, or whether it is stuck.';
+    return { ...problem(canWrite ? 'member-cannot-vote' : 'member-cannot-write', 'warning', `the ${role} ${address} cannot write ${what}${canVote ? '' : ' to disk'}`, detail), nodeId: address };
   }
   // Without a primary there is nobody to be in sync with.
   if (condition !== 'not in sync' || primary === null) return false;

@@ -20,6 +20,7 @@ import { rehearses } from './rehearsal/rehearsal-time.ts';
 import { sizeFilePool } from './threads/file-pool.ts';
 import { startWorker } from './threads/start-thread.ts';
 import { workersAtRest } from './threads/thread-rule.ts';
+import { enterDirectory } from './threads/working-directory.ts';
 
 type RunCommandLine = Extract<CommandLine, { action: 'run' }>;
 
@@ -37,8 +38,8 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   const refusal = tooFewFiles(config, openFilesMax()) ?? tooLittleAddressSpace(config.values);
   if (refusal !== undefined) refuse(refusal);
   sizeFilePool(shards, config.values['cluster-enabled'] || config.values.group.length > 0);
-  process.chdir(dir);
-  config.onChange(['dir'], (values) => process.chdir(values.dir));
+  enterDirectory(dir);
+  config.onChange(['dir'], (values) => enterDirectory(values.dir));
   const threads = isSmall(config.values) ? [] : Array.from({ length: config.values['io-threads-always-active'] ? shards : workersAtRest(shards) }, () => startWorker(rehearses(config.values)));
   const { runNode } = await import('./run-node.ts');
   await runNode(config, [...warnings, ...reductions, ...addressSpaceWarnings(config.values)], threads);

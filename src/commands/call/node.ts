@@ -150,6 +150,8 @@ export interface DumpReload {
 
 /** Snapshots on disk and the append-only files. */
 export interface LogFiles {
+  /** `loss` is '' while the files are where a start would find them. */
+  readonly directory: { readonly loss: string };
   readonly saves: Saves;
   readonly compaction: Compaction;
   readonly backup: Backups;

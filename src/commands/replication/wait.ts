@@ -44,7 +44,7 @@ export const waitaof = doorRow('waitaof', {
     let look: (() => void) | undefined;
     const sync = async (): Promise<void> => {
       await syncTogether(persistence);
-      if (persistence.isLogging) synced = 1;
+      if (persistence.isLogging && persistence.directory.loss === '') synced = 1;
       look?.();
     };
     // A sync that fails is not told to the client, which waits until its time is over.

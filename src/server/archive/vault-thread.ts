@@ -3,10 +3,12 @@ import { Piscina } from 'piscina';
 import type { ArchiveAccess, Vault } from '../../archive/vault.ts';
 import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
+import { reenterDirectory } from '../threads/working-directory.ts';
 
 const callsAtOnceMax = 16;
 
 export function vaultInThread(access: ArchiveAccess): Vault {
+  reenterDirectory();
   const pool = new Piscina({
     filename: threadEntry('archive'), minThreads: 1, maxThreads: 1, concurrentTasksPerWorker: callsAtOnceMax, atomics: 'disabled', resourceLimits: threadLimits('snapshot'),
   });

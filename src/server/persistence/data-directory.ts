@@ -20,6 +20,7 @@ import {
 import { incrementName, manifestName } from '../../persistence/manifest.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import type { Host } from '../host.ts';
+import { reenterDirectory } from '../threads/working-directory.ts';
 import type { UnloadedFile } from './ignored-dump.ts';
 
 type Surroundings = Pick<Host, 'config' | 'logger' | 'pool'>;
@@ -79,9 +80,8 @@ export class DataDirectory {
     const loss = await this.#findLoss(looksAtFiles).catch(() => this.loss);
     // The node itself may have gone on to other files meanwhile.
     if (state === this.#state) this.#setLoss(loss);
-    const found = this.loss;
-    if (found !== '') await this.#reenter().catch(() => undefined);
-    return found;
+    if (this.loss !== '') reenterDirectory();
+    return this.loss;
   }
 
   /**
@@ -111,13 +111,6 @@ export class DataDirectory {
 
   get #sequences(): number[] {
     return this.#host.pool.effectLogs.map(({ words }) => words[LogWord.fileSequence]!);
-  }
-
-  /** Makes a new `dir` the working directory, without which Node starts no thread. */
-  async #reenter(): Promise<void> {
-    const { dir } = this.#host.config.values;
-    const inode = await inodeOf(dir);
-    if (inode !== undefined && inode !== (await inodeOf('.'))) process.chdir(dir);
   }
 
   async #findLoss(looksAtFiles: boolean): Promise<string> {
@@ -156,6 +149,7 @@ export class DataDirectory {
   #setLoss(loss: string): void {
     if (loss === this.loss) return;
     this.loss = loss;
+    reenterDirectory();
     if (loss === '') this.#host.logger.notice('The data files are in place again');
     else this.#host.logger.warning(`WARNING ${loss}, so a start would not find the data that is in memory`);
   }

@@ -39,7 +39,7 @@ import { DumpFile } from './dump-file.ts';
 import { writeFirstBases } from './first-bases.ts';
 import { loadThroughDoor } from './foreign-loader.ts';
 import type { Host } from '../host.ts';
-import { recordOwnDump, reportIgnoredDump } from './ignored-dump.ts';
+import { recordNewerDump, recordOwnDump, reportIgnoredDump } from './ignored-dump.ts';
 import { LogCompaction } from './log-compaction.ts';
 import { loadInPlace } from './load-in-place.ts';
 import { LoadWatch } from './load-watch.ts';
@@ -321,6 +321,7 @@ export class Persistence {
       const newer = reportIgnoredDump(this.#logger, path, this.root, logPaths);
       // redis-server writes its snapshot at a stop, behind append-only files with the same data.
       if (plan.kind === 'own') this.directory.unloaded = newer;
+      if (plan.kind === 'own' && newer !== undefined) await recordNewerDump(this.root, path);
     }
     this.#startLogThread();
     const startMs = clock.now();
@@ -451,7 +452,7 @@ export class Persistence {
       if (error instanceof SnapshotError && error.isCancelled && this.#everySecond !== undefined) {
         return await this.snapshots.prepare().then(() => this.#follow(isWanted));
       }
-      if (isWanted) this.#logger.warning('Could not begin the append only files', { error: error as Error });
+      if (isWanted) this.#logger.warning(`Could not begin the append only files: ${(error as Error).message}`);
       throw isWanted ? new Error('Unable to turn on AOF. Check server logs.', { cause: error }) : error;
     });
   }

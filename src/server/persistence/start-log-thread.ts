@@ -5,6 +5,7 @@ import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
 import type { LogTask } from '../../persistence/log-thread.ts';
 import type { Host } from '../host.ts';
+import { reenterDirectory } from '../threads/working-directory.ts';
 
 type Surroundings = Pick<Host, 'config' | 'logControl' | 'onFault' | 'pool'>;
 
@@ -19,6 +20,7 @@ export function startLogThread(server: Surroundings, logger: ServerLogger, root:
     appendFilename: config.values.appendfilename,
     loggerPort: logger.portFor('log'),
   };
+  reenterDirectory();
   const logPool = new Piscina({
     filename: threadEntry('log'),
     minThreads: 1,

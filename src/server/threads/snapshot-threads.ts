@@ -5,7 +5,7 @@
  */
 import type { Piscina } from 'piscina';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
-import { isStartFailure, type StartFailures } from './start-failures.ts';
+import type { StartFailures } from './start-failures.ts';
 import { startThread } from './start-thread.ts';
 import { restMs } from './thread-rule.ts';
 
@@ -39,7 +39,8 @@ export class SnapshotThreads {
     try {
       return await thread.run(...words);
     } catch (error) {
-      if (isStartFailure(error)) await this.#end(thread);
+      // A pool whose thread has failed to start would keep the next task for ever.
+      await this.#end(thread);
       throw error;
     } finally {
       const idleMs = thread === this.#threads.keys().next().value ? restMs : this.#idleMs;

@@ -2,9 +2,11 @@
 import { Piscina } from 'piscina';
 import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
+import { ensureDirectory } from './working-directory.ts';
 
 /** If the system refuses the thread, either this throws or the first task is rejected (start-failures.ts). */
 export function startThread(kind: 'shard' | 'door' | 'search' | 'snapshot'): Piscina {
+  ensureDirectory();
   const thread = new Piscina({
     filename: threadEntry(kind), minThreads: 1, maxThreads: 1, atomics: 'disabled', name: 'default',
     resourceLimits: threadLimits(kind === 'search' ? undefined : kind),

@@ -36,6 +36,7 @@ test('a start tells of newer data that it does not load, and of no other', async
   await old.client.call('SAVE');
   await old.server.stop();
 
+  await (await start(dir, 'yes')).server.stop();
   const logged = await start(dir, 'yes', '3600 1');
   expect([await logged.client.call('GET', 'a'), await logged.problems()]).toEqual([
     'new',
@@ -74,6 +75,27 @@ test.each([
   },
 );
 
+test.each(['yes', 'no'])(
+  'with appendonly %s, a directory that is created again can be used at once',
+  async (appendonly) => {
+    const dir = makeTempDir('again');
+    const { server, client, facts } = await start(dir, appendonly);
+    const lastStatus = async (job: string) => {
+      await client.call(job);
+      await until('the job has ended', async () => !/in_progress:1|scheduled:1/.test((await facts()).info));
+      return new RegExp(`last_${job.toLowerCase().replace('aof', '')}_status:(\\w+)`).exec((await facts()).info)![1];
+    };
+    await client.call('SET', 'a', 1);
+    rmSync(dir, { recursive: true });
+    expect(await lastStatus('BGSAVE')).toBe('err');
+    mkdirSync(dir);
+    for (const value of ['no', appendonly]) await client.call('CONFIG', 'SET', 'appendonly', value);
+    expect([await lastStatus('BGREWRITEAOF'), await lastStatus('BGSAVE')]).toEqual(['ok', 'ok']);
+    await server.stop();
+    expect(await (await start(dir, appendonly)).client.call('GET', 'a')).toBe('1');
+  },
+);
+
 test('files that were put in place of its own are not written to, and its own can be made anew', async () => {
   const dir = makeTempDir('replaced');
   const root = join(dir, 'appendonlydir');
@@ -95,6 +117,15 @@ test('files that were put in place of its own are not written to, and its own ca
   await client.call('SET', 'b', 2);
   await server.kill();
   expect(await (await start(dir, 'yes')).client.call('MGET', 'a', 'b')).toEqual(['1', '2']);
+});
+
+test('WAITAOF confirms no write while the files are lost', async () => {
+  const dir = makeTempDir('deleted');
+  const { client, problems } = await start(dir, 'yes');
+  rmSync(dir, { recursive: true });
+  await until('it has noticed', async () => (await problems()).includes('down directory-missing'));
+  await client.call('SET', 'a', 1);
+  expect(await client.call('WAITAOF', 1, 0, 200)).toEqual([0, 0]);
 });
 
 test('a stop replaces single files that were deleted', async () => {
