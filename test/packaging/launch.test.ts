@@ -53,7 +53,7 @@ const loaderError = 'echo libatomic.so.1 is missing >&2; exit 127';
 /** The options with which Node itself is started. */
 const nodeOptions = [
   '--disable-sigusr1', '--disable-warning=ExperimentalWarning', '--min-semi-space-size=1', '--max-semi-space-size=8', '--heap-growing-percent=50',
-  '--no-compilation-cache', '--expose-gc', '--v8-pool-size=0',
+  '--no-compilation-cache', '--no-flush-bytecode', '--expose-gc', '--v8-pool-size=0',
   '--invocation-count-for-turbofan=10000',
 ];
 
