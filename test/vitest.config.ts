@@ -26,8 +26,13 @@ const alone = [
   'test/{generator,acl}/**/*.test.ts', 'test/lua/!(nothing-outlives|queue-calls).test.ts',
   'test/unit/socket/**/*.test.ts', 'test/unit/effects/effect-writer.test.ts',
 ];
-/** Beside other files their servers lack CPU time: doctor names that in the place of the planted incident, and clients time out. */
-const onQuietHost = isLong ? ['test/doctor/live.test.ts', 'test/group-clients/ride-through.test.ts'] : [];
+/**
+ * Beside other files their servers lack CPU time: doctor names that in the place of the planted incident, clients time
+ * out, and a rehearsal's time is over before it has played every mode.
+ */
+const onQuietHost = isLong
+  ? ['test/doctor/live.test.ts', 'test/group-clients/ride-through.test.ts', 'test/e2e/threads/deoptimizations.test.ts']
+  : [];
 /** These are run by test/e2e/clients/own-network.test.ts, in a network where they disturb nobody. */
 const elsewhere = process.env['OWN_NETWORK'] === undefined ? ['test/own-network/**'] : [];
 /** A file or folder that the command line names is run, even if only the long run has it otherwise. */
