@@ -27,6 +27,8 @@ export interface ReplicationProgress {
   readonly offset: number;
   /** Whether a replica has its primary's data set and receives what is new. */
   readonly isConnected: boolean;
+  /** Whether it has been connected to its present primary, be it only between two ticks. */
+  readonly wasConnected?: boolean;
   /** When a replica last heard its primary over the link, in milliseconds since 1970; 0 if not since the start. */
   readonly heardMs: number;
 }

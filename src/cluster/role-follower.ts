@@ -22,7 +22,7 @@ export class RoleFollower {
   /** Returns how far the replica's data is. A link that still goes to a former primary tells nothing about the present one. */
   progress({ primaryId }: NodeInfo): ReplicationProgress {
     const progress = this.#port()?.progress() ?? noProgress;
-    return primaryId === this.#primaryId ? progress : { ...progress, isConnected: false, heardMs: 0 };
+    return primaryId === this.#primaryId ? progress : { ...noProgress, offset: progress.offset };
   }
 
   /** Follows the role in a new state. Called with each state, once the data is loaded. */

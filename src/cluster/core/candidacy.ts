@@ -16,6 +16,7 @@ import { slotsOfRanges } from '../migration/ranges.ts';
 import type { Range } from '../migration/ranges.ts';
 import { NodeFlag, hasFailed, isReplica } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
+import type { ReplicationProgress } from '../replication-port.ts';
 import type { ClusterSettings } from '../settings.ts';
 import { replicasOf, withNode } from '../state.ts';
 import { bid, isCalledToLead } from '../sync/bid.ts';
@@ -50,7 +51,7 @@ export interface Candidacy {
 /** Takes the next step of a candidacy, or begins one if it is due. Called at each tick. */
 export function stand(core: CoreContext): void {
   const primary = core.state.nodes.get(core.me.primaryId);
-  if (primary !== undefined && core.progress().isConnected) core.copyOf = shardOf(primary);
+  if (primary !== undefined && hasCopied(core.progress())) core.copyOf = shardOf(primary);
   const isManual = core.manual?.mayStart === true;
   if (!isReplica(core.me) || primary === undefined || !isToBeReplaced(core, primary, isManual)) {
     core.candidacy = undefined;
@@ -112,6 +113,10 @@ function validityMs({ replicaPingMs, nodeTimeoutMs, replicaValidityFactor }: Clu
 }
 
 /** Returns what identifies a shard. All replicas of a shard share one history of data, whoever of them leads. */
+function hasCopied({ isConnected, wasConnected }: ReplicationProgress): boolean {
+  return isConnected || wasConnected === true;
+}
+
 function shardOf({ id, shardId }: NodeInfo): string {
   return shardId || id;
 }

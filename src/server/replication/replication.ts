@@ -336,6 +336,7 @@ export class Replication implements Commands, StreamSource {
       progress: () => ({
         offset: this.isReplica && !this.history.isExact ? 0 : this.history.offset,
         isConnected: this.follower?.isConnected === true,
+        wasConnected: (this.follower?.upSinceMs ?? 0) > 0,
         heardMs: this.#lastHeardMs(),
       }),
       settle: async () => { await this.settle(); },
@@ -414,7 +415,9 @@ export class Replication implements Commands, StreamSource {
 
   /** Returns when a primary was last heard over a link that was up. Attempts to connect do not make the data newer. */
   #lastHeardMs(): number {
-    if (this.follower?.isConnected === true) this.#heardMs = this.follower.heardMs;
+    const { follower } = this;
+    if (follower?.isConnected === true) this.#heardMs = follower.heardMs;
+    else this.#heardMs = Math.max(this.#heardMs, follower?.upSinceMs ?? 0);
     return this.#heardMs;
   }
 

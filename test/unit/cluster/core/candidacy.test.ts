@@ -224,3 +224,11 @@ test('a primary follows its successor that has a slot of which it knew nothing, 
   play.from('b', 'ping', { flags: NodeFlag.primary, primaryId: '', currentEpoch: 9n, configEpoch: 9n, slots: [1, 2] });
   expect(play.node('a')!.primaryId).toBe(idOf('b'));
 });
+
+test('a replica stands even if its link was up only between two ticks', () => {
+  const play = replica({}, 0);
+  play.progress = { offset: 100, isConnected: false, wasConnected: true, heardMs: play.nowMs };
+  play.pass(100, 'bcde');
+  cFails(play);
+  expect(asksAfter(play, 3000)).toBeGreaterThan(0);
+});
