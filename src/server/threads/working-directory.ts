@@ -10,15 +10,15 @@ export function enterDirectory(dir: string): void {
   entered = dir;
 }
 
-/** Enters the directory that has the name of `dir` now, if there is one. */
-export function reenterDirectory(): void {
+/** Enters the directory that has the name of `dir` now. Returns false if there is none. */
+export function reenterDirectory(): boolean {
   const dir = entered;
-  if (dir !== undefined) errnoOf(() => process.chdir(dir));
+  return dir === undefined || errnoOf(() => process.chdir(dir)) === 0;
 }
 
 /** Has to be called before a thread is started. Throws a start failure if that would fail. */
 export function ensureDirectory(): void {
-  if (entered === undefined) return;
-  reenterDirectory();
+  if (reenterDirectory()) return;
+  // A directory that was only moved still serves.
   if (errnoOf(() => void realpathSync.native('.')) !== 0) throw startFailure(`${entered} is gone`);
 }
