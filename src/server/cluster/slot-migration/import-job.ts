@@ -120,7 +120,13 @@ export class ImportJob {
     this.#shown = undefined;
     this.#flushes = this.#flushCount;
     this.requestAtMs = Infinity;
-    return this.receive(session, { kind: 'establish' });
+    try {
+      return this.receive(session, { kind: 'establish' });
+    } catch (error) {
+      // A task that was never opened has no deadline.
+      this.fail(error);
+      return Promise.resolve({ kind: 'aborted', reason: internalError });
+    }
   }
 
   /** Executes a piece of the source's stream. */
