@@ -11,8 +11,12 @@ import { diskFiles } from '../src/persistence/files.ts';
 import { createShardLog } from '../src/persistence/generation.ts';
 import type { DumpPlan } from '../src/persistence/load-dump.ts';
 import { makeEmptyParts } from '../src/persistence/snapshot/empty-parts.ts';
+import { PackingThreads } from '../src/persistence/snapshot/packing-threads.ts';
 import { runSnapshotThread, type SnapshotResult, type SnapshotTask } from '../src/persistence/snapshot/snapshot-thread.ts';
 import { unsyncedFiles } from '../src/persistence/sync-generation.ts';
+import { startThread } from '../src/server/threads/start-thread.ts';
+
+export { packBatch } from '../src/persistence/snapshot/packing-threads.ts';
 
 /** The priority that these threads get. They then have a third of the share of processor time of the threads that serve clients. */
 const priority = 5;
@@ -21,6 +25,7 @@ const tidyAfterMs = 300;
 
 let tidying: NodeJS.Timeout | undefined;
 const keptParts: object[] = [];
+const packingThreads = new PackingThreads(() => startThread('snapshot'));
 
 nameThread('snapshot');
 
@@ -35,7 +40,7 @@ function lowerPriority(): void {
 }
 
 export default async function run(task: SnapshotTask): Promise<SnapshotResult> {
-  return await readably(() => runSnapshotThread(task));
+  return await readably(() => runSnapshotThread(task, packingThreads));
 }
 
 /** Does nothing, so that its answer comes once the thread has started. */
@@ -74,6 +79,7 @@ export function readChunk({ dump, shardCount, memory }: { dump: DumpPlan; shardC
 }
 
 function tidy(): void {
+  packingThreads.end();
   keptParts.splice(0, Infinity, ...makeEmptyParts());
   globalThis.gc?.();
 }

@@ -152,6 +152,10 @@ export const walkStepBytes = 64 * 1024;
 export const spoolBytesMax = 16 * 2 ** 20;
 /** The bytes of chunks that are handed on from one source before all logs are looked at again. */
 export const mergedBytesAtOnce = 128 * 1024;
+/** A snapshot's strings are compressed in batches of about so many bytes, which take a few milliseconds. */
+export const packedBatchBytes = 512 * 1024;
+/** Another thread for that may start after so many bytes, which take about as long as its start. */
+export const bytesPerPackingThread = 32 * 2 ** 20;
 /** The file does not go on while more bytes than this are still to be handed on. */
 export const snapshotPausingBytes = 2 * 2 ** 20;
 /** With no more data, shards write the first bases of an AOF at once, while clients wait. */

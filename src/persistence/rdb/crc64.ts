@@ -3,89 +3,98 @@
  * from 0, without a final xor (as in Redis; the check value of "123456789" is e9c6d914c4b8d9ca). The 64 bits are kept
  * as two int32 words, low and high.
  *
- * Eight bytes are taken in together: table k tells what a byte makes of the checksum when k more bytes follow it. A view
- * reads them as two words, which takes two thirds of the time; not from shared memory, which is copied first.
+ * Sixteen bytes are taken in together: table k tells what a byte makes of the checksum when k more bytes follow it.
  */
 import { copyBytes } from '../../base/copy-bytes.ts';
+import { loadWasm, type WasmProgram } from '../../memory/wasm-program.ts';
 
-const LOW_POLYNOMIAL = 0x94c935a9 | 0;
-const REFLECTED_LOW = reflect32(0xad93d235);
-const REFLECTED_HIGH = reflect32(LOW_POLYNOMIAL);
-const STEP = 8;
-const SCRATCH_BYTES = 32 * 1024;
+const reflectedPolynomial = '0x95ac9329ac4bc9b5';
+const stepBytes = 16;
+const tableBytes = 256 * 8;
 
-let scratch: Uint8Array | undefined;
+// The program's memory has the tables, the checksum, and a window of the input.
+const sumAt = stepBytes * tableBytes;
+const inputAt = sumAt + 64;
+const windowBytes = 16 * 1024;
 
-const tableLow = new Int32Array(STEP * 256);
-const tableHigh = new Int32Array(STEP * 256);
-for (let byte = 0; byte < 256; byte++) {
-  let low = byte;
-  let high = 0;
-  for (let bit = 0; bit < 8; bit++) {
-    const carry = low & 1;
-    low = (low >>> 1) | (high << 31);
-    high >>>= 1;
-    if (carry === 0) continue;
-    low ^= REFLECTED_LOW;
-    high ^= REFLECTED_HIGH;
-  }
-  tableLow[byte] = low;
-  tableHigh[byte] = high;
-}
-for (let at = 256; at < STEP * 256; at++) {
-  const [low, high] = [tableLow[at - 256]!, tableHigh[at - 256]!];
-  tableLow[at] = ((low >>> 8) | (high << 24)) ^ tableLow[low & 0xff]!;
-  tableHigh[at] = (high >>> 8) ^ tableHigh[low & 0xff]!;
-}
+/** The entry of a table for the lowest byte of `value`. */
+const entry = (table: number, value: string): string =>
+  `(i64.load+${table * tableBytes} (i64.shl (i64.and ${value} 255) 3))`;
+
+/** What the eight bytes of `word` make of the checksum when `following` more bytes follow. */
+const sumOfWord = (following: number): string =>
+  Array.from({ length: 8 }, (_, i) => entry(following + 7 - i, `(i64.shr_u word ${8 * i})`)).reduce(
+    (sum, next) => `(i64.xor ${sum} ${next})`,
+  );
+
+const code = `
+func fillTables () (at i64 sum i64 bit i64)
+  loop:first
+    (local.set sum (i64.shr_u at 3))
+    (local.set bit 0)
+    loop:bits
+      (local.set sum (i64.xor (i64.shr_u sum 1) (i64.mul (i64.and sum 1) ${reflectedPolynomial})))
+      (br_if bits (i64.lt_u (local.tee bit (i64.add bit 1)) 8))
+    end
+    (i64.store at sum)
+    (br_if first (i64.lt_u (local.tee at (i64.add at 8)) ${tableBytes}))
+  end
+  loop:others
+    (local.set sum (i64.load (i64.sub at ${tableBytes})))
+    (i64.store at (i64.xor (i64.shr_u sum 8) ${entry(0, 'sum')}))
+    (br_if others (i64.lt_u (local.tee at (i64.add at 8)) ${sumAt}))
+  end
+end
+
+func update (length i32) (at i64 stop i64 sum i64 word i64)
+  (local.set stop (i64.extend_i32_u length))
+  (local.set sum (i64.load ${sumAt}))
+  loop:steps
+    (i64.le_u (i64.add at ${stepBytes}) stop) if
+      (local.set word (i64.load+${inputAt + 8} at))
+      ${sumOfWord(0)}
+      (local.set word (i64.xor (i64.load+${inputAt} at) sum))
+      ${sumOfWord(8)}
+      i64.xor local.set sum
+      (local.set at (i64.add at ${stepBytes}))
+      br steps
+    end
+  end
+  loop:bytes
+    (i64.lt_u at stop) if
+      (local.set sum (i64.xor (i64.shr_u sum 8) ${entry(0, `(i64.xor sum (i64.load8_u+${inputAt} at))`)}))
+      (local.set at (i64.add at 1))
+      br bytes
+    end
+  end
+  (i64.store ${sumAt} sum)
+end`;
+
+type Program = WasmProgram<{ fillTables(): void; update(length: number): void }>;
+
+let program: Program | undefined;
 
 export class Crc64 {
   low = 0;
   high = 0;
 
   update(bytes: Uint8Array, offset: number, length: number): this {
-    if (!(bytes.buffer instanceof SharedArrayBuffer)) return this.#update(bytes, offset, length);
-    scratch ??= new Uint8Array(SCRATCH_BYTES);
-    for (let at = 0; at < length; at += SCRATCH_BYTES) {
-      const piece = Math.min(SCRATCH_BYTES, length - at);
-      copyBytes(scratch, 0, bytes, offset + at, piece);
-      this.#update(scratch, 0, piece);
+    const { functions, u8, i32 } = (program ??= load());
+    i32[sumAt / 4] = this.low;
+    i32[sumAt / 4 + 1] = this.high;
+    for (let done = 0; done < length; done += windowBytes) {
+      const count = Math.min(windowBytes, length - done);
+      copyBytes(u8, inputAt, bytes, offset + done, count);
+      functions.update(count);
     }
-    return this;
-  }
-
-  #update(bytes: Uint8Array, offset: number, length: number): this {
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    const end = offset + length;
-    const wholeEnd = end - (length % STEP);
-    let { low, high } = this;
-    let at = offset;
-    for (; at < wholeEnd; at += STEP) {
-      low ^= view.getInt32(at, true);
-      high ^= view.getInt32(at + 4, true);
-      const a = 0x700 | (low & 0xff);
-      const b = 0x600 | ((low >>> 8) & 0xff);
-      const c = 0x500 | ((low >>> 16) & 0xff);
-      const d = 0x400 | (low >>> 24);
-      const e = 0x300 | (high & 0xff);
-      const f = 0x200 | ((high >>> 8) & 0xff);
-      const g = 0x100 | ((high >>> 16) & 0xff);
-      const h = high >>> 24;
-      low = tableLow[a]! ^ tableLow[b]! ^ tableLow[c]! ^ tableLow[d]! ^ tableLow[e]! ^ tableLow[f]! ^ tableLow[g]! ^ tableLow[h]!;
-      high = tableHigh[a]! ^ tableHigh[b]! ^ tableHigh[c]! ^ tableHigh[d]! ^ tableHigh[e]! ^ tableHigh[f]! ^ tableHigh[g]! ^ tableHigh[h]!;
-    }
-    for (; at < end; at++) {
-      const index = (low ^ bytes[at]!) & 0xff;
-      low = ((low >>> 8) | (high << 24)) ^ tableLow[index]!;
-      high = (high >>> 8) ^ tableHigh[index]!;
-    }
-    this.low = low;
-    this.high = high;
+    this.low = i32[sumAt / 4]!;
+    this.high = i32[sumAt / 4 + 1]!;
     return this;
   }
 }
 
-function reflect32(word: number): number {
-  let reflected = 0;
-  for (let bit = 0; bit < 32; bit++) reflected |= ((word >>> bit) & 1) << (31 - bit);
-  return reflected;
+function load(): Program {
+  const loaded: Program = loadWasm(code, inputAt + windowBytes);
+  loaded.functions.fillTables();
+  return loaded;
 }

@@ -16,6 +16,6 @@ export function makeEmptyParts(): readonly object[] {
   const form = { isCommands: false, checksum: true, dialect: 'redis', aux: [], sizes: [] } as const;
   return [
     new ChunkMerger([log], new Spool(''), { hasRoom: false, take() {} }),
-    new SnapshotEncoder(form, () => undefined),
+    new SnapshotEncoder(form, { pack() {} }, () => undefined),
   ];
 }

@@ -12,6 +12,8 @@ import { SnapshotEncoder, type SnapshotForm } from '../rdb/snapshot-encoder.ts';
 import { ChunkMerger } from './chunk-merger.ts';
 import { FileOutput, type FilePlace } from './file-output.ts';
 import { LateFacts } from './late-facts.ts';
+import { PackingQueue } from './packing-queue.ts';
+import type { PackingThreads } from './packing-threads.ts';
 import { PortOutput } from './port-output.ts';
 import { Spool } from './spool.ts';
 
@@ -23,6 +25,8 @@ export interface SnapshotTask {
   readonly overflowLogs: readonly EffectLogHandle[];
   readonly reader: SharedArrayBuffer;
   readonly form: SnapshotForm;
+  /** When strings are compressed. `if-behind` spends only time in which the receiver could take nothing anyway. */
+  readonly compression: 'always' | 'if-behind' | 'never';
   /** The memory of LateFacts, which stand at the end of the file; undefined if there are none. */
   readonly lateFacts: SharedArrayBuffer | undefined;
   /** The file's destination: a place on the disk, or a port to whoever receives it. */
@@ -54,23 +58,35 @@ export interface SnapshotOutput {
 const sleepMs = 100;
 const shortSleepMs = 2;
 
-export async function runSnapshotThread(task: SnapshotTask): Promise<SnapshotResult> {
-  const { control, logs, overflowLogs, reader, form, lateFacts, to, spoolPath } = task;
+export async function runSnapshotThread(task: SnapshotTask, threads: PackingThreads): Promise<SnapshotResult> {
+  const { logs, overflowLogs, form, compression, lateFacts, to, spoolPath } = task;
+  const [control, reader] = [Control.attach(task.control, logs.length), new SnapshotReader(task.reader)];
   const output: SnapshotOutput = 'path' in to ? new FileOutput(to) : new PortOutput(to);
-  const intake = new Intake(Control.attach(control, logs.length), [...logs, ...overflowLogs], new SnapshotReader(reader));
+  const intake = new Intake(control, [...logs, ...overflowLogs], reader);
+  const packing = new PackingQueue(threads, {
+    compresses: () =>
+      compression === 'if-behind' ? output.pendingBytes > snapshotPausingBytes / 2 : compression === 'always',
+    cores: () => control.backgroundBudget.cores,
+    onRoom: () => reader.interrupt(),
+  });
+  const hasRoom = (): boolean => packing.hasRoom && output.pendingBytes <= snapshotPausingBytes;
   const spool = new Spool(spoolPath);
   try {
-    const encoder = new SnapshotEncoder(form, (block) => output.put(block));
-    const loss = await Promise.race([intake.take(encoder, output, spool), output.failed]);
+    const encoder = new SnapshotEncoder(form, packing, (block) => output.put(block));
+    const loss = await Promise.race([intake.take(encoder, hasRoom, spool), output.failed, packing.failed]);
     if (loss === SnapshotLoss.none) {
+      encoder.flush();
+      await packing.packed;
       encoder.end(lateFacts === undefined ? {} : await new LateFacts(lateFacts).read());
       await Promise.race([output.end(), output.failed]);
     } else {
+      packing.abandon();
       await output.abandon();
     }
     return { loss, byteCount: encoder.length };
   } catch (error) {
     intake.lose(SnapshotLoss.cancelled);
+    packing.abandon();
     await output.abandon();
     throw error;
   } finally {
@@ -95,8 +111,7 @@ class Intake {
   }
 
   /** Resolves when everything is taken in, or the snapshot is lost. */
-  async take(encoder: SnapshotEncoder, output: SnapshotOutput, spool: Spool): Promise<SnapshotLoss> {
-    const hasRoom = (): boolean => output.pendingBytes <= snapshotPausingBytes;
+  async take(encoder: SnapshotEncoder, hasRoom: () => boolean, spool: Spool): Promise<SnapshotLoss> {
     const merger = new ChunkMerger(this.#logs, spool, { get hasRoom() { return hasRoom(); }, take: (chunk) => encoder.take(chunk) });
     for (;;) {
       const lost = this.#logs.find((log) => log.isLost);

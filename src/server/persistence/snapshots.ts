@@ -64,6 +64,8 @@ export interface SnapshotOptions {
   readonly dialect?: SnapshotHandle['dialect'];
   /** Whether the users and settings are left out. */
   readonly omitsSettings?: boolean;
+  /** Whether strings are left uncompressed while the receiver keeps up. */
+  readonly maySkipCompression?: boolean;
 }
 
 export class Snapshots {
@@ -156,6 +158,7 @@ export class Snapshots {
     const task: SnapshotTask = {
       control: pool.control.buffer, logs: handle.logs, reader: reader.buffer, form: this.#form(options), lateFacts: memoryOf(options), to,
       overflowLogs,
+      compression: handle.compresses ? (options.maySkipCompression === true ? 'if-behind' : 'always') : 'never',
       spoolPath: join('path' in to ? dirname(to.path) : config.values.dir, `temp-${process.pid}.${handle.id}`),
     };
     this.announce(handle);

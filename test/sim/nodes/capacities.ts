@@ -106,6 +106,8 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   walkStepBytes: [256, 256, 4 * kb],
   spoolBytesMax: [kb],
   mergedBytesAtOnce: [1, 4 * kb],
+  packedBatchBytes: [256, 4 * kb],
+  bytesPerPackingThread: [4 * kb],
   snapshotPausingBytes: [0, 16 * kb],
   baseRingBytes: [256, 4 * kb],
   fileWindowBytes: [256, 4 * kb],

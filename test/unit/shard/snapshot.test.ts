@@ -24,7 +24,8 @@ import { compressValue } from '../../../src/persistence/compress-value.ts';
 import { FileWindow } from '../../../src/persistence/file-window.ts';
 import { diskFiles } from '../../../src/persistence/files.ts';
 import { RdbFile } from '../../../src/persistence/rdb/rdb-file.ts';
-import { SnapshotEncoder } from '../../../src/persistence/rdb/snapshot-encoder.ts';
+import { PiecePacker } from '../../../src/persistence/rdb/piece-packer.ts';
+import { type Packing, SnapshotEncoder } from '../../../src/persistence/rdb/snapshot-encoder.ts';
 import { restorePayload } from '../../../src/persistence/rdb/value-codec.ts';
 import { ChunkMerger } from '../../../src/persistence/snapshot/chunk-merger.ts';
 import { Spool } from '../../../src/persistence/snapshot/spool.ts';
@@ -96,7 +97,9 @@ class Reading {
     const reader = new SnapshotReader();
     this.log = EffectLog.create(logBytes, LogControl.create('no'), reader);
     this.overflowLog = EffectLog.create(ringBytes, LogControl.create('no'), reader);
-    this.#encoder = new SnapshotEncoder({ dialect: 'redis', isCommands: false, checksum: true, aux: [['a', 'b']], sizes: [{ db: 0, keyCount: 5, expiringCount: 1 }] }, (block) => void this.#blocks.push(block));
+    const packer = new PiecePacker();
+    const packing: Packing = { pack: (pieces, take) => packer.pack(pieces, take, true) };
+    this.#encoder = new SnapshotEncoder({ dialect: 'redis', isCommands: false, checksum: true, aux: [['a', 'b']], sizes: [{ db: 0, keyCount: 5, expiringCount: 1 }] }, packing, (block) => void this.#blocks.push(block));
     this.#spool = new Spool(spoolPath);
     this.#merger = new ChunkMerger([this.log, this.overflowLog], this.#spool, this);
     const slots = new Uint8Array(16384).fill(1);
@@ -129,6 +132,7 @@ class Reading {
       this.read();
     }
     this.read();
+    this.#encoder.flush();
     this.#encoder.end();
     this.close();
     const path = join(dir, `${this.id}.rdb`);

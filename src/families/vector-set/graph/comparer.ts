@@ -3,11 +3,11 @@
  * one for each arena whose vectors it compares.
  */
 import type { Arena } from '../../../memory/arena.ts';
+import { assemble } from '../../../memory/wasm-assembler.ts';
 import { compileWasm, linkWasm, newScratchMemory } from '../../../memory/wasm-memory.ts';
 import { distanceCode, distancesAt, listAt, listMax, scratchPages } from './distance-code.ts';
 import { VectorForm, vectorBytes } from './vector-form.ts';
 import { floatAt, nodeBytes, NodeWord } from './vector-node.ts';
-import { assemble } from './wasm-assembler.ts';
 
 type Take = (node: number, size: number) => void;
 type Measure = (count: number, size: number, range: number, isLong: number) => void;
@@ -52,7 +52,9 @@ export class Comparer {
   #nodeSize = 0;
 
   constructor(arena: Arena) {
-    module ??= compileWasm(assemble(distanceCode, arenaPagesMax, scratchPages));
+    module ??= compileWasm(assemble(distanceCode, {
+      arena: { pages: arenaPagesMax, isShared: true }, scratch: { pages: scratchPages, isShared: false },
+    }));
     const scratch = newScratchMemory(scratchPages);
     this.#arena = arena;
     this.#code = linkWasm(module, { arena: arena.memory, scratch }) as Code;

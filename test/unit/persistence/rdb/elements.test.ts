@@ -14,6 +14,13 @@ describe('the checksum', () => {
     expect((BigInt(high >>> 0) << 32n) | BigInt(low >>> 0)).toBe(0xe9c6d914c4b8d9can);
   });
 
+  it('is the same byte by byte as for much at once', () => {
+    const bytes = Uint8Array.from({ length: 40_001 }, (_, i) => Math.imul(i, i * 40_503) >>> 11);
+    const single = new Crc64();
+    for (let at = 3; at < bytes.length; at++) single.update(bytes, at, 1);
+    expect(new Crc64().update(bytes, 3, bytes.length - 3)).toEqual(single);
+  });
+
   it('can be made in pieces', () => {
     const bytes = Buffer.from('This is a test of a checksum in two pieces');
     const whole = new Crc64().update(bytes, 0, bytes.length);

@@ -4,7 +4,7 @@ import { Arena, Purpose } from '../../../../../src/memory/arena.ts';
 import { Comparer } from '../../../../../src/families/vector-set/graph/comparer.ts';
 import { decodeVector, encodeVector, normalize, vectorBytes, VectorForm } from '../../../../../src/families/vector-set/graph/vector-form.ts';
 import { nodeBytes, NodeWord, setFloatAt, vectorOffset } from '../../../../../src/families/vector-set/graph/vector-node.ts';
-import { assemble } from '../../../../../src/families/vector-set/graph/wasm-assembler.ts';
+import { assemble } from '../../../../../src/memory/wasm-assembler.ts';
 
 const nodeCount = 9;
 
@@ -73,5 +73,5 @@ test('nodes are compared up to the very end of the memory', () => {
 });
 
 test('an instruction that nobody knows is refused', () => {
-  expect(() => assemble('func f (a i32) ()\n i32.divide\nend', 1, 1)).toThrow('no instruction i32.divide');
+  expect(() => assemble('func f (a i32) ()\n i32.divide\nend', {})).toThrow('no instruction i32.divide');
 });
