@@ -74,6 +74,11 @@ async function wait(...words: readonly string[]): Promise<void> {
   expect(await client.call('CONFIG', 'SET', ...words)).toBe('OK');
 }
 
+async function hasPlainValue(capability: string): Promise<boolean> {
+  const [one] = await Promise.all([Replica.connect('eof', 'uncompressed'), Replica.connect('eof', capability)]);
+  return (await one.dataSet()).file.includes(value);
+}
+
 describe('replicas that need all of the data', () => {
   it('wait for each other until there are as many as are wanted, and get the same bytes', async () => {
     await wait('repl-diskless-sync-max-replicas', '3');
@@ -109,6 +114,12 @@ describe('replicas that need all of the data', () => {
     const [one, other] = await Promise.all([Replica.connect(), Replica.connect()].map(async (connecting) => (await connecting).dataSet()));
     expect(one!.file).toMatch(/^REDIS0010/);
     expect(other).toEqual(one);
+  }, timeoutMs);
+
+  it('get it uncompressed only if all of them take that', async () => {
+    await wait('repl-diskless-sync-max-replicas', '2', 'rdbcompression', 'yes');
+    expect([await hasPlainValue('uncompressed'), await hasPlainValue('psync2')]).toEqual([true, false]);
+    await wait('rdbcompression', 'no');
   }, timeoutMs);
 
   it('wait for so many seconds at most', async () => {

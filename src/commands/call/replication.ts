@@ -81,6 +81,7 @@ export interface ReplicaFacts {
   /** Whether the replica can be sent a data set whose end is told by a mark, and can be told another id when it goes on. */
   readonly knowsEndMark?: boolean;
   readonly knowsNewIds?: boolean;
+  readonly takesUncompressed?: boolean;
   /** Whether it is a Valkey that has types of its own in data sets. */
   readonly isValkey?: boolean;
   /** The name of a synchronous replica among those who elect, and whether it may be in sync. */

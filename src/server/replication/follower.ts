@@ -231,7 +231,9 @@ export class Follower {
     await ask(connection, 'REPLCONF', 'listening-port', String(port));
     const ip = values['replica-announce-ip'];
     if (ip !== '') await ask(connection, 'REPLCONF', 'ip-address', ip);
-    await ask(connection, 'REPLCONF', 'capa', 'eof', 'capa', 'psync2');
+    // The disk may have had no room for the uncompressed data set.
+    const uncompressed = this.#isSyncUnfinished ? [] : ['capa', 'uncompressed'];
+    await ask(connection, 'REPLCONF', 'capa', 'eof', 'capa', 'psync2', ...uncompressed);
     // Servers other than Valkey refuse this, which does no harm.
     await ask(connection, 'REPLCONF', 'version', valkeyVersion);
     const { cluster } = this.#parts.host;
@@ -291,12 +293,14 @@ export class Follower {
 
   /** The history of the data set that follows. */
   #next = { id: '', offset: 0 };
+  #isSyncUnfinished = false;
 
   async #sync(connection: PrimaryConnection): Promise<void> {
     const { host, history, feed, sync } = this.#parts;
     const next = this.#next;
     const path = resolve(host.config.values.dir, `temp-${process.pid}.replication.rdb`);
     this.#change('sync');
+    this.#isSyncUnfinished = true;
     try {
       await sync?.beforeFullSync();
       const arrival = new Arrival();
@@ -315,6 +319,7 @@ export class Follower {
       sync?.takeCopy();
       this.#synced = new SyncedOffset(host.pool.effectLogs);
       feed.begin();
+      this.#isSyncUnfinished = false;
       host.logger.notice('MASTER <-> REPLICA sync: Finished with success');
     } finally {
       this.isTakingOver = false;

@@ -23,7 +23,7 @@ export interface DataSet {
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
-type Surroundings = Pick<Host, 'logger' | 'persistence' | 'pool'>;
+type Surroundings = Pick<Host, 'config' | 'logger' | 'persistence' | 'pool'>;
 
 const lookMs = 1;
 
@@ -31,10 +31,13 @@ const libraryOpcode = 245;
 
 /** Takes the data of one moment, from which on the stream is kept for `replicas`. */
 export async function takeDataSet(host: Surroundings, source: PlaceSource, replicas: readonly Replica[]): Promise<DataSet> {
-  const { logger, persistence: { snapshots }, pool } = host;
+  const { config, logger, persistence: { snapshots }, pool } = host;
   const { wantsNoData, wantsFunctions, isValkey } = replicas[0]!;
   const libraries = wantsFunctions ? pool.control.scripts.functions.sources() : [];
-  const form = { dialect: isValkey ? 'valkey' : 'redis', omitsSettings: replicas.some(({ mayListUsers }) => !mayListUsers) } as const;
+  const form = {
+    dialect: isValkey ? 'valkey' : 'redis', omitsSettings: replicas.some(({ mayListUsers }) => !mayListUsers),
+    maySkipCompression: config.values['repl-diskless-sync'] && replicas.every((replica) => replica.takesUncompressed),
+  } as const;
   const withholds = form.omitsSettings && !wantsNoData && snapshots.savedSettings() !== '';
   const facts = withholds ? { [withheldFact]: 'settings' } : {};
   if (withholds && replicas.some(({ wantsDataOnly }) => wantsDataOnly)) {

@@ -14,6 +14,8 @@ export class Replica {
   /** What the replica understands: a data set whose end is told by a mark, and a new history id when it goes on. */
   knowsEndMark = false;
   knowsNewIds = false;
+  /** Whether it would rather have its data set soon than small. */
+  takesUncompressed = false;
   /** Whether it is a Valkey with types of its own in data sets, which reads none of Redis's newer ones. */
   isValkey = false;
   /**
