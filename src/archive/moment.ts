@@ -61,7 +61,7 @@ async function momentAt(lines: readonly Line[], atMs: number): Promise<Moment> {
   const shares = current.filter(({ parts }) => parts.some((part) => part !== Part.nothing));
   const broken = shares.find(({ gapUntilMs }) => gapUntilMs !== undefined);
   if (broken !== undefined) {
-    const where = broken.line.name === mainLine ? '' : ` of the shard ${broken.line.name}`;
+    const where = broken.line.name === mainLine ? '' : ` of the replica set ${broken.line.name}`;
     throw new ArchiveError(`${timeText(atMs)} is in a gap${where}: the nearest moments are ${timeText(broken.point.atMs)} and ${timeText(broken.gapUntilMs!)}`);
   }
   return { atMs: atMs === Infinity ? all[0]!.point.atMs : atMs, shares, missingSlots };

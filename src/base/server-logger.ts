@@ -131,7 +131,16 @@ function readableFormat(): (line: string) => string {
     messageFormat: '{thread}: {msg}',
     errorLikeObjectKeys: ['error'],
   });
-  return (line) => format(JSON.parse(line, safe) as object);
+  return (line) => {
+    const record = JSON.parse(line, safe) as { thread: string };
+    return format({ ...record, thread: readableThread(record.thread) });
+  };
+}
+
+/** Returns the manual's name of a thread. Programs read JSON lines, so those have `door` and `door 0`. */
+function readableThread(thread: string): string {
+  if (thread === 'door') return 'main';
+  return thread.replace(/^door (\d+)$/, (_, index: string) => `I/O thread ${Number(index) + 1}`);
 }
 
 /** Makes each text of a line safe for the terminal. Stacks of errors keep their lines. */

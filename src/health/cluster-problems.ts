@@ -37,7 +37,7 @@ function splitProblem(primaries: readonly Member[]): Problem {
   const names = primaries.map(({ address }) => address).toSorted().join(' and ');
   const detail = 'A failover during a migration has left each with slots, and one without a replica. ' +
     '"tessera cluster rebalance" reunites them.';
-  return problem('shard-split', 'warning', `one shard has split into the primaries ${names}`, detail);
+  return problem('shard-split', 'warning', `a replica set has split into the primaries ${names}`, detail);
 }
 
 function causeOfOutage(members: readonly Member[], unassignedCount: number): string {

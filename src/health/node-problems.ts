@@ -130,7 +130,7 @@ function ofClients(info: Fields, rejections: readonly string[]): Finding[] {
 function ofThreads(info: Fields): Finding[] {
   const doors = rowsNamed(info, /^sockets\d+$/);
   return [
-    areBusy(doors) && problem('doors-busy', 'advice', 'the front doors are at their limit', 'Raise io-threads.'),
+    areBusy(doors) && problem('doors-busy', 'advice', 'the I/O threads are at their limit', 'Raise io-threads.'),
     areBusy(rowsNamed(info, /^shard\d+$/)) && problem('shards-busy', 'advice', 'the shards are at their limit', 'Raise shards, or look for slow commands.'),
     areBusy(rowsNamed(info, /^door$/)) && problem('main-thread-busy', 'advice', 'the main thread is at its limit', doors.length === 0 ? 'Raise io-threads.' : 'Add nodes.'),
   ];

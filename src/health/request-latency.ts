@@ -32,12 +32,12 @@ const [requestShareMin, timeShareMin] = [0.01, 0.5];
 const [steadyCountMin, steadyShare] = [20, 0.2];
 
 const phrases: Readonly<Record<WaitCause, string>> = {
-  door: 'in a front door', shard: 'waiting for a shard', execution: 'in execution',
+  door: 'in an I/O thread', shard: 'waiting for a shard', execution: 'in execution',
   disk: 'waiting for the disk', replicas: 'waiting for replicas', forwarding: 'waiting for another node',
 };
 const findCommands = 'SLOWLOG GET shows long commands and scripts once they have ended. If there are none, look for a lack of CPU time.';
 const remedies: Readonly<Record<WaitCause, string>> = {
-  door: 'Look for CLIENT PAUSE, rate limits (INFO throttling) and a lack of CPU time. If the doors are busy, raise io-threads.',
+  door: 'Look for CLIENT PAUSE, rate limits (INFO throttling) and a lack of CPU time. If I/O threads are busy, raise io-threads.',
   shard: findCommands,
   execution: findCommands,
   disk: 'Find what else uses the disk, or move the data to a faster one. With appendfsync everysec, replies do not wait for syncs.',

@@ -50,7 +50,7 @@ function advice(event: string): string {
     case 'command': return 'SLOWLOG GET shows which commands; those that touch many keys or large values block their shard.';
     case 'fast-command': return 'Fast commands were slow: the machine may lack cores for its threads, or be swapping.';
     case 'expire-cycle': return 'Many keys expire together; lower active-expire-effort or spread their expiry times.';
-    case 'wait-door': return 'Requests waited in a front door: for its other clients, a pause or a rate limit.';
+    case 'wait-door': return 'Requests waited in an I/O thread: for its other clients, a pause or a rate limit.';
     case 'wait-shard': return 'Requests waited for a shard; SLOWLOG GET shows the commands that held it.';
     case 'wait-disk': return 'Replies waited for the disk: for the append-only files, or for cold values.';
     case 'wait-replicas': return 'Replies waited for replicas to confirm writes; INFO requests shows the time of each.';

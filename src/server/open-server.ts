@@ -211,7 +211,7 @@ export async function openServer(
       { name: 'close the append only files', timeoutMs: 60_000, run: () => persistence.stop() },
       { name: 'keep the place in replication', timeoutMs: 5000, run: () => replication.end.keep() },
       { name: 'close the connections', timeoutMs: 5000, run: async () => { await doors.ask('closeAll'); } },
-      { name: 'end the front doors', timeoutMs: 5000, run: () => doors.stop() },
+      { name: 'end the I/O threads', timeoutMs: 5000, run: () => doors.stop() },
       ...flushLogs,
     ],
   };

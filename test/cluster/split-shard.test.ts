@@ -34,7 +34,7 @@ test('status and doctor name a shard with two primaries, and rebalance reunites 
     const address = { host: '127.0.0.1', port: source.port };
     const status = async () => viewCluster(await collectCluster([{ address, access: {} }]));
     const names = [destination, replica].map(({ port }) => `127.0.0.1:${port}`).toSorted();
-    const summary = `one shard has split into the primaries ${names.join(' and ')}`;
+    const summary = `a replica set has split into the primaries ${names.join(' and ')}`;
     expect(await status()).toMatchObject({
       isWell: false,
       problems: expect.arrayContaining([expect.stringContaining(summary)]),

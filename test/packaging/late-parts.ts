@@ -115,7 +115,7 @@ export function useCommandParts(command: string, root: string, takenPort: number
   use(nodeCheckPart, [process.execPath, `${root}/dist/${nodeCheckPart}`], /^(all|some)\n$/);
   // `script` gives the server a terminal. The server logs that its port is taken, and ends.
   const start = `${command} --bind 127.0.0.1 --port ${takenPort} --shards 1 --io-threads 1 --save '' --dir ${makeTempDir('terminal')}`;
-  if (process.platform === 'linux') use(terminalPart, ['script', '--quiet', '--command', start, '/dev/null'], /\d\d:\d\d:\d\d\.\d{3}\].*door: /);
+  if (process.platform === 'linux') use(terminalPart, ['script', '--quiet', '--command', start, '/dev/null'], /\d\d:\d\d:\d\d\.\d{3}\].*main: /);
   return wrong;
 }
 

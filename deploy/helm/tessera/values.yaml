@@ -43,7 +43,7 @@ tls:
   # The kubelet has no certificate, so with this the HTTP port stays without TLS.
   requireClientCertificates: false
 
-# The cores that a pod plans its threads for. From 4 on it has a shard and a front door for each.
+# The cores that a pod plans its threads for. From 4 on it has a shard and an I/O thread for each.
 cores: 2
 
 resources:

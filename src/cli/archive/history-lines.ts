@@ -20,7 +20,7 @@ export function historyLines(place: Place, { key, db }: HistoryQuestion, { spans
   const doubt = `No command of that time names the key in database ${db}, so it may not have existed there.`;
   return [
     `${nameText(key)} in database ${db}`,
-    ...spans.map(({ line, from, to }) => `  read from ${from} to ${to}${line === mainLine ? '' : ` in shard ${line}`}`),
+    ...spans.map(({ line, from, to }) => `  read from ${from} to ${to}${line === mainLine ? '' : ` in replica set ${line}`}`),
     '',
     ...(rows.length === 0 ? ['It has not changed in that time, or no key has that name.']
       : tableLines(columns, rows, Infinity, (_, text) => text)),

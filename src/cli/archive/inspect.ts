@@ -46,7 +46,7 @@ export function listingLines(url: string, { objects, bytes, lines }: Listing): s
   const title = `${url}: ${formatAmount(bytes)} in ${plural(objects, 'object')}`;
   return [title, ...lines.flatMap(({ name, slots, isReleased, spans, wholeTo, problems }) => [
     '',
-    ...(name === mainLine ? [] : [`shard ${name}, ${slots ? `slots ${slots}` : 'no slots'}`]),
+    ...(name === mainLine ? [] : [`replica set ${name}, ${slots ? `slots ${slots}` : 'no slots'}`]),
     ...spans.flatMap(({ from, to, snapshots, server }, index) => [
       ...(index === 0 ? [] : [`  gap of ${((Date.parse(from) - Date.parse(spans[index - 1]!.to)) / 1000).toFixed(1)} s`]),
       `  ${from} to ${to}  ${plural(snapshots, 'snapshot')}, last from ${server}`,

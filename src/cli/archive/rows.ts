@@ -90,7 +90,7 @@ export const archiveCommands: readonly Command[] = [
       replace: flag('overwrite existing keys, functions and indexes, or the file'),
       settings: settingsOption.with({ fallback: 'add, or skip with --match' }),
       'dry-run': flag('say what would be done, and change nothing'),
-      partial: flag('restore a cluster even if the archive lacks some slots, or the last writes of a shard'),
+      partial: flag('restore even if the archive ends before --at, or lacks slots or last writes of a cluster'),
       ...placeArguments,
       ...connectionOptions,
     },

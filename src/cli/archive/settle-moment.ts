@@ -39,7 +39,7 @@ export async function settleMoment(catalog: Catalog, askedMs: number, signal: Ab
 }
 
 export function shortfallText({ share: { line, slots }, wholeToMs }: Shortfall): string {
-  const whose = line.name === mainLine ? '' : ` of the shard ${line.name} (slots ${slots.owned || slots.importing})`;
+  const whose = line.name === mainLine ? '' : ` of the replica set ${line.name} (slots ${slots.owned || slots.importing})`;
   return `the archive${whose} is known to be whole only up to ${timeText(wholeToMs)}`;
 }
 

@@ -22,7 +22,7 @@ export function busyTable(nodes: readonly { readonly address: string; readonly f
   const hints = known.flatMap(({ address, threads }) =>
     hintsOf(threads).map((hint) => paintParts(['  ', ['yellow', '!'], ` ${address}: ${hint}`], paint)));
   return [
-    '', ...tableLines([{ title: 'BUSY THREADS' }, { title: 'DOOR' }, { title: 'SOCKETS' }, { title: 'SHARDS' }], rows, width, paint),
+    '', ...tableLines([{ title: 'BUSY THREADS' }, { title: 'MAIN' }, { title: 'I/O' }, { title: 'SHARDS' }], rows, width, paint),
     ...(hints.length === 0 ? [] : ['', ...hints]),
   ];
 }
@@ -37,7 +37,7 @@ function cellOf(percents: readonly number[]): Cell {
 /** Returns advice on what to change if threads are at their limit. When the main thread is at its own limit, so is the node. */
 function hintsOf({ door, sockets, shards }: ThreadFigures): string[] {
   return [
-    ...(isFull(sockets) ? ['the front doors are at their limit: raise io-threads, or add nodes'] : []),
+    ...(isFull(sockets) ? ['the I/O threads are at their limit: raise io-threads, or add nodes'] : []),
     ...(isFull(shards) ? ['the shards are at their limit: raise shards, or add nodes'] : []),
     ...(door >= fullPercent ? [sockets.length === 0 ? 'the main thread is at its limit: raise io-threads, or add nodes' : 'the main thread is at its limit: add nodes'] : []),
   ];

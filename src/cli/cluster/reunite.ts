@@ -20,7 +20,7 @@ export function chooseReunions(members: readonly Member[]): Move[] {
 }
 
 export function reunionStep({ from, to }: Move): Step {
-  const text = `have ${from.name} follow ${to.name} again: their shard has split into two primaries`;
+  const text = `have ${from.name} follow ${to.name} again: their replica set has split into two primaries`;
   return { step: 'replicate', node: from.name, primary: to.name, text };
 }
 

@@ -93,7 +93,7 @@ function writeNext(core: CoreContext, sync: SyncState): boolean {
   if (!isConfirmed(core, sync, roster.keepers)) return false;
   if (roster.epoch !== sync.epoch) {
     const copies = copiesToLeadWith(core, sync)!;
-    if (copies.join() !== roster.copies.join() && roster.holding !== '') core.log('warning', 'Every copy that was in sync has restarted, and may lack acknowledged writes. The shard goes on with the one that reaches furthest');
+    if (copies.join() !== roster.copies.join() && roster.holding !== '') core.log('warning', 'Every copy that was in sync has restarted, and may lack acknowledged writes. The replica set goes on with the one that reaches furthest');
     write(core, sync, { ...roster, epoch: sync.epoch, version: 0, copies });
     return true;
   }
@@ -187,7 +187,7 @@ function obstacleOf(core: CoreContext, sync: SyncState): string {
     const choice = choiceAfterRestart(core, sync, roster);
     const hint = choice?.kind === 'waits' ? `. It waits for ${choice.names.join(' and ')}`
       : choice?.kind === 'lost' && choice.name !== '' ? `. The most data is left on ${choice.name}`
-      : choice?.kind === 'foreign' ? `. The data on ${choice.name} is of another shard` : '';
+      : choice?.kind === 'foreign' ? `. The data on ${choice.name} is of another replica set` : '';
     return 'This primary has restarted and may lack acknowledged writes, and no replica has taken its place. Start it on its data if that is missing, ' +
       `or start its replicas. CLUSTER FAILOVER TAKEOVER on a replica goes on with the data there, and CLUSTER FORGET gives up one that is gone for good${hint}`;
   }

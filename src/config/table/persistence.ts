@@ -42,7 +42,7 @@ export const persistenceOptions = {
   'rdb-key-save-delay': integer(0, int32Min, int32Max, { hidden: true, ...foreign('snapshots are as quick as they can be') }),
   'key-load-delay': integer(0, int32Min, int32Max, { hidden: true }),
   'loading-process-events-interval-bytes': integer(2 * 2 ** 20, 1024, int32Max, {
-    hidden: true, ...foreign('the front door answers while shards load'),
+    hidden: true, ...foreign('I/O threads answer while shards load'),
   }),
   'stop-writes-on-bgsave-error': yesNo(true),
   'sanitize-dump-payload': oneOf('no', ['no', 'yes', 'clients'], foreign('what RESTORE is given is always checked')),

@@ -46,5 +46,5 @@ export const processOptions = {
   'aof-rewrite-cpulist': text('', { ...atStart, aliases: ['aof_rewrite_cpulist'], ...foreign('threads are not pinned') }),
   'bgsave-cpulist': text('', { ...atStart, aliases: ['bgsave_cpulist'], ...foreign('threads are not pinned') }),
   'ignore-warnings': text('', foreign('there are no system warnings to ignore')),
-  'watchdog-period': integer(0, 0, int32Max, { hidden: true, ...foreign('each shard is watched by the front door') }),
+  'watchdog-period': integer(0, 0, int32Max, { hidden: true, ...foreign('each shard is watched by the main thread') }),
 };

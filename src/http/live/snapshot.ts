@@ -94,8 +94,8 @@ function databaseFiguresOf(db: number, row: Fields): DatabaseFigures {
 function threadsOf(fields: Fields): Snapshot['threads'] {
   const named = (form: RegExp, nameOf: (index: number) => string): Snapshot['threads'] =>
     rowsNamed(fields, form).flatMap((row, i) => (row.get('running') === '0' ? [] : { name: nameOf(i), busyPercent: Number(row.get('busy_percent')) }));
-  const doors = named(/^sockets\d+$/, (i) => `Front door ${i}`);
-  return [...named(/^door$/, () => (doors.length === 0 ? 'Front door' : 'Main thread')), ...doors, ...named(/^worker\d+$/, (i) => `Worker ${i}`)];
+  const doors = named(/^sockets\d+$/, (i) => `I/O thread ${i + 1}`);
+  return [...named(/^door$/, () => 'Main thread'), ...doors, ...named(/^worker\d+$/, (i) => `Worker ${i}`)];
 }
 
 function commandsOf(now: Reading, before: Reading): readonly CommandFigures[] {

@@ -131,8 +131,8 @@ const redis = textsOf('redis_', `
   net_repl_output_bytes_total Bytes written to replicas.
   total_reads_processed Reads from sockets.
   total_writes_processed Writes to sockets.
-  io_threaded_reads_processed Reads by front doors beside the main thread.
-  io_threaded_writes_processed Writes by front doors beside the main thread.
+  io_threaded_reads_processed Reads by I/O threads beside the main thread.
+  io_threaded_writes_processed Writes by I/O threads beside the main thread.
   eventloop_cycles_total Iterations of the event loop.
   eventloop_duration_sum_usec_total Time spent in the event loop, in microseconds.
   eventloop_duration_cmd_sum_usec_total Time spent on commands, in microseconds.
@@ -237,17 +237,17 @@ const tessera = textsOf('tessera_', `
   shard_gc_count Garbage collections of the worker of a shard's number.
   shard_gc_pause_max_ms Longest garbage collection of the worker of a shard's number.
   shard_gc_pause_total_ms Time that the worker of a shard's number has spent on garbage collection.
-  thread_clients Clients of the main thread (door) or another front door.
+  thread_clients Clients of the main thread (door) or another I/O thread.
   stuck_shards Shards with queued work that no thread executes.
   disk_stalled 1 while a write or a sync takes longer than disk-timeout.
-  running_doors Front doors that run.
+  running_doors I/O threads that run.
   running_workers Workers that run.
-  moved_clients_total Times that a client has moved to another front door.
-  direct_commands_total Commands and transactions that a front door has executed as they arrived.
+  moved_clients_total Times that a client has moved to another I/O thread.
+  direct_commands_total Commands and transactions that an I/O thread has executed as they arrived.
   queued_commands_total Commands and transactions that went through a shard's queue.
-  lock_waits_total Times that a front door has waited for a shard's lock.
-  lock_wait_seconds_total Time for which front doors have waited for shards' locks.
-  thread_running 1 if a front door runs.
+  lock_waits_total Times that an I/O thread has waited for a shard's lock.
+  lock_wait_seconds_total Time for which I/O threads have waited for shards' locks.
+  thread_running 1 if an I/O thread runs.
   thread_busy_percent Share of the last second in which a thread worked.
   thread_heap_used_bytes JavaScript heap of a thread.
   thread_heap_resident_bytes Resident memory of a thread's JavaScript heap, used or not.
@@ -279,7 +279,7 @@ const tessera = textsOf('tessera_', `
   group_copies On the primary, the members that have every acknowledged write, with itself.
   group_member_eligible 0 for a member with sync-eligible no, and while it stops or its disk fails. Witnesses are left out.
   cluster_copies On a primary of a synchronous cluster, the nodes that have every acknowledged write, with itself.
-  cluster_in_sync 1 if this node has every acknowledged write of its shard.
+  cluster_in_sync 1 if this node has every acknowledged write of its replica set.
   cluster_sync_eligible The directive sync-eligible.
   disk_free_bytes Room for the server on the file system of dir.
   disk_size_bytes Size of the file system of dir.

@@ -43,7 +43,7 @@ export function showOverview(frame) {
 /** @param {any[]} threads */
 function drawThreads(threads) {
   const rows = threads.map(({ name, busyPercent }) => ({ name, share: busyPercent / 100, text: `${busyPercent}%` }));
-  return [bars(rows), note('Front doors serve clients, and workers execute long commands. More of both start under load, up to io-threads and shards.')];
+  return [bars(rows), note('I/O threads serve clients, and workers execute long commands. More of both start under load, up to io-threads and shards.')];
 }
 
 /** @param {{ types: any[], isDone: boolean }} keys */

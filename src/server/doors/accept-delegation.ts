@@ -98,7 +98,7 @@ export class AcceptDelegation {
       for (const position of positions) host.door.sessions.free(position);
       if (refused !== undefined) listeners.admit(refused.listener, refused.socket);
     }
-    logger.verbose(`The main thread accepts again, after front doors have accepted ${this.#acceptedCount} connections`);
+    logger.verbose(`The main thread accepts again, after I/O threads have accepted ${this.#acceptedCount} connections`);
   };
 
   #isAllowed(): boolean {
@@ -120,7 +120,7 @@ export class AcceptDelegation {
       link.now('beginAccepting', [terms]);
     }
     this.look();
-    logger.verbose('Front doors accept for themselves');
+    logger.verbose('I/O threads accept for themselves');
   }
 
   #take(delegate: Delegate, { kind, client, id, text }: ClientRecord): void {

@@ -222,7 +222,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
     });
     this.#bells[door] = await link.ready;
     link.ended.catch((error: unknown) => {
-      logger.warning(`Front door ${door - 1} has failed`, { error });
+      logger.warning(`I/O thread ${door} has failed`, { error });
       host.onFault(error);
     });
     link.mailbox.post(this.#view(host.config.values, this.#slotView()));

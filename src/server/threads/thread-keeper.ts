@@ -167,7 +167,7 @@ export class ThreadKeeper {
     const before = doors.active.length;
     if (this.#isStopped || before === 0) return;
     await doors.use(count);
-    if (doors.active.length !== before) this.#host.logger.verbose(`Front doors: ${doors.active.length} in the place of ${before}`);
+    if (doors.active.length !== before) this.#host.logger.verbose(`I/O threads: ${doors.active.length} in the place of ${before}`);
     const { active } = doors;
     for (const { from, to, share } of moves) if (from !== to && Math.max(from, to) < active.length) await this.#move(active[from]!, () => active[to]!, share, activeMs);
     for (const link of this.#leaving()) {

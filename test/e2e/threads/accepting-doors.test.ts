@@ -12,7 +12,7 @@ describe.runIf(linuxFfi() !== undefined).each(['auto', ...longOnly('epoll')])('w
   let server: Server;
   let admin: RespClient;
   const figure = async (name: string): Promise<number> => Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await admin.call('INFO')))![1]);
-  const acceptedCounts = (): number[] => Array.from(server.log.matchAll(/front doors have accepted (\d+)/g), ([, count]) => Number(count));
+  const acceptedCounts = (): number[] => Array.from(server.log.matchAll(/I\/O threads have accepted (\d+)/g), ([, count]) => Number(count));
 
   /** Returns how many connections the doors accept during `action`. They have no room to afterwards. */
   async function delegated(action: () => Promise<void>, clientsMax = 600): Promise<number> {

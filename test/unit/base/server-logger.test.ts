@@ -76,7 +76,7 @@ describe('ServerLogger', () => {
   it('writes readable lines where a person reads them', () => {
     const { logger, lines } = collected('notice', true);
     logger.warning('Failed listening on port 1');
-    expect(stripVTControlCharacters(lines.join(''))).toMatch(/^\[\d{4}-\d\d-\d\d [\d:.]+\] WARNING: door: Failed listening on port 1\n$/);
+    expect(stripVTControlCharacters(lines.join(''))).toMatch(/^\[\d{4}-\d\d-\d\d [\d:.]+\] WARNING: main: Failed listening on port 1\n$/);
   });
 
   it('writes to the file at its path, also after a log rotation has taken it away', () => {
