@@ -88,6 +88,10 @@ export const Counter = {
   lockWaitUs: 51,
   /** In the first shard: the time for which direct commands have held all shards, which `heldUs` leaves out. */
   allHeldUs: 52,
+  /** Commands of the primary that have failed on this replica. */
+  failedReplays: 53,
+  /** Keys that a search index has left out, as for a text in a NUMERIC field. */
+  indexingFailures: 54,
 } as const;
 
 /** These are measured rather than counted, so they stay when statistics are reset. */

@@ -1,5 +1,6 @@
 /** Applies the checks of all resources (resources/resource.ts) to a watched node, and adds its health problems. */
 import { type HealthFacts, healthOf, worstFirst } from './health.ts';
+import { fieldsOf } from './info-fields.ts';
 import type { LocatedProblem } from './join-problems.ts';
 import { type Level, needsRepair } from './problem.ts';
 import { waitsForUnnamedNode } from './request-latency.ts';
@@ -16,7 +17,7 @@ import { replicas } from './resources/replicas.ts';
 import { type Aspect, aspects, recentSeconds } from './resources/resource.ts';
 import { findSingleCopy } from './single-copy.ts';
 import type { Watch } from './watch.ts';
-import { durationText, sentences } from './wording.ts';
+import { countText, durationText, sentences } from './wording.ts';
 
 /** The measurements of one resource of one node. */
 export interface Checked extends Readonly<Record<Aspect, string[]>> {
@@ -39,7 +40,7 @@ export function diagnose(watch: Watch, node: string, cluster?: HealthFacts['clus
   const result: NodeDiagnosis = {
     problems: gapsOf(watch).map((reason) => unexamined(node, reason)),
     starved: [],
-    notes: failoverNotes(watch, node),
+    notes: [...failoverNotes(watch, node), ...busNotes(cluster)],
     checked: [],
   };
   for (const resource of watch.info.size === 0 ? [] : resources) {
@@ -120,6 +121,13 @@ function failoverNotes({ info }: Watch, node: string): string[] {
   if (seconds > recentSeconds) return [];
   const failover = `There was a failover ${durationText(seconds)} ago, in which ${node} became the primary.`;
   return [`${failover} Clients may have waited or been disconnected.`];
+}
+
+function busNotes(cluster: HealthFacts['cluster']): string[] {
+  const count = Number(fieldsOf(cluster?.info ?? '').get('total_cluster_links_buffer_limit_exceeded') ?? 0);
+  if (count === 0) return [];
+  const closed = `The cluster bus has closed ${countText(count, 'link')} at cluster-link-sendbuf-limit.`;
+  return [`${closed} Subscribers may have missed messages. Raise the limit, or use SPUBLISH.`];
 }
 
 /** The name of a field or a directive keeps its case. */

@@ -5,6 +5,7 @@ import type { Clock } from '../base/clock.ts';
 import { Incidents } from '../base/incidents.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { noOwner } from '../channel/shard-owners.ts';
+import { Counter } from '../channel/shard-stats.ts';
 import type { IndexCode, Indexes } from '../commands/call/indexes.ts';
 import { loadIndexCode } from '../keyspace/family-types.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
@@ -106,6 +107,11 @@ export class NodeIndexes implements Indexes {
   /** A node that has never had an index does not load their code for this. */
   infoFields(): [name: string, value: string | number][] {
     if (this.control.definitions.generation === 0) return [['search_number_of_indexes', 0]];
-    return [...loadIndexCode<IndexCode>().infoFields(this.control), ['search_coord_total_query_warnings_timeout', this.cutResults.count]];
+    const failureCount = this.#host.pool.stats.reduce((sum, shard) => sum + shard.get(Counter.indexingFailures), 0);
+    return [
+      ...loadIndexCode<IndexCode>().infoFields(this.control),
+      ['search_errors_indexing_failures', failureCount],
+      ['search_coord_total_query_warnings_timeout', this.cutResults.count],
+    ];
   }
 }

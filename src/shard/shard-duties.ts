@@ -64,7 +64,7 @@ export class ShardDuties {
     const context = { keyspaces, own: index, stats, control, random: shards.random, flagsOf };
     this.index = index;
     this.taps = taps;
-    this.indexes = new IndexUpkeep({ keyspace, control, clock }, shard.queue);
+    this.indexes = new IndexUpkeep({ keyspace, control, clock, stats }, shard.queue);
     this.#parts = parts;
     this.#shard = shard;
     this.#keyspace = keyspace;

@@ -4,6 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Incidents } from '../../base/incidents.ts';
 import type { Step } from '../../base/step.ts';
 import type { Control } from '../../channel/control.ts';
+import type { ShardStats } from '../../channel/shard-stats.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Peers } from './peers.ts';
 
@@ -28,6 +29,7 @@ export interface ShardIndexesParts {
   readonly keyspace: Keyspace;
   readonly control: Control;
   readonly clock: Clock;
+  readonly stats?: ShardStats;
 }
 
 /** The indexes of one shard, as one worker has them. */

@@ -6,8 +6,8 @@ import { requestLatencyOf } from '../request-latency.ts';
 import { type CommandUse, executedCommands, largest, scripts, senderText, topSenderText, waiting } from '../shares.ts';
 import { sum, type Watch } from '../watch.ts';
 import { bytesText, callerText, commandText, durationText, percentText, sentences, timeText } from '../wording.ts';
-import { errorReplies } from './error-replies.ts';
-import { burden, type Finding, type Measurement, recentSeconds, type Resource } from './resource.ts';
+import { denials, errorReplies } from './error-replies.ts';
+import { burden, type Finding, lastingCounter, type Measurement, recentSeconds, type Resource } from './resource.ts';
 
 /** A command is costly if its calls take so long on average, and this share of the time together. */
 const [costlyUs, costlyShare] = [1000, 0.05];
@@ -32,11 +32,23 @@ export const commands: Resource = {
   name: 'commands',
   utilization: [(watch) => ({ text: `${watch.perSecond('total_commands_processed')} a second` })],
   saturation: [latency, (watch) => executedCommands(watch).flatMap((use) => cost(use, watch))],
-  errors: [errorReplies],
+  errors: [errorReplies, denials, lostAuditLines],
   trend: [earlierStall],
   largestShare: (watch) => sentences(topSenderText(watch, 'commands')),
   explains: [],
 };
+
+/** Health reports an audit log that is losing lines now (node-problems.ts). */
+function lostAuditLines(watch: Watch): Measurement | readonly Measurement[] {
+  if (/failing|losing/.test(watch.info.get('audit_status') ?? '')) return [];
+  return lastingCounter('audit_lost_lines', {
+    code: 'audit-losing',
+    level: 'warning',
+    summary: 'the audit log has lost lines',
+    cause: '',
+    remedy: 'Give audit-log a faster disk, or select less with audit-commands.',
+  })(watch);
+}
 
 /** Health decides whether these are too many (request-latency.ts). */
 function latency({ info, before }: Watch): Measurement | [] {

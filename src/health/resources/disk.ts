@@ -88,9 +88,15 @@ function waits(watch: Watch): Measurement | [] {
 
 /** Health reports these failures (node-problems.ts). */
 function failures(watch: Watch): Measurement {
-  const failed = watch.fields(/^(aof|rdb|cold)_last_\w+_status$/).filter((field) => watch.info.get(field) === 'err');
+  const failed = [
+    ...watch.fields(/^(aof|rdb|cold)_last_\w+_status$/).filter((field) => watch.info.get(field) === 'err'),
+    ...watch.fields(/_consecutive_failures$/).filter((field) => watch.now(field) > 0),
+  ];
   return {
-    text: failed.length === 0 ? 'no failed writes' : failed.map((field) => `${field} is err`).join(', '),
+    text:
+      failed.length === 0
+        ? 'no failed writes'
+        : failed.map((field) => `${field} is ${watch.info.get(field)}`).join(', '),
   };
 }
 

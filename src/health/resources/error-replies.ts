@@ -45,6 +45,24 @@ export function errorReplies(watch: Watch): Measurement[] {
   return errors.map(({ code, count }) => measure(watch, code, count, uses));
 }
 
+/** Not every denial is an error reply: a script may catch it, and a certificate without a user gets none. */
+export function denials(watch: Watch): Measurement[] {
+  const hasReplies = ['NOPERM', 'WRONGPASS'].some((code) => watch.increase([`errorstat_${code}`, 'count']) > 0);
+  return watch
+    .fields(/^acl_access_denied_/)
+    .filter((field) => watch.increase(field) > 0)
+    .map((field) => ({
+      text: `${field} grew by ${watch.increase(field)}`,
+      finding: (!hasReplies || field.endsWith('tls_cert')) && {
+        code: 'access-denied',
+        level: 'note',
+        summary: 'clients are denied access',
+        cause: '',
+        remedy: 'ACL LOG shows who was refused what.',
+      },
+    }));
+}
+
 function measure(watch: Watch, code: string, count: number, uses: readonly CommandUse[]): Measurement {
   const share = count / Math.max(count, sum(uses.map(({ calls, rejected }) => calls + rejected)));
   // INFO counts errors by code and by command, but not by both. The command with the nearest count is taken.

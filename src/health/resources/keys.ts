@@ -3,7 +3,7 @@ import { type Fields, rowsNamed } from '../info-fields.ts';
 import { commandUses, largest, ratio, senderText } from '../shares.ts';
 import { sum, type Watch } from '../watch.ts';
 import { commandText, countText, durationText, percentText, sentences } from '../wording.ts';
-import { burden, type Measurement, recentSeconds, type Resource } from './resource.ts';
+import { burden, lastingCounter, type Measurement, recentSeconds, type Resource } from './resource.ts';
 
 const expiryShareMax = 0.1;
 const missesPerSecondMin = 100;
@@ -16,7 +16,15 @@ export const keys: Resource = {
   name: 'keys',
   utilization: [(watch) => ({ text: `${watch.now(keyCount)} in all, ${watch.now(persistentCount)} without expiry` })],
   saturation: [expiry],
-  errors: [misses],
+  errors: [
+    misses,
+    lastingCounter('search_errors_indexing_failures', {
+      code: 'indexing-failed',
+      level: 'warning',
+      summary: 'keys could not be indexed, so searches miss them',
+      remedy: 'FT.INFO names the last such key and the reason, under "Index Errors". Correct the values or the schema.',
+    }),
+  ],
   trend: [flushes, loss],
   largestShare: () => '',
   explains: [],

@@ -2,18 +2,24 @@
 import { type Fields, rowsNamed } from '../info-fields.ts';
 import type { Watch } from '../watch.ts';
 import { bytesText, callerText, commandText, countText, durationText, sentences } from '../wording.ts';
-import type { Measurement, Resource } from './resource.ts';
+import { type Finding, lastingCounter, type Measurement, type Resource } from './resource.ts';
 
 /** Replicas acknowledge once a second. */
 const lagSecondsMax = 2;
 /** A primary pings its replicas every ten seconds by default. */
 const silentSecondsMax = 15;
+const diverged: Finding = {
+  code: 'replica-diverged',
+  level: 'warning',
+  summary: 'commands of the primary have failed here, so the data may differ',
+  remedy: "The server's log has the errors. Remove their cause. A full sync then repairs a replica.",
+};
 
 export const replicas: Resource = {
   name: 'replicas',
   utilization: [stream],
   saturation: [lags, waiters, silence],
-  errors: [resyncs],
+  errors: [resyncs, failedCommands, lostWrites],
   trend: [departures],
   largestShare: () => '',
   explains: [],
@@ -125,6 +131,28 @@ function resyncs(watch: Watch): Measurement {
       remedy:
         "The server's log says why. Against full syncs, raise repl-backlog-size and the replica class of " +
         'client-output-buffer-limit.',
+    },
+  };
+}
+
+/** A standby counts its failures in both fields. */
+function failedCommands(watch: Watch): Measurement | readonly Measurement[] {
+  const field = watch.now('archive_standby_errors') > 0 ? 'archive_standby_errors' : 'unexpected_error_replies';
+  return lastingCounter(field, diverged)(watch);
+}
+
+/** The number of commands is missing if the backlog did not hold them all. */
+function lostWrites(watch: Watch): Measurement | [] {
+  const count = watch.info.get('lost_repl_commands');
+  const bytes = watch.now('lost_repl_bytes');
+  if (Number(count ?? bytes) === 0) return [];
+  return {
+    text: `the new primary lacks ${count === undefined ? `${bytesText(bytes)} of writes` : countText(Number(count), 'write')}`,
+    finding: {
+      code: 'writes-lost',
+      level: 'note',
+      summary: "a failover has dropped this former primary's last writes",
+      remedy: 'Without synchronous replication, clients may have been told that they succeeded.',
     },
   };
 }

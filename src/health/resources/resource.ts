@@ -53,6 +53,17 @@ export function counter(field: string, finding: Finding): Check {
   };
 }
 
+/** Returns a check of a counter whose errors do lasting harm. Those from before the watch get a note. */
+export function lastingCounter(field: string, finding: Finding): Check {
+  return (watch) => {
+    if (watch.increase(field) > 0) return counter(field, finding)(watch);
+    const count = watch.now(field);
+    return count > 0
+      ? { text: `${field} is ${count}, from before the watch`, finding: { ...finding, level: 'note' } }
+      : [];
+  };
+}
+
 /** The level of a load that is unwise in any case, and may be the reason why requests are slow. */
 export function burden(watch: Watch): Level {
   return watch.isSlow ? 'slow' : 'advice';

@@ -113,7 +113,7 @@ const redis = textsOf('redis_', `
   latency_percentiles_usec Percentiles of execution time in microseconds, by command.
   errors_total Error replies, by their first word.
   total_error_replies Error replies.
-  unexpected_error_replies Errors of commands from the primary or the AOF.
+  unexpected_error_replies Errors of commands from the primary.
   dump_payload_sanitizations Serialized values that were checked in depth.
   slowlog_length Entries in the slow log.
   slowlog_last_id Id of the newest entry in the slow log.

@@ -85,7 +85,7 @@ function otherFields(context: InfoContext): readonly Field[] {
     ['tracking_total_keys', source.doors.figures.sum(Figure.trackedKeyCount)],
     ['tracking_total_items', source.doors.figures.sum(Figure.trackedItemCount)],
     ['tracking_total_prefixes', source.tracking.prefixCount],
-    ...nothingOf('unexpected_error_replies'),
+    ['unexpected_error_replies', source.stats.get(Counter.failedReplays)],
     ['total_error_replies', errorCounts(context).reduce((sum, { count }) => sum + count, 0)],
     ['dump_payload_sanitizations', counted(source, Counter.checkedPayloads)],
     ['total_reads_processed', counted(source, Counter.socketReads)],

@@ -26,7 +26,7 @@ type Surroundings = HotKeyHost & Pick<Host, 'clock' | 'commandLogs' | 'config' |
 
 const sections = [
   'server', 'stats', 'cpu', 'commandstats', 'errorstats', 'requeststats', 'databases', 'keyspace', 'throttling',
-  ...healthSections,
+  'search', ...healthSections,
 ];
 const entriesMax = 32;
 const wordBytesMax = 60;

@@ -467,6 +467,7 @@ export class Follower {
 
   #noteError({ message }: Error): void {
     this.errorCount++;
+    this.#parts.host.stats.add(Counter.failedReplays, 1);
     if (this.errorCount > errorsShownMax) return;
     this.#parts.host.logger.warning('A command of the primary is answered with an error here, so that the data may differ from now on', { error: message });
   }

@@ -1,4 +1,5 @@
 /** Doctor's diagnosis of readings that test/doctor/live.test.ts has recorded, and of variations of them. */
+import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { ClientActivity, HostUse, NodeActivity } from '../../../src/health/activity.ts';
 import { diagnose } from '../../../src/health/diagnose.ts';
@@ -62,6 +63,9 @@ test.each<[string, Change, string[]]>([
   ['rejected connections', (i) => `rejected_connections:${i}`, ['connections-rejected']],
   ['evicted clients', (i) => `evicted_clients:${i}`, ['clients-evicted']],
   ['oversized requests', (i) => `client_query_buffer_limit_disconnections:${i}`, ['input-limit']],
+  ['commands that fail on a replica', (i) => `unexpected_error_replies:${i}`, ['replica-diverged']],
+  ['the same on a standby', (i) => `unexpected_error_replies:${i} archive_standby_errors:${i}`, ['replica-diverged']],
+  ['keys that cannot be indexed', (i) => `search_errors_indexing_failures:${i}`, ['indexing-failed']],
   ['growing buffers', (i) => `mem_clients_normal:${2e7 * i}`, ['buffers-growing']],
   ['errors of the past', () => 'errorstat_OOM:count=900 rejected_connections:70 sync_full:9', []],
   ['CONFIG RESETSTAT', (i) => `errorstat_OOM:count=${i < 3 ? 900 : 0}`, []],
@@ -95,6 +99,26 @@ test.each<[string, Change, string[]]>([
   ['a user without HSET', (i) => refused('hset', 2 * i), ['commands-failing']],
 ])('a light load with %s', (_, change, codes) => {
   expect(codesOf(lightLoad(change))).toEqual(codes);
+});
+
+test('every counter of errors in INFO and CLUSTER INFO shows in the diagnosis', () => {
+  const writers = '{observe/info/*,server/audit/*,server/node-indexes,cluster/cluster-info}.ts';
+  const sources = globSync(`${import.meta.dirname}/../../../src/${writers}`).map((path) => readFileSync(path, 'utf8'));
+  const names = new Set(sources.join().match(/(?<=\['|`|[{,] )[a-z]+_[a-z_]+(?=', |:)/g));
+  const errors = /_err$|errors|error_replies|failures|rejected|denied|dropped|lost_|disconnections|delayed|exceeded$/;
+  const counters = [...names].filter((name) => errors.test(name));
+  const unchanged = diagnosisWith('unknown');
+  expect(counters.length).toBeGreaterThanOrEqual(20);
+  expect(counters.filter((name) => diagnosisWith(name) === unchanged)).toEqual([]);
+});
+
+test.each([
+  ['unexpected_error_replies:2', 'the data may differ'],
+  ['lost_repl_bytes:90 lost_repl_commands:3', 'lacks 3 writes'],
+  ['audit_status:ok audit_lost_lines:7', 'has lost lines'],
+])('%s from before the watch gets a note', (fields, text) => {
+  const { problems, notes } = diagnose(new Watch(lightLoad(() => fields)), 'node');
+  expect([problems, notes.join()]).toEqual([[], expect.stringContaining(text)]);
 });
 
 test('a single refusal gets a note', () => {
@@ -212,4 +236,10 @@ function lightLoad(change: Change): NodeActivity[] {
 
 function codesOf(readings: readonly NodeActivity[]): string[] {
   return diagnose(new Watch(readings), 'node').problems.map(({ code }) => code);
+}
+
+function diagnosisWith(counter: string): string {
+  // A refused partial sync is followed by a full one, and an incident has its age.
+  const readings = lightLoad((i) => `${counter}:${i} sync_full:${i} ${counter}_seconds_ago:0`);
+  return JSON.stringify(diagnose(new Watch(readings), 'node', { info: `${counter}:1`, nodes: '' }));
 }

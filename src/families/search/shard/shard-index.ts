@@ -6,6 +6,7 @@
 import { InvariantError } from '../../../base/assert.ts';
 import type { Control } from '../../../channel/control.ts';
 import { hasPrefix } from '../../../channel/definition-store.ts';
+import { Counter, type ShardStats } from '../../../channel/shard-stats.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { ArenaFullError, Purpose } from '../../../memory/arena.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
@@ -28,6 +29,7 @@ export interface IndexParts {
   readonly control: Control;
   readonly source: Source;
   readonly vectorTools: VectorTools;
+  readonly stats?: ShardStats;
 }
 
 /** A key of database 0. Its bytes stay as they are while it is indexed. */
@@ -80,6 +82,7 @@ export class ShardIndex {
   totalLength = 0;
   readonly #keyspace: Keyspace;
   readonly #control: Control;
+  readonly #stats: ShardStats | undefined;
   readonly #source: Source;
   #extractor: Extractor;
   readonly #lists: SortedLists;
@@ -91,7 +94,8 @@ export class ShardIndex {
   #usedBytes = 0;
 
   /** Throws ArenaFullError. */
-  constructor(definition: IndexDefinition, { keyspace, control, source, vectorTools }: IndexParts, state?: IndexState) {
+  constructor(definition: IndexDefinition, parts: IndexParts, state?: IndexState) {
+    const { keyspace, control, source, vectorTools, stats } = parts;
     const { arena } = keyspace;
     const columnFields = [...definition.fields.entries()].filter(([, { type }]) => type !== 'TEXT' && type !== 'TAG');
     const rootWords = RootWord.columns + columnFields.length * vectorRootWords;
@@ -108,6 +112,7 @@ export class ShardIndex {
     });
     this.#keyspace = keyspace;
     this.#control = control;
+    this.#stats = stats;
     this.#source = source;
     this.#extractor = new Extractor(definition, source);
     this.#lists = new SortedLists(arena, 1);
@@ -279,6 +284,7 @@ export class ShardIndex {
   #countFailure({ bytes, offset, length }: Key, error: Error): void {
     const field = error instanceof BadValue ? error.field : '';
     const count = (this.#failures.get(field)?.count ?? 0) + 1;
+    this.#stats?.add(Counter.indexingFailures, 1);
     this.#failures.delete(field);
     this.#failures.set(field, { field, count, reason: error.message, key: latin1(bytes, offset, Math.min(length, 1024)) });
   }

@@ -124,8 +124,7 @@ export class Upkeep {
 
   /** Returns an index, empty without `state`, which whoever asks for it has to keep up and to free. Throws ArenaFullError. */
   newIndex(definition: IndexDefinition, state?: IndexState): ShardIndex {
-    const { keyspace, control } = this.#parts;
-    return new ShardIndex(definition, { keyspace, control, source: this.#source, vectorTools: this.#vectorTools }, state);
+    return new ShardIndex(definition, { ...this.#parts, source: this.#source, vectorTools: this.#vectorTools }, state);
   }
 
   /** Makes and drops indexes as the definitions say, and begins them anew if any key may have changed. */
