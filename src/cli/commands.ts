@@ -11,15 +11,15 @@ import { flag, integer, oneOf, path, text } from './line/argument.ts';
 import { type Command, command } from './line/command.ts';
 import type { Section } from './line/help.ts';
 import { moveCommands } from './move/rows.ts';
-import { serverArguments, serverOf, wholeServerOf } from './server-arguments.ts';
+import { serverArguments, targetArguments, targetOf, wholeServerOf } from './server-arguments.ts';
 
 const status = command({
   name: 'status',
   summary: 'shows what runs at an address, and whether it is healthy',
   details: `That may be one server, a replica, a group or a cluster, of Tessera, Redis or Valkey. The exit code is 0
     only if it is healthy.`,
-  arguments: { ...serverArguments, json: flag('print one object, whose "kind" is server, replica, group or cluster') },
-  read: (values, environment) => ({ server: serverOf(values, environment['REDISCLI_AUTH']), asJson: values.json }),
+  arguments: { ...targetArguments, json: flag('print one object, whose "kind" is server, replica, group or cluster') },
+  read: (values, environment) => ({ server: targetOf(values, environment), asJson: values.json }),
   run: async (request, terminal) => (await import('./status/status-command.ts')).runStatus(request, terminal),
 });
 
@@ -29,13 +29,13 @@ const doctor = command({
   details: `The worst problem comes first, each with its evidence and a remedy. It changes nothing. The exit code is 0
     only if it has found nothing.`,
   arguments: {
-    ...serverArguments,
+    ...targetArguments,
     // Hot keys are known after two seconds.
     seconds: integer('N', 3, 600, 'how long it watches, from 3 to 600').default(5),
     json: flag('print the result as JSON'),
   },
   read: (values, environment) => ({
-    server: serverOf(values, environment['REDISCLI_AUTH']),
+    server: targetOf(values, environment),
     seconds: values.seconds,
     asJson: values.json,
   }),

@@ -12,6 +12,9 @@ export interface Source {
   readonly access: Access;
 }
 
+/** Any server, or the directory of a group or cluster. */
+export type Target = Endpoint | { readonly dir: string; readonly access: Access };
+
 export const serverForms = `A server is HOST[:PORT], redis://[USER:PASSWORD@]HOST[:PORT][/DB], the same with rediss://
   for TLS, or unix:///PATH. A URL wins over these options:`;
 
@@ -60,6 +63,11 @@ export const sourceArguments = {
   }),
 };
 
+export const targetArguments = {
+  ...sourceArguments,
+  SERVER: sourceArguments.SERVER.with({ help: serverArguments.SERVER.facts.help }),
+};
+
 type ServerValues = AccessValues & Partial<Values<typeof serverArguments>>;
 
 /** A URL wins over the options, and those over `usualPassword`. */
@@ -92,6 +100,11 @@ export function sourceOf(action: string, values: Values<typeof sourceArguments>,
   if (values.dir !== undefined) return { from: { dir: values.dir }, access: accessOf(values, undefined) };
   const { address, access } = wholeServerOf(action, values, environment);
   return { from: address, access };
+}
+
+export function targetOf(values: Values<typeof targetArguments>, environment: Environment): Target {
+  if (values.dir !== undefined) return { dir: values.dir, access: accessOf(values, undefined) };
+  return serverOf(values, environment['REDISCLI_AUTH']);
 }
 
 /** Returns HOST:PORT for the URL of a further node, which is reached like the first. Other words stay as they are. */

@@ -3,19 +3,20 @@ import { needsRepair } from '../../health/problem.ts';
 import { aspects } from '../../health/resources/resource.ts';
 import { timeText } from '../../health/wording.ts';
 import { formatCount, plural } from '../amounts.ts';
-import type { Endpoint } from '../connect.ts';
+import { runningNode } from '../local/running-node.ts';
+import type { Target } from '../server-arguments.ts';
 import type { Terminal } from '../terminal.ts';
 import { type Diagnosis, examine } from './examine.ts';
 
 interface DoctorRequest {
-  readonly server: Endpoint;
+  readonly server: Target;
   readonly seconds: number;
   readonly asJson: boolean;
 }
 
 /** Resolves with whether it has found nothing wrong. */
 export async function runDoctor({ server, seconds, asJson }: DoctorRequest, terminal: Terminal): Promise<boolean> {
-  const diagnosis = await examine(server, seconds);
+  const diagnosis = await examine(await runningNode(server), seconds);
   if (asJson) terminal.say(JSON.stringify(diagnosis));
   else draw(diagnosis, terminal);
   return diagnosis.isOk;

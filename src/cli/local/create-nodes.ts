@@ -9,7 +9,9 @@ import type { LocalPlan, TlsFiles } from '../arguments.ts';
 import { addressText } from '../cluster/cluster-view.ts';
 import { checkPorts } from './free-ports.ts';
 import { launch, type Settle } from './launcher.ts';
-import { checkDirectives, confPathIn, defaultShardCount, hostOf, nodeConfText, readLocalNode } from './local-nodes.ts';
+import {
+  checkDirectives, confPathIn, defaultShardCount, hostOf, nodeConfText, readLocalNode, withAbsolutePaths,
+} from './local-nodes.ts';
 import type { Kind, LocalNode, NodeConf, Place } from './local-nodes.ts';
 import { nextSteps } from './next-steps.ts';
 import { reasonOf } from '../reason.ts';
@@ -20,13 +22,14 @@ import { CommandError } from '../usage.ts';
 export async function createNodes(kind: Kind, plan: LocalPlan, places: readonly Place[], { say, paint }: Terminal, settle: Settle): Promise<void> {
   const { dir, tls } = plan;
   checkDirectory(dir);
-  const { bind, requirepass, masterauth, 'requirepass-file': passwordFile, 'http-port': baseHttpPort, 'tls-http': isHttps } = checkDirectives(['bind 127.0.0.1', ...plan.directives]);
+  const given = plan.directives.map((line) => withAbsolutePaths(line, dir));
+  const { bind, requirepass, masterauth, 'requirepass-file': passwordFile, 'http-port': baseHttpPort, 'tls-http': isHttps } = checkDirectives(['bind 127.0.0.1', ...given]);
   const host = hostOf(bind);
   const ports = places.map((place, index) => ({ ...place, httpPort: baseHttpPort === 0 ? undefined : baseHttpPort + index }));
   if (baseHttpPort + places.length - 1 > portMax) throw new CommandError(`http-port is at most ${portMax - places.length + 1}: each node needs one`);
   // Replicas have to log in at their primaries, and each node may become a replica.
   const login = passwordFile === '' ? `masterauth ${quoteIfNeeded(requirepass)}` : `masterauth-file ${quoteIfNeeded(passwordFile)}`;
-  const directives = requirepass === '' || masterauth !== '' ? plan.directives : [...plan.directives, login];
+  const directives = requirepass === '' || masterauth !== '' ? given : [...given, login];
   checkReadable(tls);
   await checkPorts(kind, host, ports);
   const shardCount = plan.shardCount ?? defaultShardCount(directives, places.length);

@@ -21,6 +21,7 @@ import { CommandError } from '../usage.ts';
 export type KeptData = 'writes' | 'snapshots' | 'nothing';
 
 export type Kind = 'cluster' | 'group';
+type WantedKind = Kind | 'group or cluster';
 
 export interface LocalNode {
   readonly kind: Kind;
@@ -64,6 +65,8 @@ const ownDirectives = [
   'cluster-announce-client-tls-port', 'replica-announce-port', 'slave-announce-port',
   'tls-cluster', 'tls-cert-file', 'tls-key-file', 'tls-ca-cert-file', 'group',
 ];
+/** Directives that name files which all nodes read. */
+const inputDirectives = /^(include|aclfile|tls-ca-cert-dir|(requirepass|masterauth|user|tls|archive)[\w-]*-file)$/i;
 
 export function nodeConfText(conf: NodeConf, directory: string): string {
   const { port, httpPort, shardCount, tls, directives, isWitness = false } = conf;
@@ -108,6 +111,20 @@ function portLines(port: number, tls: TlsFiles | undefined): string {
   return ['port 0', `tls-port ${port}`, 'tls-cluster yes', 'tls-replication yes', ...files].join('\n');
 }
 
+/**
+ * Makes the paths of input files absolute, since a node runs in a directory of its own. A path that only leads to a
+ * file from there, such as `../../users.acl`, stays.
+ */
+export function withAbsolutePaths(directive: string, dir: string): string {
+  const [name = '', ...given] = splitWords(directive) ?? [];
+  if (!inputDirectives.test(name)) return directive;
+  const hasUser = name.toLowerCase() === 'user-password-file';
+  const words = hasUser && given.length === 1 && given[0] !== '' ? splitWords(given[0]!) ?? given : given;
+  const stays = (path: string): boolean => path === '' || (!existsSync(path) && existsSync(resolve(dir, 'port', path)));
+  const resolved = words.map((word, at) => ((hasUser && at === 0) || stays(word) ? word : resolve(word)));
+  return [name, ...resolved].map(quoteIfNeeded).join(' ');
+}
+
 /** Checks the directives before anything is made with them. Throws CommandError. */
 export function checkDirectives(directives: readonly string[]): ConfigValues {
   for (const line of directives) {
@@ -119,18 +136,19 @@ export function checkDirectives(directives: readonly string[]): ConfigValues {
 }
 
 /** Returns the nodes of DIR, ordered by port. Throws CommandError if there are none. */
-export function readLocalNodes(dir: string, kind: Kind = 'cluster'): LocalNode[] {
+export function readLocalNodes(dir: string, kind: WantedKind = 'cluster'): LocalNode[] {
   const root = resolve(dir);
   const names = existsSync(root) ? readdirSync(root).filter((name) => /^\d+$/.test(name) && existsSync(join(root, name, confName))) : [];
   if (names.length === 0) throw new CommandError(`${dir} holds no ${kind}: there is no <port>/${confName} in it`);
   const nodes = names.map((name) => readLocalNode(join(root, name))).toSorted((a, b) => a.port - b.port);
+  if (kind === 'group or cluster') return nodes;
   if (!nodes.some((node) => node.kind === kind)) throw new CommandError(`${dir} holds a ${nodes[0]!.kind}: use "tessera ${nodes[0]!.kind}"`);
   return nodes;
 }
 
 /** Returns the nodes of DIR without those that have been removed from the cluster, which know no owner of any slot. */
-export function readLocalMembers(dir: string): LocalNode[] {
-  const nodes = readLocalNodes(dir);
+export function readLocalMembers(dir: string, kind?: WantedKind): LocalNode[] {
+  const nodes = readLocalNodes(dir, kind);
   const members = nodes.filter(({ nodesPath }) => !existsSync(nodesPath) || parseNodeLines(readFileSync(nodesPath, 'utf8')).some(({ slots }) => slots.length > 0));
   return members.length === 0 ? nodes : members;
 }

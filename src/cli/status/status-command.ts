@@ -6,8 +6,10 @@ import { drawCluster } from '../cluster/draw-cluster.ts';
 import { type Endpoint, withClient } from '../connect.ts';
 import { collectGroup } from '../group/collect-group.ts';
 import { drawGroup } from '../group/draw-group.ts';
+import { runningNode } from '../local/running-node.ts';
 import { firstContact, firstContactReason } from '../reason.ts';
 import { refuseSentinel } from '../refuse-sentinel.ts';
+import type { Target } from '../server-arguments.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
 import { drawServer, serverStatusOf } from './server-status.ts';
@@ -19,8 +21,8 @@ interface Found {
 }
 
 /** Resolves with whether the server, group or cluster is healthy. */
-export async function runStatus(request: { server: Endpoint; asJson: boolean }, terminal: Terminal): Promise<boolean> {
-  const { kind, status, lines } = await find(request.server, terminal);
+export async function runStatus(request: { server: Target; asJson: boolean }, terminal: Terminal): Promise<boolean> {
+  const { kind, status, lines } = await find(await runningNode(request.server), terminal);
   terminal.say(request.asJson ? JSON.stringify({ kind, ...status }, undefined, 2) : lines.join('\n'));
   return status.isWell;
 }

@@ -1,10 +1,11 @@
 /** `tessera group`, as a person uses it: create, status, failover, stop and start. */
 import { execFileSync } from 'node:child_process';
 import { globSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { withClient } from '../../../src/cli/connect.ts';
 import { killingAt } from '../../fleet/support.ts';
+import { runLine } from '../../support/command-line.ts';
 import { claimPortRow } from '../../support/free-port.ts';
 import { isLong } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
@@ -24,8 +25,11 @@ afterAll(async () => {
 test('a group is made by one command, fails over, and has its data after a stop and a start', async () => {
   const port = await claimPortRow(3);
   const call = (...words: string[]): Promise<unknown> => withClient({ host: '127.0.0.1', port }, access, (client) => client.call(...words));
+  const passwordFile = join(makeTempDir(), 'password');
+  writeFileSync(passwordFile, 'open sesame\n');
   // With this timeout a busy machine causes no election.
-  const created = await group('create', dir, '--witness', '-p', String(port), '--', '--requirepass', 'open sesame', '--group-timeout', '8000', '--repl-diskless-sync-delay', '0');
+  const created = await group('create', dir, '--witness', '-p', String(port), '--', '--requirepass-file', relative('', passwordFile),
+    '--group-timeout', '8000', '--repl-diskless-sync-delay', '0');
   expect(created).toMatchObject({ code: 0, errors: '' });
   expect(created.output).toMatch(new RegExp(`127\\.0\\.0\\.1:${port + 2} +witness +votes`));
   expect(created.output).toContain(`tessera group stop --dir ${dir}`);
@@ -35,6 +39,7 @@ test('a group is made by one command, fails over, and has its data after a stop 
   expect(await group('failover', `127.0.0.1:${port + 2}`, replica, '-a', 'open sesame')).toMatchObject({ code: 0, errors: '', output: expect.stringMatching(`Group ok[^]*${replica} +primary +leads`) });
   const found = await runProgram(['status', `redis://:open%20sesame@127.0.0.1:${port}`, '--json']);
   expect(JSON.parse(found.output)).toMatchObject({ kind: 'group', primary: replica });
+  expect((await runLine(`status --dir ${dir}`)).output).toMatch(/Group .* 3 members/);
   expect(await runProgram(['cluster', 'stop', dir])).toMatchObject({ code: 1, errors: `tessera cluster: ${dir} holds a group: use "tessera group"\n` });
 
   const file = join(makeTempDir(), 'backup.rdb');
@@ -52,6 +57,7 @@ test('a group is made by one command, fails over, and has its data after a stop 
   expect(processesIn(dir)).toEqual([]);
   const stopped = await group('status', '--dir', dir, '--json');
   expect([stopped.code, JSON.parse(stopped.output).error]).toEqual([1, expect.stringContaining('Connection refused')]);
+  expect((await runLine(`doctor --dir ${dir}`)).errors).toContain(`${port + 2}: it does not run`);
 
   expect(await group('start', dir)).toMatchObject({ code: 0, errors: '' });
   expect(await call('GET', 'job')).toBe('1');

@@ -1,9 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { splitWords } from '../../../src/base/words.ts';
 import type { TlsFiles } from '../../../src/cli/arguments.ts';
 import {
-  checkDirectives, defaultShardCount, hostOf, nodeConfText, notedPid, readLocalNodes,
+  checkDirectives, defaultShardCount, hostOf, nodeConfText, notedPid, readLocalNodes, withAbsolutePaths,
 } from '../../../src/cli/local/local-nodes.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
@@ -28,6 +29,20 @@ describe('the configuration of a node', () => {
       nodeConfText({ port: 7000, shardCount: defaultShardCount(directives, 999), tls: undefined, directives }, '/')
         .match(/^(shards|io-threads).*/gm));
     expect(lines).toEqual([['shards 1', 'io-threads 1'], ['shards 16']]);
+  });
+
+  it.each([
+    ['requirepass-file "password"', ['requirepass-file', resolve('password')]],
+    ['user-password-file app a /b', ['user-password-file', 'app', resolve('a'), '/b']],
+    ['user-password-file "app a"', ['user-password-file', 'app', resolve('a')]],
+    ['archive-key-file ""', ['archive-key-file', '']],
+    ['aclfile ../../users.acl', ['aclfile', '../../users.acl']],
+    ['tls-key-file-pass secret', ['tls-key-file-pass', 'secret']],
+    ['audit-log audit.log', ['audit-log', 'audit.log']],
+  ])('has input files where the shell has them: %s', (given, words) => {
+    const root = makeTempDir('cluster');
+    writeFileSync(join(root, 'users.acl'), '');
+    expect(splitWords(withAbsolutePaths(given, join(root, 'nodes')))).toEqual(words);
   });
 
   it('needs no password by itself', () => {
