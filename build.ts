@@ -297,7 +297,9 @@ function makeTestingPackage(): void {
   rmSync(target, { recursive: true, force: true });
   for (const path of ['dist', 'LICENSE', 'src/node-options.txt']) cpSync(`${root}/${path}`, `${target}/${path}`, { recursive: true, filter: (file) => !/\.(map|archive)$|late-parts\.json$|program-\w+\.js\./.test(file) });
   removeOperatorsProgram(`${target}/dist`);
-  cpSync(`${root}/docs/testing.md`, `${target}/README.md`);
+  // This package lacks the other pages, so links to them become plain text.
+  const page = readFileSync(`${root}/docs/testing.md`, 'utf8');
+  writeFileSync(`${target}/README.md`, page.replaceAll(/\[([^\][]+)\]\([\w./-]+(#[\w-]+)?\)/g, '$1'));
   const { version, license, type, main, types, exports } = manifest;
   const own = {
     name: 'tessera-testing', version, description: 'Real Redis servers and clusters for tests, with a clock that moves', license, type, main, types, exports,

@@ -22,6 +22,10 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
+        # .ci/format reads the history.
+        with: { fetch-depth: 0 }
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
       - run: .ci/run
   macos:
     runs-on: macos-latest

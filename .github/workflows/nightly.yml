@@ -26,7 +26,9 @@ jobs:
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v6
-      - run: .ci/install /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
+      - run: NO_SKIPS=yes .ci/install /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
       - run: npm ci --no-audit --no-fund
       - run: TEST_VARY_THREADS=all npm run test:long
       - run: TEST_LONG=1 npm run test:late

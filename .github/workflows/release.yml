@@ -16,7 +16,22 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-      - run: .ci/run
+        # .ci/format reads the history.
+        with: { fetch-depth: 0 }
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
+      - run: NO_SKIPS=yes .ci/run
+  chart:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - uses: azure/setup-helm@v5
+      - run: npm ci --no-audit --no-fund
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends redis-tools
+      # The pods run in namespaces of their own, which Ubuntu allows only with this.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: npm run test:long -- --maxWorkers 1 test/deploy
   packages:
     runs-on: ubuntu-latest
     timeout-minutes: 20
@@ -60,7 +75,7 @@ jobs:
           path: image.tar
           if-no-files-found: error
   publish:
-    needs: [test, packages, image]
+    needs: [test, chart, packages, image]
     runs-on: ubuntu-latest
     timeout-minutes: 20
     permissions:

@@ -70,7 +70,8 @@ export function describeConformance(shardCount: number): void {
     });
   }
 
-  test.runIf(hasAllCases)('every deliberate difference still makes one', () => {
+  test('every deliberate difference still makes one', ({ skip }) => {
+    skip(!hasAllCases, 'needs isLong');
     expect(subjectIsRedis() ? [] : judge.unmet(scripts)).toEqual([]);
   });
 }

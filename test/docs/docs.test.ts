@@ -1,13 +1,13 @@
 /** The manual is current: its command reference, its links and its figures. */
-import { existsSync, globSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stalePages } from '../../bench/support/results.ts';
+import { brokenLinks } from './broken-links.ts';
 import { commandReference, referencePath } from './command-reference.ts';
 
 const root = join(import.meta.dirname, '../..');
 const read = (path: string) => readFileSync(join(root, path), 'utf8');
-const anchors = (path: string) => Array.from(read(path).matchAll(/^#+ (.*)$/gm), ([, title]) => title!.toLowerCase().replaceAll(/[^\w -]/g, '').replaceAll(' ', '-'));
 
 test('the command reference is that of the command table (npm run docs:commands)', () => {
   expect(readFileSync(referencePath, 'utf8') === commandReference()).toBe(true);
@@ -15,12 +15,7 @@ test('the command reference is that of the command table (npm run docs:commands)
 
 test('links lead to files and headings that exist, and README names every page', () => {
   const pages = globSync('docs/**/*.md', { cwd: root });
-  const broken = [...globSync(['*.md', 'bench/results/*.md'], { cwd: root }), ...pages].flatMap((page) =>
-    Array.from(read(page).replaceAll(/```[^]*?```|`[^`\n]*`/g, '').matchAll(/\]\((?!\w+:)([^)# ]*)(?:#([^) ]*))?(?: "[^"]*")?\)/g)).filter(([, file, anchor]) => {
-      const path = file === '' ? page : join(dirname(page), file!);
-      return !existsSync(join(root, path)) || (anchor !== undefined && !anchors(path).includes(anchor));
-    }).map(([link]) => `${page}: ${link}`));
-  expect(broken).toEqual([]);
+  expect(brokenLinks(root)).toEqual([]);
   expect(pages.filter((page) => !read('README.md').includes(`(${page})`))).toEqual([]);
 });
 

@@ -4,6 +4,7 @@ import { cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, symlink
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
+import { brokenLinks } from '../docs/broken-links.ts';
 import { claimPort, claimPortRow } from '../support/free-port.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
 import { Server } from '../support/server.ts';
@@ -41,8 +42,12 @@ describe('the packed package', () => {
       'runtime/package.json', 'runtime/package-lock.json', main.slice(2), types.slice(2), 'CHANGELOG.md',
       'dist/src/main.js', 'dist/workers/shard.js', 'dist/workers/log.js', 'dist/testing/library.js', 'dist/testing/library.cjs', 'dist/types/testing/library.d.ts',
     ]));
-    const strangers = files.filter((file) => /(?<!\.d)\.ts$|\.tgz$|^(test|bench)\b/.test(file));
+    const strangers = files.filter((file) => /(?<!\.d)\.ts$|\.tgz$|^test\b|^bench\/(?!results)/.test(file));
     expect(strangers).toEqual([]);
+  });
+
+  it('has every file that its pages link to', () => {
+    expect(brokenLinks(join(application, 'node_modules/tessera-server'))).toEqual([]);
   });
 
   it('has the licences of the libraries in its bundles', () => {

@@ -4,6 +4,7 @@ import { once as first } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { brokenLinks } from '../docs/broken-links.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { patienceMs } from '../support/until.ts';
@@ -39,6 +40,10 @@ function sizeOf(path: string): number {
   return readdirSync(path, { recursive: true, withFileTypes: true })
     .reduce((sum, entry) => sum + (entry.isFile() ? statSync(join(entry.parentPath, entry.name)).size : 0), 0);
 }
+
+it('links to no file that it lacks', () => {
+  expect(brokenLinks(join(root, 'dist-testing'))).toEqual([]);
+});
 
 it('is small, needs no other package, and runs nothing when it is installed', () => {
   expect(sizeOf(join(root, 'dist-testing'))).toBeLessThan(15 * megabyte);

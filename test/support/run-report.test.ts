@@ -17,7 +17,19 @@ test('the summary tells why tests were skipped, and counts a run without a repor
   const report: RunReport = { passedCount: 2, failed: [], skipped: [{ file: 'a.test.ts', reason: 'needs hasS3' }] };
   writeFileSync(`${cwd}/one.json`, JSON.stringify(report));
   const words = [`${import.meta.dirname}/summarize-runs.ts`, 'one.json', 'two.json'];
-  const { status, stdout } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8' });
+  const { status, stdout } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8', env: {} });
   expect(stdout).toContain('1 skipped: needs hasS3 (a.test.ts)');
   expect([status, stdout.split('\n').at(-2)]).toEqual([1, '2 passed, 1 failed, 1 skipped']);
+});
+
+test('a release fails for tests that its host could not run, and for no other skips', () => {
+  const cwd = makeTempDir();
+  const skipped = ['needs hasS3', 'needs isLong && hasS3', 'since isCluster'].map((reason) => ({ file: 'a', reason }));
+  for (const isLong of [false, true]) {
+    writeFileSync(`${cwd}/${isLong}.json`, JSON.stringify({ isLong, passedCount: 1, failed: [], skipped }));
+  }
+  const words = [`${import.meta.dirname}/summarize-runs.ts`, 'false.json', 'true.json'];
+  const { status, stdout } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8', env: { NO_SKIPS: 'yes' } });
+  expect(stdout.match(/(?<=FAILED: .*: ).*/g)).toEqual(['needs hasS3', 'needs hasS3', 'needs isLong && hasS3']);
+  expect(status).toBe(1);
 });

@@ -4,8 +4,10 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Reporter, TestCase, TestModule, TestSuite, Vitest } from 'vitest/node';
+import { isLong } from './long-run.ts';
 
 export interface RunReport {
+  readonly isLong?: boolean;
   passedCount: number;
   /** Failed tests with their errors, and the names of files and suites that failed outside their tests. */
   readonly failed: string[];
@@ -20,7 +22,7 @@ export default class RunReporter implements Reporter {
   }
 
   onTestRunEnd(modules: readonly TestModule[], errors: readonly { readonly message: string }[]): void {
-    const report: RunReport = { passedCount: 0, failed: errors.map(({ message }) => message), skipped: [] };
+    const report: RunReport = { isLong, passedCount: 0, failed: errors.map(({ message }) => message), skipped: [] };
     for (const module of modules) {
       const file = module.relativeModuleId;
       if ([module, ...module.children.allSuites()].some((suite) => suite.errors().length > 0)) report.failed.push(file);
