@@ -51,6 +51,8 @@ async function measureKeys(contestants: readonly Contestant[], keyCount: number,
     .map(([name, field]) => [`value of ${valueBytes} bytes, ${name}`, ...perKey(at, field).map((values) => spread(values))])));
   for (const [i, { kind }] of contestants.entries()) {
     report.figure(`short key, ${kind}`, grouped(median(perKey(0, 'countedBytes')[i]!)));
+    report.figure(`short key, resident, ${kind}`, grouped(median(perKey(0, 'residentBytes')[i]!)));
+    report.figure(`longer key, resident, ${kind}`, grouped(median(perKey(1, 'residentBytes')[i]!)));
     report.figure(`empty, ${kind}`, grouped(median(resident[0]![i]!)));
     report.figure(`full, ${kind}`, grouped(median(resident.at(-1)![i]!)));
   }

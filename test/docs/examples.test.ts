@@ -10,10 +10,9 @@ import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import { connect, startRedis, startTessera } from '../support/start-server.ts';
-import { blocksOf, Reader, rowsOf } from './reader.ts';
+import { blocksOf, evaluate, hasTlsTools, Reader, rowsOf } from './reader.ts';
 
 const hasCurl = spawnSync('curl', ['--version']).status === 0;
-const hasTlsTools = spawnSync('sh', ['-c', 'openssl req -help 2>&1 | grep -e -CAkey && redis-cli --help 2>&1 | grep -e --tls']).status === 0;
 
 /** To this model, questions of the same length are equal, and all others unrelated. */
 const embed = (question: string) => Array.from({ length: 768 }, (_, at) => Number(at === question.length));
@@ -24,22 +23,18 @@ class RedisWithPassword extends Redis {
   }
 }
 
-/** Runs a page's JavaScript as the body of a function, with `names` for what it leaves to the reader. */
-async function evaluate(code: string, names: Record<string, unknown>): Promise<any> {
-  const { default: run } = await import(`data:text/javascript,${encodeURIComponent(`export default async ({ ${Object.keys(names).join()} }) => { ${code} }`)}`);
-  return await run(names);
-}
-
 test("README's example of startServer() prints what it says", () => {
   const { text } = blocksOf('README.md').find(({ language }) => language === 'js')!;
-  const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', text], { cwd: join(import.meta.dirname, '../..'), encoding: 'utf8' });
+  // A checkout has the same library under its own name.
+  const code = text.replace('tessera-testing', 'tessera-server');
+  const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', code], { cwd: join(import.meta.dirname, '../..'), encoding: 'utf8' });
   expect(printed.trim()).toBe(/console\.log.*\/\/ (.*)/.exec(text)![1]);
 });
 
 test("README's commands start servers", async () => {
-  await using reader = await Reader.withPorts([7000, 1], [8080, 1], [7100, 3]);
+  await using reader = await Reader.withPorts([7000, 1], [8080, 1]);
   reader.write('/etc/redis/redis.conf', 'port 6379\n');
-  for (const block of blocksOf('README.md', 'Install').filter(({ language }) => language === 'sh')) await reader.follow(block);
+  for (const block of blocksOf('README.md', 'Run it').filter(({ language }) => language === 'sh')) await reader.follow(block);
   expect((await fetch(reader.here('http://localhost:8080/health/ready'))).status).toBe(200);
 });
 
@@ -85,7 +80,7 @@ test('search.md: the semantic cache, the indexes, every kind of query, and the a
 test('an example that names a host or takes a port that the test does not own is not run', async () => {
   await using reader = await Reader.withPorts();
   expect(reader.here('--group "a:7000 db-1.db:7000"')).toBe('--group "127.0.0.2:7000 127.0.0.3:7000"');
-  for (const text of ['status db.example:6379', "{ host: 'd' }", 'status 192.0.2.1']) expect(() => reader.here(text)).toThrow('outside this host');
+  for (const text of ['status db.example:6379', "{ host: 'd' }", 'status 192.0.2.1', 's3://b']) expect(() => reader.here(text)).toThrow('outside this host');
   expect(() => reader.here('tessera cluster create --dir /tmp/c')).toThrow('default ports');
 });
 
@@ -151,6 +146,17 @@ test.runIf(hasCurl)('http.md: commands with curl', async () => {
 });
 
 describe.runIf(hasRedis())('with redis-cli', () => {
+  test("README's transcript: a killed primary loses no write, and a FLUSHALL is undone", async () => {
+    await using reader = await Reader.withPorts([7100, 3]);
+    const [failover, flush] = blocksOf('README.md', 'Try it');
+    await reader.follow(failover!);
+    await expect(reader.run('redis-cli -p $PRIMARY PING')).rejects.toThrow('refused');
+    // The page asks for a few seconds here.
+    await reader.waitFor('redis-cli -p 7100 INFO archive || redis-cli -p 7101 INFO archive', 'archive_state:uploading');
+    await reader.waitFor('tessera restore file:///tmp/demo-archive --at "2s ago" --output - --dry-run 2>&1', '1 key');
+    await reader.follow(flush!);
+  });
+
   test('coming-from-redis.md: a trial with a copy, and moving in', async () => {
     await using reader = await Reader.withPorts([7000, 1]);
     const redis = await startRedis({ port: Number(reader.here('6379')) });

@@ -2,7 +2,7 @@
  * Follows the shell examples of a page as a reader would. Commands run in a real shell, with loopback addresses for the page's hosts, free
  * ports for its ports, and its paths below a temporary directory.
  */
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { quickCommand } from '../../src/testing/launch-command.ts';
@@ -19,6 +19,10 @@ const waitMs = 120_000;
 const hosts = new Map([['a', '10.0.0.1'], ['b', '10.0.0.2'], ['c', '10.0.0.3'], ['db-0.db', '10.0.0.1'], ['db-1.db', '10.0.0.2'], ['db-2.db', '10.0.0.3']]);
 /** A host name before a port, or in a client's options. */
 const hostName = /(?<![\w.-])[a-z][\w.-]*(?=:\d{4})|(?<=host: ')[a-z][\w.-]*/gi;
+
+export const hasTlsTools = spawnSync('sh', [
+  '-c', 'openssl req -help 2>&1 | grep -e -CAkey && redis-cli --help 2>&1 | grep -e --tls',
+]).status === 0;
 
 export interface Block {
   readonly language: string;
@@ -38,6 +42,12 @@ export function blocksOf(page: string, heading?: string): Block[] {
 export function rowsOf(page: string, title: string): string[][] {
   const table = readFileSync(join(root, page), 'utf8').split('\n\n').find((part) => part.startsWith(`| ${title} |`))!;
   return table.split('\n').slice(2).map((row) => row.split(/(?<!\\)\|/).slice(1, -1).map((cell) => cell.trim().replaceAll('\\|', '|')));
+}
+
+/** Runs a page's JavaScript as the body of a function, with `names` for what it leaves to the reader. */
+export async function evaluate(code: string, names: Record<string, unknown>): Promise<any> {
+  const { default: run } = await import(`data:text/javascript,${encodeURIComponent(`export default async ({ ${Object.keys(names).join()} }) => { ${code} }`)}`);
+  return await run(names);
 }
 
 export class Reader {
@@ -68,8 +78,11 @@ export class Reader {
     const local = text.replaceAll('localhost', '127.0.0.1').replaceAll(hostName, (name) => hosts.get(name) ?? name)
       .replaceAll(/\b10\.0\.(\d+)\.(\d+)/g, (_, net: string, host: string) => `127.0.${net}.${Number(host) + 1}`)
       .replaceAll(/\b\d{4}\b/g, (port) => String(this.#ports.get(Number(port)) ?? port))
-      .replaceAll(/(?<=^|\s)\/(?=(etc|var|tmp|backup)\/)/g, `${this.#dir}/`);
+      .replaceAll(/(?<=^|\s|file:\/\/)\/(?=(etc|var|tmp|backup)\/)/g, `${this.#dir}/`);
     if (/\b(?!127\.)\d+\.\d+\.\d+\.\d+\b/.test(local) || local.search(hostName) >= 0) throw new Error(`an example names an address outside this host: ${text}`);
+    if (local.includes('s3://') && !local.includes('archive-endpoint http://127.')) {
+      throw new Error(`an example names a bucket outside this host: ${text}`);
+    }
     if (/^tessera \w+ create (?!.*--base-port)/.test(text)) throw new Error(`an example takes the default ports, which may be in use on this host: ${text}`);
     return local;
   }
@@ -87,7 +100,8 @@ export class Reader {
     for (const { command, awaited } of stepsOf(language, text)) {
       if (command.startsWith('npm ')) continue;
       if (command.startsWith('export ')) this.#exports += `${this.here(command)}\n`;
-      else if (/ (status|INFO) /.test(command)) await this.waitFor(command, awaited ?? '');
+      else if (/^\w+=/.test(command)) await this.#assign(command);
+      else if (/ (status|INFO|verify) /.test(command)) await this.waitFor(command, awaited ?? '');
       else expectOutput(command, await this.run(command, host), this.here(awaited ?? ''));
     }
   }
@@ -103,7 +117,7 @@ export class Reader {
   async run(command: string, host = '127.0.0.1'): Promise<string> {
     const noted = join(this.#dir, 'servers');
     const script = `set -e
-tessera() { case $1 in cluster|group|backup) sh '${root}/src/launch.sh' "$@";; *) printf '%s\\t' "$@" >> '${noted}'; echo >> '${noted}';; esac; }
+tessera() { case $1 in cluster|group|backup|archive|restore|doctor) sh '${root}/src/launch.sh' "$@";; *) printf '%s\\t' "$@" >> '${noted}'; echo >> '${noted}';; esac; }
 redis_cli() { command redis-cli --no-raw -p ${this.#ports.get(6379)} "$@"; }
 ${this.#exports}${this.here(command).replaceAll(/^redis-cli /gm, 'redis_cli ')}`;
     const env = { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], HOME: this.#dir, LANG: 'C.UTF-8' };
@@ -125,6 +139,13 @@ ${this.#exports}${this.here(command).replaceAll(/^redis-cli /gm, 'redis_cli ')}`
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#kill());
+  }
+
+  /** Each command has a shell of its own, so a variable is handed on by its value. */
+  async #assign(command: string): Promise<void> {
+    const [name] = command.split('=');
+    const value = await this.run(`${command}; printf %s "$${name}"`);
+    this.#exports += `${name}='${value}'\n`;
   }
 
   async #start(words: readonly string[], host: string): Promise<void> {

@@ -1,0 +1,77 @@
+/**
+ * docs/production.md works as it stands, with loopback addresses as its hosts, and MinIO or a directory as its bucket.
+ * Its step for root is not run: the test copies the files, and starts the command line of the systemd unit.
+ */
+import { Redis } from 'ioredis';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { hasS3, makeBucket, testKeys } from '../archive/buckets.ts';
+import { has, root } from '../deploy/tools.ts';
+import { blocksOf, evaluate, hasTlsTools, Reader } from './reader.ts';
+
+const hosts = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
+const [secrets, config, , , check, application, prometheus] = blocksOf('docs/production.md');
+const withBucket = (text: string, words: string): string => text.replaceAll('s3://BUCKET/shop', words);
+const deployed = (path: string): string => readFileSync(join(root, 'deploy', path), 'utf8');
+
+test.runIf(hasTlsTools && has('curl'))(
+  'the group serves, is monitored, and survives the loss of all disks',
+  async () => {
+    await using reader = await Reader.withPorts([8080, 1]);
+    const bucket = hasS3 ? (await makeBucket()).words.join(' ') : 'file:///var/archive';
+    await reader.follow(secrets!);
+    reader.write('/etc/tessera/tessera.conf', withBucket(config!.text, bucket.replace(' --', '\n')));
+    await reader.run('cp files/* /etc/tessera/');
+    await startMembers(reader, 'first');
+
+    const keys = Object.entries(testKeys).map(([name, value]) => `$ export ${name}=${value}\n`);
+    await reader.follow({ ...check!, text: keys.join('') + withBucket(check!.text, bucket) });
+    await useApplication(reader);
+    await scrape(reader);
+    expect(await reader.run('unset REDISCLI_AUTH\nredis-cli -h 10.0.0.1 $TLS PING')).toContain('NOAUTH');
+
+    await reader.waitFor(`tessera archive history ${bucket} greeting --archive-key-file files/archive.key`, 'SET');
+    await Promise.all(hosts.map((host) => reader.stopOn(host)));
+    await startMembers(reader, 'second');
+    await reader.waitFor('redis-cli -h 10.0.0.1 $TLS GET greeting', '"hello"');
+    await useApplication(reader);
+  },
+);
+
+async function startMembers(reader: Reader, disk: string): Promise<void> {
+  const command = /^ExecStart=\/usr\/local\/bin\/(.*)/m.exec(deployed('systemd/tessera.service'))![1];
+  for (const host of hosts) {
+    await reader.run(`mkdir -p /var/lib/tessera /var/${disk}/${host}; ${command} --dir /var/${disk}/${host}`, host);
+  }
+}
+
+async function useApplication(reader: Reader): Promise<void> {
+  const [ca, password] = [await reader.run('cat files/ca.crt'), (await reader.run('cat files/app-password')).trim()];
+  const redis: Redis = await evaluate(`${reader.here(application!.text)} return redis;`, { Redis, ca, password });
+  try {
+    expect(await redis.get('greeting')).toBe('hello');
+    expect(await redis.set('order', 'paid')).toBe('OK');
+    await expect(redis.flushall()).rejects.toThrow('NOPERM');
+  } finally {
+    redis.disconnect();
+  }
+}
+
+/** Asks each target as Prometheus would. An alert whose metric is missing would never fire. */
+async function scrape(reader: Reader): Promise<void> {
+  const { text } = prometheus!;
+  const setting = (name: string): string => new RegExp(`${name}: ([\\w.-]+)`).exec(text)![1]!;
+  const login = `--cacert ${setting('ca_file')} --user ${setting('username')}:$(cat ${setting('password_file')})`;
+  const urls = text.match(/[\d.]+:8080/g)!.map((target) => `${setting('scheme')}://${target}/metrics`);
+  const metrics = await reader.run(
+    `cd files; curl --silent --show-error --fail --fail-early ${login} ${urls.join(' ')}`,
+  );
+  const alerts = deployed('monitoring/alerts.yml');
+  const needed = alerts.match(/\b(redis|tessera)_\w+/g)!.filter((name) => !/cluster|cold_keys/.test(name));
+  expect(needed.filter((name) => !metrics.includes(`\n${name}`))).toEqual([]);
+  if (!has('promtool')) return;
+  reader.write('/etc/tessera/prometheus.yml', text);
+  reader.write('/etc/tessera/alerts.yml', alerts);
+  expect(await reader.run('promtool check config /etc/tessera/prometheus.yml')).toContain('rules found');
+}
