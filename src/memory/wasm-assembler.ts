@@ -14,27 +14,73 @@ const numbers = { i32: 0x7f, i64: 0x7e, f32: 0x7d, v128: 0x7b } as const;
 
 /** The opcodes of instructions without an argument. Those of vectors follow a prefix. */
 const plain: Readonly<Record<string, number>> = {
-  'else': 0x05, 'end': 0x0b, 'select': 0x1b, 'return': 0x0f,
-  'i32.or': 0x72, 'i32.wrap_i64': 0xa7,
-  'i64.eqz': 0x50, 'i64.eq': 0x51, 'i64.ne': 0x52, 'i64.gt_u': 0x56, 'i64.le_u': 0x58, 'i64.ge_u': 0x5a,
-  'i64.ctz': 0x7a, 'i64.sub': 0x7d, 'i64.mul': 0x7e, 'i64.or': 0x84, 'i64.shr_u': 0x88,
-  'i32.eqz': 0x45, 'i32.lt_u': 0x49, 'i32.add': 0x6a, 'i32.sub': 0x6b, 'i32.and': 0x71,
-  'i64.lt_u': 0x54, 'i64.add': 0x7c, 'i64.and': 0x83, 'i64.xor': 0x85, 'i64.shl': 0x86, 'i64.popcnt': 0x7b,
-  'f32.eq': 0x5b, 'f32.add': 0x92, 'f32.sub': 0x93, 'f32.mul': 0x94, 'f32.div': 0x95, 'f32.min': 0x96, 'f32.max': 0x97,
-  'f64.sub': 0xa1, 'f64.mul': 0xa2,
-  'i64.extend_i32_u': 0xad, 'f32.convert_i32_s': 0xb2, 'f32.convert_i64_u': 0xb5, 'f32.demote_f64': 0xb6, 'f64.promote_f32': 0xbb,
+  else: 0x05,
+  end: 0x0b,
+  select: 0x1b,
+  return: 0x0f,
+  'i32.or': 0x72,
+  'i32.wrap_i64': 0xa7,
+  'i64.eqz': 0x50,
+  'i64.eq': 0x51,
+  'i64.ne': 0x52,
+  'i64.gt_u': 0x56,
+  'i64.le_u': 0x58,
+  'i64.ge_u': 0x5a,
+  'i64.ctz': 0x7a,
+  'i64.sub': 0x7d,
+  'i64.mul': 0x7e,
+  'i64.or': 0x84,
+  'i64.shr_u': 0x88,
+  'i32.eqz': 0x45,
+  'i32.lt_u': 0x49,
+  'i32.add': 0x6a,
+  'i32.sub': 0x6b,
+  'i32.and': 0x71,
+  'i64.lt_u': 0x54,
+  'i64.add': 0x7c,
+  'i64.and': 0x83,
+  'i64.xor': 0x85,
+  'i64.shl': 0x86,
+  'i64.popcnt': 0x7b,
+  'f32.eq': 0x5b,
+  'f32.add': 0x92,
+  'f32.sub': 0x93,
+  'f32.mul': 0x94,
+  'f32.div': 0x95,
+  'f32.min': 0x96,
+  'f32.max': 0x97,
+  'f64.sub': 0xa1,
+  'f64.mul': 0xa2,
+  'i64.extend_i32_u': 0xad,
+  'f32.convert_i32_s': 0xb2,
+  'f32.convert_i64_u': 0xb5,
+  'f32.demote_f64': 0xb6,
+  'f64.promote_f32': 0xbb,
 };
 const vectors: Readonly<Record<string, number>> = {
-  'i16x8.extend_low_i8x16_s': 0x87, 'i16x8.extend_high_i8x16_s': 0x88, 'i32x4.dot_i16x8_s': 0xba, 'i32x4.add': 0xae,
-  'f32x4.add': 0xe4, 'f32x4.sub': 0xe5, 'f32x4.mul': 0xe6,
+  'i16x8.extend_low_i8x16_s': 0x87,
+  'i16x8.extend_high_i8x16_s': 0x88,
+  'i32x4.dot_i16x8_s': 0xba,
+  'i32x4.add': 0xae,
+  'f32x4.add': 0xe4,
+  'f32x4.sub': 0xe5,
+  'f32x4.mul': 0xe6,
 };
 /** Instructions that read or write memory, with the power of two that their address should be a multiple of. */
 const memory: Readonly<Record<string, readonly [opcode: readonly number[], alignment: number]>> = {
-  'i32.load': [[0x28], 2], 'i64.load': [[0x29], 3], 'f32.load': [[0x2a], 2],
-  'i64.load8_u': [[0x31], 0], 'i64.load16_u': [[0x33], 1], 'i64.load32_u': [[0x35], 2],
-  'i64.store8': [[0x3c], 0], 'i64.store16': [[0x3d], 1], 'i64.store32': [[0x3e], 2],
-  'i64.store': [[0x37], 3], 'f32.store': [[0x38], 2],
-  'v128.load': [[0xfd, 0x00], 3], 'v128.store': [[0xfd, 0x0b], 3],
+  'i32.load': [[0x28], 2],
+  'i64.load': [[0x29], 3],
+  'f32.load': [[0x2a], 2],
+  'i64.load8_u': [[0x31], 0],
+  'i64.load16_u': [[0x33], 1],
+  'i64.load32_u': [[0x35], 2],
+  'i64.store8': [[0x3c], 0],
+  'i64.store16': [[0x3d], 1],
+  'i64.store32': [[0x3e], 2],
+  'i64.store': [[0x37], 3],
+  'f32.store': [[0x38], 2],
+  'v128.load': [[0xfd, 0x00], 3],
+  'v128.store': [[0xfd, 0x0b], 3],
 };
 const locals: Readonly<Record<string, number>> = { 'local.get': 0x20, 'local.set': 0x21, 'local.tee': 0x22 };
 const lanes: Readonly<Record<string, number>> = { 'i32x4.extract_lane': 0x1b, 'f32x4.extract_lane': 0x1f };
@@ -65,7 +111,10 @@ export interface MemoryImport {
 
 /** Returns the binary form of a module, which imports `NAME.memory` for each of `memories`. */
 export function assemble(text: string, memories: Readonly<Record<string, MemoryImport>>): Uint8Array {
-  const texts = text.replaceAll(/;.*/g, '').split(/^func /m).slice(1);
+  const texts = text
+    .replaceAll(/;.*/g, '')
+    .split(/^func /m)
+    .slice(1);
   const titles = texts.map((func) => /^\w+/.exec(func)![0]);
   const functions = texts.map((func) => assembleFunction(func, titles));
   const sharedWithMaximum = 0x07;
@@ -75,12 +124,31 @@ export function assemble(text: string, memories: Readonly<Record<string, MemoryI
     return name(title).concat(name('memory'), 2, least, unsigned(pages));
   });
   return Uint8Array.from([
-    0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00,
-    ...section(1, functions.map(({ parameters, results }) => [0x60, ...sized(parameters), ...sized(results)])),
+    0x00,
+    0x61,
+    0x73,
+    0x6d,
+    0x01,
+    0x00,
+    0x00,
+    0x00,
+    ...section(
+      1,
+      functions.map(({ parameters, results }) => [0x60, ...sized(parameters), ...sized(results)]),
+    ),
     ...section(2, imports),
-    ...section(3, functions.map((_, index) => unsigned(index))),
-    ...section(7, functions.map((func, index) => [...name(func.name), 0, ...unsigned(index)])),
-    ...section(10, functions.map(({ body }) => sized(body))),
+    ...section(
+      3,
+      functions.map((_, index) => unsigned(index)),
+    ),
+    ...section(
+      7,
+      functions.map((func, index) => [...name(func.name), 0, ...unsigned(index)]),
+    ),
+    ...section(
+      10,
+      functions.map(({ body }) => sized(body)),
+    ),
   ]);
 }
 
@@ -132,12 +200,18 @@ function instruction(word: string, argument: string, { functions, variables, lab
     return [blocks[block]!, emptyBlock];
   }
   switch (word) {
-    case 'call': return [0x10, indexIn(functions, argument)];
-    case 'i32.const': return [0x41, ...signed(BigInt(argument))];
-    case 'i64.const': return [0x42, ...signed(BigInt(argument))];
-    case 'f32.const': return [0x43, ...new Uint8Array(Float32Array.of(Number(argument)).buffer)];
-    case 'v128.const': return [vectorPrefix, 0x0c, ...new Uint8Array(16).fill(Number(argument))];
-    default: return memoryInstruction(word);
+    case 'call':
+      return [0x10, indexIn(functions, argument)];
+    case 'i32.const':
+      return [0x41, ...signed(BigInt(argument))];
+    case 'i64.const':
+      return [0x42, ...signed(BigInt(argument))];
+    case 'f32.const':
+      return [0x43, ...new Uint8Array(Float32Array.of(Number(argument)).buffer)];
+    case 'v128.const':
+      return [vectorPrefix, 0x0c, ...new Uint8Array(16).fill(Number(argument))];
+    default:
+      return memoryInstruction(word);
   }
 }
 
