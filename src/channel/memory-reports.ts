@@ -12,6 +12,8 @@ export interface LimitState {
 export class MemoryReports {
   /** Holds the memory that all doors have reserved (eviction/queued-writes.ts). */
   readonly queuedUnits: Int32Array;
+  /** Holds the uptime until which freeing is left to the worker that has not finished it. */
+  readonly claimedUntilMs: Float64Array;
   /** The generation, above a bit that says whether there is any limit. */
   readonly #word: Int32Array;
   readonly #workerFrees: Int32Array;
@@ -19,6 +21,7 @@ export class MemoryReports {
 
   constructor(layout: Layout, shardCount: number) {
     this.queuedUnits = layout.words(1);
+    this.claimedUntilMs = layout.floats(1);
     this.#word = layout.words(1);
     this.#workerFrees = layout.words(1);
     this.#stateAt = layout.each(1 + limitedDatabasesMax, (ofLimit) => ({

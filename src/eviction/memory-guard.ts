@@ -29,6 +29,8 @@ const selectId = rows.indexOf(select);
 const growingWrite = CommandFlag.write | CommandFlag.denyoom;
 /** Such a script has no loans of its own: each of its commands has. */
 const readingScript = CommandFlag.readonly | CommandFlag.no_mandatory_keys;
+/** A worker that has more to free keeps the job if it goes on within this time. */
+const claimMs = 50;
 
 /** Returns the database whose memory a client's command may change, or `allDatabases`. */
 export function databaseOf(id: number, db: number): number {
@@ -43,6 +45,8 @@ export class MemoryGuard {
   readonly #freeing: Freeing;
   #selectedDb = -1;
   #fullDb = -1;
+  /** The end of this worker's last claim. */
+  #claimedUntilMs = -Infinity;
 
   constructor(parts: FreeingParts) {
     this.#parts = parts;
@@ -68,13 +72,16 @@ export class MemoryGuard {
 
   /**
    * Does what `free` does, unless another worker is at it, which then goes on to the end. A round samples all shards,
-   * so several workers would find each other's locks taken, and throw their rounds away.
+   * so several workers would find each other's locks taken, and throw their rounds away. If they took turns, V8
+   * would compile the same code for each.
    */
   freeAsWorker(): End {
     const { memory } = this.#parts.control;
     if (!this.limits.of(allDatabases).some((limit) => limit.isExceeded()) || !memory.tryBeginFreeing()) return End.done;
     try {
-      return this.free();
+      const end = this.free();
+      this.#claimedUntilMs = memory.claimedUntilMs[0] = end < End.blocked ? 0 : this.#parts.clock.uptimeMs() + claimMs;
+      return end;
     } finally {
       memory.endFreeing();
     }
@@ -83,7 +90,14 @@ export class MemoryGuard {
   /** Whether `freeAsWorker` would find work. */
   hasWork(): boolean {
     const canFree = this.limits.of(allDatabases).some((limit) => limit.isExceeded() && limit.nextWay() !== Way.none);
-    return canFree && !this.#parts.control.memory.isWorkerFreeing;
+    return canFree && !this.#parts.control.memory.isWorkerFreeing && !this.isLeftToWorker();
+  }
+
+  /** Whether another thread, a worker, is in the middle of freeing more than one step can. */
+  isLeftToWorker(): boolean {
+    const { control, clock } = this.#parts;
+    const untilMs = control.memory.claimedUntilMs[0]!;
+    return untilMs !== 0 && untilMs !== this.#claimedUntilMs && untilMs > clock.uptimeMs();
   }
 
   // With the locks of a command.

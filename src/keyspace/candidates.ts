@@ -19,6 +19,7 @@ import { type Arena, ArenaFullError } from '../memory/arena.ts';
 import type { BlockMover } from '../memory/block-mover.ts';
 import { chargeTo, nobody } from '../memory/payer.ts';
 import { AddressList } from '../structures/address-list.ts';
+import { drawRecords } from '../structures/draw-records.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { COUNT, SEGMENT_WORDS } from '../structures/segments.ts';
 import { moveSegment } from '../structures/table-moving.ts';
@@ -249,7 +250,7 @@ export class Candidates {
       const slot = this.#keys.nextUsedSlot(db, words[Word.walkSlot]!);
       const position = slot === words[Word.walkSlot] ? words[Word.walkPosition]! >>> 0 : 0;
       found.clear();
-      const next = slot < 0 ? scanEnd : this.#keys.scanSlot(db, slot, position, found);
+      const next = slot < 0 ? scanEnd : this.#keys.table.walk(this.#roots.of(db, slot), position, found);
       for (let i = 0; i < found.length; i++) this.update(db, found.at(i));
       left -= found.length;
       if (slot < 0) words[Word.walkDb] = db;
@@ -278,7 +279,7 @@ export class Candidates {
     drawnRoots.clear();
     found.clear();
     this.#roots.rootsOfRanks(db, random.below(step), step, drawnRoots);
-    for (let i = 0; i < drawnRoots.length; i++) found.push(this.#keys.table.random(drawnRoots.at(i) >>> 0, random));
+    drawRecords(this.#keys.table, this.#arena.i32, drawnRoots, random, found);
     touchRecords(this.#arena.i32, found);
     for (let i = 0; i < found.length; i++) if (this.#isIn(List.evict, found.at(i))) out.push(found.at(i));
     this.#updateDensity(db);

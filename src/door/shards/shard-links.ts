@@ -320,7 +320,7 @@ export class ShardLinks {
   /** Expires keys and frees memory at the end of a turn that has had commands. */
   keepUp(): void {
     if (this.#hasExecuted) this.#upkeep?.run();
-    if (this.#hasExecuted && this.control.memory.isLimited) this.freeMemory();
+    if (this.#hasExecuted && this.control.memory.isLimited && this.memory?.isLeftToWorker() !== true) this.freeMemory();
     this.#hasExecuted = false;
   }
 

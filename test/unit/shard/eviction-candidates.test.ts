@@ -188,6 +188,19 @@ it('a worker leaves the freeing to another that is at it', () => {
   expect(second.hasWork()).toBe(true);
 });
 
+it('a worker keeps the freeing between its steps, unless it stays away', () => {
+  const rig = openCrowded('allkeys-lru');
+  const [first, second] = [rig.newGuard(), rig.newGuard()];
+  rig.limitBytes = 1;
+  rig.readingMs = 1;
+  first.freeAsWorker();
+  expect([first.hasWork(), second.hasWork()]).toEqual([true, false]);
+  rig.bench.nowMs += 100;
+  expect(second.hasWork()).toBe(true);
+  second.freeAsWorker();
+  expect([first.hasWork(), second.hasWork()]).toEqual([false, true]);
+});
+
 it('a thread that still has the former limit does not make writes wait for all of a lowered one', () => {
   const rig = openCrowded('allkeys-lru');
   const former = rig.limit;

@@ -40,6 +40,7 @@ export class EvictionRig {
     control.settings[Setting.maxmemory] = 2 ** 40;
     const clock = new Clock();
     clock.now = () => (bench.nowMs += this.readingMs);
+    clock.uptimeMs = () => bench.nowMs;
     const access: ShardAccess = {
       call: undefined,
       lock: (shard) => !this.busy.has(shard),
