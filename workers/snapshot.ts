@@ -46,6 +46,11 @@ export default async function run(task: SnapshotTask): Promise<SnapshotResult> {
 /** Does nothing, so that its answer comes once the thread has started. */
 export function prepare(): void {}
 
+/** The same for a thread that compresses for another. */
+export function preparePacking(): void {
+  nameThread('compress');
+}
+
 /** Makes logs with empty bases. They are not synced. */
 export async function createLogs({ places }: { readonly places: readonly LogPlace[] }): Promise<void> {
   await readably(() => places.map((place) => createShardLog(unsyncedFiles, place, 0)));

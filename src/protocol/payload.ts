@@ -15,7 +15,7 @@ export class Payload {
   receivedBytes = 0;
   isWhole = false;
   readonly #mark: Buffer | undefined;
-  /** The last bytes, which may be the beginning of the mark. */
+  /** The last bytes, if they are the beginning of the mark. Only then is the next chunk copied. */
   #tail = Buffer.alloc(0);
 
   /** `head` is the line before the bytes. Throws if it is not a valid one. */
@@ -42,11 +42,19 @@ export class Payload {
 
   #takeMarked(chunk: Buffer, mark: Buffer): { readonly file: Buffer; readonly rest: Buffer } {
     const bytes = this.#tail.length === 0 ? chunk : Buffer.concat([this.#tail, chunk]);
-    const end = Math.max(0, bytes.length - markBytes);
+    const end = startOfMark(bytes, mark);
     const file = bytes.subarray(0, end);
     this.receivedBytes += file.length;
-    this.isWhole = bytes.length >= markBytes && bytes.subarray(end).equals(mark);
+    this.isWhole = bytes.length - end === markBytes;
     this.#tail = this.isWhole ? Buffer.alloc(0) : Buffer.from(bytes.subarray(end));
     return { file, rest: bytes.subarray(bytes.length) };
   }
+}
+
+/** Returns the first position from which on the bytes are a beginning of the mark, or else their length. */
+function startOfMark(bytes: Buffer, mark: Buffer): number {
+  for (let at = Math.max(0, bytes.length - markBytes); at < bytes.length; at++) {
+    if (bytes[at] === mark[0] && bytes.subarray(at).equals(mark.subarray(0, bytes.length - at))) return at;
+  }
+  return bytes.length;
 }

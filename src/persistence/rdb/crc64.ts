@@ -17,9 +17,9 @@ const sumAt = stepBytes * tableBytes;
 const inputAt = sumAt + 64;
 const windowBytes = 16 * 1024;
 
-/** The entry of a table for the lowest byte of `value`. */
+/** The entry of a table for the lowest byte of `value`. V8 checks the bounds faster if a load has no offset. */
 const entry = (table: number, value: string): string =>
-  `(i64.load+${table * tableBytes} (i64.shl (i64.and ${value} 255) 3))`;
+  `(i64.load (i64.add ${table * tableBytes} (i64.shl (i64.and ${value} 255) 3)))`;
 
 /** What the eight bytes of `word` make of the checksum when `following` more bytes follow. */
 const sumOfWord = (following: number): string =>

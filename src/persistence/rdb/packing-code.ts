@@ -81,7 +81,6 @@ func compress (from i64 stop i64)
     ${advance('to', 2)}
 
     (local.set at (local.tee literal (i64.add at count)))
-    ${remember('(i64.sub at 2)')}
     ${remember('(i64.sub at 1)')}
     br search
   end end

@@ -66,7 +66,7 @@ export class PackingThreads {
   async #add(): Promise<void> {
     const thread = this.#start();
     this.#started.add(thread);
-    await thread.run(undefined, { name: 'prepare' });
+    await thread.run(undefined, { name: 'preparePacking' });
     if (this.#started.has(thread)) this.#ready.push({ thread, batchCount: 0 });
   }
 }

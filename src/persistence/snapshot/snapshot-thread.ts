@@ -15,6 +15,7 @@ import { LateFacts } from './late-facts.ts';
 import { PackingQueue } from './packing-queue.ts';
 import type { PackingThreads } from './packing-threads.ts';
 import { PortOutput } from './port-output.ts';
+import { ReceiverPace } from './receiver-pace.ts';
 import { Spool } from './spool.ts';
 
 /** Everything the snapshot thread needs; plain data and shared memory. */
@@ -25,7 +26,7 @@ export interface SnapshotTask {
   readonly overflowLogs: readonly EffectLogHandle[];
   readonly reader: SharedArrayBuffer;
   readonly form: SnapshotForm;
-  /** When strings are compressed. `if-behind` spends only time in which the receiver could take nothing anyway. */
+  /** When strings are compressed. `if-behind` is while the receiver is slow (receiver-pace.ts). */
   readonly compression: 'always' | 'if-behind' | 'never';
   /** The memory of LateFacts, which stand at the end of the file; undefined if there are none. */
   readonly lateFacts: SharedArrayBuffer | undefined;
@@ -63,9 +64,10 @@ export async function runSnapshotThread(task: SnapshotTask, threads: PackingThre
   const [control, reader] = [Control.attach(task.control, logs.length), new SnapshotReader(task.reader)];
   const output: SnapshotOutput = 'path' in to ? new FileOutput(to) : new PortOutput(to);
   const intake = new Intake(control, [...logs, ...overflowLogs], reader);
+  const pace = new ReceiverPace();
   const packing = new PackingQueue(threads, {
     compresses: () =>
-      compression === 'if-behind' ? output.pendingBytes > snapshotPausingBytes / 2 : compression === 'always',
+      compression === 'if-behind' ? pace.isSlow(output.pendingBytes) : compression === 'always',
     cores: () => control.backgroundBudget.cores,
     onRoom: () => reader.interrupt(),
   });

@@ -309,7 +309,7 @@ export class SnapshotStream implements AsyncIterable<Buffer> {
     this.#port.close();
   }
 
-  /** Yields the file block by block. Throws SnapshotError if the snapshot is lost. */
+  /** Yields the file in blocks, each valid until the next is asked for. Throws SnapshotError if it is lost. */
   async *[Symbol.asyncIterator](): AsyncIterator<Buffer> {
     try {
       for (;;) {

@@ -187,8 +187,14 @@ export class PrimaryConnection {
     do {
       const chunk = await this.chunk();
       take(chunk);
-      if (chunk.buffer.byteLength === primaryReadBytes && this.#spare.length < spareCountMax) this.#spare.push(Buffer.from(chunk.buffer));
+      this.recycle(chunk);
     } while (this.hasMore);
+  }
+
+  /** Takes the memory of a chunk for later reads. No part of it may be in use, or have been given back. */
+  recycle({ buffer }: Buffer): void {
+    const isWanted = buffer.byteLength === primaryReadBytes && this.#spare.length < spareCountMax;
+    if (isWanted) this.#spare.push(Buffer.from(buffer));
   }
 
   /** Lets the kernel collect bytes for a moment if the stream is fast, and this server is not behind. */
