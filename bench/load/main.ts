@@ -5,7 +5,7 @@
  *     npm run bench -- [--parts applications,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
  *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N]
  *                      [--warm SECONDS] [--kills N] [--quiet-minutes N] [--node-timeout MS] [--by-cores]
- *                      [--recordings DIR] [--checkout DIR [--give-up-us N]] [--rate N]
+ *                      [--recordings DIR] [--checkout DIR [--give-up-us N]] [--rate N] [--gb N]
  *
  * --queues-from names another folder with the packages bullmq and ioredis. --only runs the workloads whose names contain a text.
  * --quick does a fifth of the work, and --smoke only shows that the parts run. These three save nothing unless --out names a directory.
@@ -14,6 +14,7 @@
  * --checkout measures another built checkout and saves nothing; --give-up-us is how long its doors wait for a lock.
  * For `day`, --only names events, such as snapshot,burst, and --cores one or several sizes of Tessera (16,2 unless
  * given). --rate sets the exchanges a second, and --warm the seconds of load before an event that follows no restart.
+ * For `size`, --gb is about the size of the data set (1 unless given).
  * --by-cores compares each part with one shard and with the defaults of 16 and 64 cores, in bench/results/by-cores.md.
  */
 import { spawnSync } from 'node:child_process';

@@ -18,6 +18,7 @@ import { measureLoading, measureSmallIndex } from './shards.ts';
 import { measureEachCommand } from './shards-commands.ts';
 import { measureJobs } from './shards-jobs.ts';
 import { measureWrites } from './shards-writes.ts';
+import { measureSize } from './size.ts';
 import { measureSnapshots } from './snapshots.ts';
 import { measureThroughput } from './throughput.ts';
 import { measureVectors } from './vectors.ts';
@@ -30,7 +31,7 @@ export const optionTable = {
   parts: text, cores: text, 'queues-from': text, 'no-save': flag, out: text, quick: flag, smoke: flag,
   only: text, rounds: text, warm: text, shards: text, keys: text, requests: text, vectors: text,
   kills: text, 'quiet-minutes': text, 'node-timeout': text, 'by-cores': flag, 'on-cores': text,
-  recordings: text, checkout: text, 'give-up-us': text, rate: text,
+  recordings: text, checkout: text, 'give-up-us': text, rate: text, gb: text,
 };
 
 type Values = ReturnType<typeof parseArgs<{ options: typeof optionTable }>>['values'];
@@ -65,6 +66,10 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
           warmUpSeconds: Number(values.warm ?? 6 / hurry),
           perSecond: values.rate === undefined ? undefined : Number(values.rate),
         }, report);
+      },
+      size: (report: Report) => {
+        const contestants = withRedis(tesseraFor(Number(values.cores ?? 16)));
+        return measureSize(contestants, Number(values.gb ?? 1) / hurry, rounds(1), report);
       },
       'second-core': async (report: Report) => {
         const { measureSecondCore } = await import('./second-core/measure.ts');
