@@ -17,7 +17,7 @@ export class FreeCores {
     const next = { atMs: nowMs, usedMs: (user + system) / 1000, idleMs: (times[3] ?? 0) + (times[4] ?? 0), totalMs: times.reduce((sum, ms) => sum + ms, 0) };
     const passedMs = nowMs - last.atMs;
     const idle = next.totalMs === last.totalMs ? Infinity : (next.idleMs - last.idleMs) / passedMs;
-    const freeCount = passedMs > ageMsMax ? 0 : Math.max(0, Math.min(idle, hostLimits().cores - (next.usedMs - last.usedMs) / passedMs));
+    const freeCount = passedMs > ageMsMax ? 0 : Math.max(0, Math.min(idle, hostLimits().coreQuota - (next.usedMs - last.usedMs) / passedMs));
     this.#last = { ...next, freeCount };
     return freeCount;
   }

@@ -1,12 +1,16 @@
 /**
  * How many cores, how much memory and how much address space this process may use. Linux tells its limits in files: those of the
- * process's control group and of every group above it count, in version 1 and in version 2.
+ * process's control group and of every group above it count, in version 1 and in version 2. A container may be resized while
+ * it runs, so they are read again every few seconds.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
+import { performance } from 'node:perf_hooks';
 
 export interface HostLimits {
-  /** Whole cores, at least one. */
+  /** The CPU time that may be used, in cores. A quota may make it a fraction. */
+  readonly coreQuota: number;
+  /** The nearest whole number, at least one. */
   readonly cores: number;
   readonly memoryBytes: number;
   /** What `ulimit -v` allows; Infinity without a limit. */
@@ -16,10 +20,18 @@ export interface HostLimits {
 /** Returns the text of a file, which is empty if there is none. */
 export type ReadText = (path: string) => string;
 
+const validMs = 2000;
+
 let known: HostLimits | undefined;
+let validUntilMs = 0;
 
 export function hostLimits(): HostLimits {
-  return (known ??= limitsWithin({ cores: availableParallelism(), memoryBytes: totalmem() }, readText));
+  if (known !== undefined && performance.now() < validUntilMs) return known;
+  const hasGroups = readText('/proc/self/cgroup') !== '';
+  validUntilMs = hasGroups || known !== undefined ? performance.now() + validMs : Infinity;
+  // A process that is out of file descriptors can read nothing, but still has its limits.
+  if (known !== undefined && !hasGroups) return known;
+  return (known = limitsWithin({ cores: availableParallelism(), memoryBytes: totalmem() }, readText));
 }
 
 /** Returns what the system leaves to this process of a machine. */
@@ -29,15 +41,31 @@ export function limitsWithin(machine: Pick<HostLimits, 'cores' | 'memoryBytes'>,
     ...directoriesOf(groups, '').map((directory) => read(`${directory}/cpu.max`).split(' ')),
     ...directoriesOf(groups, 'cpu').map((directory) => [read(`${directory}/cpu.cfs_quota_us`), read(`${directory}/cpu.cfs_period_us`)]),
   ].map(([quotaUs, periodUs]) => Number(quotaUs) / Number(periodUs));
-  const memoryLimits = [
-    ...directoriesOf(groups, '').flatMap((directory) => [`${directory}/memory.max`, `${directory}/memory.high`]),
-    ...directoriesOf(groups, 'memory').map((directory) => `${directory}/memory.limit_in_bytes`),
-  ].map((path) => Number(read(path)));
+  const quota = least(quotas);
+  // Node counts the quota in already, but rounds it down.
+  const coreQuota = Math.min(quota, (machine.cores === Math.floor(quota) && allowedCpuCount(read)) || machine.cores);
   return {
-    cores: Math.max(1, Math.floor(least([machine.cores, ...quotas]))),
-    memoryBytes: least([machine.memoryBytes, ...memoryLimits]),
+    coreQuota,
+    cores: Math.max(1, Math.round(coreQuota)),
+    memoryBytes: least([machine.memoryBytes, ...memoryGroups(read).map(({ limitBytes }) => limitBytes)]),
     addressSpaceBytes: least([Number(/^Max address space\s+(\d+)/m.exec(read('/proc/self/limits'))?.[1])]),
   };
+}
+
+/** Returns how much more memory this process can take now, within its control groups and on the host. */
+export function availableMemoryBytes(read = readText): number {
+  const bytesOf = (path: string, field: string, unitBytes = 1): number | undefined => {
+    const digits = new RegExp(`^${field}:?\\s+(\\d+)`, 'm').exec(read(path))?.[1];
+    return digits === undefined ? undefined : Number(digits) * unitBytes;
+  };
+  const ownBytes = bytesOf('/proc/self/status', 'VmRSS', 1024) ?? process.resourceUsage().maxRSS * 1024;
+  // The page cache counts for a group too, but gives way.
+  const inGroups = memoryGroups(read).map(({ directory, limitBytes }) => {
+    const [anonymous = 0, shared = 0] = ['(?:anon|total_rss)', '(?:total_)?shmem']
+      .map((field) => bytesOf(`${directory}/memory.stat`, field));
+    return limitBytes - Math.max(ownBytes, anonymous + shared);
+  });
+  return Math.min(bytesOf('/proc/meminfo', 'MemAvailable', 1024) ?? totalmem() - ownBytes, ...inGroups);
 }
 
 /** Returns the number of threads that control groups and `ulimit -u` allow; Infinity without a limit. */
@@ -45,6 +73,22 @@ export function threadsMax(): number {
   const groups = readText('/proc/self/cgroup');
   const ofGroups = [...directoriesOf(groups, ''), ...directoriesOf(groups, 'pids')].map((directory) => Number(readText(`${directory}/pids.max`)));
   return least([...ofGroups, Number(/^Max processes\s+(\d+)/m.exec(readText('/proc/self/limits'))?.[1])]);
+}
+
+/** Returns the control groups that limit the memory of this process. */
+function memoryGroups(read: ReadText): { readonly directory: string; readonly limitBytes: number }[] {
+  const groups = read('/proc/self/cgroup');
+  return Object.entries({ '': ['max', 'high'], 'memory': ['limit_in_bytes'] })
+    .flatMap(([controller, names]) => directoriesOf(groups, controller).map((directory) =>
+      ({ directory, limitBytes: least(names.map((name) => Number(read(`${directory}/memory.${name}`)))) })))
+    .filter(({ limitBytes }) => limitBytes < Number.MAX_SAFE_INTEGER);
+}
+
+/** Returns the number of CPUs on which the process may run; 0 if the system does not tell. */
+function allowedCpuCount(read: ReadText): number {
+  const list = /^Cpus_allowed_list:(.*)/m.exec(read('/proc/self/status'))?.[1] ?? '';
+  const ranges = [...list.matchAll(/(\d+)(?:-(\d+))?/g)];
+  return ranges.reduce((sum, [, first, last = first]) => sum + Number(last) - Number(first) + 1, 0);
 }
 
 /**

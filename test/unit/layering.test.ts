@@ -73,7 +73,7 @@ const mayKnow: Record<string, readonly string[]> = {
 /** The edges: who may ask for the time, wait, or throw dice. Everything else is given these as values. */
 const edges = [
   'src/benchmark/generator.ts', 'src/benchmark/generator-pool.ts',
-  'src/base/disk-space.ts',
+  'src/base/disk-space.ts', 'src/base/host-limits.ts',
   'src/base/clock.ts', 'src/base/server-logger.ts', 'src/lifecycle/', 'src/socket/', 'src/http/', 'src/door/closing.ts', 'src/door/client-pause.ts', 'src/door/clients/key-waits.ts', 'src/door/clients/patience.ts',
   'src/door/memory-gate.ts',
   'src/archive/credentials.ts', 'src/archive/s3-store.ts', 'src/persistence/log-thread.ts', 'src/shard/shard-thread.ts', 'src/server/', 'src/cli/', 'src/testing/', 'src/main.ts', 'src/boot/kept-program.ts', 'workers/',

@@ -57,7 +57,7 @@ export class BackgroundShare {
       const sample = (servingMs - this.#servingMs) / Math.max(1, atMs - this.#atMs);
       this.#serving = Math.max(sample, this.#serving * fading);
       budget.cores = nextBackgroundCores(budget.cores, {
-        allowed: Math.min(config.values.cores, hostLimits().cores),
+        allowed: Math.min(config.values.cores, hostLimits().coreQuota),
         serving: this.#serving,
         free: budget.restMs(this.#atMs) > 0 ? this.#freeCores.measure(atMs) : undefined,
       });

@@ -1,6 +1,6 @@
 /** The limits of a process, from files as Linux has them. */
 import { describe, expect, it } from 'vitest';
-import { limitsWithin } from '../../../src/base/host-limits.ts';
+import { availableMemoryBytes, limitsWithin } from '../../../src/base/host-limits.ts';
 
 const gib = 2 ** 30;
 const machine = { cores: 32, memoryBytes: 64 * gib };
@@ -13,9 +13,13 @@ function limits(groups: string, files: Readonly<Record<string, string | number>>
   return [cores, memoryBytes];
 }
 
+function reading(files: Readonly<Record<string, string>>): (path: string) => string {
+  return (path) => (path === '/proc/self/cgroup' ? '0::/' : files[path] ?? '');
+}
+
 describe('the limits of a process', () => {
   it('are those of the machine where the system has no such files', () => {
-    expect(limitsWithin(machine, () => '')).toEqual({ ...machine, addressSpaceBytes: Infinity });
+    expect(limitsWithin(machine, () => '')).toEqual({ ...machine, coreQuota: 32, addressSpaceBytes: Infinity });
   });
 
   it('are those of the machine where control groups set none', () => {
@@ -23,8 +27,26 @@ describe('the limits of a process', () => {
     expect(limits('4:memory:/\n1:cpu:/', { 'cpu/cpu.cfs_quota_us': -1, 'cpu/cpu.cfs_period_us': 100_000, 'memory/memory.limit_in_bytes': noLimit })).toEqual([32, 64 * gib]);
   });
 
-  it.each([[10_000, 1], [250_000, 2], [400_000, 4], [6_400_000, 32]])('with a quota of %i µs in 100 ms are %i cores', (quotaUs, cores) => {
+  it.each([[10_000, 1], [240_000, 2], [390_000, 4], [400_000, 4], [6_400_000, 32]])('with a quota of %i µs in 100 ms are %i cores', (quotaUs, cores) => {
     expect(limits('0::/', { 'cpu.max': `${quotaUs} 100000` })[0]).toBe(cores);
+  });
+
+  it.each([['0-31', 3.9, 4], ['0,4-5', 3, 3]])('keep the fraction that Node drops, on the CPUs %s', (cpus, ...want) => {
+    const { coreQuota, cores } = limitsWithin({ ...machine, cores: 3 }, reading({
+      '/sys/fs/cgroup/cpu.max': '390000 100000', '/proc/self/status': `Cpus_allowed_list:\t${cpus}`,
+    }));
+    expect([coreQuota, cores]).toEqual(want);
+  });
+
+  it.each([
+    ['the host has', 'max', '', 20],
+    ['the process leaves of its limit', 8 * gib, '', 7],
+    ['its whole group leaves, whatever is cached', 8 * gib, `anon ${2 * gib}\nfile ${5 * gib}\nshmem ${gib}`, 5],
+  ])('leave the memory that %s', (_, limit, stat, availableGib) => {
+    expect(availableMemoryBytes(reading({
+      '/sys/fs/cgroup/memory.max': String(limit), '/sys/fs/cgroup/memory.stat': stat,
+      '/proc/self/status': 'VmRSS:\t 1048576 kB', '/proc/meminfo': 'MemAvailable:   20971520 kB',
+    }))).toBe(availableGib * gib);
   });
 
   it('are the lowest of its group and those above it', () => {

@@ -23,6 +23,6 @@ describe('the usual numbers of threads', () => {
   it.each([
     [64 * gib, Infinity, 32], [gib, Infinity, 4], [gib / 16, Infinity, 1], [64 * gib, 8 * gib, 4],
   ])('with %d bytes of memory and %d of address space are those of %i cores of 32', (memoryBytes, addressSpaceBytes, cores) => {
-    expect(thisHost({ cores: 32, memoryBytes, addressSpaceBytes }).cores).toBe(cores);
+    expect(thisHost({ cores: 32, coreQuota: 32, memoryBytes, addressSpaceBytes }).cores).toBe(cores);
   });
 });
