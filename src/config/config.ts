@@ -116,6 +116,7 @@ export class Config {
   readonly #hooks: { readonly names: readonly OptionName[]; readonly hook: ChangeHook }[] = [];
   readonly #prepareHooks: { readonly names: readonly OptionName[]; readonly hook: PrepareHook }[] = [];
   readonly #changes = new OneAtATime();
+  readonly #setNames = new Set<OptionName>();
 
   constructor(
     values: ConfigValues = defaultValues(),
@@ -192,6 +193,11 @@ export class Config {
       }
     }
     return [...matches.values()];
+  }
+
+  /** Whether the configuration or CONFIG SET has named an option, be it with its default. */
+  isGiven(name: OptionName): boolean {
+    return this.givenNames.has(name) || this.#setNames.has(name);
   }
 
   /** Whether the value of an option must be kept out of logs. */
@@ -305,6 +311,7 @@ export class Config {
     for (const commit of commits) commit();
     this.onAccepted(before as Partial<ConfigValues>, setter);
     for (const { found: { name, option } } of changes) {
+      this.#setNames.add(name);
       const reason = option.ignoredReason(this.values[name]);
       if (reason !== undefined) this.onIgnored(ignoredText([name], reason, 'CONFIG SET'));
     }

@@ -10,6 +10,8 @@ export interface ShutdownStep {
   /** What the step does, in the words of a log line, such as `close the listeners`. */
   readonly name: string;
   readonly timeoutMs: number;
+  /** Asked when the time is over. If it returns true, the step gets that time again. */
+  readonly isProgressing?: () => boolean;
   readonly mustSucceed?: boolean;
   /** Does the step. It returns false if the server is to go on after all, because somebody has called the stop off. */
   readonly run: () => void | boolean | Promise<void | boolean>;
@@ -37,12 +39,14 @@ export async function runShutdown(steps: readonly ShutdownStep[], logger: Logger
   return { isComplete: true, failedSteps };
 }
 
-async function inTime({ timeoutMs, run }: ShutdownStep): Promise<void | boolean> {
+async function inTime({ timeoutMs, isProgressing, run }: ShutdownStep): Promise<void | boolean> {
   const { promise: late, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => reject(new Error(`not done within ${timeoutMs} ms`)), timeoutMs);
+  const timer = setInterval(() => {
+    if (isProgressing?.() !== true) reject(new Error(`not done within ${timeoutMs} ms`));
+  }, timeoutMs);
   try {
     return await Promise.race([Promise.try(run), late]);
   } finally {
-    clearTimeout(timer);
+    clearInterval(timer);
   }
 }

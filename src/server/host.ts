@@ -10,6 +10,7 @@ import type { Door } from '../door/door.ts';
 import type { ShardPool } from '../door/shards/shard-pool.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import type { LoadedDump } from '../persistence/load-dump.ts';
+import type { RecoveryPlan } from '../persistence/recovery-plan.ts';
 import type { OrderAnswer, ShardOrder } from '../shard/shard-orders.ts';
 import type { AllDoors } from './doors/door-node.ts';
 import type { NodeKeySurveys } from './observe/key-surveys.ts';
@@ -35,7 +36,9 @@ export interface Host extends Node {
   /** The hidden databases of the shards, in which data is loaded or kept. */
   readonly hiddenDatabases: OneAtATime;
   /** `dump` has what was taken from dump.rdb at the start. */
-  readonly persistence: LogFiles & Readonly<{ snapshots: Snapshots; watch: LoadWatch; dump: LoadedDump | undefined; hasDroppedData: boolean }>;
+  readonly persistence: LogFiles & Readonly<{ snapshots: Snapshots; watch: LoadWatch; dump: LoadedDump | undefined; hasDroppedData: boolean }> &
+    Readonly<{ isOn: boolean; fileChanges: OneAtATime; compaction: { end(): Promise<void> } }> &
+    { plan(): Promise<RecoveryPlan> };
   /**
    * `act` has to be called by the time `atMs`. If the process was stopped for a while and is late, that happens before another
    * command is looked at.

@@ -171,6 +171,7 @@ export async function openServer(
     run: async () => void (await Promise.all([http.close(), listeners.close()])),
   };
   const refuseCommands = { name: 'take up no more commands', timeoutMs: 100, run: () => endCommands(door) };
+  const isSyncing = (): boolean => replication.isSyncing && !node.disk.isStalled;
   const flushLogs = [
     { name: 'log the last changes', timeoutMs: 100, run: () => node.changes.flush() },
     { name: 'write the audit log', timeoutMs: 5000, run: () => node.auditLog.flush() },
@@ -203,7 +204,7 @@ export async function openServer(
       ...(values['cluster-enabled'] ? [{ name: 'leave the cluster', timeoutMs: 5000, run: () => membership.leave() }] : []),
       { name: 'have a transient member removed', timeoutMs: 10_000, run: () => groupMembership.node?.transient.leave() },
       { name: 'leave the group', timeoutMs: 100, run: () => groupMembership.node?.stop() },
-      { name: 'leave the primary', timeoutMs: 5000, run: () => replication.stop() },
+      { name: 'leave the primary', timeoutMs: 5000, isProgressing: isSyncing, run: () => replication.stop() },
       { name: 'bring the replicas up to date', timeoutMs: values['shutdown-timeout'] * 1000 + 1000, run: () => replication.finish() },
       ...archiver?.stopSteps.last ?? [],
       { name: 'end what is written in the background', timeoutMs: 10_000, run: () => persistence.endBackgroundWork() },

@@ -74,6 +74,39 @@ describe('a full sync', () => {
     expect(await client.call('SET', 'old', 'here')).toBe('OK');
   }, timeoutMs);
 
+  it.each(['yes', 'no'])('that fails after the flush brings back the files, appendonly %s', async (aof) => {
+    await client.call('CONFIG', 'SET', 'repl-diskless-load', 'disabled', 'appendonly', aof);
+    const library = "#!lua name=own\nredis.register_function('f', function() return 1 end)";
+    await client.call('FUNCTION', 'LOAD', 'REPLACE', library);
+    if (aof === 'no') await client.call('SAVE');
+    const logLength = server.log.length;
+    const primary = await startPrimary((socket) => {
+      if (primary.syncCount() === 1) socket.write(`${announced}$10\r\nREDIS0010\x99`, 'latin1');
+    });
+    await client.call('REPLICAOF', '127.0.0.1', primary.port);
+    await until('it is tried again', () => primary.syncCount() > 1, waitMs);
+    expect(server.log.slice(logLength)).toContain('Flushing old data');
+    expect(await client.call('REPLICAOF', 'NO', 'ONE')).toBe('OK');
+    primary.close();
+    expect(await client.call('MSET', 'later', aof, 'old', 'here')).toBe('OK');
+    expect(await client.call('DEBUG', aof === 'yes' ? 'LOADAOF' : 'RELOAD')).toBe('OK');
+    expect(await client.call('MGET', 'other', 'later')).toEqual(['too', aof]);
+    expect(await client.call('FCALL', 'f', 0)).toBe(1);
+    await client.call('CONFIG', 'SET', 'repl-diskless-load', 'auto', 'appendonly', 'yes');
+  }, timeoutMs);
+
+  it('that ends in the middle frees nothing with repl-diskless-load disabled', async () => {
+    await client.call('CONFIG', 'SET', 'repl-diskless-load', 'disabled');
+    const logLength = server.log.length;
+    const primary = await startPrimary((socket) => socket.end(`${announced}$100\r\nREDIS0010`));
+    await client.call('REPLICAOF', '127.0.0.1', primary.port);
+    await until('it is tried again', () => primary.syncCount() > 1, waitMs);
+    expect(await client.call('REPLICAOF', 'NO', 'ONE')).toBe('OK');
+    primary.close();
+    expect(server.log.slice(logLength)).not.toContain('Flushing old data');
+    await client.call('CONFIG', 'SET', 'repl-diskless-load', 'auto');
+  }, timeoutMs);
+
   it('that comes to its end replaces the data, also in the append-only files', async () => {
     const primary = await startPrimary((socket) => socket.write(Buffer.concat([Buffer.from(`${announced}$${wholeFile.length}\r\n`), wholeFile])));
     await client.call('REPLICAOF', '127.0.0.1', primary.port);

@@ -72,6 +72,12 @@ const source = `
     if (getenv("LARGE_SEND_BUFFERS")) setsockopt(pair[0], SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof bytes);
     return result;
   }
+  /* A file memory.max in the server's directory stands for its container's limit, which nothing enforces. */
+  int open64(const char *path, int flags, int mode) {
+    int isLimit = strcmp(path, "/sys/fs/cgroup/memory.max") == 0, isList = strcmp(path, "/proc/self/cgroup") == 0;
+    if ((isLimit || isList) && access("memory.max", F_OK) == 0) path = isLimit ? "memory.max" : "cgroup";
+    return REAL(open64)(path, flags, mode);
+  }
   int pthread_create(pthread_t *thread, const pthread_attr_t *traits, void *(*run)(void *), void *argument) {
     return access("threads-fail", F_OK) == 0 ? EAGAIN : REAL(pthread_create)(thread, traits, run, argument);
   }`;
@@ -82,6 +88,12 @@ export function faultEnvironment(): Record<string, string> {
   const path = join(makeTempDir('faults'), 'faults.so');
   execFileSync('cc', ['-shared', '-fPIC', '-o', path, '-xc', '-', '-ldl'], { input: source });
   return { LD_PRELOAD: path };
+}
+
+/** Shows the server a memory limit, as if its container had been resized. */
+export function limitMemory({ dir }: Server, bytes: number): void {
+  writeFileSync(join(dir, 'cgroup'), '0::/\n');
+  writeFileSync(join(dir, 'memory.max'), `${bytes}\n`);
 }
 
 /** Begins a fault, and returns what ends it. */

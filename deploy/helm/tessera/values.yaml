@@ -53,7 +53,8 @@ resources:
     # maxmemory follows from it. The request is the same unless you set one.
     memory: 2Gi
 
-# The share that maxmemory gets of what the process itself leaves of the memory limit. The rest is for clients' buffers and fragmentation.
+# The share that maxmemory gets of what the process itself leaves of the memory limit. The rest is for clients' buffers and fragmentation,
+# and up to a quarter of it for the replication backlog, which the server sizes by itself.
 maxmemoryPercent: 75
 
 persistence:

@@ -32,7 +32,7 @@ export function isInSync(core: CoreContext, { port }: SyncState): boolean {
 
 /** Whether this node has keys in the slots that a roster of its shard names. */
 export function hasKeysOf(core: CoreContext, { holding }: Roster): boolean {
-  return slotsOfHolding(holding).some((slot) => core.keysInSlot(slot) > 0);
+  return core.sync?.port.hasUnloadedKeys === true || slotsOfHolding(holding).some((slot) => core.keysInSlot(slot) > 0);
 }
 
 /** Whether this replica has to stand for election although its primary has not failed, since that one cannot lead by the roster. */

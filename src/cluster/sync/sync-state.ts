@@ -9,6 +9,8 @@ export interface SyncPort {
   copyId(): string;
   /** Returns what counts for this node's copy once none that is in sync is left. */
   files(): Pick<Survivor, 'evidence' | 'isFromLog'>;
+  /** Whether this node has keys that are only in files at the moment, during a full sync. */
+  readonly hasUnloadedKeys?: boolean;
   /** Whether a former primary may still rely on the lease that this node has granted it. */
   isPromised(): boolean;
   /**

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { int32Max, int64Max, integer, memory, oneOf, text, uint64Max, yesNo } from '../kinds.ts';
 import { primaryAddress, slotMetrics } from '../list-kinds.ts';
 import { seeds } from '../seeds.ts';
-import { always, atStart, awaits, foreign } from './traits.ts';
+import { atStart, awaits, foreign } from './traits.ts';
 
 const migration = foreign('slots move without a child process, a replication buffer or an archive of their own');
 const besides = foreign('a new data set is loaded beside the old one, which takes no time of clients');
@@ -81,9 +81,7 @@ export const clusterOptions = {
   'repl-diskless-sync': yesNo(true),
   'repl-diskless-sync-delay': integer(5, 0, int32Max),
   'repl-diskless-sync-max-replicas': integer(0, 0, int32Max),
-  'repl-diskless-load': oneOf('disabled', ['disabled', 'on-empty-db', 'swapdb'], {
-    denyLoading: true, ...always('swapdb', 'a new data set is loaded beside the old one, so a full sync needs memory for both'),
-  }),
+  'repl-diskless-load': oneOf('auto', ['auto', 'disabled', 'on-empty-db', 'swapdb'], { denyLoading: true }),
   'repl-rdb-channel': yesNo(false, oneLink),
   'dual-channel-replication-enabled': yesNo(false, oneLink),
   'propagation-error-behavior': oneOf(

@@ -41,6 +41,10 @@ export class ClusterSync implements SyncPort {
     return { evidence, isFromLog };
   }
 
+  get hasUnloadedKeys(): boolean {
+    return this.#host.replication.replacement.hasUnloadedKeys;
+  }
+
   isPromised(): boolean {
     return this.#host.clock.uptimeMs() < this.#host.replication.sync.replica.promisedUntilMs;
   }

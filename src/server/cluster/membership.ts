@@ -77,7 +77,10 @@ export class Membership {
     const { node, wasKnown, wasCut, written } = openClusterNode(path, settings(config.values), {
       keyCount: () => this.#host.pool.keyCount(0),
       slotKeyCount: (slot) => this.#host.pool.slotKeyCount(slot),
-      dropKeys: async () => { await runInternally(this.#host.door, 'FLUSHALL'); },
+      dropKeys: async () => {
+        await replication.replacement.ended;
+        await runInternally(this.#host.door, 'FLUSHALL');
+      },
       // The bus goes on while a test has frozen the clock, or the nodes would stop pinging and never notice a failure.
       now: () => Math.floor(clock.now() + heldMs()),
       uptimeMs: () => clock.uptimeMs(),

@@ -281,7 +281,7 @@ export class GroupNode implements Group {
       cannotVote: this.#disk.hasFailed,
       cannotWrite: cannotWrite(this.#host),
       offset: history.isExact ? history.offset : -1,
-      hasKeys: hasKeys || this.#seat.hasServed,
+      hasKeys: hasKeys || this.#seat.hasServed || this.#replication.replacement.hasUnloadedKeys,
       isFromLog: sync.copy.isFromLog,
       evidence: values.witness ? { ...sync.evidence, floor: this.#floor } : sync.evidence,
       wantsSettings: values['group-settings'],

@@ -180,7 +180,7 @@ export class Persistence {
   async reload(): Promise<void> {
     await this.#server.replication.beginAnew();
     await this.#changeData(async () => {
-      const plan = await this.#plan();
+      const plan = await this.plan();
       assert(plan.kind === 'own', 'a node that logs has logs of its own');
       await loadInPlace(this.#server, () => loadOwnLogs(this.#server, this.watch, plan));
     });
@@ -314,7 +314,7 @@ export class Persistence {
 
   async #load(): Promise<void> {
     const { clock } = this.#server;
-    const plan = await this.#plan();
+    const plan = await this.plan();
     const { path } = this.#dump;
     if (path !== undefined && plan.kind !== 'fresh') {
       const logPaths = plan.kind === 'own' ? plan.logs.flatMap(({ paths }) => paths) : plan.paths;
@@ -354,7 +354,7 @@ export class Persistence {
     this.directory.unloaded = reportIgnoredLogs(this.#logger, { root: this.root, appendFilename, dumpPath, dumpSecond });
   }
 
-  #plan(): Promise<RecoveryPlan> {
+  plan(): Promise<RecoveryPlan> {
     const { values } = this.#server.config;
     return runJob(planRecovery(diskFiles, {
       root: this.root,

@@ -6,12 +6,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { assert } from '../../base/assert.ts';
 import { feedPieceBytes, feedWaitingBytesMax } from '../../base/capacities.ts';
+import { availableMemoryBytes, hostLimits } from '../../base/host-limits.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Client } from '../../commands/call/client.ts';
+import { options } from '../../config/options.ts';
 import type { ReplicaFigures } from '../../observe/replication-figures.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { Backlog } from '../../replication/backlog.ts';
 import type { History } from '../../replication/history.ts';
+import { canKeep } from '../../replication/sync-memory.ts';
 import { Replica, type SendingHost } from './replica.ts';
 import type { StreamReader } from './stream-source.ts';
 
@@ -22,12 +25,16 @@ const slowLookMs = 2;
 const pingToleranceMs = 500;
 
 const ping = encodeRequest('PING');
+/** A sign of life for replicas that wait for a data set, which they do not take for an answer. */
+const emptyLine = Buffer.from('\n');
 
 export class Feed {
   readonly history: History;
   readonly #host: SendingHost;
   /** The newest part of the stream; undefined while nobody needs it. */
   backlog: Backlog | undefined;
+  /** The size of the backlog unless repl-backlog-size is given; undefined where the directive's default holds. */
+  usualBacklogBytes: number | undefined;
   readonly #replicas = new Map<Client, Replica>();
   readonly #readers = new Set<StreamReader>();
   /** Whether the stream is kept only for readers, and no replica has ever had it. */
@@ -46,6 +53,12 @@ export class Feed {
   constructor(host: SendingHost, history: History) {
     this.#host = host;
     this.history = history;
+  }
+
+  get backlogBytes(): number {
+    const { config } = this.#host;
+    const isSized = this.usualBacklogBytes === undefined || config.isGiven('repl-backlog-size');
+    return isSized ? config.values['repl-backlog-size'] : this.usualBacklogBytes!;
   }
 
   /** Begins to keep the stream. */
@@ -120,7 +133,7 @@ export class Feed {
     const { backlog } = this;
     if (backlog === undefined) return;
     assert(backlog.end === this.history.offset, 'the backlog ends at the replication offset');
-    let needed = backlog.end - this.#host.config.values['repl-backlog-size'];
+    let needed = backlog.end - this.backlogBytes;
     let isBehind = false;
     for (const replica of this.#replicas.values()) {
       if (replica.position < 0) continue;
@@ -218,6 +231,7 @@ export class Feed {
     const { config: { values }, door, logger } = this.#host;
     const { session } = replica;
     replica.listen(nowMs);
+    if (replica.state === 'wait_bgsave') door.push(session, emptyLine);
     if (replica.isSilentSince(nowMs - values['repl-timeout'] * 1000)) {
       logger.warning(`Disconnecting timedout replica (streaming sync): ${replica.name}`);
       door.closeNow(session);
@@ -228,8 +242,22 @@ export class Feed {
     if (softBytes === 0 || owedBytes < softBytes) replica.overSinceMs = 0;
     else if (replica.overSinceMs === 0) replica.overSinceMs = nowMs;
     const isTooSlow = (hardBytes > 0 && owedBytes >= hardBytes) || (replica.overSinceMs > 0 && nowMs - replica.overSinceMs > softSeconds * 1000);
-    if (!isTooSlow) return;
+    if (replica.acknowledged > 0 && this.history.offset - replica.acknowledged < softBytes) replica.hasCaughtUp = true;
+    if (!isTooSlow || this.#mayOwe(replica, owedBytes)) return;
     logger.warning(`Client ${replica.name} closed for overcoming of output buffer limits: it is a replica that lacks ${owedBytes} bytes`);
     door.closeNow(session);
+  }
+
+  /**
+   * Whether a replica may exceed its output limits. What the backlog keeps anyway costs nothing. And the default limits
+   * give way to a sync while there is memory, since the next attempt would exceed them again.
+   */
+  #mayOwe({ usesPsync, hasCaughtUp }: Replica, owedBytes: number): boolean {
+    if (owedBytes <= this.backlogBytes) return true;
+    const limits = this.#host.config.values['client-output-buffer-limit'].replica;
+    const usual = options['client-output-buffer-limit'].fallback.replica;
+    const isDefault = (['hardBytes', 'softBytes', 'softSeconds'] as const).every((key) => limits[key] === usual[key]);
+    if (!isDefault || !usesPsync || hasCaughtUp) return false;
+    return canKeep(owedBytes, availableMemoryBytes(), hostLimits().memoryBytes);
   }
 }

@@ -6,13 +6,11 @@
  *   connecting   waits for the connection            connected    executes the stream
  *   handshake    says who it is
  */
-import type { FileHandle } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { streamCopiedBytesMax } from '../../base/capacities.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
-import { Arrival } from '../../persistence/arrival.ts';
 import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
 import { streamDatabaseOf } from '../../replication/stream-database.ts';
@@ -24,8 +22,10 @@ import { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
 import { applyPiece, inSlices } from './apply-piece.ts';
 import type { Feed } from './feed.ts';
 import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts';
+import { ReceivedFile } from './received-file.ts';
+import type { Replacement } from './replacement.ts';
 import type { Routing } from './routing.ts';
-import { type TakeOverHost, takeOver } from './staged-sync.ts';
+import type { TakeOverHost } from './staged-sync.ts';
 import { StreamRouter } from './stream-router.ts';
 import type { SyncReplica } from './sync-replica.ts';
 import { SyncedOffset } from './synced-offset.ts';
@@ -42,6 +42,7 @@ export interface FollowerParts {
   readonly primary: PrimaryAddress;
   /** Counts the stream, and passes it on to this node's own replicas. */
   readonly feed: Feed;
+  readonly replacement: Replacement;
   /** Undefined where replication is asynchronous. */
   readonly sync?: SyncReplica | undefined;
   /** Called when the link has come up or gone. */
@@ -59,8 +60,6 @@ const retryMs = 1000;
 /** A synchronous replica is missed more, so it tries again after this time at first, and doubles it. */
 const firstSyncRetryMs = 25;
 const diskLookMs = 50;
-/** The size of the part at the beginning of a data set that holds what is said about it. */
-const headBytes = 4096;
 const errorsShownMax = 20;
 /**
  * The version that this replica claims to be. Valkey sends replicas of this version a newer form of data sets, which holds things
@@ -94,8 +93,9 @@ export class Follower {
   #client: ReplayClient | undefined;
   #connection: PrimaryConnection | undefined;
   #isStopped = false;
-  /** Whether the whole data set of the primary is here and takes the place of the old one. */
-  isTakingOver = false;
+  #file: ReceivedFile | undefined;
+  /** When this replica was last taking over a data set, during which the primary is silent. */
+  #occupiedMs = 0;
   /** Whether commands of the primary are being executed. */
   isBusy = false;
   #isToDisconnect = false;
@@ -138,6 +138,11 @@ export class Follower {
     return this.state === 'connected';
   }
 
+  /** Whether the whole data set of the primary is here and takes the place of the old one. */
+  get isTakingOver(): boolean {
+    return this.#file?.arrival.isWhole === true;
+  }
+
   /** When the primary was last heard, in milliseconds since 1970; 0 if never. */
   get heardMs(): number {
     return this.#connection?.heardMs ?? 0;
@@ -150,7 +155,8 @@ export class Follower {
     if (this.state === 'connected') this.#acknowledge(connection);
     else if (this.isTakingOver) connection.sendEmptyLine();
     const timeoutMs = this.#parts.host.config.values['repl-timeout'] * 1000;
-    if (!this.isTakingOver && nowMs - connection.heardMs > timeoutMs) connection.close('it says nothing any more');
+    if (this.isTakingOver) this.#occupiedMs = nowMs;
+    if (nowMs - Math.max(connection.heardMs, this.#occupiedMs) > timeoutMs) connection.close('it says nothing any more');
   }
 
   async #run(): Promise<void> {
@@ -296,23 +302,27 @@ export class Follower {
   #isSyncUnfinished = false;
 
   async #sync(connection: PrimaryConnection): Promise<void> {
-    const { host, history, feed, sync } = this.#parts;
+    const { host, history, feed, sync, replacement } = this.#parts;
     const next = this.#next;
     const path = resolve(host.config.values.dir, `temp-${process.pid}.replication.rdb`);
     this.#change('sync');
     this.#isSyncUnfinished = true;
     try {
       await sync?.beforeFullSync();
-      const arrival = new Arrival();
-      const whole = this.#receive(connection, path, arrival);
-      // Whoever awaits `whole` gets its failure, which may be some time after it has failed.
-      whole.catch(() => undefined);
-      const placeAtEnd = await takeOver(host, { path, arrival, whole, expectGoingOn: () => this.#expectGoingOn(connection) }, () => {
-        history.isExact = false;
-        feed.end();
-        return sync?.loseCopy();
+      this.payload = new Payload(await connection.line());
+      const file = this.#file = new ReceivedFile(path, connection, this.payload);
+      const placeAtEnd = await replacement.run(file, {
+        refusesReads: sync !== undefined,
+        expectGoingOn: () => this.#expectGoingOn(connection),
+        giveUpData: () => {
+          history.isExact = false;
+          feed.end();
+          return sync?.copy.renew();
+        },
+        // The files keep their checkpoints until they are replaced.
+        beforeOtherData: () => sync?.reach.drop(),
       });
-      const db = placeAtEnd === undefined ? await whole : Number(placeAtEnd['repl-stream-db'] ?? 0);
+      const db = placeAtEnd === undefined ? streamDatabaseOf(file.head) : Number(placeAtEnd['repl-stream-db'] ?? 0);
       const offset = Number(placeAtEnd?.['repl-offset'] ?? next.offset);
       await host.persistence.rebase();
       history.replace(next.id, offset, db);
@@ -322,7 +332,8 @@ export class Follower {
       this.#isSyncUnfinished = false;
       host.logger.notice('MASTER <-> REPLICA sync: Finished with success');
     } finally {
-      this.isTakingOver = false;
+      this.#file = undefined;
+      this.#occupiedMs = host.clock.now();
       this.payload = undefined;
       await fileSystem().rm(path, { force: true });
     }
@@ -330,31 +341,6 @@ export class Follower {
 
   #expectGoingOn(connection: PrimaryConnection): void {
     if (this.#isStopped || !connection.isOpen) throw new Error('the connection was lost while its data was loaded');
-  }
-
-  /** Writes the data set to a file. Resolves with the database of the first command that follows it. */
-  async #receive(connection: PrimaryConnection, path: string, arrival: Arrival): Promise<number> {
-    const payload = new Payload(await connection.line());
-    this.payload = payload;
-    const file = await fileSystem().open(path, 'w+', 0o600);
-    try {
-      while (!payload.isWhole) {
-        const pieces: Buffer[] = [];
-        do {
-          const taken = payload.take(await connection.chunk());
-          pieces.push(taken.file);
-          connection.giveBack(taken.rest);
-        } while (connection.hasMore && !payload.isWhole);
-        await writeAll(file, pieces);
-        arrival.note(payload.receivedBytes);
-      }
-      this.isTakingOver = true;
-      arrival.end();
-      const { buffer, bytesRead } = await file.read(Buffer.alloc(headBytes), 0, headBytes, 0);
-      return streamDatabaseOf(buffer.subarray(0, bytesRead));
-    } finally {
-      await file.close();
-    }
   }
 
   async #execute(connection: PrimaryConnection): Promise<void> {
@@ -476,14 +462,6 @@ export class Follower {
     this.state = state;
     this.#parts.onChange();
   }
-}
-
-/** Writes the pieces at the end of the file. */
-async function writeAll(file: FileHandle, pieces: readonly Buffer[]): Promise<void> {
-  const wantedBytes = pieces.reduce((sum, { length }) => sum + length, 0);
-  const { bytesWritten } = await file.writev(pieces);
-  // A disk that is nearly full takes a part of the bytes. Writing the rest tells what is wrong.
-  if (bytesWritten < wantedBytes) await file.writeFile(Buffer.concat(pieces).subarray(bytesWritten));
 }
 
 /** Valkey takes a new replica's id only after their handshake on the cluster bus, and needs it to hand slots over. */

@@ -58,6 +58,8 @@ export class Replica {
   #receivedBytes = 0;
   /** Since when it has been beyond the soft output limit; 0 if it is not. */
   overSinceMs = 0;
+  /** Whether it has been within that limit since it got its data set, or resumed. */
+  hasCaughtUp = false;
 
   constructor(session: Session, nowMs: number) {
     this.session = session;
@@ -72,7 +74,9 @@ export class Replica {
   /** Notes a sign of life: while it loads the data, a replica sends empty lines. */
   listen(nowMs: number): void {
     const { receivedBytes } = this.session.connection;
-    if (this.state === 'loading' && receivedBytes !== this.#receivedBytes) this.acknowledgedMs = nowMs;
+    // A replica that was told the length of the data set counts as online while it loads.
+    const mayBeLoading = this.state === 'loading' || (this.isOnline && this.acknowledged === 0);
+    if (mayBeLoading && receivedBytes !== this.#receivedBytes) this.acknowledgedMs = nowMs;
     this.#receivedBytes = receivedBytes;
   }
 

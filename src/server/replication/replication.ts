@@ -22,6 +22,7 @@ import { OpenSlots } from './open-slots.ts';
 import type { PrimaryAddress } from './primary-connection.ts';
 import { Replica } from './replica.ts';
 import { type IntakeHost, ReplicaIntake } from './replica-intake.ts';
+import { Replacement } from './replacement.ts';
 import { logDirectory, takeHistory } from './kept-history.ts';
 import { Role } from './role.ts';
 import { beginAtPlace, type PlaceOptions } from './saved-place.ts';
@@ -52,6 +53,7 @@ export class Replication implements Commands, StreamSource {
   #hasFollowed = false;
   #heardMs = 0;
   readonly sync: SyncReplication;
+  readonly replacement: Replacement;
   readonly end: StreamEnd;
   readonly slotMarks: OpenSlots;
   archive: ArchivePart | undefined;
@@ -69,6 +71,7 @@ export class Replication implements Commands, StreamSource {
       onReached: () => this.#tellDoor(),
       noteDefect: (what, error) => host.noteDefect(what, error),
     });
+    this.replacement = new Replacement(host);
     this.end = new StreamEnd(host, this.#feed);
     this.#diskHandOver = new DiskHandOver(host, this.#feed);
     this.#wholeSlots = new WholeSlots({ host, feed: this.#feed, isLeading: () => this.#hasOwnStream(), settle: () => this.settle() });
@@ -138,7 +141,12 @@ export class Replication implements Commands, StreamSource {
   /** Stops following a primary, and gives up a failover that has not changed anything yet, as the node stops. */
   async stop(): Promise<void> {
     if (this.#failover.state === 'waiting-for-sync') this.#failover.abort('the server stops');
-    await this.follower?.stop();
+    await Promise.all([this.follower?.stop(), this.#role.runningFollower?.stop()]);
+  }
+
+  /** Whether a full sync is under way. One that has replaced the old data cannot be stopped before its end. */
+  get isSyncing(): boolean {
+    return this.#role.runningFollower?.state === 'sync';
   }
 
   /**
@@ -184,7 +192,7 @@ export class Replication implements Commands, StreamSource {
   figures(): ReplicationFigures {
     this.#role.stream?.pump();
     const { backlog } = this.#feed;
-    const sizeBytes = this.#host.config.values['repl-backlog-size'];
+    const sizeBytes = this.#feed.backlogBytes;
     return {
       history: this.history, following: this.follower, replicas: this.#feed.figures(), failover: this.#failover.state, stopsAtMs: this.end.untilMs, syncs: this.#intake.counts, archive: this.archive,
       promotions: this.#promotions,
@@ -351,6 +359,7 @@ export class Replication implements Commands, StreamSource {
     const follower = primary === undefined ? undefined : new Follower({
       host: this.#host, history: this.history, feed: this.#feed, primary, asksToLead, hasLed: former === undefined && primary.source === undefined, onChange: () => this.#tellDoor(),
       sync: this.sync.isOn && primary.source === undefined ? this.sync.replica : undefined,
+      replacement: this.replacement,
     });
     this.#hasFollowed ||= former !== undefined && former.upSinceMs > 0 && former.primary.source === undefined;
     if (follower === undefined && this.#hasFollowed) {

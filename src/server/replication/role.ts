@@ -58,6 +58,11 @@ export class Role {
     return this.#wanted.follower;
   }
 
+  /** The follower that runs, which may be that of a former role. */
+  get runningFollower(): Follower | undefined {
+    return this.#state.kind === 'following' ? this.#state.follower : undefined;
+  }
+
   /** Whether nothing of a former role goes on any more. */
   get isReached(): boolean {
     return this.#wanted.isReached;

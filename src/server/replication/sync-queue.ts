@@ -9,10 +9,7 @@ import type { Host } from '../host.ts';
 import type { Replica } from './replica.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'clock' | 'config' | 'cluster' | 'door'>;
-
-/** A sign of life, which replicas do not take for an answer. */
-const emptyLine = Buffer.from('\n');
+type Surroundings = Pick<Host, 'clock' | 'config' | 'cluster'>;
 
 export interface SyncQueueParts {
   readonly host: Surroundings;
@@ -40,7 +37,6 @@ export class SyncQueue {
 
   everySecond(): void {
     this.#waiting = this.#waiting.filter(({ session }) => !session.connection.isClosed);
-    for (const { session } of this.#waiting) this.#parts.host.door.push(session, emptyLine);
     this.#look();
   }
 

@@ -69,12 +69,6 @@ export class SyncReplica {
     this.#aside = 'done';
   }
 
-  /** Called before the data is replaced. The files keep their checkpoints until they are. */
-  async loseCopy(): Promise<void> {
-    this.reach.drop();
-    await this.copy.renew();
-  }
-
   /** Called when the data is the primary's. */
   takeCopy(): void {
     this.reach.follow(this.#lineage);

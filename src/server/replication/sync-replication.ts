@@ -10,9 +10,11 @@
  */
 import { assert } from '../../base/assert.ts';
 import { gatheringBytes } from '../../base/capacities.ts';
+import { hostLimits } from '../../base/host-limits.ts';
 import type { ClientFilter } from '../../commands/call/doors.ts';
 import * as errors from '../../protocol/replication-errors.ts';
 import type { Evidence } from '../../replication/reach.ts';
+import { restartBacklogBytes } from '../../replication/sync-memory.ts';
 import { tellDoors } from '../doors/door-node.ts';
 import type { Host } from '../host.ts';
 import { Copy } from './copy.ts';
@@ -88,6 +90,7 @@ export class SyncReplication {
   turnOn(name: string): void {
     this.copy.setName(name);
     this.isOn = true;
+    this.#sizeBacklog();
     this.#host.pool.control.rounds.turnOn();
     this.#parts.tellDoor();
   }
@@ -99,7 +102,14 @@ export class SyncReplication {
 
   everySecond(): void {
     this.#closeFormerClients();
-    if (this.isOn) this.reach.everySecond(this.primary?.replicatedOffset ?? -1);
+    if (!this.isOn) return;
+    this.reach.everySecond(this.primary?.replicatedOffset ?? -1);
+    this.#sizeBacklog();
+  }
+
+  #sizeBacklog(): void {
+    const { config: { values: { maxmemory } }, pool } = this.#host;
+    this.#parts.feed.usualBacklogBytes = restartBacklogBytes(pool.usedBytes, maxmemory, hostLimits().memoryBytes);
   }
 
   /** The error for commands about data; '' while they are served. */

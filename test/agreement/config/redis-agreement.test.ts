@@ -32,7 +32,7 @@ const elsewhere: Record<string, string> = {
   'maxmemory-policy': 'has two more policies here', 'notify-keyspace-events': 'has two more classes here',
   'shutdown-on-sigint': 'has two more words here', 'shutdown-on-sigterm': 'has two more words here',
   activedefrag: 'needs another allocator in redis-server',
-  'oom-score-adj': 'asks the system', 'oom-score-adj-values': 'asks the system', 'repl-diskless-load': 'same as the others, but slow',
+  'oom-score-adj': 'asks the system', 'oom-score-adj-values': 'asks the system', 'repl-diskless-load': 'has one more value here',
   'tls-cluster': 'configures TLS', 'tls-replication': 'configures TLS', 'jemalloc-bg-thread': 'starts a thread', maxmemory: 'starves the server under test',
 };
 
@@ -70,6 +70,8 @@ describe.runIf(hasRedis())('agreement with redis-server', () => {
     const given = new Set(['port', 'bind', 'dir', 'save', 'enable-debug-command', 'pidfile']);
     // Compaction is on by default, also for little data.
     for (const name of ['activedefrag', 'active-defrag-ignore-bytes']) given.add(name);
+    // A full sync keeps the old data by default, where two copies fit.
+    given.add('repl-diskless-load');
     const ours = Object.fromEntries(config.configGet(['*']));
     const theirs = Object.fromEntries([...await redisValues('*')].filter(([name]) => !given.has(name)));
     expect(ours).toMatchObject(theirs);

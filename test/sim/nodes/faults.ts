@@ -8,6 +8,7 @@ import type { Feature } from './configuration.ts';
 import { clientIp, Connection, type Words } from './connection.ts';
 import { deploy } from './definitions.ts';
 import { limitMemory } from './eviction.ts';
+import { killDuringSync } from './full-sync.ts';
 import { hangDisks } from './hung-disks.ts';
 import { handOver, replaceMember } from './group.ts';
 import { extendExpiry } from './lagging-replica.ts';
@@ -76,6 +77,7 @@ export const faults: readonly Fault[] = [
   { name: 'one link cut', weight: 3, topologies: synchronous, play: cutLink },
   { name: 'stalled and cut off', weight: 4, topologies: synchronous, play: isolate },
   { name: 'primary killed while a replica is cut off', weight: 4, topologies: synchronous, play: killAhead },
+  { name: 'primary killed during a full sync', weight: 4, topologies: replicated, play: killDuringSync },
   { name: 'successor cut off once it is elected', weight: 3, topologies: synchronous, play: cutSuccessor },
   { name: 'primary and one replica cut off', weight: 3, topologies: ['group'], play: splitOff },
   { name: 'replicas cut off under a quiet cache', weight: 1, topologies: ['group'], play: cutReplicas },

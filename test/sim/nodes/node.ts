@@ -53,6 +53,8 @@ export class Node {
   stuckSinceMs = Infinity;
   /** When it was last elected in a group. */
   electedMs = -1;
+  /** Called with each line of its log, while its own code is on the stack. */
+  onLine: ((message: string) => void) | undefined;
   /** How often it has ended. */
   endCount = 0;
   readonly #world: World;
@@ -135,9 +137,11 @@ export class Node {
     const world = this.#world;
     if (!routineLine.test(message)) world.note(this.name, `${message.trim()}${error === undefined ? '' : `: ${typeof error === 'string' ? error : (error as Error).message}`}`);
     if (changeLine.test(message)) world.noteChange(this);
+    this.onLine?.(message);
     if (message === readyLine) this.isReady = true;
     // A node that cannot save nodes.conf ends, with the line of a bug.
     if (this.hasBadDisk && message.startsWith("Fatal: can't update cluster config")) this.process!.end('nodes.conf cannot be saved');
+    if (this.hasBadDisk && message.startsWith('Fatal: neither')) this.process!.end('no data can be loaded');
     if (bugLine.test(message)) this.#fail('no bugs', `${this.name} logs: ${message}\n${(error as Error | undefined)?.stack ?? ''}`);
     if (lostSnapshotLine.test(message) && !world.causes.explain('MISCONF', world.nowMs)) {
       this.#fail('progress', `${this.name} has a sound disk, and logs: ${message}`);

@@ -131,6 +131,7 @@ function drawDetails(scheduler: Scheduler, configuration: Configuration): Plan {
     'repl-backlog-size': pick('16kb', '10mb'),
     'repl-diskless-sync': pick('yes', 'yes', 'no'),
     'repl-diskless-sync-delay': 0,
+    'repl-diskless-load': pick('auto', 'swapdb', 'disabled', 'on-empty-db'),
     'repl-ping-replica-period': isSynchronous ? pick(1, 10, 10) : 1,
     'repl-timeout': pick(4, 10),
     'shutdown-timeout': 3,

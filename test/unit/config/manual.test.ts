@@ -13,7 +13,7 @@ const lines = readFileSync(new URL('../../../cluster.conf', import.meta.url), 'u
 const effective = Object.entries<Option<unknown>>(options).filter(([, { unused }]) => unused === undefined);
 
 /** Options whose default follows from the host. */
-const fromHost = ['cores', 'shards', 'io-threads', 'dir'];
+const fromHost = ['cores', 'shards', 'io-threads', 'dir', 'repl-backlog-size'];
 
 interface Entry {
   readonly name: string;

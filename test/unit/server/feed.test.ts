@@ -12,6 +12,7 @@ function feedWithReplica(pauses: string[] = []) {
   const pause = { has: (reason: string) => pauses.includes(reason) };
   const door = { pause, closeNow: () => done.push('closed'), push: (_: Session, bytes: Uint8Array) => done.push(Buffer.from(bytes).toString()) };
   const host = { config: { values: defaultValues() }, clock: { now: () => 0 }, stats: { add: () => undefined }, door };
+  Object.assign(host, { logger: { warning: () => undefined } });
   const feed = new Feed(host as unknown as SendingHost, { offset: 0 } as History);
   const session = { who: {}, connection: { peerAddress: '127.0.0.1:1', receivedBytes: 0, output: { pendingBytes: 0 } } };
   const replica = new Replica(session as unknown as Session, 0);
@@ -19,7 +20,7 @@ function feedWithReplica(pauses: string[] = []) {
   replica.position = 0;
   feed.begin();
   feed.add(replica);
-  return { feed, done };
+  return { feed, done, replica, values: host.config.values };
 }
 
 test('a second may end right after the stream has', () => {
@@ -49,4 +50,34 @@ test('nothing is added to the stream during a manual failover, since a redis-ser
   feed.everySecond(21_000, true);
   feed.pump();
   expect(done.join('')).toMatch(/ping/i);
+});
+
+/** Returns whether a replica is closed that has lacked 65 MB for over a minute, which exceeds the default soft limit. */
+function isClosedForLag(facts: Partial<Replica>, directives: object = {}): boolean {
+  const { feed, done, replica, values } = feedWithReplica();
+  Object.assign(replica, { usesPsync: true, acknowledgedMs: Infinity }, facts);
+  Object.assign(replica.session.connection.output, { pendingBytes: 65 * 2 ** 20 });
+  Object.assign(values, directives);
+  for (const nowMs of [1000, 62_000]) feed.everySecond(nowMs, true);
+  return done.includes('closed');
+}
+
+test('the default output limits end no sync, and no limit ends a lag that the backlog covers', () => {
+  const limits = { replica: { hardBytes: 2 ** 25, softBytes: 0, softSeconds: 0 } };
+  for (const state of ['send_bulk', 'loading', 'online'] as const) expect(isClosedForLag({ state })).toBe(false);
+  expect(isClosedForLag({ state: 'send_bulk' }, { 'client-output-buffer-limit': limits })).toBe(true);
+  expect(isClosedForLag({ acknowledged: 1 })).toBe(true);
+  expect(isClosedForLag({ acknowledged: 1 }, { 'repl-backlog-size': 2 ** 27 })).toBe(false);
+});
+
+test('both sides of a sync from a file stay connected while it is written and loaded', () => {
+  const { feed, done, replica } = feedWithReplica();
+  Object.assign(replica, { usesPsync: true, state: 'wait_bgsave' });
+  feed.everySecond(1000, false);
+  replica.state = 'online';
+  Object.assign(replica.session.connection, { receivedBytes: 1 });
+  feed.everySecond(100_000, false);
+  expect(done).toEqual(['\n']);
+  feed.everySecond(200_000, false);
+  expect(done).toEqual(['\n', 'closed']);
 });
