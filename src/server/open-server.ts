@@ -171,7 +171,9 @@ export async function openServer(
     run: async () => void (await Promise.all([http.close(), listeners.close()])),
   };
   const refuseCommands = { name: 'take up no more commands', timeoutMs: 100, run: () => endCommands(door) };
-  const isSyncing = (): boolean => replication.isSyncing && !node.disk.isStalled;
+  /** Work that grows with the data gets its time, unless the stop is forced or the disk hangs. */
+  const asLongAs = (isRunning: () => boolean, isForced: boolean) => (): boolean =>
+    isRunning() && !isForced && !node.disk.isStalled;
   const flushLogs = [
     { name: 'log the last changes', timeoutMs: 100, run: () => node.changes.flush() },
     { name: 'write the audit log', timeoutMs: 5000, run: () => node.auditLog.flush() },
@@ -204,10 +206,16 @@ export async function openServer(
       ...(values['cluster-enabled'] ? [{ name: 'leave the cluster', timeoutMs: 5000, run: () => membership.leave() }] : []),
       { name: 'have a transient member removed', timeoutMs: 10_000, run: () => groupMembership.node?.transient.leave() },
       { name: 'leave the group', timeoutMs: 100, run: () => groupMembership.node?.stop() },
-      { name: 'leave the primary', timeoutMs: 5000, isProgressing: isSyncing, run: () => replication.stop() },
+      {
+        name: 'leave the primary', timeoutMs: 5000, run: () => replication.stop(),
+        isProgressing: asLongAs(() => replication.isSyncing, isForced),
+      },
       { name: 'bring the replicas up to date', timeoutMs: values['shutdown-timeout'] * 1000 + 1000, run: () => replication.finish() },
       ...archiver?.stopSteps.last ?? [],
-      { name: 'end what is written in the background', timeoutMs: 10_000, run: () => persistence.endBackgroundWork() },
+      {
+        name: 'end what is written in the background', timeoutMs: 10_000, run: () => persistence.endBackgroundWork(),
+        isProgressing: asLongAs(() => persistence.compaction.isRunning, isForced),
+      },
       { name: 'stop the shards', timeoutMs: 10_000, run: () => node.workers.stop() },
       { name: 'close the append only files', timeoutMs: 60_000, run: () => persistence.stop() },
       { name: 'keep the place in replication', timeoutMs: 5000, run: () => replication.end.keep() },

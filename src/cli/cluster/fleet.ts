@@ -37,7 +37,11 @@ export interface Route {
 export type Advance = (name: string, figure: number) => void;
 
 /** The fields of INFO that grow while a node gets its data. */
-const loadFields = ['loading_loaded_bytes', 'master_sync_read_bytes', 'used_memory'];
+const loadFields = [
+  'loading_loaded_bytes', 'master_sync_read_bytes', 'used_memory',
+  // Only this grows while a replica writes its AOF after a full sync. Any other silence ends at repl-timeout.
+  'master_sync_last_io_seconds_ago',
+];
 
 /** Questions about a node's state are answered at once. Work, such as measuring all its keys, may take long. */
 const purposes = {

@@ -34,6 +34,8 @@ export interface NodeFigures {
   /** The number of clients, without the one that asks. */
   readonly clients: number;
   readonly isLoading: boolean;
+  /** Whether it is a replica in a full sync. */
+  readonly isSyncing: boolean;
   /** How far the node's data is, in bytes of the stream that primaries send to replicas. */
   readonly replicationOffset: number;
   /** Whether a replica is connected to its primary. */
@@ -62,6 +64,7 @@ export function figuresOf(info: ReadonlyMap<string, string>): NodeFigures {
     opsPerSecond: number('instantaneous_ops_per_sec'),
     clients: Math.max(0, number('connected_clients') - 1),
     isLoading: number('loading') !== 0,
+    isSyncing: number('master_sync_in_progress') !== 0,
     replicationOffset: number(isReplica ? 'slave_repl_offset' : 'master_repl_offset'),
     ...(isReplica ? { isLinked: info.get('master_link_status') === 'up' } : {}),
     ...(shards.length === 0 ? {} : { shards }),

@@ -122,3 +122,8 @@ export function statusOf(
 function problemText({ level, summary, detail }: Problem): string {
   return level === 'down' ? `${summary}. ${detail}` : summary;
 }
+
+/** Whether a member loads its files or is in a full sync, which takes the longer the more data there is. */
+export function isCopyingData({ members }: GroupStatus): boolean {
+  return members.some(({ figures }) => figures?.isLoading === true || figures?.isSyncing === true);
+}

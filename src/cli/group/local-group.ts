@@ -7,12 +7,12 @@ import { nextSteps } from '../local/next-steps.ts';
 import { startStopped } from '../local/start-nodes.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
-import { collectGroup, type GroupStatus } from './collect-group.ts';
+import { collectGroup, type GroupStatus, isCopyingData } from './collect-group.ts';
 import { drawGroup } from './draw-group.ts';
 import type { CreateGroupRequest } from './requests.ts';
 
 const askAgainMs = 100;
-/** Replicas may have to copy all data first. */
+/** The time does not count while replicas copy the data. */
 const wellMsMax = 120_000;
 /** Waiting does not end these problems, and the group serves with them. */
 const lastingProblems = ['out-of-memory', 'newer-file-not-loaded'];
@@ -38,7 +38,7 @@ export async function startGroup(dir: string, terminal: Terminal): Promise<void>
 async function untilWell(nodes: readonly LocalNode[], signal: AbortSignal): Promise<GroupStatus> {
   const addresses = new Set(nodes.map(({ host, port }) => addressText(host, port)));
   const seeds = nodes.map((node) => ({ address: node, access: node.access }));
-  for (const endMs = performance.now() + wellMsMax; ; await delay(askAgainMs, undefined, { signal })) {
+  for (let endMs = performance.now() + wellMsMax; ; await delay(askAgainMs, undefined, { signal })) {
     const status = await collectGroup(seeds, lastingProblems);
     const own = status.members.filter(({ address }) => addresses.has(address));
     // Once members have been added or removed, being well may depend on more than this directory.
@@ -46,6 +46,7 @@ async function untilWell(nodes: readonly LocalNode[], signal: AbortSignal): Prom
     if (status.isWell || (hasChanged && status.primary !== null && own.every(({ isReachable }) => isReachable))) {
       return await collectGroup(seeds);
     }
+    if (isCopyingData(status)) endMs = performance.now() + wellMsMax;
     if (performance.now() > endMs) throw new CommandError(`the group is not healthy after ${wellMsMax / 1000} s:\n    ${status.problems.join('\n    ')}`);
   }
 }

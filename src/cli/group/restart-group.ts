@@ -16,7 +16,7 @@ import { startLocal, startStopped } from '../cluster/restart.ts';
 import { type LocalNode, readLocalNodes } from '../local/local-nodes.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
-import { collectGroup, contact, type GroupStatus, seedsOf, wayTo } from './collect-group.ts';
+import { collectGroup, contact, type GroupStatus, isCopyingData, seedsOf, wayTo } from './collect-group.ts';
 import type { OperateRequest } from './requests.ts';
 
 interface Restart extends OperateRequest {
@@ -123,7 +123,7 @@ async function untilWell({ report, signal, timeoutMs }: Restart, seeds: readonly
     const status = await collectGroup(seeds, harmlessProblems).catch(reasonOf);
     const obstacle = typeof status === 'string' ? status : findMore?.(status) ?? status.problems[0];
     if (obstacle === undefined) return status as GroupStatus;
-    if (typeof status !== 'string' && status.members.some(({ figures }) => figures?.isLoading === true)) sinceMs = performance.now();
+    if (typeof status !== 'string' && isCopyingData(status)) sinceMs = performance.now();
     if (performance.now() - sinceMs > timeoutMs) throw new CommandError(`gave up after ${timeoutMs / 1000} s: ${obstacle}`);
     report.heartbeat(`Waiting: ${obstacle}`);
   }

@@ -14,7 +14,9 @@ import { nodeFailure } from './node-failure.ts';
 import { reasonOf } from '../reason.ts';
 import { parseInfo } from '../replies.ts';
 
+/** The time does not count while a node loads its data. */
 const readyMsMax = 120_000;
+const stillLoading = 'it still loads its data';
 const askAgainMs = 50;
 /** How long a node may take to end in order before it is killed. */
 const stopMsMax = 10_000;
@@ -88,6 +90,7 @@ async function untilAnswers(node: LocalNode, child: ChildProcess, signal: AbortS
     if (isOver) return undefined;
     reason = await whyNotReady(node, child.pid!);
     if (reason === undefined) return undefined;
+    if (reason === stillLoading) waitedMs = 0;
     await delay(askAgainMs, undefined, { signal });
   }
   return `does not answer after ${readyMsMax / 1000} s: ${reason}`;
@@ -102,7 +105,7 @@ async function whyNotReady(node: LocalNode, pid: number): Promise<string | undef
   try {
     const info = parseInfo(await withClient(node, node.access, (client) => client.text('INFO')));
     if (info.get('process_id') !== String(pid)) return 'another server answers on its port';
-    return info.get('loading') === '1' ? 'it still loads its data' : undefined;
+    return info.get('loading') === '1' ? stillLoading : undefined;
   } catch (error) {
     return reasonOf(error);
   }

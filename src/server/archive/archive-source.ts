@@ -15,7 +15,7 @@ import { ArchiveLink, type Goal, newTerm } from './archive-link.ts';
 export type SourceHost = Pick<Host, 'clock' | 'config' | 'replication'>;
 
 const lookMs = 20;
-/** A promotion waits this long for what the archive has and the standby has not. */
+/** A promotion waits for what the archive has and the standby has not, until nothing has come for this long. */
 const catchUpMsMax = 10_000;
 
 export class ArchiveSource implements PrimarySource {
@@ -82,7 +82,14 @@ export class ArchiveSource implements PrimarySource {
     const askedAtMs = this.#hurriedAtMs = clock.uptimeMs();
     this.failure = '';
     const isWhole = (): boolean => this.sent !== undefined && this.sent.lookedAtMs >= askedAtMs && this.isApplied;
-    while (!isWhole() && this.failure === '' && clock.uptimeMs() - askedAtMs < catchUpMsMax) await delay(lookMs);
+    const { history } = this.#host.replication.figures();
+    let [offset, movedAtMs] = [history.offset, askedAtMs];
+    while (!isWhole() && this.failure === '' && clock.uptimeMs() - movedAtMs < catchUpMsMax) {
+      await delay(lookMs);
+      // What a primary uploads after the promotion was asked for must not put it off forever.
+      const isOwed = (this.sent?.lookedAtMs ?? -Infinity) < askedAtMs;
+      if (isOwed && history.offset > offset) [offset, movedAtMs] = [history.offset, clock.uptimeMs()];
+    }
     if (this.isOnlySource && this.sent === undefined) throw new PromotionRefusal(standbyWithoutData(this.failure || 'it is still reading it'));
     Object.assign(values, { 'archive-standby': false });
     await this.onPromotion();

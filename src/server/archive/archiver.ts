@@ -49,8 +49,14 @@ export async function openArchiver(host: Surroundings, replication: Replication,
 class Archiver implements ArchivePart {
   /** The first upload is for a primary that is about to hand its role over. The last comes when the stream has ended. */
   readonly stopSteps: Readonly<Record<'first' | 'last', readonly ShutdownStep[]>> = {
-    first: [{ name: 'upload to the archive', timeoutMs: claimMsMax + 2 * flushMsMax, run: () => this.#flush() }],
-    last: [{ name: 'upload the last writes to the archive', timeoutMs: 2 * flushMsMax, run: () => this.#close() }],
+    first: [{
+      name: 'upload to the archive', timeoutMs: claimMsMax + 2 * flushMsMax,
+      isProgressing: () => this.#flushTo > 0, run: () => this.#flush(),
+    }],
+    last: [{
+      name: 'upload the last writes to the archive', timeoutMs: 2 * flushMsMax,
+      isProgressing: () => this.#flushTo > 0, run: () => this.#close(),
+    }],
   };
   readonly #host: Surroundings;
   readonly #replication: Replication;
@@ -149,8 +155,11 @@ class Archiver implements ArchivePart {
     const isDone = (): boolean => this.#keeper?.uploader.isGrounded === true && this.#keeper.uploader.offset >= this.#flushTo
       && this.#keeper.uploader.hasSettings;
     const mayCome = (): boolean => this.#failure === undefined && this.#isLeading() && (!this.#isClosing || this.#keeper !== undefined);
+    let uploadedTo = this.#keeper?.uploader.offset ?? 0;
     for (let sinceMs = startMs; !isDone() && mayCome() && clock.uptimeMs() < sinceMs + flushMsMax; await delay(lookMs / 10)) {
       if (this.#claim.isWaiting) sinceMs = Math.min(clock.uptimeMs(), startMs + claimMsMax);
+      const offset = Math.min(this.#flushTo, this.#keeper?.uploader.offset ?? 0);
+      if (offset > uploadedTo) [uploadedTo, sinceMs] = [offset, clock.uptimeMs()];
     }
     if (this.#isClosing && !isDone()) logger.warning('The last writes are not in the archive');
     this.#flushTo = 0;

@@ -42,6 +42,7 @@ describe('INFO', () => {
     ].join('\r\n'));
     expect(info.get('config_file')).toBe('/with:colon');
     expect(figuresOf(info)).toEqual({
+      isSyncing: false,
       server: 'Tessera 0.1.0', processId: 7, uptimeS: 60, keys: 7, usedBytes: 1024, maxBytes: 0, opsPerSecond: 9, clients: 2, isLoading: true, replicationOffset: 0,
       shards: [{ keys: 7, usedBytes: 512, opsPerSecond: 9 }, { keys: 0, usedBytes: 256, opsPerSecond: 0 }],
     });

@@ -35,6 +35,13 @@ describe('runShutdown', () => {
     ]);
   });
 
+  it('gives a step more time for as long as it makes progress', async () => {
+    const { logger, step } = setUp();
+    let askedCount = 0;
+    const slow = step('load', () => new Promise(() => {}), { timeoutMs: 1, isProgressing: () => ++askedCount < 3 });
+    expect([(await runShutdown([slow], logger)).failedSteps, askedCount]).toEqual([['load'], 3]);
+  });
+
   it('goes on after a step that failed or was late', async () => {
     const { events, logger, step } = setUp();
     const outcome = await runShutdown([
