@@ -8,6 +8,14 @@
  *             keys (20 million, which are only flushed): all these by default;
  *             element (a list with one of 512 MB); huge-list (2.5 GB) and huge-shard (5 GB), which need three times their size
  *   --paths   stream, snapshot, rewrite, first-log, sync, payloads, slots, cold: all by default
+ *
+ * With --gb it takes a whole data set of that size along its paths instead, and prints the seconds per GB. That needs 1.6 times
+ * the size in memory, and three times on disk.
+ *
+ *   npm run large -- --gb 10 [--steps snapshot,sync] [--shards 2]
+ *
+ *   --steps   aof, rewrite, shards, snapshot, sync, backup, migration, and group (a rolling restart with 40% of the size):
+ *             all by default
  */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -15,6 +23,7 @@ import { Worker } from 'node:worker_threads';
 import { toolOptions } from '../support/tool-options.ts';
 import { collections, type DataSet, expiringNumbers, libraries, list, mib, strings, tag, together } from './data-sets.ts';
 import { flushKeys } from './flush.ts';
+import { FullSize, type StepName, stepNames } from './full-size.ts';
 import { type Node, type Observer, type PathName, pathNames, Paths } from './paths.ts';
 
 const dataSets: Readonly<Record<string, DataSet>> = {
@@ -32,6 +41,8 @@ const { values } = toolOptions(import.meta.filename, {
   options: {
     data: { type: 'string', default: 'string,list,strings,collections,functions,keys' },
     paths: { type: 'string', default: pathNames.join() },
+    gb: { type: 'string' },
+    steps: { type: 'string', default: stepNames.join() },
     shards: { type: 'string', default: '2' },
   },
 });
@@ -57,7 +68,14 @@ const observer: Observer = {
   started: (step, node, tookMs) => print(step, tookMs, [`peak ${megabytes(node, 'VmHWM')} MB`]),
 };
 
-for (const name of chosen(values.data, [...Object.keys(dataSets), 'keys'])) {
+if (values.gb !== undefined) {
+  console.log(`${values.gb} GB`);
+  const run = new FullSize(Number(values.gb) * 1e9, Number(values.shards));
+  for (const step of chosen(values.steps, stepNames)) await run.take(step as StepName).catch(reportFailure(step));
+  await run.close();
+}
+
+for (const name of values.gb === undefined ? chosen(values.data, [...Object.keys(dataSets), 'keys']) : []) {
   if (name === 'keys') {
     console.log('20 million keys');
     await flushKeys(20_000_000, observer);
@@ -68,12 +86,16 @@ for (const name of chosen(values.data, [...Object.keys(dataSets), 'keys'])) {
   const paths = new Paths(set, observer, Number(values.shards));
   await paths.prepare();
   for (const path of chosen(values.paths, pathNames)) {
-    await paths.take(path as PathName).catch((error: Error) => {
-      console.log(`  ${path} FAILS: ${error.message}`);
-      process.exitCode = 1;
-    });
+    await paths.take(path as PathName).catch(reportFailure(path));
   }
   paths.close();
+}
+
+function reportFailure(step: string): (error: Error) => void {
+  return (error) => {
+    console.log(`  ${step} FAILS: ${error.message}`);
+    process.exitCode = 1;
+  };
 }
 
 /** Resolves with the milliseconds of the slowest reply. */

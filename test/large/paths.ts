@@ -236,7 +236,7 @@ export async function follow(replica: Node, primary: Node): Promise<void> {
 }
 
 /** `meanwhile` is called once keys are being sent. */
-async function moveSlot(from: Node, to: Node, meanwhile: () => Promise<void>): Promise<void> {
+export async function moveSlot(from: Node, to: Node, meanwhile: () => Promise<void>): Promise<void> {
   const newestJob = async (): Promise<string> => String((await from.client.call('CLUSTER', 'GETSLOTMIGRATIONS') as unknown[])[0]);
   const id = String(await to.client.call('CLUSTER', 'MYID'));
   await until('the nodes know each other', async () => String(await from.client.call('CLUSTER', 'NODES')).includes(id));
