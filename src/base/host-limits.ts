@@ -1,7 +1,7 @@
 /**
  * How many cores, how much memory and how much address space this process may use. Linux tells its limits in files: those of the
- * process's control group and of every group above it count, in version 1 and in version 2. A container may be resized while
- * it runs, so they are read again every few seconds.
+ * process's control group and of every group above it count, in version 1 and in version 2. A container may be
+ * resized while it runs, so they are read again every few seconds.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';

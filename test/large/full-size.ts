@@ -1,5 +1,5 @@
 /**
- * Takes gigabytes along the paths of a whole data set, and checks every byte after each. One slot has nearly half of the
+ * Takes gigabytes along the paths of a whole data set, and checks every byte after each. One slot has 45% of the
  * data, so with 10 GB its shard and that shard's files exceed 4 GiB. A step goes on with the node that the last one has
  * left, or fills its own.
  */

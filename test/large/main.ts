@@ -9,13 +9,13 @@
  *             element (a list with one of 512 MB); huge-list (2.5 GB) and huge-shard (5 GB), which need three times their size
  *   --paths   stream, snapshot, rewrite, first-log, sync, payloads, slots, cold: all by default
  *
- * With --gb it takes a whole data set of that size along its paths instead, and prints the seconds per GB. That needs 1.6 times
- * the size in memory, and three times on disk.
+ * With --gb it takes a whole data set of that size along its paths instead, and prints the seconds per GB.
+ * That needs 1.6 times the size in memory, and three times on disk.
  *
  *   npm run large -- --gb 10 [--steps snapshot,sync] [--shards 2]
  *
- *   --steps   aof, rewrite, shards, snapshot, sync, backup, migration, and group (a rolling restart with 40% of the size):
- *             all by default
+ *   --steps   aof, rewrite, shards, snapshot, sync, backup, migration, and group (a rolling restart with 40%
+ *             of the size): all by default
  */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * Restarts the two data members of a group as Kubernetes does with the chart, while a client writes through the witness.
+ * Restarts a group's two data members as Kubernetes does with the chart, while a client writes through the witness.
  * No probe may reach its threshold, no acknowledged write be lost, and only a crash may need a full sync.
  */
 import { deepStrictEqual, strictEqual } from 'node:assert/strict';

@@ -38,7 +38,7 @@ const others: Record<string, readonly string[]> = {
     'ignored-dump endBytes',
     'snapshots unusedLogBytes',
     'empty-parts logBytes',
-    'follower headBytes',
+    'received-file headBytes',
   ],
   'a limit that users are promised, beyond which something is refused or given up': [
     'control textsBytes',

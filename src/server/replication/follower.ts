@@ -156,7 +156,8 @@ export class Follower {
     else if (this.isTakingOver) connection.sendEmptyLine();
     const timeoutMs = this.#parts.host.config.values['repl-timeout'] * 1000;
     if (this.isTakingOver) this.#occupiedMs = nowMs;
-    if (nowMs - Math.max(connection.heardMs, this.#occupiedMs) > timeoutMs) connection.close('it says nothing any more');
+    const silentMs = nowMs - Math.max(connection.heardMs, this.#occupiedMs);
+    if (silentMs > timeoutMs) connection.close('it says nothing any more');
   }
 
   async #run(): Promise<void> {

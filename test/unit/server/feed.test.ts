@@ -52,7 +52,7 @@ test('nothing is added to the stream during a manual failover, since a redis-ser
   expect(done.join('')).toMatch(/ping/i);
 });
 
-/** Returns whether a replica is closed that has lacked 65 MB for over a minute, which exceeds the default soft limit. */
+/** Returns whether a replica is closed that has lacked 65 MB for over a minute, beyond the default soft limit. */
 function isClosedForLag(facts: Partial<Replica>, directives: object = {}): boolean {
   const { feed, done, replica, values } = feedWithReplica();
   Object.assign(replica, { usesPsync: true, acknowledgedMs: Infinity }, facts);
