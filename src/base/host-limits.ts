@@ -23,10 +23,11 @@ export type ReadText = (path: string) => string;
 const validMs = 2000;
 
 let known: HostLimits | undefined;
+/** Infinity on a system without control groups. */
 let validUntilMs = 0;
 
 export function hostLimits(): HostLimits {
-  if (known !== undefined && performance.now() < validUntilMs) return known;
+  if (known !== undefined && (validUntilMs === Infinity || performance.now() < validUntilMs)) return known;
   const hasGroups = readText('/proc/self/cgroup') !== '';
   validUntilMs = hasGroups || known !== undefined ? performance.now() + validMs : Infinity;
   // A process that is out of file descriptors can read nothing, but still has its limits.
