@@ -162,6 +162,7 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
 /** The proportions that the code relies on: a capacity is at most this share of another. A row sees those above it. */
 const bounds: readonly (readonly [keyof Capacities, number, keyof Capacities])[] = [
   ['maxRingCommandBytes', 1 / 8, 'requestRingBytes'],
+  ['prefetchedBytesMax', 1, 'maxRingCommandBytes'],
   ['maxRunBytes', 1 / 32, 'requestRingBytes'],
   ['replyRecordBytesMax', 1 / 8, 'replyRingBytes'],
   ['replyRecordBytesMin', 1, 'replyRecordBytesMax'],
