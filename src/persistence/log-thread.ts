@@ -34,7 +34,7 @@ export async function runLogThread(task: LogTask): Promise<void> {
     appendFilename: task.appendFilename,
     nowMs: () => performance.now(),
     onProgress: () => {
-      control.wakeDoor();
+      if (!logControl.isStreamPolled || logControl.error !== 0) control.wakeDoor();
       control.wakeGatedDoors();
     },
     logger: threadLogger(task.loggerPort),

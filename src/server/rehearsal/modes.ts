@@ -135,6 +135,8 @@ export class Replica implements Mode {
   }
 
   tend(): void {
+    const { logControl } = this.#node;
+    logControl.setStreamPolled(!logControl.isStreamPolled);
     this.#merger!.pump(this.#horizon);
   }
 

@@ -6,14 +6,13 @@ import { doorAsStreamReader, StreamLog } from '../../effects/stream-log.ts';
 import { StreamMerger, type StreamSink } from '../../replication/stream-merger.ts';
 import type { Host } from '../host.ts';
 import { orderBatches } from './order-batches.ts';
+import { StreamPoll } from './stream-poll.ts';
+
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doors' | 'door' | 'clock' | 'workers' | 'config'>;
 
-/**
- * A stream that grows by so many bytes in this time is taken by a timer. A turn of this thread costs as much as some hundred commands, and one of
- * each replica too.
- */
-const [fastBytes, pollMs] = [32 * 1024, 4];
+/** How often room is made in the logs while a stream is being opened. */
+const roomMs = 4;
 
 /** Writes are not paused for less of a stream that is held up, however small the replicas' output limit is. */
 const heldBytesMin = 16 * 1024 * 1024;
@@ -32,14 +31,12 @@ export class ShardStream {
   readonly #target: StreamTarget;
   readonly #merger: StreamMerger;
   readonly #sink: StreamSink;
+  readonly #poll: StreamPoll;
   readonly #moments = new Map<number, (position: number) => void>();
   readonly #ends: { readonly isReached: () => boolean; readonly found: (position: number) => void }[] = [];
   #nextMoment = -1;
   #isClosing = false;
-  #isPolled = false;
   #pausesWrites = false;
-  /** When the speed of the stream was last looked at, and its position then. */
-  readonly #sample = { atMs: 0, position: 0 };
 
   /** Opens a stream. All shards begin to write to it at the same place among the commands. */
   static async open(host: Surroundings, target: StreamTarget): Promise<ShardStream> {
@@ -54,7 +51,7 @@ export class ShardStream {
     host.doors.prepareStream(handle);
     host.workers.prepareStream(handle);
     // A worker that waits for room in one shard's log may have yet to open another's.
-    const timer = setInterval(() => pool.makeRoomInStream(), pollMs);
+    const timer = setInterval(() => pool.makeRoomInStream(), roomMs);
     await host.order(() => ({ order: 'open-stream', stream: handle })).finally(() => clearInterval(timer));
     return stream;
   }
@@ -73,6 +70,7 @@ export class ShardStream {
       },
     };
     this.#merger = new StreamMerger(logs, doorLogs, this.#sink);
+    this.#poll = new StreamPoll(host, this);
   }
 
   /**
@@ -86,9 +84,10 @@ export class ShardStream {
 
   /** Takes in what shards have written. */
   pump(): void {
+    const { position } = this.#target;
     this.#merger.pump(this.#horizon);
+    this.#poll.noteTaken(this.#target.position - position);
     while (this.#ends.length > 0 && this.#ends[0]!.isReached()) this.#ends.shift()!.found(this.#target.position);
-    if (!this.#isPolled && this.#isFast()) void this.#poll();
     this.#limitHeld();
   }
 
@@ -103,33 +102,16 @@ export class ShardStream {
     queueMicrotask(() => (isTooMuch ? pause.begin('stream', Infinity, false) : pause.end('stream')));
   }
 
-  /** Under synchronous replication clients wait for the stream, which is then never put off. */
-  #isFast(): boolean {
-    const [sample, { position }] = [this.#sample, this.#target];
-    if (Math.abs(position - sample.position) < fastBytes || this.#host.pool.control.rounds.isOn) return false;
-    const { atMs } = sample;
-    sample.atMs = this.#host.clock.uptimeMs();
-    sample.position = position;
-    return sample.atMs - atMs <= pollMs;
-  }
-
-  async #poll(): Promise<void> {
-    const { logControl, door } = this.#host;
-    logControl.setStreamPolled(this.#isPolled = true);
-    for (let from = -Infinity; this.#target.position - from >= fastBytes;) {
-      from = this.#target.position;
-      await sleep(pollMs);
-      this.pump();
-      door.planTurn();
-    }
-    logControl.setStreamPolled(this.#isPolled = false);
+  get isAwaited(): boolean {
+    return this.#ends.length > 0;
   }
 
   /** Calls back with a position that lies behind everything executed so far. That is within the call, unless an earlier batch is not whole yet. */
   findEnd(found: (position: number) => void): void {
     this.pump();
-    if (this.#merger.isBehind) this.#ends.push({ isReached: this.#merger.watchEnd(), found });
-    else found(this.#target.position);
+    if (!this.#merger.isBehind) return found(this.#target.position);
+    this.#ends.push({ isReached: this.#merger.watchEnd(), found });
+    return this.#poll.hurry();
   }
 
   /**
