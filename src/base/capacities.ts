@@ -108,6 +108,8 @@ export const relayPendingBytesMax = 1024 * 1024;
 
 /** Each of the two rings between a door and the main thread. */
 export const mailboxRingBytes = 1024 * 1024;
+/** Doors' reports for the command logs. The main thread reads so many in about a millisecond. */
+export const reportQueueBytes = 32 * 1024;
 /** The first size of the memory in which the main thread answers a script's command. */
 export const answerFirstBytes = 64 * 1024;
 /** The size up to which the memory is kept for the next question. */

@@ -25,6 +25,7 @@ import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
 import { Layout } from './layout.ts';
 import { MemoryReports } from './memory-reports.ts';
+import { ReportQueue } from './report-queue.ts';
 import { RollCalls } from './roll-calls.ts';
 import { Rounds } from './rounds.ts';
 import { ScriptStore } from './script-store.ts';
@@ -237,6 +238,7 @@ export class Control {
   /** The rules of the other users, for scripts: each user's number, a space, and its line as in an ACL file. */
   readonly userLines: SharedValue<readonly string[]>;
   readonly audit: AuditQueue;
+  readonly reports: ReportQueue;
   /** These return where a shard's hot keys are counted, in the order of `hotKeyUsers`, and how often its keys are used. */
   readonly hotKeysOf: (shard: number) => readonly HotKeys[];
   readonly keyAccessesOf: (shard: number) => KeyAccesses;
@@ -289,6 +291,7 @@ export class Control {
     this.userOfClient = layout.words(clientCountMax);
     this.userLines = new SharedValue<readonly string[]>(layout, userLinesBytes, []);
     this.audit = new AuditQueue(layout);
+    this.reports = new ReportQueue(layout);
     this.hotKeysOf = layout.each(shardCount, (ofShard) => hotKeyUsers.map(() => new HotKeys(ofShard)));
     this.keyAccessesOf = layout.each(shardCount, (ofShard) => new KeyAccesses(ofShard));
   }

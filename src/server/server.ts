@@ -154,8 +154,11 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     tell: (news) => services.news.take(news),
     order: (make) => workers.order(make),
     takeReports: () => {
+      // What has come through ports before these reports is there by now.
+      const queuedCount = control.reports.addedCount;
       workers.takeReports();
       doors.takeReports();
+      records.takeQueued(queuedCount);
     },
     stopWaits: (error) => void doors.each('stopWaits', error),
     noteDefect: (command, error, details) => records.noteDefect(command, error, details),

@@ -4,7 +4,7 @@ import { Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
 
 /** A command on its way to the door. */
-interface ReportedCommand {
+export interface ReportedCommand {
   readonly id: number;
   readonly atMs: number;
   /** The first arguments, each cut to a length that is enough for the logs. */
@@ -13,6 +13,8 @@ interface ReportedCommand {
   readonly argc: number;
   /** Position of the client among the door's sessions. */
   readonly connection: number;
+  /** The number of queued reports that come before this one (channel/report-queue.ts). */
+  readonly queuedCount: number;
 }
 
 /** A command slower than the threshold of the slow log or the latency monitor. */
@@ -64,5 +66,6 @@ function reported(call: Call): ReportedCommand {
     args.push(copyOf(call.bytes, call.offset(i), call.offset(i) + Math.min(call.length(i), maxArgumentBytes)));
     lengths.push(call.length(i));
   }
-  return { id: call.id, atMs: call.countedFromMs, args, lengths, argc: call.argc, connection: call.connection };
+  const { id, argc, connection, control } = call;
+  return { id, atMs: call.countedFromMs, args, lengths, argc, connection, queuedCount: control.reports.addedCount };
 }

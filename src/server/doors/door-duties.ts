@@ -15,7 +15,7 @@ import { DoorAudit } from '../../door/door-audit.ts';
 import type { Message } from '../../messages/message.ts';
 import { NewsDesk } from '../../messages/news-desk.ts';
 import { defaultRequestLimits, type RequestLimits } from '../../protocol/request-limits.ts';
-import type { LargeCommand, SlowCommand } from '../../shard/command-reports.ts';
+import type { LargeCommand, ReportedCommand, SlowCommand } from '../../shard/command-reports.ts';
 import { ClientLimits } from './client-limits.ts';
 import { ClientMemory } from './client-memory.ts';
 import { ClientFigures } from './client-figures.ts';
@@ -226,11 +226,12 @@ export abstract class DoorDuties {
     this.news.tracking.limit(keysMax === 0 ? 0 : Math.max(1, Math.floor(keysMax / Math.max(1, doorCount - 1)), keysMax - ofOthers));
   }
 
-  #shown(call: AnyDoorCall): Pick<SlowCommand, 'id' | 'atMs' | 'args' | 'lengths' | 'argc' | 'connection'> {
+  #shown(call: AnyDoorCall): ReportedCommand {
     const { 'slowlog-entry-max-argc': argumentsMax, 'slowlog-entry-max-string-len': bytesMax } = this.#node.config.values;
     const args = Array.from({ length: Math.min(call.argc, argumentsMax) }, (_, i) => call.shownBytes(i));
     return {
       id: call.id, atMs: call.nowMs, argc: call.argc, connection: call.session.index,
+      queuedCount: this.#node.pool.control.reports.addedCount,
       args: args.map((arg) => copyOf(arg, 0, Math.min(arg.length, bytesMax))), lengths: args.map(({ length }) => length),
     };
   }

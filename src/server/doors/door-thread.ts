@@ -13,6 +13,7 @@ import { Figure } from '../../channel/door-figures.ts';
 import { Counter, ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
 import type { ConfigValues } from '../../config/options.ts';
+import { labelOf } from '../../door/clients/label.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import { Door } from '../../door/door.ts';
@@ -23,17 +24,19 @@ import { Mailbox, type MailboxEnd } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
 import { Message } from '../../messages/message.ts';
 import { attachShards, type ShardMemory } from '../../shard/shard-memory.ts';
-import { ThreadShards } from '../../shard/thread-shards.ts';
+import { type CommandReport, ThreadShards } from '../../shard/thread-shards.ts';
 import { channelBetween, postToOwner } from '../../shard/worker-mail.ts';
 import { idleSocketOver } from '../../socket/accept.ts';
 import { NewSockets } from '../../socket/new-sockets.ts';
 import type { AcceptQueueHandle } from '../../socket/wire/accept-queue.ts';
 import { isAccepted } from '../../socket/wire/accepted-socket.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
+import { printReport } from '../observe/queued-reports.ts';
 import { orderBatches } from '../replication/order-batches.ts';
 import { Movers } from '../threads/movers.ts';
 import { DoorAcceptor } from './door-acceptor.ts';
 import { perform } from './door-tasks.ts';
+import type { DenialReport } from './guard.ts';
 import { MainCalls } from './main-calls.ts';
 import { ThreadNode } from './thread-node.ts';
 import { ThreadServices } from './thread-services.ts';
@@ -94,7 +97,7 @@ export class DoorThread {
     this.#task = task;
     this.#wire = wire;
     this.#answered = new Int32Array(task.answered);
-    this.#shards = new ThreadShards(shards, clock, (report) => task.reports.postMessage(report));
+    this.#shards = new ThreadShards(shards, clock, (report) => this.#report(report));
     const links = new ShardLinks({
       door: task.door, control, clock, logControl, partsOf: (index) => this.#shards.partsOf(index, stats),
       links: linksOf(shards, task.door, (shard, content) => postToOwner(control.locks.owners, portOf, shard, content)),
@@ -117,7 +120,7 @@ export class DoorThread {
     const node = new ThreadNode({ config, clock, logger, stats, logControl, pool: { control, keyspaces }, calls, door: (): Door => door });
     const services = this.#services = new ThreadServices(node, {
       door: task.door, soon, main,
-      report: (report) => task.reports.postMessage(report),
+      report: (report) => this.#report(report),
       onName: ({ index, id }, label, isFirst) => {
         if (!isFirst || acceptor?.noteLabel(index, id, label) !== true) task.names.postMessage([index, id, label]);
       },
@@ -205,6 +208,15 @@ export class DoorThread {
       default:
         return this.#forClient(letter.client, (session) => services.main.read(session, letter));
     }
+  }
+
+  #report(report: CommandReport | DenialReport): void {
+    const { sessions, links } = this.door;
+    if (report.kind === 'slow' || report.kind === 'large') {
+      const session = sessions.at(report.connection);
+      if (session !== undefined && links.control.reports.add(printReport(report, labelOf(session)))) return;
+    }
+    this.#task.reports.postMessage(report);
   }
 
   /** Does what the main thread has sent for a client, unless that has gone. */

@@ -84,6 +84,7 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   relayPendingBytesMax: [64, 4 * kb],
 
   mailboxRingBytes: [4 * kb, 64 * kb],
+  reportQueueBytes: [64, 2 * kb],
   answerFirstBytes: [16, 256],
   answerKeptBytes: [0, kb],
   newsKeptBytes: [0, 4 * kb],
