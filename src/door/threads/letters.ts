@@ -35,14 +35,15 @@ export interface MainCall {
   readonly modes: Pick<Modes, 'db' | 'resp' | 'noTouch' | 'readonlyMode' | 'redirects' | 'asking' | 'isShown'>;
 }
 
-export type SocketFacts = Addresses & Pick<Connection, 'descriptor'>;
+export type SocketFacts = Addresses & Pick<Connection, 'descriptor'> & { readonly isOnWire: boolean };
 
 export type ToClient = { readonly client: number } & (
   /**
    * The reply is whole. With `progress` the client is another node, and the main thread takes over its link. The door then keeps two numbers
    * there: the bytes that have come since, less the output's `pendingBytes`, and less its `backlogBytes`.
+   * With `wantsSocket` no more bytes come, and the door answers with `released` once it has sent those so far.
    */
-  | { readonly kind: 'done'; readonly progress?: Float64Array }
+  | { readonly kind: 'done'; readonly progress?: Float64Array; readonly wantsSocket?: boolean }
   /** The command waits for replicas, which CLIENT LIST calls blocked. */
   | { readonly kind: 'blocked' }
   /** The client's transaction has the node to itself. */
@@ -56,6 +57,8 @@ export type FromClient = { readonly client: number } & (
   | { readonly kind: 'call'; readonly call: MainCall; readonly socket: SocketFacts }
   | { readonly kind: 'ask-alone'; readonly socket: SocketFacts }
   | { readonly kind: 'end-alone' }
+  /** The socket and its TLS session are the main thread's. The door counts the client until the letter `close`. */
+  | { readonly kind: 'released'; readonly socket: number; readonly tls: bigint | undefined }
   | { readonly kind: 'closed' }
   /** Shards have done with the client's position. This is the last letter about it. */
   | { readonly kind: 'free' });

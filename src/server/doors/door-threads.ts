@@ -43,7 +43,7 @@ import { RemoteClients } from './remote-clients.ts';
 
 export interface DoorThreadsParts {
   readonly host: Pick<Host, 'clock' | 'config' | 'pool' | 'door' | 'cluster' | 'onFault' | 'noteDefect' | 'takeReports' | 'connectionsReceived' | 'workers'> &
-    { readonly access: AccessControl };
+    { readonly access: AccessControl; readonly stats: ShardStats };
   /** The main thread's own door. */
   readonly own: Pick<Services, 'tasks' | 'figures' | 'noteArrival'>;
   readonly logger: ServerLogger;
@@ -85,7 +85,8 @@ export class DoorThreads implements AllDoors, SocketTakers {
     const { host, wire, logger, memberHosts } = parts;
     const soon = this.#soon = wire?.soon ?? setImmediate;
     const beforeCall = (): void => host.takeReports();
-    this.#clients = new RemoteClients({ node: host, soon, beforeCall, beforeGrant: this.#settle });
+    const forSockets = wire && { wire, stats: host.stats, figures: parts.own.figures.figures };
+    this.#clients = new RemoteClients({ node: host, soon, beforeCall, beforeGrant: this.#settle, forSockets });
     this.delegation = wire && new AcceptDelegation({
       host, logger, memberHosts, listeners: wire.listeners, clients: this.#clients,
       active: () => this.active,

@@ -1,6 +1,7 @@
 /**
  * A door's side of the commands that the main thread executes, such as INFO and CONFIG. The client stays in its door and waits, and the reply comes
  * back as bytes. If the command shows that the client is another node, such as a replica, the door only passes its bytes both ways from then on.
+ * A replica's socket goes to the main thread altogether, if the wire serves it (replica-socket.ts).
  */
 import { copyOf } from '../../base/copy-bytes.ts';
 import { topLevelCount } from '../../commands/table/table.ts';
@@ -12,6 +13,7 @@ import type { SocketFacts, ToClient, ToDoor, ToMain } from '../../door/threads/l
 import type { Mailbox } from '../../door/threads/mailbox.ts';
 import { latin1 } from '../../protocol/ascii.ts';
 import type { Request } from '../../protocol/request.ts';
+import { TlsConnection } from '../../socket/wire/tls/tls-connection.ts';
 import { WireConnection } from '../../socket/wire/wire-connection.ts';
 import type { DoorAcceptor } from './door-acceptor.ts';
 import { SharedAnswers } from './shared-answers.ts';
@@ -22,6 +24,7 @@ const shortRequestBytes = 1024;
 interface Tunnel {
   sentBytes: number;
   readonly progress: Float64Array;
+  readonly wantsSocket: boolean;
 }
 
 export class MainCalls implements MainThread {
@@ -32,6 +35,8 @@ export class MainCalls implements MainThread {
   /** The reply so far to each listener among them, which becomes an entry of the door's ordered list once it is whole. */
   readonly #pieces = new Map<Session, Uint8Array[]>();
   readonly #tunnels = new Map<Session, Tunnel>();
+  /** The links whose sockets the main thread has. */
+  readonly #released = new Set<Session>();
   readonly #acceptor: DoorAcceptor | undefined;
   /** The positions about which letters have been sent, which a record in the acceptor's log could overtake. */
   readonly #inLetters = new Set<number>();
@@ -113,6 +118,7 @@ export class MainCalls implements MainThread {
     this.#calling.delete(session);
     this.#pieces.delete(session);
     this.#tunnels.delete(session);
+    this.#released.delete(session);
     this.#tellGone('closed', session.index);
     this.#shared.end(session, false);
   }
@@ -152,10 +158,13 @@ export class MainCalls implements MainThread {
 
   #read(session: Session, letter: ToClient): void {
     const door = this.#door();
+    if (letter.kind === 'close' && this.#released.has(session)) return session.onClose();
     if (letter.kind === 'granted') return door.grant(session);
     if (letter.kind === 'flow') session.connection.reading = letter.isReading;
     else if (letter.kind === 'blocked') session.wait.isPatient = true;
-    else if (letter.kind === 'done' && letter.progress !== undefined) this.#tunnel(session, letter.progress);
+    else if (letter.kind === 'done' && letter.progress !== undefined) {
+      this.#tunnel(session, { sentBytes: 0, progress: letter.progress, wantsSocket: letter.wantsSocket === true });
+    }
     if (letter.kind === 'done' || letter.kind === 'close') {
       this.#end(session);
       this.#shared.end(session, letter.kind === 'done' && !session.connection.isClosed);
@@ -167,13 +176,19 @@ export class MainCalls implements MainThread {
   /** Takes the bytes that the main thread has sent, and lets it know how far other nodes have read. */
   pump(): void {
     this.#mailbox.takeBytes();
+    if (this.#tunnels.size > 0) this.#followTunnels();
+  }
+
+  #followTunnels(): void {
     let isBehind = false;
-    for (const [{ connection }, { sentBytes, progress }] of this.#tunnels) {
+    for (const [session, { sentBytes, progress, wantsSocket }] of this.#tunnels) {
+      const { connection } = session;
+      if (wantsSocket) this.#tryRelease(session, connection as WireConnection);
       // The wire sends at the end of the turn, and then knows whether that was everything.
       const isSent = connection instanceof WireConnection && !connection.isBehind;
       progress[0] = sentBytes - (isSent ? 0 : connection.output.pendingBytes);
       progress[1] = sentBytes - (isSent ? 0 : connection.output.backlogBytes);
-      isBehind ||= progress[0] < sentBytes;
+      isBehind ||= wantsSocket || progress[0] < sentBytes;
     }
     if (!isBehind || this.#looksAgain) return;
     this.#looksAgain = true;
@@ -181,6 +196,16 @@ export class MainCalls implements MainThread {
       this.#looksAgain = false;
       this.pump();
     }, 1);
+  }
+
+  #tryRelease(session: Session, connection: WireConnection): void {
+    if (connection.isClosed || session.closing || session.ended || connection.output.pendingBytes > 0) return;
+    connection.hold(true);
+    if (!connection.isQuiet) return;
+    const tls = connection instanceof TlsConnection ? connection.tls.address : undefined;
+    this.#tunnels.delete(session);
+    this.#released.add(session);
+    this.#mailbox.post({ kind: 'released', client: session.index, socket: connection.release(), tls });
   }
 
   #end(session: Session): void {
@@ -193,9 +218,9 @@ export class MainCalls implements MainThread {
     session.endCommand(session.lastCommand >= topLevelCount);
   }
 
-  #tunnel(session: Session, progress: Float64Array): void {
+  #tunnel(session: Session, tunnel: Tunnel): void {
     const { input } = session.connection;
-    this.#tunnels.set(session, { sentBytes: 0, progress });
+    this.#tunnels.set(session, tunnel);
     session.isListed = false;
     session.who.isReplica = true;
     session.connection.reading = true;
@@ -205,6 +230,7 @@ export class MainCalls implements MainThread {
   }
 }
 
-function factsOf({ connection: { kind, peerAddress, localAddress, isIpv6, descriptor } }: Session): SocketFacts {
-  return { kind, peerAddress, localAddress, isIpv6, descriptor };
+function factsOf({ connection }: Session): SocketFacts {
+  const { kind, peerAddress, localAddress, isIpv6, descriptor } = connection;
+  return { kind, peerAddress, localAddress, isIpv6, descriptor, isOnWire: connection instanceof WireConnection };
 }

@@ -13,6 +13,7 @@ import { type AcceptedSocket, isAccepted } from '../../socket/wire/accepted-sock
 import { CallQueue } from './call-queue.ts';
 import type { DoorLink } from './door-link.ts';
 import type { DoorNode } from './door-node.ts';
+import type { ReplicaSocketParts } from './replica-socket.ts';
 import { StandIn } from './stand-in.ts';
 
 interface RemoteClient extends ClientLabel {
@@ -39,6 +40,8 @@ export interface RemoteClientParts {
   readonly beforeCall: () => void;
   /** Called before a door is told that its client has the node to itself. */
   readonly beforeGrant: () => void;
+  /** Absent where Node's sockets serve the connections. */
+  readonly forSockets?: ReplicaSocketParts | undefined;
 }
 
 export class RemoteClients {
@@ -132,6 +135,8 @@ export class RemoteClients {
         return void this.#standInOf(client, letter).reserveNode(beforeGrant);
       case 'end-alone':
         return client.standIn!.releaseNode();
+      case 'released':
+        return client.standIn!.output.socket!.adopt(letter.socket, letter.tls);
       case 'closed':
         client.standIn?.onClose();
         client.standIn = undefined;
@@ -145,7 +150,10 @@ export class RemoteClients {
 
   #standInOf(client: RemoteClient, letter: { readonly client: number; readonly socket: SocketFacts }): StandIn {
     const { door, access } = this.#parts.node;
-    return client.standIn ??= new StandIn(letter.client, client.id, letter.socket, { door, mailbox: () => client.link.mailbox, userNamed: (name) => access.find(name) });
+    return client.standIn ??= new StandIn(letter.client, client.id, letter.socket, {
+      door, mailbox: () => client.link.mailbox, userNamed: (name) => access.find(name),
+      forSocket: letter.socket.isOnWire ? this.#parts.forSockets : undefined,
+    });
   }
 }
 

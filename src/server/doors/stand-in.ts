@@ -13,12 +13,15 @@ import { Request } from '../../protocol/request.ts';
 import { ChunkPool } from '../../socket/chunk-pool.ts';
 import { Connection } from '../../socket/connection.ts';
 import { Output } from '../../socket/output.ts';
+import { ReplicaSocket, type ReplicaSocketParts } from './replica-socket.ts';
 
 export interface StandInParts {
   readonly door: Door;
   /** Returns the mailbox of the client's door. */
   readonly mailbox: () => Mailbox<ToDoor, ToMain>;
   readonly userNamed: (name: string) => User | undefined;
+  /** Undefined if the client's socket cannot move to this thread. */
+  readonly forSocket: ReplicaSocketParts | undefined;
 }
 
 export class StandIn extends Connection implements StandInLink {
@@ -37,7 +40,11 @@ export class StandIn extends Connection implements StandInLink {
     this.descriptor = socket.descriptor;
     this.#client = client;
     this.#parts = parts;
-    this.output = new StandInOutput((bytes, offset, length) => { if (!this.isClosed) parts.mailbox().postBytes(client, bytes, offset, length); });
+    this.output = new StandInOutput((bytes, offset, length) => {
+      if (this.isClosed) return;
+      if (this.output.socket === undefined) parts.mailbox().postBytes(client, bytes, offset, length);
+      else this.output.socket.write(bytes, offset, length);
+    });
     this.#session = parts.door.welcomeStandIn(this, id);
     this.#session.authenticate(nodeItself);
   }
@@ -81,6 +88,7 @@ export class StandIn extends Connection implements StandInLink {
     if (this.#state === 'gone') return;
     this.isClosed = true;
     this.#state = 'gone';
+    this.output.socket?.follow();
     this.releaseNode();
     this.#session.onClose();
   }
@@ -97,7 +105,7 @@ export class StandIn extends Connection implements StandInLink {
     if ((this.#state !== 'calling' && this.#state !== 'blocked') || wait.reason !== Wait.nothing || !session.replies.isSettled) return;
     this.#state = 'idle';
     session.isListed = !wait.isAlone && (who.isReplica || who.isMember || session.reader !== undefined);
-    if (session.isListed) return this.#post({ kind: 'done', client: this.#client, progress: this.output.follow() });
+    if (session.isListed) return this.#takeLinkOver();
     this.#parts.door.sessions.beforeForgetting();
     session.who.login = undefined;
     // The client may become another user, and then changes of this one do not concern it.
@@ -105,13 +113,22 @@ export class StandIn extends Connection implements StandInLink {
     return this.#parts.mailbox().postShort({ kind: 'done', client: this.#client });
   }
 
+  #takeLinkOver(): void {
+    const { forSocket } = this.#parts;
+    const wantsSocket = this.#session.who.isReplica && forSocket !== undefined;
+    if (wantsSocket) this.output.socket = new ReplicaSocket(this, forSocket);
+    this.#post({ kind: 'done', client: this.#client, progress: this.output.follow(), wantsSocket });
+  }
+
   protected followReading(): void {
+    this.output.socket?.follow();
     this.#post({ kind: 'flow', client: this.#client, isReading: this.reading });
   }
 
   closeAfterFlush(): void {
     if (this.#state === 'finishing' || this.isClosed) return;
-    this.#post({ kind: 'close', client: this.#client, isAfterFlush: true });
+    if (this.output.socket === undefined) this.#post({ kind: 'close', client: this.#client, isAfterFlush: true });
+    else this.output.socket.closeAfterFlush();
     this.#state = 'finishing';
   }
 
@@ -142,6 +159,8 @@ const noChunks = new ChunkPool();
 /** Collects nothing: the mailbox sends all at the end of the turn, and the client's door keeps what the client has not taken. */
 class StandInOutput extends Output {
   readonly hasNews = false;
+  /** Defined once the bytes no longer go to the door. */
+  socket: ReplicaSocket | undefined;
   readonly #post: Output['append'];
   #progress: Float64Array | undefined;
 
@@ -164,10 +183,10 @@ class StandInOutput extends Output {
   flush(): void {}
 
   override get backlogBytes(): number {
-    return this.#progress === undefined ? 0 : this.writtenBytes - this.#progress[1]!;
+    return this.socket?.pendingBytes ?? (this.#progress === undefined ? 0 : this.writtenBytes - this.#progress[1]!);
   }
 
   protected unsentBytes(): number {
-    return this.#progress === undefined ? 0 : this.writtenBytes - this.#progress[0]!;
+    return this.socket?.pendingBytes ?? (this.#progress === undefined ? 0 : this.writtenBytes - this.#progress[0]!);
   }
 }
