@@ -19,5 +19,5 @@ export function makeBell(ffi: Ffi): number {
 /** Rings a bell of this process, from any thread. */
 export function ringBell(bell: number): void {
   calls ??= openEventCalls(linuxFfi()!);
-  calls.eventfd_write(bell, 1n, 0, 0);
+  calls.eventfd_write(bell, 1n);
 }

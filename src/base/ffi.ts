@@ -105,7 +105,7 @@ export function openBatchCalls(ffi: Ffi) {
 export function openEventCalls(ffi: Ffi) {
   return ffi.dlopen(null, {
     eventfd: { arguments: fourNumbers, return: 'int32' },
-    eventfd_write: { arguments: ['int32', 'uint64', 'int32', 'int32'], return: 'int32' },
+    eventfd_write: { arguments: ['int32', pointer], return: 'int32' },
   }).functions;
 }
 

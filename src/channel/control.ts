@@ -3,8 +3,8 @@
  *
  *   int32 words, each group on its own cache line (16 words):
  *     line 0            node: [0] 1 = workers must stop, [1] the number of doors
- *     line 1 + d        door d: [0] signal, [1] DoorState, [2] the bell that wakes it instead of the signal, or 0, [3] 1 while it waits
- *                       for a horizon or for the AOF, [4] to [7] a bit for each shard that has written into its reply ring
+ *     line 1 + d        door d: [0] signal, [1] DoorState, [2] the bell that wakes it instead of the signal, or 0,
+ *                       [4] to [7] a bit for each shard that has written into its reply ring
  *   then the parts that the constructor names
  *
  * Sleeping is announced before the last look at the work, and work is published before the look at
@@ -24,6 +24,7 @@ import { DoorFigures } from './door-figures.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
 import { Layout } from './layout.ts';
+import { readAfterAtomic } from './memory-order.ts';
 import { MemoryReports } from './memory-reports.ts';
 import { ReportQueue } from './report-queue.ts';
 import { RollCalls } from './roll-calls.ts';
@@ -177,7 +178,6 @@ const doorCountWord = 1;
 const doorSignal = 0;
 const doorState = 1;
 const doorBell = 2;
-const doorGated = 3;
 const doorReplies = 4;
 const DoorState = {
   awake: 0,
@@ -242,6 +242,8 @@ export class Control {
   /** These return where a shard's hot keys are counted, in the order of `hotKeyUsers`, and how often its keys are used. */
   readonly hotKeysOf: (shard: number) => readonly HotKeys[];
   readonly keyAccessesOf: (shard: number) => KeyAccesses;
+  /** A bit for each door that waits for a horizon, for the AOF or for replicas. */
+  readonly #gated: Int32Array;
 
   static create(shardCount: number, doorCount = 1): Control {
     const buffer = new SharedArrayBuffer(Layout.bytesOf((layout) => new Control(layout, shardCount, doorCount)));
@@ -263,6 +265,7 @@ export class Control {
     this.shardCount = shardCount;
     this.doorCount = doorCount;
     this.i32 = layout.words(doorLine(doorCount));
+    this.#gated = layout.words(Math.ceil(doorCount / 32));
     this.locks = new ShardLocks(layout, shardCount, (shard) => !this.sequence.isEmpty(shard));
     this.sequence = new Sequence(layout, shardCount, doorCount);
     this.rounds = new Rounds(layout, shardCount);
@@ -344,14 +347,18 @@ export class Control {
     Atomics.or(this.i32, doorLine(door) + doorReplies + (shard >> 5), 1 << shard);
   }
 
+  /** It finds all that was noted before the door's last atomic operation, as `takeReplies` does. */
   hasReplies(door: number): boolean {
-    for (let first = 0; first < this.shardCount; first += 32) if (Atomics.load(this.i32, doorLine(door) + doorReplies + (first >> 5)) !== 0) return true;
+    for (let first = 0; first < this.shardCount; first += 32) {
+      if (readAfterAtomic(this.i32, doorLine(door) + doorReplies + (first >> 5)) !== 0) return true;
+    }
     return false;
   }
 
   /** Returns a bit for each of the 32 shards from `first` on that has been noted since the last call. */
   takeReplies(door: number, first: number): number {
-    return Atomics.exchange(this.i32, doorLine(door) + doorReplies + (first >> 5), 0);
+    const word = doorLine(door) + doorReplies + (first >> 5);
+    return readAfterAtomic(this.i32, word) === 0 ? 0 : Atomics.exchange(this.i32, word, 0);
   }
 
   wakeDoors(): void {
@@ -380,16 +387,21 @@ export class Control {
 
   /** Says whether a door has replies or messages that wait for a horizon or for the AOF. It has to look once more behind saying so. */
   setGated(door: number, isGated: boolean): void {
-    const word = doorLine(door) + doorGated;
-    if ((this.i32[word] === 1) !== isGated) Atomics.store(this.i32, word, isGated ? 1 : 0);
+    const wasGated = (this.#gated[door >> 5]! & (1 << door)) !== 0;
+    if (wasGated !== isGated) Atomics.xor(this.#gated, door >> 5, 1 << door);
   }
 
-  isGated(door: number): boolean {
-    return Atomics.load(this.i32, doorLine(door) + doorGated) === 1;
+  /** Returns the first gated door from `from` on; -1 if there is none. */
+  nextGated(from: number): number {
+    for (let door = from; door < this.doorCount; door = (door | 31) + 1) {
+      const bits = Atomics.load(this.#gated, door >> 5) >> door;
+      if (bits !== 0) return door + 31 - Math.clz32(bits & -bits);
+    }
+    return -1;
   }
 
   wakeGatedDoors(): void {
-    for (let door = 0; door < this.doorCount; door++) if (this.isGated(door)) this.wakeDoor(door);
+    for (let door = this.nextGated(0); door >= 0; door = this.nextGated(door + 1)) this.wakeDoor(door);
   }
 
   /** Resolves at the door's next wake-up; undefined if one has just come. */

@@ -1,7 +1,7 @@
 /**
  * Shared words that tell a thread what it may expect in other memory have to be read and written in program order. For integers `Atomics`
  * does that. It has nothing for floats, and its 64-bit integers allocate. A plain access will not do: arm64 may move it past other reads and
- * writes, and x64 may move a write past a later read. So such floats lie in `OrderedFloats`, which puts a fence on both sides of each access.
+ * writes, and x64 may move a write past a later read. So such floats lie in `OrderedFloats`, which orders each access as `Atomics` would.
  *
  * V8 does not inline `Atomics`: each call takes over a hundred instructions. So a flag that says nothing about other memory is read plainly
  * under a shard's lock, which has ordered the read already.
@@ -24,6 +24,12 @@ const keepsReadsInOrder = process.arch === 'x64';
 /** Keeps the reads and atomic operations before it ahead of all that follows. x64 does that by itself. */
 export function readFence(): void {
   if (!keepsReadsInOrder) fence();
+}
+
+/** Comes before a read that stands for an atomic load. On x64 such a load is a plain one that V8 does not move. */
+function beginRead(): void {
+  if (keepsReadsInOrder) Atomics.load(ownLine, ownWord);
+  else fence();
 }
 
 /**
@@ -56,9 +62,9 @@ export class OrderedFloats {
   }
 
   get(index: number): number {
-    fence();
+    beginRead();
     const value = this.#f64[index * this.#stride]!;
-    fence();
+    readFence();
     return value;
   }
 
@@ -75,9 +81,9 @@ export class OrderedFloats {
 
   /** Returns the lowest. They are read in no order among themselves. */
   lowest(): number {
-    fence();
+    beginRead();
     const lowest = this.#lowest();
-    fence();
+    readFence();
     return lowest;
   }
 

@@ -13,7 +13,7 @@
 import type { Clock } from '../base/clock.ts';
 import { firstCount } from '../base/head-start.ts';
 import { floatsOver, type Layout } from './layout.ts';
-import { OrderedFloats } from './memory-order.ts';
+import { OrderedFloats, readAfterAtomic } from './memory-order.ts';
 
 const [onWord, openWord, wantedWord, releasedWord] = [0, 1, 2, 3];
 const lineWords = 16;
@@ -90,11 +90,16 @@ export class Rounds {
 
   /** Returns how often each shard has changed so far, for `commit`. */
   changeCounts(): number[] {
-    return Array.from({ length: this.#shardCount }, (_, shard) => Atomics.load(this.#i32, changesWord(shard)));
+    const counts: number[] = [];
+    for (let shard = 0; shard < this.#shardCount; shard++) counts.push(readAfterAtomic(this.#i32, changesWord(shard)));
+    return counts;
   }
 
   commit(changeCounts: readonly number[]): void {
-    for (const [shard, count] of changeCounts.entries()) Atomics.store(this.#i32, changesWord(shard) + 1, count);
+    for (let shard = 0; shard < changeCounts.length; shard++) {
+      const word = changesWord(shard) + 1;
+      if (this.#i32[word] !== changeCounts[shard]) Atomics.store(this.#i32, word, changeCounts[shard]!);
+    }
   }
 
   /** Sets until when this node may give clients data. With 0 it may not, and afterwards nothing counts as committed before the next round. */

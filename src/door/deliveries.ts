@@ -152,7 +152,7 @@ export class Deliveries {
     const { queued } = batches;
     const { messages } = replies;
     this.#take();
-    this.#begin();
+    if (queued.length + messages.length > 0) this.#begin();
     // Whatever belongs before the messages that are below the horizon is in the rings by now. What comes only with this look waits for the next.
     if (messages.length > 0) this.#horizon = Math.min(this.#horizon, this.#take());
     if (control.rounds.isOn) gate.stampMessages(messages);

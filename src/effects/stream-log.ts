@@ -14,6 +14,7 @@ import { assert, assertsAll } from '../base/assert.ts';
 import { streamMarksMax } from '../base/capacities.ts';
 import { firstCount } from '../base/head-start.ts';
 import { Sleep, sleep } from '../base/sleep.ts';
+import { readAfterAtomic } from '../channel/memory-order.ts';
 import { placeBehind } from '../channel/position.ts';
 import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
@@ -77,9 +78,9 @@ export class StreamLog {
     return Atomics.load(this.#words, publishedWord);
   }
 
-  /** The number of marks that the reader has not taken. */
+  /** The number of marks that the reader has not taken, for the reader or the holder of the shard's lock. */
   get markCount(): number {
-    return (this.published - this.taken) | 0;
+    return (readAfterAtomic(this.#words, publishedWord) - readAfterAtomic(this.#words, takenWord)) | 0;
   }
 
   // The writer.
@@ -129,6 +130,15 @@ export class StreamLog {
   }
 
   // Readers.
+
+  /** Returns `published`. That takes no atomic operation if it is still `known`. */
+  publishedSince(known: number): number {
+    return readAfterAtomic(this.#words, publishedWord) === known ? known : this.published;
+  }
+
+  hasBytesBehind(position: number): boolean {
+    return readAfterAtomic(this.log.words, LogWord.written) !== position;
+  }
 
   /** The number of the first mark whose room has not been given back. The one before it is still valid. */
   get taken(): number {

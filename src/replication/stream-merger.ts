@@ -10,6 +10,7 @@
  * What has to wait for the horizon is moved out of a log that fills up, both bytes and marks. So no writer waits for the
  * horizon, which may itself be waiting for that writer's thread.
  */
+import { empty } from '../base/empty.ts';
 import { firstCount } from '../base/head-start.ts';
 import { comparePositions } from '../channel/position.ts';
 import { selectCommand } from '../effects/effect-writer.ts';
@@ -53,6 +54,8 @@ export class StreamMerger {
   readonly #shards: readonly Held[];
   /** The doors' logs, and behind them the shards'. */
   readonly #all: readonly Held[];
+  /** Those of them that have marks in this round. */
+  readonly #active: Held[] = [];
   readonly #sink: StreamSink;
 
   constructor(shardLogs: readonly StreamLog[], doorLogs: readonly StreamLog[], sink: StreamSink) {
@@ -73,7 +76,7 @@ export class StreamMerger {
   /** Takes everything whose turn it is. `horizon` returns the first place that is not whole. */
   pump(horizon: () => number): void {
     while (this.#takeRound(horizon));
-    for (const shard of this.#shards) makeRoom(shard);
+    for (const shard of this.#shards) if (hasRipe(shard) || shard.log.hasBytesBehind(shard.position)) makeRoom(shard);
   }
 
   /** The bytes that have been moved out of the logs, and wait for their turn. */
@@ -98,11 +101,16 @@ export class StreamMerger {
    */
   #takeRound(horizonNow: () => number): boolean {
     const all = this.#all;
-    for (const held of all) held.ripe = held.log.published;
+    const active = this.#active;
+    for (const held of all) held.ripe = held.log.publishedSince(held.next);
     this.isBehind = false;
     if (!all.some(hasRipe)) return false;
     const horizon = horizonNow();
-    for (const held of all) held.seen = held.log.published;
+    empty(active);
+    for (const held of all) {
+      held.seen = held.log.publishedSince(held.next);
+      if (held.seen !== held.next) active.push(held);
+    }
     let isInTheWay = false;
     for (let first = this.#earliest(); first !== undefined && placeAt(first, first.next) < horizon; first = this.#earliest()) {
       const moment = marksWith(first, first.next).momentAt(first.next);
@@ -111,8 +119,8 @@ export class StreamMerger {
       if (first.isDoors) this.#takeBatch(first);
       else if (moment === 0) take(first, first.next, this.#sink);
     }
-    for (const held of all) giveRoomBack(held);
-    this.isBehind = all.some(hasRipe);
+    for (const held of active) giveRoomBack(held);
+    this.isBehind = active.some(hasRipe);
     return isInTheWay && this.isBehind;
   }
 
@@ -121,7 +129,7 @@ export class StreamMerger {
     let earliest: Held | undefined;
     let place = Infinity;
     let run = 0;
-    for (const held of this.#all) {
+    for (const held of this.#active) {
       const { next } = held;
       const marks = marksWith(held, next);
       if (next === held.seen || comparePositions(marks.placeAt(next), marks.runAt(next), place, run) >= 0) continue;

@@ -63,7 +63,7 @@ export class DeferredCalls {
   /** Wakes the doors whose replies or messages wait for a horizon. */
   wakeGated(): void {
     if (this.#ownDoor === undefined) {
-      for (let door = 0; door < this.#control.doorCount; door++) if (this.#control.isGated(door)) this.wake(door);
+      for (let door = this.#control.nextGated(0); door >= 0; door = this.#control.nextGated(door + 1)) this.wake(door);
     } else {
       this.#wakesGated = true;
       this.isEmpty = false;

@@ -37,7 +37,8 @@ export class ReplicaSocket implements ConnectionOwner {
 
   adopt(socket: number, tls: bigint | undefined): void {
     const { wire } = this.#parts;
-    this.#connection = tls === undefined ? wire.adopt(socket, this.#standIn) : wire.adoptTls(socket, this.#standIn, tls);
+    this.#connection =
+      tls === undefined ? wire.adopt(socket, this.#standIn) : wire.adoptTls(socket, this.#standIn, tls);
     this.#connection.start(this);
     for (const bytes of this.#waiting.splice(0)) this.write(bytes, 0, bytes.length);
     this.follow();

@@ -210,7 +210,7 @@ export class Uring implements SocketDriver {
   }
 
   submit(): void {
-    this.enter(false);
+    if (this.#pending > 0) this.enter(false);
   }
 
   /**
@@ -219,7 +219,8 @@ export class Uring implements SocketDriver {
    */
   enter(mayWait: boolean): void {
     this.enterCount = (this.enterCount + 1) | 0;
-    Atomics.store(this.#words, this.#submissionTail, this.#tail);
+    // The kernel reads the operations only in this thread's call.
+    this.#words[this.#submissionTail] = this.#tail;
     let submitted = this.#enter(this.#descriptor, this.#pending, mayWait ? 1 : 0, enterGetEvents);
     for (let tries = 0; submitted < this.#pending && this.#pending > 0; tries++) {
       assert(tries < triesMax, 'the kernel takes operations, if not all at once');
@@ -231,7 +232,8 @@ export class Uring implements SocketDriver {
 
   /** Whether there are more completions than the queue holds. The others come once there is room. */
   get hasOverflown(): boolean {
-    return (Atomics.load(this.#words, this.#submissionFlags) & overflowFlag) !== 0;
+    readFence();
+    return (this.#words[this.#submissionFlags]! & overflowFlag) !== 0;
   }
 
   /** Returns the next completion, or undefined if there is none. */
@@ -244,7 +246,7 @@ export class Uring implements SocketDriver {
       return completion;
     }
     if (!this.hasOverflown) return undefined;
-    this.submit();
+    this.enter(false);
     return this.next();
   }
 

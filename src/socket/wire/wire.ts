@@ -58,7 +58,6 @@ export class Wire implements ConnectionWire {
   /** The last turn that reads all sockets before Node's loop has its turn, and the one in which the newest socket is first read. */
   #fullTurn = 0;
   #firstReadTurn = -1;
-  #isDriving = false;
   #onClosed: (() => void) | undefined;
   /** Wakes this thread for `onBell`, from any thread (base/bell.ts). */
   readonly bell: number;
@@ -171,7 +170,7 @@ export class Wire implements ConnectionWire {
 
   /** Calls `callback` once the sockets that are readable now have been read. */
   readonly soon = (callback: () => void): void => {
-    if (this.#isDriving) this.#planned.push(callback);
+    if (this.#onClosed === undefined) this.#planned.push(callback);
     else setImmediate(callback);
   };
 
@@ -219,8 +218,10 @@ export class Wire implements ConnectionWire {
   // These methods carry out the turns.
 
   readonly #drive = (): void => {
-    if (this.#onClosed !== undefined) return this.#onClosed();
-    this.#isDriving = true;
+    if (this.#onClosed !== undefined) {
+      callAll(this.#planned);
+      return this.#onClosed();
+    }
     const loop = this.#loop;
     loop.begin();
     if (!loop.isWatched) {
@@ -236,7 +237,6 @@ export class Wire implements ConnectionWire {
     if (this.#willSend.length > 0) this.#send();
     this.submit();
     this.#delay.readAtMs = performance.now();
-    this.#isDriving = false;
     return void setImmediate(this.#drive);
   };
 

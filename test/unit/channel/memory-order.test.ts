@@ -51,11 +51,13 @@ describe('ordered floats', () => {
   const plain = new Float64Array(buffer);
   const floats = new OrderedFloats(plain.subarray(1), 8);
 
-  it.each([['get', () => floats.get(1)], ['lowest', () => floats.lowest()]])('are read between two fences by %s', (_, read) => {
+  it.each([['get', () => floats.get(1)], ['lowest', () => floats.lowest()]])('are read in order by %s', (_, read) => {
     plain.fill(100);
     plain[2] = 0;
-    atFences((count) => { plain[9] = count + 1; });
-    expect([read(), plain[9]]).toEqual([1, 2]);
+    // x64 keeps reads in order by itself, behind any call of `Atomics`. Others need two fences.
+    if (process.arch === 'x64') vi.spyOn(Atomics, 'load').mockImplementation((() => { plain[9] = 1; }) as never);
+    else atFences((count) => { plain[9] = count + 1; });
+    expect([read(), plain[9]]).toEqual([1, process.arch === 'x64' ? 1 : 2]);
   });
 
   it('are written between two fences', () => {

@@ -182,10 +182,10 @@ describe('a merged stream', () => {
   it('keeps the order of marks that are set while it looks from one log to the next', () => {
     const rig = new Rig(2);
     const second = rig.logs[1]!;
-    Object.defineProperty(second, 'published', {
+    Object.defineProperty(second, 'publishedSince', {
       configurable: true,
-      get: () => {
-        Reflect.deleteProperty(second, 'published');
+      value: () => {
+        Reflect.deleteProperty(second, 'publishedSince');
         for (const shard of [0, 1]) {
           rig.write(shard, 0, `${shard}`);
           rig.logs[shard]!.mark(shard + 1, 0);
