@@ -267,10 +267,7 @@ export class Follower {
     }
   }
 
-  /**
-   * Asks the primary to go on where this replica is, and returns whether it does. If not, a data set follows, whose history is
-   * kept in `#next`.
-   */
+  /** Returns whether the primary goes on where this replica is. If not, a data set with the history `#next` follows. */
   async #isContinued(connection: PrimaryConnection): Promise<boolean> {
     const { history, host: { logger }, feed } = this.#parts;
     const from = history.isExact ? [history.id, String(history.offset + 1)] : ['?', '-1'];
