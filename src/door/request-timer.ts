@@ -6,6 +6,7 @@
  */
 import { Random } from '../base/random.ts';
 import { Cause } from '../base/wait-causes.ts';
+import { lateMs } from '../channel/background-budget.ts';
 import { Figure } from '../channel/door-figures.ts';
 import type { Durations } from '../channel/durations.ts';
 import type { Session } from './clients/session.ts';
@@ -56,7 +57,9 @@ export class RequestTimer {
     this.#readCount += weight;
     if (++this.#sampleCount % (2 * samplesPerTick) === 0) this.#ratio *= 4;
     this.#draw();
-    const { links } = this.#parts;
+    const { links, clock, control } = this.#parts;
+    const nowMs = clock.uptimeMs();
+    if (nowMs - (this.#wire?.arrivalMs ?? nowMs) >= lateMs) control.backgroundBudget.noteLateRequest(nowMs);
     links.directUs = 0;
     if (links.direct !== undefined) links.direct.locks.waitedUs = 0;
     return this.#start(session, session.connection.receivedBytes - byteCount, weight);

@@ -124,6 +124,31 @@ describe('jobs', () => {
   });
 });
 
+/** Returns the share of each second for which steps pause, if a door looks at a request every 4 ms. */
+function pausedShares(seconds: number, isLateAt: (ms: number) => boolean): number[] {
+  const budget = Control.create(1).backgroundBudget;
+  const pausedMs = Array<number>(seconds).fill(0);
+  for (let ms = 0; ms < seconds * 1000; ms += 4) {
+    if (isLateAt(ms)) budget.noteLateRequest(1000 + ms);
+    if (budget.restMs(1000 + ms) > 0) pausedMs[Math.floor(ms / 1000)]! += 4;
+  }
+  return pausedMs.map((ms) => Math.round(ms / 100) / 10);
+}
+
+describe('late requests', () => {
+  it('pause steps until the door has caught up, time and again', () => {
+    expect(pausedShares(6, (ms) => ms % 2000 < 1000)).toEqual([1, 0, 1, 0, 1, 0]);
+  });
+
+  it('pause steps only for a moment on a node that stays saturated', () => {
+    expect(pausedShares(4, () => true)).toEqual([1, 0.5, 0, 0]);
+  });
+
+  it.each([16, 20, 24, 100])('leave steps about a third of the time or more, if one comes every %d ms', (periodMs) => {
+    expect(pausedShares(30, (ms) => ms % periodMs === 0).at(-1)).toBeLessThanOrEqual(0.7);
+  });
+});
+
 /** Returns the cores of all threads once the share has settled, if a snapshot's thread takes `factor` times as much. */
 function settle(allowed: number, serving: number, othersCores: number, factor: number) {
   let cores = nextBackgroundCores(Infinity, { allowed, serving });
