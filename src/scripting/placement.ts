@@ -7,11 +7,18 @@ import { ScriptKind, type ScriptStore } from '../channel/script-store.ts';
 
 /** So many short calls in a row make up for compiling a script in the doors, and for a suspended call. */
 export const shortCallsMin = 64;
+/** Doors compile a small script quickly, and its calls on a cold worker hold up other clients. */
+const [bytesPerFirstCall, firstCallsMin] = [64, 4];
 /** A door would take too long to compile a longer text. */
 const sourceBytesMax = 64 * 1024;
 
 /** For tests: doors run a script from its second call on, and suspend calls at random commands. */
 export const suspendsAtRandom: boolean = process.env['TESSERA_SUSPEND_SCRIPTS'] === 'yes';
+
+/** Returns the number of short calls after which doors get a new script. */
+export function firstShortCalls(source: string): number {
+  return Math.min(shortCallsMin, firstCallsMin + Math.floor(source.length / bytesPerFirstCall));
+}
 
 export class Placement {
   readonly allowsDoors: boolean;
@@ -24,6 +31,7 @@ export class Placement {
     this.#kind = kind;
     this.#name = name;
     this.allowsDoors = !keepsState && source.length <= sourceBytesMax;
+    this.#shortCalls = shortCallsMin - firstShortCalls(source);
   }
 
   noteWorkerCall(store: ScriptStore, isShort: boolean): void {

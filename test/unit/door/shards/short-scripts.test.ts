@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { encodeRequest } from '../../../../src/protocol/encode-request.ts';
-import { shortCallsMin } from '../../../../src/scripting/placement.ts';
+import { firstShortCalls } from '../../../../src/scripting/placement.ts';
 import { roundsOf } from '../../../support/long-run.ts';
 import { takePublished } from '../../effects/effect-bytes.ts';
 import { DoorRig, type RigClient } from '../door-rig.ts';
@@ -115,7 +115,7 @@ test(`the door and the worker execute scripts alike (seed ${seed})`, () => {
   const [inDoor, alone] = [play(true), play(false)];
   expect(alone.leftCount).toBe(turns);
   // A script is left to the worker until its calls have been measured, and nothing else is.
-  expect(inDoor.leftCount).toBe(Math.min(turns / 4, unmeasured.length * shortCallsMin));
+  expect(inDoor.leftCount).toBe(unmeasured.reduce((sum, script) => sum + firstShortCalls(script), 0));
   expect(inDoor.answers).toEqual(alone.answers);
   expect(inDoor.effects).toEqual(alone.effects);
 });
