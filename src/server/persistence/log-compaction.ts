@@ -17,13 +17,13 @@ import { errnoOf } from '../../persistence/errno-of.ts';
 import { readableError } from '../../persistence/file-error.ts';
 import { fullDiskErrno } from '../../persistence/full-disk.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
-import { carryOut } from './carry-out.ts';
+import { carryOut, resultOf } from './carry-out.ts';
 import type { Host } from '../host.ts';
 import { SnapshotError, type Snapshots } from './snapshots.ts';
 import { unsavedError } from './unsaved-error.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'pool' | 'order' | 'logControl'>;
+type Surroundings = Pick<Host, 'config' | 'clock' | 'pool' | 'order' | 'workers' | 'logControl'>;
 
 const syncEveryBytes = 4 * 2 ** 20;
 /** Bases that are not in force yet may take this share of the room that the disk has without them. */
@@ -202,9 +202,8 @@ export class LogCompaction implements Compaction {
     if (this.#isCancelled || this.#snapshots.arePostponed) throw new SnapshotError(SnapshotLoss.cancelled);
     // The orders and the newest transaction id have to belong to one place among the commands, so nothing is awaited in between.
     const foldedId = this.#logs.newestTransactionId;
-    const switched = carryOut(
-      this.#server, (each) => (each === shard ? { order: 'log-to', generation, sequence: parts.increment.sequence } : { order: 'hello' }),
-    );
+    const { sequence } = parts.increment;
+    const switched = this.#server.workers.orderOne(shard, { order: 'log-to', generation, sequence }).then(resultOf);
     const snapshot = this.#snapshots.write({
       path: parts.basePath,
       temporaryPath: join(dirname(parts.basePath), `temp-${process.pid}.base`),
@@ -222,7 +221,8 @@ export class LogCompaction implements Compaction {
     this.#waitingBytes = 0;
     if (bases.length === 0) return;
     // After a crash, what another shard's log lacks of a batch or transaction is cut from this log too, and nothing can be cut from a base.
-    // So all logs are synced first.
+    // So all shards execute what came before the bases, and all logs are synced.
+    await carryOut(this.#server, () => ({ order: 'hello' }));
     await this.#logs.sync();
     await this.#snapshots.inThread('endCompaction', { bases });
   }

@@ -47,7 +47,7 @@ import { type LoadedLogs, loadOwnLogs } from './own-logs.ts';
 import { RdbSaves } from './rdb-saves.ts';
 import { type TakeOverHost, takeOverFile } from '../replication/staged-sync.ts';
 import { SnapshotError, Snapshots, type SnapshotsHost } from './snapshots.ts';
-import { startLogThread } from './start-log-thread.ts';
+import { type LogThread, startLogThread } from './start-log-thread.ts';
 import { recordSavedLogs, reportIgnoredLogs } from './unloaded-files.ts';
 import { unsavedError } from './unsaved-error.ts';
 
@@ -74,7 +74,7 @@ export class Persistence {
   /** The same, but kept while the files wait to be rewritten. */
   #lastLengths: LogLengths | undefined;
   #lock: FileLock | undefined;
-  #joinLogThread: (() => Promise<void>) | undefined;
+  #logThread: LogThread | undefined;
   /** Whether append-only files are written. */
   isOn = false;
   #everySecond: NodeJS.Timeout | undefined;
@@ -141,7 +141,7 @@ export class Persistence {
 
   /** Resolves once everything written so far is synced; rejects if it cannot be. */
   async sync(): Promise<void> {
-    if (this.#joinLogThread === undefined) return;
+    if (this.#logThread === undefined) return;
     const { logControl, pool } = this.#server;
     if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
     const lengths = pool.effectLogs.map((log) => log.progress.lengthAt(log.written));
@@ -169,9 +169,9 @@ export class Persistence {
   /** Writes out and syncs everything, and ends the log thread. */
   async stop(): Promise<void> {
     await this.snapshots.stop();
-    if (this.#joinLogThread === undefined) return;
+    if (this.#logThread === undefined) return;
     this.#server.logControl.stop();
-    await this.#joinLogThread();
+    await this.#logThread.join();
     if (this.isOn && this.saves.hasSavedAll && this.#dump.path) await recordSavedLogs(this.root, this.#dump.path);
     this.#unlock();
     if (this.#server.logControl.error !== 0) throw new PersistenceError(unsavedError(this.#server.logControl));
@@ -460,7 +460,8 @@ export class Persistence {
   async #beginLogs(): Promise<void> {
     await this.lock();
     try {
-      this.#startLogThread();
+      // Replies wait for that thread as soon as shards log.
+      await this.#startLogThread().started;
       await this.#beginGeneration([], true);
     } catch (error) {
       this.#unlock();
@@ -484,8 +485,8 @@ export class Persistence {
     while (!pool.effectLogs.every((log) => log.isSwitched) || logControl.error !== 0) await new Promise((done) => { setTimeout(done, 1); });
   }
 
-  #startLogThread(): void {
-    this.#joinLogThread ??= startLogThread(this.#server, this.#logger, this.root);
+  #startLogThread(): LogThread {
+    return this.#logThread ??= startLogThread(this.#server, this.#logger, this.root);
   }
 
   /** Sends one order to each shard and waits for all answers. Throws PersistenceError with the first failure. */

@@ -9,8 +9,13 @@ import { reenterDirectory } from '../threads/working-directory.ts';
 
 type Surroundings = Pick<Host, 'config' | 'logControl' | 'onFault' | 'pool'>;
 
-/** Returns a function that waits for the thread's end, once `LogControl.stop` has asked for that. */
-export function startLogThread(server: Surroundings, logger: ServerLogger, root: string): () => Promise<void> {
+export interface LogThread {
+  readonly started: Promise<unknown>;
+  /** Waits for the thread's end, once `LogControl.stop` has asked for that. */
+  readonly join: () => Promise<void>;
+}
+
+export function startLogThread(server: Surroundings, logger: ServerLogger, root: string): LogThread {
   const { pool, logControl, config } = server;
   const task: LogTask = {
     control: pool.control.buffer,
@@ -29,11 +34,13 @@ export function startLogThread(server: Surroundings, logger: ServerLogger, root:
     resourceLimits: threadLimits('snapshot'),
   });
   const transferList: object = [task.loggerPort];
+  const started = logPool.run(undefined, { name: 'prepare' }).catch(server.onFault);
   const ended = guard(server, logPool.run(task, { transferList }));
-  return async () => {
+  const join = async (): Promise<void> => {
     await ended;
     await logPool.destroy();
   };
+  return { started, join };
 }
 
 async function guard(server: Surroundings, logThread: Promise<unknown>): Promise<void> {
