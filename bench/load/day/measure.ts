@@ -43,6 +43,7 @@ const exchangeCount = 60_000;
 const answersMax = 2 ** 25;
 /** What a job leaves behind is a part of its event, and so is the time that a server needs to catch up. */
 const [aftermathMs, catchUpMsMax] = [1000, 5000];
+const firstCatchUpMsMax = 30_000;
 
 export async function measureDay(contestants: readonly Contestant[], effort: DayEffort, report: Report): Promise<void> {
   const chosen = chosenScenes(effort.only);
@@ -126,6 +127,9 @@ async function playScene(scene: Scene, contestant: Contestant, { fill, shared }:
     moveClients: () => Atomics.store(control, Word.hasMoved, 1),
   };
 
+  const catchUp = async (forMs: number): Promise<void> => {
+    for (const untilMs = nowMs() + forMs; control[Word.latencyMs]! > lateMs && nowMs() < untilMs;) await delay(10);
+  };
   const playEvent = async (event: DayEvent) => {
     console.log(`${contestant.name}: ${event.name} …`);
     await event.prepare?.(stage);
@@ -137,14 +141,17 @@ async function playScene(scene: Scene, contestant: Contestant, { fill, shared }:
     const actSeconds = event.act === undefined ? Number.NaN : (nowMs() - beganMs) / 1000;
     await delay(Math.max(aftermathMs / day.hurry, beganMs + (event.seconds * 1000) / day.hurry - nowMs()));
     setLoad(1);
-    for (const untilMs = nowMs() + catchUpMsMax; control[Word.latencyMs]! > lateMs && nowMs() < untilMs;)
-      await delay(10);
+    await catchUp(catchUpMsMax);
     const cores = ((cpuSeconds() - cpuBefore) * 1000) / (nowMs() - beganMs);
     return { name: event.name, fromMs, toMs: nowMs(), actSeconds, cores };
   };
   const playAll = async () => {
     await until('the clients are connected', () => Atomics.load(control, Word.isConnected) === 1);
-    if (scene.events[0]!.name !== 'restart') await delay(day.warmUpSeconds * 1000);
+    if (scene.events[0]!.name !== 'restart') {
+      await delay(day.warmUpSeconds * 1000);
+      // A backlog from the servers' start would count as the first event's wait.
+      await catchUp(firstCatchUpMsMax / day.hurry);
+    }
     const spans = [];
     for (const event of scene.events) spans.push(await playEvent(event));
     setLoad(0);
