@@ -32,6 +32,8 @@ export const Figure = {
   oldestRequestCause: 18,
   /** 1 if V8 has compiled much for the door in the last tenth of a second. */
   isCompiling: 19,
+  /** 1 if requests have queued at the door in that time. */
+  hasQueue: 20,
 } as const;
 export type Figure = (typeof Figure)[keyof typeof Figure];
 

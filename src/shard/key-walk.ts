@@ -216,8 +216,8 @@ export function hasParts(keyspace: Keyspace, entry: number): boolean {
 /** Returns about how many bytes a whole value takes in a snapshot; Infinity if it is cold, or too large to measure. */
 export function bytesToSave(keyspace: Keyspace, entry: number): number {
   if (isCold(keyspace.arena, entry)) return Infinity;
-  const isString = typeOf(keyspace.arena, entry) === ValueType.string;
-  const isMeasured = isString || keyspace.kindOf(entry).blockCount(entry) <= wholeBlocksMax;
+  const isList = typeOf(keyspace.arena, entry) === ValueType.list;
+  const isMeasured = !isList || keyspace.kindOf(entry).blockCount(entry) <= wholeBlocksMax;
   return isMeasured ? expandedBytes(keyspace, entry) : Infinity;
 }
 

@@ -1,5 +1,6 @@
 /** The work that snapshots and change feeds add to a command, in the elements of work-bound.ts: its keys are saved before they change or expire. */
 import { shortElements } from '../base/capacities.ts';
+import { empty } from '../base/empty.ts';
 import type { Call } from '../commands/call/call.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
 import { mayWrite, type ShardCommand } from '../commands/table/command.ts';
@@ -15,18 +16,22 @@ import { isScript } from './work-bound.ts';
 /** Short work may save 256 KB, for which a snapshot's log always has room (snapshot-share.ts). */
 const savedBytesPerElementMin = 8;
 /**
- * It saves up to 4 MB if there is room. That takes some milliseconds, once for each key. A worker would take as long,
- * and commands over several shards would wait for it all the same.
+ * Each command saves up to so much while there is room. That takes some milliseconds, once for each key. A worker would
+ * take as long, and commands over several shards would wait for it all the same.
  */
-const savedBytesPerElementMax = 128;
+const savedBytesMax = 4 * 2 ** 20;
 /** The largest key that a door evicts during a snapshot, beside the work of its command. */
 const evictedBytesMax = 32 * 1024;
 /** Keys that expire within this time may be over when the command is executed. */
 const soonMs = 100;
+/** A smaller key counts for each command that writes it, which keeps the list of the others short. */
+const listedBytesMin = 16 * 1024;
 
 export class SaveWork {
   readonly #taps: ThreadTaps;
   readonly #request = new Request();
+  /** The shard and the entry of each large key that has been counted. A snapshot saves a key only once. */
+  readonly #counted: number[] = [];
 
   constructor(taps: ThreadTaps) {
     this.#taps = taps;
@@ -34,6 +39,17 @@ export class SaveWork {
 
   /** Returns the bound for the command that the call points at; Infinity if there is none. Nothing changes. */
   of(call: Call): number {
+    this.begin();
+    return this.ofNext(call);
+  }
+
+  /** Begins commands that are executed together. */
+  begin(): void {
+    empty(this.#counted);
+  }
+
+  /** Returns what `of` does, less the keys of the commands since `begin`. */
+  ofNext(call: Call): number {
     return this.#taps.areOpenOn(call.participants) ? this.#ofCommand(call) : 0;
   }
 
@@ -55,8 +71,9 @@ export class SaveWork {
       return Infinity;
     }
     if (bytes === 0) return 0;
+    if (bytes > savedBytesMax) return Infinity;
     const roomPerElement = Math.floor(this.#taps.roomToSave(call.participants) / shortElements);
-    return Math.ceil(bytes / Math.min(savedBytesPerElementMax, Math.max(savedBytesPerElementMin, roomPerElement)));
+    return Math.ceil(bytes / Math.max(savedBytesPerElementMin, roomPerElement));
   };
 
   #mayChangeOtherKeys(call: Call): boolean {
@@ -71,14 +88,26 @@ export class SaveWork {
   }
 
   #bytesOfKey(call: Call, i: number, writes: boolean): number {
+    const isFed = this.#taps.feeds(call.slotOf(i));
+    const isNeeded = this.#taps.needsKey(call, i);
+    if (!isFed && !isNeeded) return 0;
     const keyspace = call.keyspaceOf(i);
     const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
     if (!writes && (entry === 0 || !mayExpire(keyspace, entry, call.nowMs))) return 0;
-    const isFed = this.#taps.feeds(call.slotOf(i));
     if (isFed && !this.#taps.feedsHaveRoom(call, i)) return Infinity;
+    if (entry === 0) return 0;
     // A change feed gets all of a value that goes to another key.
-    const isWritten = entry !== 0 && ((isFed && singleKeyOf[call.id] === 0) || this.#taps.needsKey(call, i));
-    return isWritten ? bytesToSave(keyspace, entry) : 0;
+    if (isFed && singleKeyOf[call.id] === 0) return bytesToSave(keyspace, entry);
+    return isNeeded ? this.#countOnce(keyspace, entry) : 0;
+  }
+
+  #countOnce(keyspace: Keyspace, entry: number): number {
+    const counted = this.#counted;
+    const bytes = bytesToSave(keyspace, entry);
+    if (bytes < listedBytesMin) return bytes;
+    for (let i = 0; i < counted.length; i += 2) if (counted[i] === keyspace.shard && counted[i + 1] === entry) return 0;
+    counted.push(keyspace.shard, entry);
+    return bytes;
   }
 }
 

@@ -9,7 +9,6 @@ import { EffectWriter } from '../effects/effect-writer.ts';
 import type { HotKeyQuestion, HotKeyWish } from '../channel/hot-keys.ts';
 import type { KeyWindowWish } from '../channel/key-accesses.ts';
 import { noEffects } from '../effects/effects.ts';
-import type { TapHandle } from '../effects/tap.ts';
 import { noKeyWaits } from '../commands/call/key-waits.ts';
 import { tasksAtOnce } from '../commands/call/long-tasks.ts';
 import { Call, type CallContext } from '../commands/call/call.ts';
@@ -39,7 +38,6 @@ import { measureSlots, type SlotMeasurement } from './slot-memory.ts';
 import { type KeyCounts, KeyIntake } from './key-intake.ts';
 import { scanKeySizes, type SizeCursor } from './key-sizes.ts';
 import { scriptsOf } from './shard-scripts.ts';
-import type { StreamHandle } from './stream-output.ts';
 import type { WalkCursor } from './survey/entry-walk.ts';
 import { surveyKeys, type SurveyWish } from './survey/key-survey.ts';
 import { countSizes } from './survey/size-histograms.ts';
@@ -117,10 +115,10 @@ export class ShardOrders {
     /** Answers as soon as the shard is there. */
     'hello': () => undefined,
     /** Begins to write keys and effects for a reader, or ends it (effects/tap.ts). */
-    'open-tap': ({ tap }: { tap: TapHandle }) => this.#taps.open(tap),
+    'open-tap': ({ id }: { id: string }) => this.#taps.openAnnounced(id),
     'close-tap': ({ id }: { id: string }) => this.#taps.close(id),
     /** Begins to write effects for replicas, marks a moment in them, or ends them with it (effects/stream-log.ts). */
-    'open-stream': ({ stream }: { stream: StreamHandle }) => this.#taps.stream.open(stream),
+    'open-stream': ({ streamNumber }: { streamNumber: number }) => this.#taps.stream.open(streamNumber),
     'mark-stream': ({ moment }: { moment: number }) => this.#taps.stream.markMoment(moment),
     'close-stream': ({ moment }: { moment: number }) => this.#taps.stream.close(moment),
     /** Verifies the checksums of the shard's share of the logs. */

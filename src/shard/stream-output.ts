@@ -2,6 +2,7 @@
  * What a thread writes for replicas on a shard. The stream is opened and closed by an order, at one place among the commands of all
  * shards; while it is closed, commands do not know of it. A thread that takes the shard over finds in the shard's log whether it is open.
  */
+import { assert } from '../base/assert.ts';
 import { noteGarbage } from '../base/large-garbage.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -48,9 +49,9 @@ export class StreamOutput {
     this.effects.writeTo(new EffectWriter(this.#log.log));
   }
 
-  open(handle: StreamHandle): void {
-    if (handle.number !== this.#handle?.number) this.prepare(handle);
-    this.#shardLog.streamNumber = handle.number;
+  open(number: number): void {
+    assert(number === this.#handle?.number, 'a stream is prepared before it is opened');
+    this.#shardLog.streamNumber = number;
     this.takeOver();
   }
 

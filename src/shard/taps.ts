@@ -34,6 +34,11 @@ export class Taps {
     return this.#shares.values().some((share) => share.mayStep);
   }
 
+  /** Orders name a handle by its id, since it has the logs of all shards and is slow to clone. */
+  openAnnounced(id: string): void {
+    this.open(this.#thread.announced(id));
+  }
+
   open(handle: TapHandle): void {
     const share = this.#thread.open(this.#shard, handle);
     this.#shares.set(handle.id, share);

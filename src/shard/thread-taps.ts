@@ -2,9 +2,11 @@
  * The change feeds and snapshots that one thread knows, and into which it writes what its commands change. Whether one is open on a shard stands in
  * shared memory and changes only under that shard's lock, so all threads agree on it.
  *
- * The main thread announces each one to all doors and workers. Until a door has heard of it, workers do the writes.
+ * The main thread announces each one to all doors and workers. A thread that meets one that it does not know
+ * reads its announcements at once.
  * The main thread reads change feeds, and a door must not wait for it. So doors write to one only while it has ample room.
  */
+import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { assert } from '../base/assert.ts';
 import { noteGarbage } from '../base/large-garbage.ts';
 import { noteDroppedRings } from '../base/system-memory.ts';
@@ -25,6 +27,8 @@ import type { DeferredCalls } from './deferred-calls.ts';
 import { SnapshotShare } from './snapshot-share.ts';
 import { TapShare } from './tap-share.ts';
 
+const emptyLogBytes = 64;
+
 export type Share = TapShare | SnapshotShare;
 
 export interface ThreadTapsParts {
@@ -42,6 +46,9 @@ export class ThreadTaps implements EffectReader {
   readonly #logs: readonly EffectLog[];
   #known: readonly KnownTap[] = [];
   #announced: readonly KnownTap[] = [];
+  #port: MessagePort | undefined;
+  /** V8 drops the compiled code of snapshots with the last object of their classes, so the thread keeps one of each. */
+  #emptyCopy: KnownTap | undefined;
 
   constructor(parts: ThreadTapsParts) {
     this.#parts = parts;
@@ -52,6 +59,17 @@ export class ThreadTaps implements EffectReader {
   follow(handles: readonly TapHandle[]): void {
     this.#announced = handles.map((handle) => this.#learn(handle));
     this.#forgetUnused();
+  }
+
+  /** Has a door follow the lists that come through a port. */
+  listenTo(port: MessagePort): void {
+    this.#port = port.on('message', (handles: readonly TapHandle[]) => this.follow(handles));
+  }
+
+  announced(id: string): TapHandle {
+    const tap = this.#announced.find(({ handle }) => handle.id === id);
+    assert(tap !== undefined, 'a snapshot is announced before it is opened');
+    return tap.handle;
   }
 
   // All that follows needs the locks of the shards.
@@ -71,7 +89,11 @@ export class ThreadTaps implements EffectReader {
   admitDoor(shard: number): boolean {
     let count = 0;
     for (const tap of this.#known) if (tap.shareOf(shard)?.hasRoom === true) count++;
-    return count === this.#logs[shard]!.tapCount;
+    if (count === this.#logs[shard]!.tapCount) return true;
+    const next = this.#port && receiveMessageOnPort(this.#port);
+    if (next === undefined) return false;
+    this.follow(next.message as readonly TapHandle[]);
+    return this.admitDoor(shard);
   }
 
   /** Returns how many bytes of large values all that is open on these shards takes without a wait. */
@@ -178,7 +200,9 @@ export class ThreadTaps implements EffectReader {
   #forgetUnused(): void {
     const used = this.#known.filter((tap) => tap.openedCount > 0 || this.#announced.includes(tap));
     for (const tap of this.#known) {
-      if (!used.includes(tap)) (tap.isSnapshot ? noteDroppedRings : noteGarbage)(bytesOfLogs(tap.handle.logs));
+      if (used.includes(tap)) continue;
+      (tap.isSnapshot ? noteDroppedRings : noteGarbage)(bytesOfLogs(tap.handle.logs));
+      if (tap.isSnapshot && this.#emptyCopy === undefined) this.#emptyCopy = tap.emptyCopy(this.deferred);
     }
     this.#known = used;
   }
@@ -234,6 +258,14 @@ class KnownTap implements EffectReader {
       const share = this.shareOf(shard);
       if (share instanceof TapShare) share.changeDatabases();
     }
+  }
+
+  /** Returns a snapshot like this one that is never opened, and holds next to no memory. */
+  emptyCopy(deferred: ThreadTaps['deferred']): KnownTap {
+    const logs = [EffectLog.create(emptyLogBytes, this.#logs[0]!.control).handle];
+    const copy = new KnownTap(structuredClone({ ...this.handle, logs, overflowLogs: logs }), this.#parts, deferred);
+    copy.#shares[0] = copy.#makeShare(0);
+    return copy;
   }
 
   #makeShare(shard: number): Share {

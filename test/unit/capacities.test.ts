@@ -39,6 +39,7 @@ const others: Record<string, readonly string[]> = {
     'snapshots unusedLogBytes',
     'empty-parts logBytes',
     'received-file headBytes',
+    'thread-taps emptyLogBytes',
   ],
   'a limit that users are promised, beyond which something is refused or given up': [
     'control textsBytes',
@@ -104,6 +105,8 @@ const others: Record<string, readonly string[]> = {
     'base-emitter oneEffectBytesMax',
     'compaction smallGainBytes',
     'save-work evictedBytesMax',
+    'save-work savedBytesMax',
+    'save-work listedBytesMin',
     'shard-jobs usualRingBytes expiryEffectBytes',
     'work-bound largeWriteBytes',
   ],

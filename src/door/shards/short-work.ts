@@ -57,6 +57,7 @@ function isLight(shard: Shard): boolean {
   let isShort = true;
   shard.readClock();
   bound.begin();
+  shard.saveWork.begin();
   for (let runs = part.word(requestWord.runs), run = part.firstRun; runs > 0 && isShort; runs--, run += i32[run + runWord.words]!) {
     const context = i32[run + runWord.context]!;
     if ((contextFlags(context) & RequestFlag.big) !== 0) isShort = false;
@@ -67,7 +68,7 @@ function isLight(shard: Shard): boolean {
     for (const { arena } of call.heldKeyspaces()) arena.refresh();
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0 && isShort; left--) {
       at = call.load(i32, at, u8, bytesOffset + i32[run + runWord.base]!);
-      isShort = bound.admits(call, shard.saveWork.of(call));
+      isShort = bound.admits(call, shard.saveWork.ofNext(call));
     }
   }
   call.hold(i32, 0, 0);

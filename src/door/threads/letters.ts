@@ -5,7 +5,6 @@
  */
 import type { Login } from '../../commands/call/client.ts';
 import type { UserChanges } from '../../acl/access-control.ts';
-import type { TapHandle } from '../../effects/tap.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
 import type { Addresses, Connection } from '../../socket/connection.ts';
@@ -83,7 +82,6 @@ export type ToDoor =
   | { readonly kind: 'settled' }
   | { readonly kind: 'users'; readonly users: UserChanges }
   | { readonly kind: 'stream'; readonly stream: StreamHandle }
-  | { readonly kind: 'taps'; readonly taps: readonly TapHandle[] }
   | { readonly kind: 'stop' };
 
 export type ToMain = FromClient | TaskLetter | { readonly kind: 'ready'; readonly bell: number | undefined } | { readonly kind: 'overdue' };

@@ -156,8 +156,8 @@ export class PieceWriter extends RdbWriter {
   }
 
   #send(goesOn: boolean, nextKind: number): void {
-    this.bytes.writeUInt32LE(this.length - chunkHeaderBytes, 0);
-    this.bytes.writeUInt32LE(this.#db + (goesOn ? goesOnFlag : 0) + (this.#isInPart ? partFlag : 0), 4);
+    this.#putWord(0, this.length - chunkHeaderBytes);
+    this.#putWord(4, this.#db | (goesOn ? goesOnFlag | 0 : 0) | (this.#isInPart ? partFlag : 0));
     this.#take(this.bytes, this.length);
     this.#goesOn = goesOn;
     this.#beginChunk(nextKind);
@@ -179,12 +179,17 @@ export class PieceWriter extends RdbWriter {
   #endPiece(): void {
     const length = this.length - this.#headerAt - pieceHeaderBytes;
     if (length === 0) this.length = this.#headerAt;
-    else this.bytes.writeUInt32LE(this.#kind * 2 ** 30 + length, this.#headerAt);
+    else this.#putWord(this.#headerAt, (this.#kind << 30) | length);
   }
 
   #putHeader(kind: number, length: number): void {
     super.raw(noHeader, 0, pieceHeaderBytes);
-    this.bytes.writeUInt32LE(kind * 2 ** 30 + length, this.length - pieceHeaderBytes);
+    this.#putWord(this.length - pieceHeaderBytes, (kind << 30) | length);
+  }
+
+  /** Takes the bits as an int32, since the first larger number would deoptimize all callers. */
+  #putWord(at: number, bits: number): void {
+    this.bytes.writeInt32LE(bits, at);
   }
 }
 

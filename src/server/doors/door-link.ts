@@ -7,6 +7,7 @@ import type { NewLabel } from '../../door/clients/label.ts';
 import type { TaskLetter, ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox, mailboxEnds, type MailboxParts } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
+import type { TapHandle } from '../../effects/tap.ts';
 import type { CommandReport } from '../../shard/thread-shards.ts';
 import type { DenialReport } from './guard.ts';
 import type { DoorThreadTask } from './run-door.ts';
@@ -15,7 +16,7 @@ import type { DoorThreadTask } from './run-door.ts';
 const answerWaitMs = 1;
 
 export interface DoorLinkParts {
-  readonly task: Omit<DoorThreadTask, 'mail' | 'answers' | 'reports' | 'names' | 'answered'>;
+  readonly task: Omit<DoorThreadTask, 'mail' | 'answers' | 'reports' | 'names' | 'taps' | 'answered'>;
   readonly mailbox: MailboxParts<Exclude<ToMain, TaskLetter | { kind: 'ready' }>>;
   /** Has all doors do a task that this one asks for. */
   readonly onTask: (name: string, args: readonly unknown[]) => unknown;
@@ -40,6 +41,7 @@ export class DoorLink {
   readonly #answers: MessagePort;
   readonly #reports: MessagePort;
   readonly #names: MessagePort;
+  readonly #taps = new MessageChannel();
   readonly #answered = new Int32Array(new SharedArrayBuffer(4));
   readonly #isReady = Promise.withResolvers<number | undefined>();
   #asked = 0;
@@ -55,13 +57,18 @@ export class DoorLink {
     this.calls = new TaskCalls((letter) => this.mailbox.post(letter), parts.onTask);
     const task: DoorThreadTask = {
       ...parts.task, mail, answers: answers.port2, reports: reports.port2, names: names.port2, answered: this.#answered.buffer,
+      taps: this.#taps.port2,
     };
     this.#pool = thread;
     // Piscina's types take the transfer list for the web's, which it is not.
-    const transferList: object = [mail.port, task.answers, task.reports, task.names, task.loggerPort];
+    const transferList: object = [mail.port, task.answers, task.reports, task.names, task.taps, task.loggerPort];
     this.ended = this.#pool.run(task, { transferList });
     this.ready = Promise.race([this.#isReady.promise, this.ended]);
     this.ready.catch(() => thread.destroy()).catch(() => undefined);
+  }
+
+  announceTaps(taps: readonly TapHandle[]): void {
+    this.#taps.port1.postMessage(taps);
   }
 
   /** Has the door do a task at once. `awaitAnswer` has to follow. */
@@ -99,7 +106,7 @@ export class DoorLink {
     await this.ended;
     await this.#pool.destroy();
     this.takeReports();
-    for (const port of [this.#answers, this.#reports, this.#names]) port.close();
+    for (const port of [this.#answers, this.#reports, this.#names, this.#taps.port1]) port.close();
     this.mailbox.close();
   }
 

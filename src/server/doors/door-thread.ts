@@ -3,14 +3,13 @@
  * Door of its own, which judges by the view of the node that the main thread sends.
  */
 import type { BroadcastChannel, MessagePort } from 'node:worker_threads';
-import { BusyShare, usedUs } from '../../base/busy-share.ts';
+import { BusyShare } from '../../base/busy-share.ts';
 import { Clock, lookAtAlarms } from '../../base/clock.ts';
-import { CodeGrowth } from '../../base/code-growth.ts';
 import { threadLogger } from '../../base/logger.ts';
 import { collectYoungGarbage } from '../../base/young-garbage.ts';
 import { noteAlive } from '../../base/sleep.ts';
 import { Figure } from '../../channel/door-figures.ts';
-import { Counter, ShardStats } from '../../channel/shard-stats.ts';
+import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { labelOf } from '../../door/clients/label.ts';
@@ -35,6 +34,7 @@ import { printReport } from '../observe/queued-reports.ts';
 import { orderBatches } from '../replication/order-batches.ts';
 import { Movers } from '../threads/movers.ts';
 import { DoorAcceptor } from './door-acceptor.ts';
+import { DoorLoad } from './door-load.ts';
 import { perform } from './door-tasks.ts';
 import type { DenialReport } from './guard.ts';
 import { MainCalls } from './main-calls.ts';
@@ -54,6 +54,8 @@ export interface DoorTask {
   readonly reports: MessagePort;
   readonly names: MessagePort;
   readonly loggerPort: MessagePort;
+  /** Announces snapshots and change feeds. Unlike the mailbox, it can be read in the middle of a command. */
+  readonly taps: MessagePort;
   /** One word, which counts the answers; -1 once the thread has ended. */
   readonly answered: SharedArrayBuffer;
   readonly stats: SharedArrayBuffer;
@@ -77,11 +79,8 @@ export class DoorThread {
   readonly #calls: TaskCalls;
   readonly #answered: Int32Array;
   readonly #busyShare = new BusyShare(this.#clock.uptimeMs());
-  readonly #codeGrowth = new CodeGrowth();
   readonly #message = new Message();
   readonly #stopped = Promise.withResolvers<void>();
-  #usedUs = 0;
-  #lockWaitUs = 0;
 
   /** `scratchPortOf` returns the way to a worker in a rehearsal. */
   constructor(task: DoorTask, wire: Wire | undefined, scratchPortOf?: (worker: number) => MessagePort) {
@@ -98,6 +97,7 @@ export class DoorThread {
     this.#wire = wire;
     this.#answered = new Int32Array(task.answered);
     this.#shards = new ThreadShards(shards, clock, (report) => this.#report(report));
+    this.#shards.taps.listenTo(task.taps);
     const links = new ShardLinks({
       door: task.door, control, clock, logControl, partsOf: (index) => this.#shards.partsOf(index, stats),
       links: linksOf(shards, task.door, (shard, content) => postToOwner(control.locks.owners, portOf, shard, content)),
@@ -162,8 +162,8 @@ export class DoorThread {
   /** Serves until the letter `stop`. */
   async run(): Promise<void> {
     let ticks = 0;
-    this.#usedUs = usedUs();
-    const timer = setInterval(() => this.#tick(++ticks % (1000 / tickMs) === 0), tickMs);
+    const load = new DoorLoad(this.#services.figures.figures, this.stats, this.#wire);
+    const timer = setInterval(() => this.#tick(load, ++ticks % (1000 / tickMs) === 0), tickMs);
     this.#mailbox.post({ kind: 'ready', bell: this.#wire?.bell });
     await this.#stopped.promise;
     clearInterval(timer);
@@ -192,8 +192,6 @@ export class DoorThread {
       case 'stream':
         orderBatches(door.links, letter.stream);
         return this.#shards.prepareStream(letter.stream);
-      case 'taps':
-        return this.#shards.taps.follow(letter.taps);
       case 'message':
         this.#message.to(Buffer.from(letter.channel, 'latin1')).of(Buffer.from(letter.content, 'latin1')).isSharded = letter.isSharded;
         return services.news.broker.deliverInOrder(this.#message);
@@ -244,18 +242,12 @@ export class DoorThread {
     Atomics.notify(this.#answered, 0);
   }
 
-  #tick(isSecond: boolean): void {
+  #tick(load: DoorLoad, isSecond: boolean): void {
     noteAlive();
     const clock = this.#clock;
     const services = this.#services;
     lookAtAlarms();
-    const beforeUs = this.#usedUs;
-    this.#usedUs = usedUs();
-    // Spinning for a lock is no work: further doors would only spin too. CONFIG RESETSTAT sets the counter back.
-    const waitedUs = Math.max(0, this.stats.get(Counter.lockWaitUs) - this.#lockWaitUs);
-    this.#lockWaitUs = this.stats.get(Counter.lockWaitUs);
-    services.figures.figures[Figure.busyMs]! += Math.max(0, this.#usedUs - beforeUs - waitedUs) / 1000;
-    services.figures.figures[Figure.isCompiling] = Number(this.#codeGrowth.isCompiling());
+    load.sample();
     if (!services.hasView) return;
     services.tick();
     services.main.pump();

@@ -80,6 +80,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
   #isChanging = false;
   /** The slots that the doors know. */
   #situations: Uint8Array | undefined;
+  #taps: readonly TapHandle[] = [];
 
   constructor(parts: DoorThreadsParts) {
     const { host, wire, logger, memberHosts } = parts;
@@ -232,6 +233,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
       if (letter.kind === 'task-now') link.now(letter.name, letter.args);
       else link.mailbox.post(letter);
     }
+    link.announceTaps(this.#taps);
     this.#setParked(link, false);
     this.#running = [...this.#running, link];
     return link;
@@ -304,10 +306,13 @@ export class DoorThreads implements AllDoors, SocketTakers {
 
   prepareStream(stream: StreamHandle): void {
     this.#post({ kind: 'stream', stream });
+    // Once shards have opened the stream, workers do the writes of a door that has not read this.
+    for (const { mailbox } of this.#running) mailbox.flush();
   }
 
   announceTaps(taps: readonly TapHandle[]): void {
-    this.#post({ kind: 'taps', taps });
+    this.#taps = taps;
+    for (const link of this.#running) link.announceTaps(taps);
   }
 
   get figures(): DoorFigures {
@@ -362,7 +367,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
   }
 
   #post(letter: ToDoor): void {
-    if (letter.kind === 'tls' || letter.kind === 'stream' || letter.kind === 'taps') this.#lasting.set(letter.kind, letter);
+    if (letter.kind === 'tls' || letter.kind === 'stream') this.#lasting.set(letter.kind, letter);
     for (const { mailbox } of this.#running) mailbox.post(letter);
   }
 

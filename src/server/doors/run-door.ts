@@ -33,7 +33,8 @@ export async function runDoor(task: DoorThreadTask): Promise<void> {
     control.setDoorBell(task.door, wire.bell);
   }
   freeStartGarbage();
-  await rehearseFor(task.rehearsalMs, { values, commandNames: shards.commandNames, control, wire }, logger);
+  const model = { values, commandNames: shards.commandNames, control, wire };
+  const endRehearsal = await rehearseFor(task.rehearsalMs, model, thread.stats, logger);
   if (task.rehearsalMs > 0) door.links.direct?.prepareScripts(scriptsMsMax);
   watchGarbageCollection(thread.stats);
   // The main thread may be waiting for an answer, where it hears of nothing else.
@@ -45,5 +46,6 @@ export async function runDoor(task: DoorThreadTask): Promise<void> {
   setSleeper(door.links.asSleeper());
   await thread.run();
   setSleeper(undefined);
+  await endRehearsal?.();
   if (thread.isIdle) await wire?.close();
 }

@@ -163,7 +163,7 @@ export class Snapshots {
     };
     this.announce(handle);
     // Nothing may fail between this and `#run`, since shards would wait for somebody to read what they write from here on.
-    const opened = this.#order(options, { order: 'open-tap', tap: handle });
+    const opened = this.#order(options, { order: 'open-tap', id: handle.id });
     const close = async (): Promise<void> => {
       await opened;
       await this.#order(options, { order: 'close-tap', id: handle.id });

@@ -23,6 +23,8 @@ const unlock =
 
 const keyCount = 160;
 const memberCount = 250;
+/** The ranking has so many times as many members, which fill several segments of a table and chunks of a snapshot. */
+const rankingFactor = 16;
 /** The sizes of strings, with the rare ones once. */
 const valueSizes = [1, 8, 20, 40, 100, 100, 300, 400, 400, 700, 700, 1500, 1500, 3000, 6000];
 
@@ -52,10 +54,13 @@ export class Exchanges {
   /** Returns what has to come before all else. */
   fill(): Exchange[] {
     const members = Array.from({ length: memberCount }, (_, i) => `member:${i}`);
-    const scored = members.flatMap((member) => [this.#below(1e6), member]);
+    const rank = (_: unknown, i: number): Exchange =>
+      this.of(['ZADD', 'ranking', ...members.flatMap((member) => [this.#below(1e6), `${i || ''}${member}`])]);
     return [
       this.of(['SCRIPT', 'LOAD', counter]),
-      this.of(['ZADD', 'ranking', ...scored], ['SADD', 'seen', ...members], ['HSET', 'index', 'user', 'x'.repeat(100)]),
+      this.of(['SET', 'cache:huge', 'x'.repeat(70_000)]),
+      ...Array.from({ length: rankingFactor }, rank),
+      this.of(['SADD', 'seen', ...members], ['HSET', 'index', 'user', 'x'.repeat(100)]),
       this.of(['XGROUP', 'CREATE', 'events', 'readers', '$', 'MKSTREAM'], ['RPUSH', 'feed', ...members]),
     ];
   }
@@ -96,6 +101,7 @@ export class Exchanges {
       () => [
         ['SET', 'cache:large', 'x'.repeat(this.#pick([9000, 20_000]))],
         ['GET', 'cache:large'],
+        ['EXPIRE', 'cache:huge', 86_400],
       ],
     ];
   }

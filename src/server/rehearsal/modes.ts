@@ -38,7 +38,9 @@ export class Snapshot implements Mode {
   begin(): void {
     const { pool, logControl, clock } = this.#node;
     const reader = new SnapshotReader();
-    const logs = (this.#logs = pool.links.map(() => EffectLog.create(snapshotLogBytes, logControl, reader)));
+    const create = (): EffectLog[] => pool.links.map(() => EffectLog.create(snapshotLogBytes, logControl, reader));
+    const [logs, overflowLogs] = [create(), create()];
+    this.#logs = [...logs, ...overflowLogs];
     const tap: SnapshotHandle = {
       id: `snapshot-${++this.#count}`,
       notes: { kind: 'none', nowMs: clock.now(), decayMinutes: 1 },
@@ -51,12 +53,13 @@ export class Snapshot implements Mode {
       views: new SharedArrayBuffer(logs.length * databaseCount * 4),
       logs: logs.map((log) => log.handle),
       reader: reader.buffer,
+      overflowLogs: overflowLogs.map((log) => log.handle),
     };
     this.#turns = 0;
     // The walks would be over before a command has met them.
     pool.control.settings[Setting.pausedWalks] = logs.length;
-    this.#node.tellAll({ kind: 'taps', taps: [tap] });
-    this.#node.order({ order: 'open-tap', tap });
+    this.#node.announce(tap);
+    this.#node.order({ order: 'open-tap', id: tap.id });
   }
 
   tend(): void {
@@ -131,7 +134,7 @@ export class Replica implements Mode {
     };
     this.#merger = new StreamMerger(logs, doorLogs, { db: -1, append() {}, moment() {} });
     this.#node.tellAll({ kind: 'stream', stream });
-    this.#node.order({ order: 'open-stream', stream });
+    this.#node.order({ order: 'open-stream', streamNumber: stream.number });
   }
 
   tend(): void {

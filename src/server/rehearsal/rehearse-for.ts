@@ -1,16 +1,48 @@
 /** The way into a rehearsal, whose code is loaded only if there is one. */
 import { performance } from 'node:perf_hooks';
 import type { Logger } from '../../base/logger.ts';
+import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
 import type { Model } from './scratch-node.ts';
 
-/** Rehearses for about so long at most. A rehearsal that fails leaves the thread cold, and harms nothing else. */
-export async function rehearseFor(forMs: number, model: Model, logger: Logger): Promise<void> {
-  if (forMs === 0) return;
+/** Ends what is left of a rehearsal. */
+export type EndRehearsal = () => Promise<void>;
+
+/** With so many commands on data the door is in use. Fewer may be a probe's. */
+const commandsMax = 16;
+
+/**
+ * Resolves after about `forMs` at most. The rest of the rehearsal runs while data loads or the door is idle, and ends
+ * when the door's `stats` show clients' commands. One that fails leaves the thread cold, and harms nothing else.
+ */
+export async function rehearseFor(
+  forMs: number,
+  model: Model,
+  stats: ShardStats,
+  logger: Logger,
+): Promise<EndRehearsal | undefined> {
+  if (forMs === 0) return undefined;
   const endMs = performance.now() + forMs;
+  const countCommands = (): number => stats.get(Counter.directCommands) + stats.get(Counter.queuedCommands);
+  const commandsBefore = countCommands();
+  const timeOver = Promise.withResolvers<void>();
+  let isEnded = false;
+  const done = run(model, logger, () => {
+    if (performance.now() > endMs) timeOver.resolve();
+    return isEnded || Math.abs(countCommands() - commandsBefore) >= commandsMax;
+  });
+  await Promise.race([done, timeOver.promise]);
+  return () => {
+    isEnded = true;
+    return done;
+  };
+}
+
+async function run(model: Model, logger: Logger, isOver: () => boolean): Promise<void> {
+  const fromMs = performance.now();
   try {
     const { rehearse } = await import('./rehearse.ts');
-    const { exchangeCount, problems } = await rehearse(model, () => performance.now() > endMs);
-    logger.debug('Rehearsed', { exchangeCount, problems, ms: Math.round(performance.now() - endMs + forMs) });
+    const { exchangeCount, problems } = await rehearse(model, isOver);
+    logger.debug('Rehearsed', { exchangeCount, problems, ms: Math.round(performance.now() - fromMs) });
   } catch (error) {
     logger.warning('The rehearsal has failed, so the first requests will be slower', { error });
   }

@@ -20,8 +20,8 @@ export interface Outcome {
 const passes = [4, 16, 64, 64];
 const clientCount = 10;
 const mixLength = 400;
-/** A scratch node that has not answered within this time is given up. */
-const patienceMs = 5000;
+/** A scratch node that has not answered in so many turns is given up. The real node may take any time between two. */
+const turnsMax = 100_000;
 
 export async function rehearse(model: Model, isOver: () => boolean): Promise<Outcome> {
   const rehearsal = new Rehearsal(model, isOver);
@@ -83,7 +83,7 @@ class Rehearsal {
   }
 
   async close(): Promise<void> {
-    for (const client of this.#clients) client.close();
+    for (const client of this.#clients.splice(0)) client.close();
     await this.#switchTo([]);
     await this.#node.close();
     this.#appendOnly.close();
@@ -120,18 +120,25 @@ class Rehearsal {
     for (const mode of before) if (!modes.includes(mode)) mode.end();
     for (const mode of wanted) if (!before.includes(mode)) mode.begin();
     this.#modes = [...new Set([...before, ...modes])];
-    await this.#until(() => this.#node.areOrdersDone);
+    // Some commands meet the orders in the shards' queues.
+    this.#sendRound();
+    await this.#node.turnOfDoors();
+    await this.#until(() => this.#node.areOrdersDone && this.#areAnswered());
     this.#modes = modes;
   }
 
   async #round(): Promise<void> {
+    this.#sendRound();
+    await this.#until(this.#areAnswered);
+  }
+
+  #sendRound(): void {
     const clients = this.#clients;
     // Turns have few clients and many.
-    const count = this.#sentCount % 3 === 0 ? 2 : clients.length;
+    const count = this.#sentCount % 3 === 0 ? Math.min(2, clients.length) : clients.length;
     const first = this.#sentCount;
     for (let i = 0; i < count; i++)
       clients[(first + i) % clients.length]!.send(this.#mix[this.#sentCount++ % mixLength]!);
-    await this.#until(this.#areAnswered);
   }
 
   readonly #areAnswered = (): boolean => this.#clients.every((client) => client.isAnswered());
@@ -142,9 +149,9 @@ class Rehearsal {
   }
 
   async #until(isDone: () => boolean): Promise<void> {
-    const endMs = this.#node.clock.uptimeMs() + patienceMs;
+    let turns = 0;
     do {
-      if (this.#node.clock.uptimeMs() > endMs) throw new Error('the scratch node does not answer');
+      if (++turns > turnsMax) throw new Error('the scratch node does not answer');
       await this.#node.turn();
       for (const mode of this.#modes) mode.tend();
     } while (!isDone());

@@ -19,6 +19,7 @@ import type { ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox, mailboxEnds } from '../../door/threads/mailbox.ts';
 import { EffectLog } from '../../effects/effect-log.ts';
 import { LogControl } from '../../effects/log-control.ts';
+import type { TapHandle } from '../../effects/tap.ts';
 import type { ShardOrder } from '../../shard/shard-orders.ts';
 import { ShardThread } from '../../shard/shard-thread.ts';
 import type { ToWorker } from '../../shard/worker-mail.ts';
@@ -80,6 +81,7 @@ export class ScratchNode {
   readonly defects: unknown[] = [];
   readonly #model: Model;
   readonly #ports: MessagePort[] = [];
+  readonly #tapPorts: MessagePort[] = [];
   readonly #doors: readonly { thread: DoorThread; mailbox: Mailbox<ToDoor, ToMain>; ended: Promise<void> }[];
   readonly #workers: readonly { thread: ShardThread; port: MessagePort }[];
   #clientCount = 0;
@@ -131,6 +133,11 @@ export class ScratchNode {
     for (const { port } of this.#workers) port.postMessage(letter);
   }
 
+  announce(tap: TapHandle): void {
+    for (const port of this.#tapPorts) port.postMessage([tap]);
+    for (const { port } of this.#workers) port.postMessage({ kind: 'taps', taps: [tap] } satisfies ToWorker);
+  }
+
   /** Gives all shards an order. */
   order(order: ShardOrder): void {
     const { door } = this.#doors[0]!.thread;
@@ -142,13 +149,17 @@ export class ScratchNode {
 
   /** Lets the workers do what they are called for, and the doors have a turn. */
   async turn(): Promise<void> {
-    const { wire } = this.#model;
     for (const { thread, port } of this.#workers) {
       for (let steps = 0; steps < stepsMax && thread.step() === 0;) steps++;
       for (let next = receiveMessageOnPort(port); next !== undefined; next = receiveMessageOnPort(port)) {
         this.#takeReport(next.message as { kind: string });
       }
     }
+    await this.turnOfDoors();
+  }
+
+  async turnOfDoors(): Promise<void> {
+    const { wire } = this.#model;
     await (wire === undefined ? nextTurn() : new Promise<void>(wire.soon));
   }
 
@@ -168,6 +179,7 @@ export class ScratchNode {
     const [own, mail] = mailboxEnds(this.#channel());
     const { port1: reports, port2: port } = this.#channel();
     reports.on('message', (report: { kind: string }) => this.#takeReport(report));
+    this.#tapPorts.push(reports);
     const task = {
       door,
       shards: this.pool.memory,
@@ -176,6 +188,7 @@ export class ScratchNode {
       answers: port,
       reports: port,
       names: port,
+      taps: port,
       loggerPort: port,
       answered: new SharedArrayBuffer(4),
       stats: ShardStats.create(rows.length, databaseCount).buffer,

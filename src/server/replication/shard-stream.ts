@@ -52,7 +52,7 @@ export class ShardStream {
     host.workers.prepareStream(handle);
     // A worker that waits for room in one shard's log may have yet to open another's.
     const timer = setInterval(() => pool.makeRoomInStream(), roomMs);
-    await host.order(() => ({ order: 'open-stream', stream: handle })).finally(() => clearInterval(timer));
+    await host.order(() => ({ order: 'open-stream', streamNumber: handle.number })).finally(() => clearInterval(timer));
     return stream;
   }
 

@@ -12,11 +12,11 @@ import type { DoorLink } from '../doors/door-link.ts';
 import type { DoorThreads } from '../doors/door-threads.ts';
 import type { Host } from '../host.ts';
 import { rehearsalMs } from '../rehearsal/rehearsal-time.ts';
-import { rehearseFor } from '../rehearsal/rehearse-for.ts';
+import { type EndRehearsal, rehearseFor } from '../rehearsal/rehearse-for.ts';
 import { type Load, type Move, restMs, samplePeriodMs, ThreadRule } from './thread-rule.ts';
 import type { Workers } from './workers.ts';
 
-type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault' | 'pool' | 'stuckShards'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault' | 'pool' | 'stats' | 'stuckShards'>;
 
 /** Only clients that have sent or taken something within this time take load along. */
 const recentMs = 1500;
@@ -39,6 +39,7 @@ export class ThreadKeeper {
   #sampleCount = 0;
   #isChanging = false;
   #isStopped = false;
+  #endRehearsal: EndRehearsal | undefined;
 
   constructor(host: Surroundings, doors: DoorThreads, workers: Workers) {
     this.#host = host;
@@ -59,7 +60,7 @@ export class ThreadKeeper {
 
   /** Resolves when the threads run that the node begins with, and those that serve clients have rehearsed. */
   async open(wire: Wire | undefined): Promise<void> {
-    const { config, logger, pool } = this.#host;
+    const { config, logger, pool, stats } = this.#host;
     const follow = async (): Promise<void> => {
       const { 'io-threads-always-active': wantsAll } = config.values;
       await Promise.all([
@@ -72,12 +73,14 @@ export class ThreadKeeper {
     config.onChange(['io-threads-always-active'], follow);
     if (this.#doors.count > 1) return;
     const { values, commandNames } = config;
-    await rehearseFor(rehearsalMs(values, true), { values, commandNames, control: pool.control, wire }, logger);
+    const model = { values, commandNames, control: pool.control, wire };
+    this.#endRehearsal = await rehearseFor(rehearsalMs(values, true), model, stats, logger);
   }
 
   /** Resolves when no thread starts or ends any more, and no client moves. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    await this.#endRehearsal?.();
     await this.#changes.use(() => Promise.resolve());
   }
 
@@ -132,11 +135,13 @@ export class ThreadKeeper {
       link.busyShare = doors[i]!;
       link.restsUntilMs = now.atMs + restMs;
     }
-    const isCompiling = this.#doors.active.some(({ number }) => figures.ofDoors[number]![Figure.isCompiling] === 1);
+    const holdsForSome = (figure: Figure): boolean =>
+      this.#doors.active.some(({ number }) => figures.ofDoors[number]![figure] === 1);
     return {
       doors, workers, usedBytes: pool.usedBytes,
       allShardsHeld: sharesOf(before, now, 'allShardsHeld')[0]!,
-      mayPass: isCompiling || pool.effectLogs.some(({ tapCount }) => tapCount > 0),
+      hasQueue: holdsForSome(Figure.hasQueue),
+      mayPass: holdsForSome(Figure.isCompiling) || pool.effectLogs.some(({ tapCount }) => tapCount > 0),
       stuckCount: workers.filter((_, worker) => locks.isStuck(worker, before.atMs)).length,
       indexes: definitions.isEmpty ? undefined : {
         usedBytes: pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedByPurpose().index, 0), workerCount: locks.owners.indexerCount,

@@ -1,7 +1,8 @@
 /**
  * Decides how many doors and workers run, and between which doors clients move. It is given the load ten times a second, and knows no clock.
  *
- * More threads start when those that run are three quarters busy and the host has a free core. Doors give their
+ * More threads start when those that run are three quarters busy and the host has a free core, and more doors only if
+ * requests queue too. Doors give their
  * clients up when fewer would have been less than half busy for 15 seconds. Between those two nothing changes, so the
  * number does not flap. A thread that has been needed keeps its compiled code: it ends only after a long rest.
  */
@@ -14,7 +15,7 @@ export const restMs = 90 * 60 * 1000;
 const newestWeight = 0.25;
 const busyShare = 0.75;
 /** A core counts as free if this share of it is, in so many samples in a row. In a single one the load may just have paused. */
-const freeShareMin = 0.65;
+const freeShareMin = 0.75;
 const freeSamples = 3;
 const calmShare = 0.5;
 /** Doors have to stay busy for so many samples if the cause may be passing. A further door would be cold itself. */
@@ -32,6 +33,8 @@ export interface Load {
   /** The share of the last period for which each door, and each worker, was busy. */
   readonly doors: readonly number[];
   readonly workers: readonly number[];
+  /** Whether requests have queued at some door (server/doors/door-load.ts). */
+  readonly hasQueue: boolean;
   /** The share of the period for which the doors' commands have held all shards exclusively. */
   readonly allShardsHeld?: number;
   /** Whether a door's code is being compiled, or a snapshot is under way. Both take a door's time for a moment. */
@@ -74,6 +77,8 @@ export class ThreadRule {
   readonly #indexers: Demand;
   /** The moving average of the time with all shards held, less the most that lets a further door gain. */
   #serialExcess = 0;
+  /** The moving average of `hasQueue`. */
+  #queueShare = 0;
 
   constructor(doorsMax: number, shardCount: number) {
     this.#doors = new Demand(doorsMax, calmSamples);
@@ -82,13 +87,16 @@ export class ThreadRule {
     this.#indexers = new Demand(shardCount, calmSamples);
   }
 
-  decide({ doors, workers, allShardsHeld = 0, mayPass, stuckCount, usedBytes, indexes, freeCores }: Load): Decision {
+  decide(load: Load): Decision {
+    const { doors, workers, hasQueue, allShardsHeld = 0, mayPass, stuckCount, usedBytes, indexes, freeCores } = load;
     const indexers = indexes === undefined ? 1
       : this.#indexers.next(workers.slice(0, indexes.workerCount), Math.ceil(indexes.usedBytes / bytesPerIndexer) || 1, freeCores);
     // Slow commands and background work grow with the load of the doors, so there are as many workers.
     const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, indexers, Math.ceil(usedBytes / bytesPerWorker));
     const excess = allShardsHeld - serialShareMax * doors.reduce((sum, share) => sum + share, 0);
     this.#serialExcess += (excess - this.#serialExcess) * newestWeight;
+    this.#queueShare += (Number(hasQueue) - this.#queueShare) * newestWeight;
+    this.#doors.keepsUp = this.#queueShare < busyShare;
     if (mayPass === true) this.#doors.notePassingCause();
     const wanted = this.#doors.next(doors, 1, freeCores, this.#serialExcess > 0);
     return { doors: wanted, workers: this.#workers.next(workers, workersMin, freeCores), indexers, moves: this.#balance() };
@@ -111,6 +119,8 @@ export class ThreadRule {
 class Demand {
   /** The moving average of each thread's load. */
   shares: number[] = [];
+  /** Whether the threads keep up with their work, however busy they are. */
+  keepsUp = false;
   readonly #most: number;
   /** For how many samples threads stay that were needed. */
   readonly #keptSamples: number;
@@ -142,7 +152,7 @@ class Demand {
     this.shares = samples.map((sample, i) => (this.shares[i] ?? 0) * (1 - newestWeight) + sample * newestWeight);
     const sum = isSerial ? 0 : this.shares.reduce((total, share) => total + share, 0);
     this.#neededAt[Math.min(this.#most, Math.max(least, Math.ceil(sum / calmShare)))] = now;
-    const isBusy = count < this.#most && sum >= count * busyShare;
+    const isBusy = count < this.#most && !this.keepsUp && sum >= count * busyShare;
     if (!isBusy) [this.#calmAt, this.#free.length] = [now, 0];
     return Math.min(this.#most, Math.max(least, isBusy ? this.#grown(count, freeCores()) : this.#shrunk(count)));
   }

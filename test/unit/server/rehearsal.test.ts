@@ -2,9 +2,11 @@
 import { expect, test } from 'vitest';
 import { advanceClocks, Clock } from '../../../src/base/clock.ts';
 import { Control, Setting } from '../../../src/channel/control.ts';
+import { Counter, ShardStats } from '../../../src/channel/shard-stats.ts';
 import { type ConfigValues, defaultValues } from '../../../src/config/options.ts';
 import { valueLimits } from '../../../src/keyspace/value-limits.ts';
 import { rehearsalMs } from '../../../src/server/rehearsal/rehearsal-time.ts';
+import { rehearseFor } from '../../../src/server/rehearsal/rehearse-for.ts';
 import { rehearse } from '../../../src/server/rehearsal/rehearse.ts';
 import { longOnly } from '../../support/long-run.ts';
 
@@ -37,6 +39,18 @@ test("a rehearsal ends when its time is over, and leaves the thread with the rea
   expect(new Clock().now() - Date.now()).toBeGreaterThan(0.9e6);
   advanceClocks(-1e6);
   expect(model.control.settings[Setting.clock]).toBe(0);
+});
+
+test('a rehearsal goes on beyond its time, until the door has clients', async () => {
+  const stats = ShardStats.create(1, 1);
+  const logged = Promise.withResolvers<{ exchangeCount: number }>();
+  const logger = { debug: (_: string, fields: never) => logged.resolve(fields), warning: logged.reject };
+  await rehearseFor(1, modelOf({ shards: 1 }), stats, logger as never);
+  for (let turns = 0; turns < 60; turns++) await new Promise(setImmediate);
+  stats.add(Counter.directCommands, 100);
+  const { exchangeCount } = await logged.promise;
+  expect(exchangeCount).toBeGreaterThan(30);
+  expect(exchangeCount).toBeLessThan(2000);
 });
 
 const msOf = (changes: Partial<ConfigValues>, isAtStart = true) =>

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
+import { hasQueue } from '../../../src/server/doors/door-load.ts';
 import { type Load, restMs, ThreadRule } from '../../../src/server/threads/thread-rule.ts';
 import recorded from './recorded-loads.json' with { type: 'json' };
 
@@ -17,7 +18,8 @@ function play(loads: readonly number[], cores = 16, serialShareAt: (i: number) =
 
 const seconds = (count: number, load: number): number[] => Array<number>(count * 10).fill(load);
 const changes = (counts: readonly number[]): number[] => counts.filter((count, i) => count !== (counts[i - 1] ?? 1));
-const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16)) => rule.decide({ doors: [0], workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => 8, ...load });
+const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16)) =>
+  rule.decide({ doors: [0], hasQueue: true, workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => 8, ...load });
 
 test('doors double while they are busy, and give their clients up 15 seconds after the load', () => {
   const counts = play([...seconds(5, 0.05), ...seconds(10, 14), ...seconds(20, 0.05)]);
@@ -50,6 +52,24 @@ test('no door starts for a core that is free only now and then, or by half', () 
     const rule = new ThreadRule(16, 16);
     expect(changes(seconds(5, 1).map((share, i) => decide({ doors: [share], freeCores: () => freeOf(i) }, rule).doors))).toEqual([]);
   }
+});
+
+function doorsWith(queuesAt: (i: number) => boolean): number {
+  const rule = new ThreadRule(16, 16);
+  return Math.max(...seconds(10, 0.9).map((share, i) => decide({ doors: [share], hasQueue: queuesAt(i) }, rule).doors));
+}
+
+test('no door starts while the busy ones keep up, or requests queue only now and then', () => {
+  expect([doorsWith(() => false), doorsWith((i) => i % 10 < 3), doorsWith(() => true)]).toEqual([1, 1, 2]);
+});
+
+test.each([
+  ['a turn for each request', 85, 1600, 1200, false],
+  ['two clients with deep pipelines', 98, 200, 200, true],
+  ['full turns, on a host that steals time', 80, 6000, 200, true],
+  ['a rehearsal', 100, 0, 100, false],
+])('whether requests queue at a door with %s', (_, cpuMs, readCount, turnCount, expected) => {
+  expect(hasQueue({ elapsedMs: 100, cpuMs, lockWaitMs: 0, readCount, turnCount })).toBe(expected);
 });
 
 function doorsAfter(busySeconds: number, passingSeconds: number): number {

@@ -128,7 +128,10 @@ export class RigNode {
 
   /** Has all threads write for replicas from here on. */
   openStream(handle: StreamHandle): void {
-    for (const stream of this.#streams) stream.open(handle);
+    for (const stream of this.#streams) {
+      stream.prepare(handle);
+      stream.open(handle.number);
+    }
   }
 
   #taps(readMail?: () => void): ThreadTaps {

@@ -323,7 +323,7 @@ export class ExportJob {
     this.#taps = createTapLogs(effectLogs.length, tapBytes, effectLogs[0]!.control, doorAsReader(control, false));
     const tap = { ...options, logs: this.#taps.map(({ handle }) => handle) };
     server.persistence.snapshots.announce(tap);
-    await server.order(() => ({ order: 'open-tap', tap }));
+    await server.order(() => ({ order: 'open-tap', id: tap.id }));
     this.pump();
   }
 

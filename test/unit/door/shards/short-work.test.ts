@@ -1,4 +1,5 @@
 /** Tests what a door executes itself, and what it leaves to a shard's worker. */
+import { MessageChannel } from 'node:worker_threads';
 import { describe, expect, it } from 'vitest';
 import { effectBytesMin, tapBytes } from '../../../../src/base/capacities.ts';
 import { keySlot } from '../../../../src/base/crc16.ts';
@@ -25,6 +26,20 @@ async function executes(rig: DoorRig, ...lines: string[]): Promise<boolean> {
   const { isSettled } = client.session.replies;
   await rig.drain();
   return isSettled;
+}
+
+/** Has the worker open a snapshot, of which the door has not heard. */
+function openSnapshot(rig: DoorRig, overflowBytes?: number) {
+  const reader = new SnapshotReader();
+  const log = EffectLog.create(2 << 20, rig.logControl, reader);
+  const snapshot: SnapshotHandle = {
+    id: 'one', notes: { kind: 'none', nowMs: 0, decayMinutes: 0 }, slots: new Uint8Array(16384).fill(1),
+    databases: new Uint8Array(16).fill(1), views: new SharedArrayBuffer(1024),
+    compresses: false, dialect: 'redis', isCommands: false, logs: [log.handle], reader: reader.buffer,
+    ...(overflowBytes && { overflowLogs: [EffectLog.create(overflowBytes, rig.logControl, reader).handle] }),
+  };
+  rig.node.workers[0]!.taps.open(snapshot);
+  return { log, snapshot };
 }
 
 describe('a door', () => {
@@ -110,19 +125,39 @@ describe('a door', () => {
   it('executes during a snapshot that it knows, unless a large key has to be saved first', async () => {
     const rig = new DoorRig(1, { doorsExecute: true });
     for (const command of ['SET small before', 'SETRANGE large 400000 x']) await executes(rig, command);
-    const reader = new SnapshotReader();
-    const log = EffectLog.create(2 << 20, rig.logControl, reader);
-    const snapshot: SnapshotHandle = {
-      id: 'one', notes: { kind: 'none', nowMs: 0, decayMinutes: 0 }, slots: new Uint8Array(16384).fill(1), databases: new Uint8Array(16).fill(1),
-      compresses: false, dialect: 'redis', isCommands: false, logs: [log.handle], reader: reader.buffer,
-      views: new SharedArrayBuffer(1024),
-    };
-    rig.node.workers[0]!.taps.open(snapshot);
+    const { log, snapshot } = openSnapshot(rig);
     expect(await executes(rig, 'DEL none')).toBe(false);
     for (const taps of rig.node.threadTaps) taps.follow([snapshot]);
     for (const command of ['GET small', 'STRLEN large', 'SET small after', 'SET small last']) expect(await executes(rig, command)).toBe(true);
     expect(Buffer.from(log.ring.subarray(0, log.written)).toString().match(/before|after|last/g)).toEqual(['before']);
     expect([await executes(rig, 'EXPIRE large 100'), await executes(rig, 'EXPIRE large 200')]).toEqual([false, true]);
+  });
+
+  it('reads the announcement of a snapshot when it meets one that it does not know', async () => {
+    const rig = new DoorRig(1, { doorsExecute: true });
+    const { snapshot } = openSnapshot(rig);
+    const ports = rig.node.threadTaps.map((taps) => {
+      const { port1, port2 } = new MessageChannel();
+      taps.listenTo(port2);
+      port1.postMessage([snapshot]);
+      return port1;
+    });
+    const client = rig.connect();
+    client.send('SET key value');
+    expect(client.received).toBe('+OK\r\n');
+    for (const port of ports) port.close();
+  });
+
+  it('saves keys of up to 4 MB, however many commands write them and however many members they have', async () => {
+    const rig = await rigWith([
+      ...['a 3000000', 'b 3000000', 'c 3000000', 'huge 4500000'].map((key) => `SETRANGE ${key} x`),
+      ...times(20, (i) => `ZADD ranking ${times(1000, (j) => `1 ${i}:${j}`).join(' ')}`),
+    ]);
+    const { snapshot } = openSnapshot(rig, 32 << 20);
+    for (const taps of rig.node.threadTaps) taps.follow([snapshot]);
+    expect(await executes(rig, ...times(40, (i) => `EXPIRE ${'ab'[i % 2]} 100`))).toBe(true);
+    expect(await executes(rig, 'MULTI', ...times(20, () => 'EXPIRE c 100'), 'EXEC')).toBe(true);
+    expect([await executes(rig, 'ZADD ranking 2 new'), await executes(rig, 'EXPIRE huge 100')]).toEqual([true, false]);
   });
 
   it('lets shards begin before the end of a turn once it has many commands, and not for each pipeline', () => {
