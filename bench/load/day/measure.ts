@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
 import { Piscina } from 'piscina';
 import { Random } from '../../../src/base/random.ts';
 import { prepareExchanges, type SharedExchanges, shareExchanges } from '../../../src/benchmark/exchanges.ts';
@@ -46,6 +47,8 @@ const [aftermathMs, catchUpMsMax] = [1000, 5000];
 const firstCatchUpMsMax = 30_000;
 
 export async function measureDay(contestants: readonly Contestant[], effort: DayEffort, report: Report): Promise<void> {
+  // V8 would collect this thread's large heap on all cores once it is idle, which is in the middle of some event.
+  setFlagsFromString('--memory-reducer-gc-count=0');
   const chosen = chosenScenes(effort.only);
   const mixOf = mixesOf(effort.hurry);
   const thread = new Piscina({ filename: join(import.meta.dirname, 'load-thread.ts'), minThreads: 1, maxThreads: 1 });
