@@ -36,6 +36,7 @@ export class ReceivedFile {
         const headLength = Math.min(headBytes, payload.receivedBytes);
         if (this.head.length < headLength) this.head = Buffer.concat([this.head, ...pieces], headLength);
         await writeAll(file, pieces);
+        if (!payload.isWhole) for (const piece of pieces) connection.recycle(piece);
         this.arrival.note(payload.receivedBytes);
       }
       this.arrival.end();
