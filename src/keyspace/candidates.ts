@@ -242,10 +242,10 @@ export class Candidates {
     words[Word.walkSlot] = words[Word.walkPosition] = words[Word.asideSlot] = 0;
   }
 
-  /** Updates some hundred keys. */
-  walkOn(): void {
+  /** Updates about so many keys. */
+  walkOn(keyCount: number = keysPerStep): void {
     const words = this.#words;
-    for (let left = keysPerStep; left > 0 && this.isIncomplete; left--) {
+    for (let left = keyCount; left > 0 && this.isIncomplete; left--) {
       const db = words[Word.walkDb]! - 1;
       const slot = this.#keys.nextUsedSlot(db, words[Word.walkSlot]!);
       const position = slot === words[Word.walkSlot] ? words[Word.walkPosition]! >>> 0 : 0;

@@ -37,6 +37,7 @@ export interface JobParts {
 }
 
 const blocksPerPiece = 256;
+const keysPerPiece = 32;
 /** A worker expires keys once nobody has for so long: less than its period, and more than a door's (door-upkeep.ts). */
 const expiryRestMs = 75;
 /** A step of expiry may have to wait for a log that has less room. */
@@ -154,7 +155,7 @@ export class ShardJobs {
   #listCandidates(step: Step): boolean {
     const { candidates } = this.#keyspace;
     this.#shard.memory.limits.report(this.#keyspace);
-    do candidates.walkOn();
+    do candidates.walkOn(keysPerPiece);
     while (candidates.isIncomplete && !step.isOver);
     return candidates.isIncomplete;
   }
