@@ -1,5 +1,5 @@
 /**
- * The threads that compress for a snapshot's thread. That starts them itself, so no door spends time on it, and on Linux
+ * The threads that compress for a snapshot's thread. It starts them itself, which costs no door any time. On Linux
  * they have its low priority from their first instruction on. A snapshot does without those that cannot start.
  */
 import type { Piscina } from 'piscina';
@@ -33,7 +33,7 @@ export class PackingThreads {
     return this.#ready.length;
   }
 
-  /** Counts bytes that are to be compressed. Starts a thread if all are busy, and background work has `cores` for it. */
+  /** Counts bytes to compress. Starts a thread if all are busy, and background work has `cores` for it. */
   noteWork(bytes: number, cores: number): void {
     this.#bytesSinceStart += bytes;
     if (this.#bytesSinceStart < bytesPerPackingThread || this.#ready.some(({ batchCount }) => batchCount === 0)) return;
