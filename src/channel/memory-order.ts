@@ -1,7 +1,8 @@
 /**
  * Shared words that tell a thread what it may expect in other memory have to be read and written in program order. For integers `Atomics`
  * does that. It has nothing for floats, and its 64-bit integers allocate. A plain access will not do: arm64 may move it past other reads and
- * writes, and x64 may move a write past a later read. So such floats lie in `OrderedFloats`, which orders each access as `Atomics` would.
+ * writes, and x64 may move a write past a later read. So such floats lie in `OrderedFloats`,
+ * which orders each access as `Atomics` would.
  *
  * V8 does not inline `Atomics`: each call takes over a hundred instructions. So a flag that says nothing about other memory is read plainly
  * under a shard's lock, which has ordered the read already.

@@ -54,7 +54,8 @@ export class CommandRecords {
     if (command.kind === 'large') return commandLogs[command.log].add(command.atMs, command.bytes, command, client);
     const { id, isForSlowLog, isForMonitor, atMs, us } = command;
     if (isForMonitor) observer.latency.add(latencyEventOf(id), us / 1000, atMs);
-    if (isForSlowLog && (flagsOf[id]! & CommandFlag.skip_slowlog) === 0) commandLogs.slow.add(atMs, us, command, client);
+    if (!isForSlowLog || (flagsOf[id]! & CommandFlag.skip_slowlog) !== 0) return;
+    commandLogs.slow.add(atMs, us, command, client);
   }
 
   #noteChange({ id, details, connection, number }: ChangeReport): void {
