@@ -1,5 +1,6 @@
 /** The way into a rehearsal, whose code is loaded only if there is one. */
 import { performance } from 'node:perf_hooks';
+import { uncounted } from '../../base/busy-share.ts';
 import type { Logger } from '../../base/logger.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
 import type { Model } from './scratch-node.ts';
@@ -41,7 +42,7 @@ async function run(model: Model, logger: Logger, isOver: () => boolean): Promise
   const fromMs = performance.now();
   try {
     const { rehearse } = await import('./rehearse.ts');
-    const { exchangeCount, problems } = await rehearse(model, isOver);
+    const { exchangeCount, problems } = await uncounted(() => rehearse(model, isOver));
     logger.debug('Rehearsed', { exchangeCount, problems, ms: Math.round(performance.now() - fromMs) });
   } catch (error) {
     logger.warning('The rehearsal has failed, so the first requests will be slower', { error });

@@ -16,8 +16,11 @@ export interface Outcome {
   readonly problems: readonly unknown[];
 }
 
-/** The number of rounds for each act, pass by pass. In a round, some clients send an exchange each. */
-const passes = [4, 16, 64, 64];
+/**
+ * The number of rounds for each act, pass by pass. In a round, some clients send an exchange each. The last two passes
+ * bring the common path to V8's top tier (src/node-options.txt).
+ */
+const passes = [4, 16, 64, 64, 256, 512];
 const clientCount = 10;
 const mixLength = 400;
 /** A scratch node that has not answered in so many turns is given up. The real node may take any time between two. */

@@ -1,5 +1,6 @@
 /** Whole rehearsals, which a server on a busy machine cuts short. Their scratch workers open channels of node:worker_threads. */
 import { expect, test } from 'vitest';
+import { usedUs } from '../../../src/base/busy-share.ts';
 import { advanceClocks, Clock } from '../../../src/base/clock.ts';
 import { Control, Setting } from '../../../src/channel/control.ts';
 import { Counter, ShardStats } from '../../../src/channel/shard-stats.ts';
@@ -8,7 +9,7 @@ import { valueLimits } from '../../../src/keyspace/value-limits.ts';
 import { rehearsalMs } from '../../../src/server/rehearsal/rehearsal-time.ts';
 import { rehearseFor } from '../../../src/server/rehearsal/rehearse-for.ts';
 import { rehearse } from '../../../src/server/rehearsal/rehearse.ts';
-import { longOnly } from '../../support/long-run.ts';
+import { isLong, longOnly } from '../../support/long-run.ts';
 
 function modelOf(changes: Partial<ConfigValues>) {
   const values = { ...defaultValues(), ...changes };
@@ -26,7 +27,8 @@ test.each<[string, Partial<ConfigValues>]>([
   ['a cluster with synchronous replication', { shards: 16, 'cluster-enabled': true, 'sync-replication': 'yes' }],
   ...longOnly<[string, Partial<ConfigValues>]>(['a lone server', { shards: 16 }], ['one shard', { shards: 1 }]),
 ])('all commands of a rehearsal are answered without an error: %s', async (_, changes) => {
-  const { exchangeCount, problems } = await rehearse(modelOf(changes), () => false);
+  let looks = 0;
+  const { exchangeCount, problems } = await rehearse(modelOf(changes), () => !isLong && ++looks > 1000);
   expect(problems).toEqual([]);
   expect(exchangeCount).toBeGreaterThan(5000);
 });
@@ -41,16 +43,19 @@ test("a rehearsal ends when its time is over, and leaves the thread with the rea
   expect(model.control.settings[Setting.clock]).toBe(0);
 });
 
-test('a rehearsal goes on beyond its time, until the door has clients', async () => {
+test('a rehearsal goes on beyond its time, until the door has clients, and is no load', async () => {
   const stats = ShardStats.create(1, 1);
   const logged = Promise.withResolvers<{ exchangeCount: number }>();
   const logger = { debug: (_: string, fields: never) => logged.resolve(fields), warning: logged.reject };
   await rehearseFor(1, modelOf({ shards: 1 }), stats, logger as never);
+  const beforeUs = usedUs();
   for (let turns = 0; turns < 60; turns++) await new Promise(setImmediate);
+  expect(usedUs()).toBe(beforeUs);
   stats.add(Counter.directCommands, 100);
   const { exchangeCount } = await logged.promise;
   expect(exchangeCount).toBeGreaterThan(30);
   expect(exchangeCount).toBeLessThan(2000);
+  await expect.poll(usedUs).toBeGreaterThan(beforeUs);
 });
 
 const msOf = (changes: Partial<ConfigValues>, isAtStart = true) =>

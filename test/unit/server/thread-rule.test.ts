@@ -67,7 +67,7 @@ test.each([
   ['a turn for each request', 85, 1600, 1200, false],
   ['two clients with deep pipelines', 98, 200, 200, true],
   ['full turns, on a host that steals time', 80, 6000, 200, true],
-  ['a rehearsal', 100, 0, 100, false],
+  ['messages to send, but no requests', 100, 0, 100, false],
 ])('whether requests queue at a door with %s', (_, cpuMs, readCount, turnCount, expected) => {
   expect(hasQueue({ elapsedMs: 100, cpuMs, lockWaitMs: 0, readCount, turnCount })).toBe(expected);
 });
