@@ -76,7 +76,7 @@ export function reportSecondCore(rows: readonly Row[], report: Report): void {
     'The predicted gain is that on two full cores, times the speed that a core keeps here while another is busy. ' +
       'The columns of cores are computed, not measured: they tell how many such peers one node could replace. Both ' +
       `sides get ${assumed.kernelUs} µs an exchange for sockets, and a contended cache line takes ` +
-      `${assumed.lineUs * 1000} ns ([method](../../docs/performance.md#the-model)).`,
+      `${assumed.lineUs * 1000} ns ([method](../../docs/internals/cores-model.md)).`,
   );
   addTable(rows, 'modelled', report);
   const missed = rows.filter(({ isPredicted }) => !isPredicted).map(({ load }) => `\`${load.name}\``);
