@@ -35,7 +35,8 @@ test('the examples of the manual and of --help are accepted', () => {
   const blocks = pages.flatMap((page) => page.match(/```(?:sh|console)\n[^]*?```/g) ?? []);
   const text = [...blocks, programHelp(sections)].join('\n').replaceAll(/ *\\\n */g, ' ');
   const example = new RegExp(`(?<=^[$ ]*tessera |cli\\.sh )(?:${firstWords.join('|')}) .*?(?= [ #|>&$…]|$)`, 'gm');
-  const lines = text.match(example)!.map((line) => line.replaceAll(/:P(?:ORT)?\b/g, ':7000'));
+  const filledIn = text.replaceAll(/:P(?:ORT)?\b/g, ':7000').replaceAll('$BEFORE', '1767225600');
+  const lines = filledIn.match(example)!;
   expect(lines.length).toBeGreaterThan(50);
   expect(refusalsOf(lines)).toEqual([]);
 });
