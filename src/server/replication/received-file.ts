@@ -23,6 +23,10 @@ export class ReceivedFile {
     this.whole.catch(() => undefined);
   }
 
+  readonly #blameDisk = (cause: Error): never => {
+    throw new Error(`${cause.message}: this replica's disk does not take the data set in ${this.path}`, { cause });
+  };
+
   async #receive(connection: PrimaryConnection, payload: Payload): Promise<void> {
     const file = await fileSystem().open(this.path, 'w', 0o600);
     try {
@@ -35,7 +39,7 @@ export class ReceivedFile {
         } while (connection.hasMore && !payload.isWhole);
         const headLength = Math.min(headBytes, payload.receivedBytes);
         if (this.head.length < headLength) this.head = Buffer.concat([this.head, ...pieces], headLength);
-        await writeAll(file, pieces);
+        await writeAll(file, pieces).catch(this.#blameDisk);
         if (!payload.isWhole) for (const piece of pieces) connection.recycle(piece);
         this.arrival.note(payload.receivedBytes);
       }
