@@ -34,7 +34,7 @@ export async function runDoor(task: DoorThreadTask): Promise<void> {
   }
   freeStartGarbage();
   const model = { values, commandNames: shards.commandNames, control, wire };
-  const endRehearsal = await rehearseFor(task.rehearsalMs, model, thread.stats, logger);
+  const endRehearsal = await rehearseFor(task.rehearsalMs, model, thread, logger);
   if (task.rehearsalMs > 0) door.links.direct?.prepareScripts(scriptsMsMax);
   watchGarbageCollection(thread.stats);
   // The main thread may be waiting for an answer, where it hears of nothing else.

@@ -1,5 +1,6 @@
 /** The way into a rehearsal, whose code is loaded only if there is one. */
 import { performance } from 'node:perf_hooks';
+import { setTimeout as delay } from 'node:timers/promises';
 import { uncounted } from '../../base/busy-share.ts';
 import type { Logger } from '../../base/logger.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
@@ -8,6 +9,12 @@ import type { Model } from './scratch-node.ts';
 /** Ends what is left of a rehearsal. */
 export type EndRehearsal = () => Promise<void>;
 
+export interface RealDoor {
+  readonly stats: ShardStats;
+  readonly door: { readonly loading: boolean };
+}
+
+const lookMs = 20;
 /** With so many commands on data the door is in use. Fewer may be a probe's. */
 const commandsMax = 16;
 
@@ -18,7 +25,7 @@ const commandsMax = 16;
 export async function rehearseFor(
   forMs: number,
   model: Model,
-  stats: ShardStats,
+  { stats, door }: RealDoor,
   logger: Logger,
 ): Promise<EndRehearsal | undefined> {
   if (forMs === 0) return undefined;
@@ -27,10 +34,15 @@ export async function rehearseFor(
   const commandsBefore = countCommands();
   const timeOver = Promise.withResolvers<void>();
   let isEnded = false;
-  const done = run(model, logger, () => {
+  const isOver = (): boolean => {
     if (performance.now() > endMs) timeOver.resolve();
     return isEnded || Math.abs(countCommands() - commandsBefore) >= commandsMax;
-  });
+  };
+  // The long passes would keep V8's compiler from the code that loads.
+  const giveWay = async (): Promise<void> => {
+    while (performance.now() > endMs && !isOver() && door.loading) await delay(lookMs);
+  };
+  const done = run(model, logger, isOver, giveWay);
   await Promise.race([done, timeOver.promise]);
   return () => {
     isEnded = true;
@@ -38,11 +50,11 @@ export async function rehearseFor(
   };
 }
 
-async function run(model: Model, logger: Logger, isOver: () => boolean): Promise<void> {
+async function run(model: Model, logger: Logger, isOver: () => boolean, giveWay: () => Promise<void>): Promise<void> {
   const fromMs = performance.now();
   try {
     const { rehearse } = await import('./rehearse.ts');
-    const { exchangeCount, problems } = await uncounted(() => rehearse(model, isOver));
+    const { exchangeCount, problems } = await uncounted(() => rehearse(model, isOver, giveWay));
     logger.debug('Rehearsed', { exchangeCount, problems, ms: Math.round(performance.now() - fromMs) });
   } catch (error) {
     logger.warning('The rehearsal has failed, so the first requests will be slower', { error });

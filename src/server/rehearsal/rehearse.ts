@@ -21,15 +21,17 @@ export interface Outcome {
  * bring the common path to V8's top tier (src/node-options.txt).
  */
 const passes = [4, 16, 64, 64, 256, 512];
+const shortRoundsMax = 64;
 const clientCount = 10;
 const mixLength = 400;
 /** A scratch node that has not answered in so many turns is given up. The real node may take any time between two. */
 const turnsMax = 100_000;
 
-export async function rehearse(model: Model, isOver: () => boolean): Promise<Outcome> {
+/** Each act of the last two passes waits for `giveWay` first. */
+export async function rehearse(model: Model, isOver: () => boolean, giveWay?: () => Promise<void>): Promise<Outcome> {
   const rehearsal = new Rehearsal(model, isOver);
   try {
-    return await rehearsal.run();
+    return await rehearsal.run(giveWay);
   } finally {
     await rehearsal.close();
   }
@@ -69,13 +71,14 @@ class Rehearsal {
     ];
   }
 
-  async run(): Promise<Outcome> {
+  async run(giveWay?: () => Promise<void>): Promise<Outcome> {
     for (const mode of this.#lasting) mode.begin();
     await this.#switchTo([]);
     for (let i = 0; i < clientCount; i++) this.#clients.push(this.#node.connect());
     for (const exchange of this.#exchanges.fill()) await this.#exchange(this.#clients[0]!, exchange);
     await this.#exchange(this.#clients[1]!, this.#exchanges.of(['HELLO', 3]));
     for (const [modes, roundCount] of passes.flatMap((count) => this.#acts.map((act) => [act, count] as const))) {
+      if (roundCount > shortRoundsMax) await giveWay?.();
       if (this.#isOver()) break;
       await this.#switchTo(modes);
       await this.#visit(roundCount);

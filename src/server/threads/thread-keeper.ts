@@ -60,7 +60,7 @@ export class ThreadKeeper {
 
   /** Resolves when the threads run that the node begins with, and those that serve clients have rehearsed. */
   async open(wire: Wire | undefined): Promise<void> {
-    const { config, logger, pool, stats } = this.#host;
+    const { config, logger, pool } = this.#host;
     const follow = async (): Promise<void> => {
       const { 'io-threads-always-active': wantsAll } = config.values;
       await Promise.all([
@@ -74,7 +74,7 @@ export class ThreadKeeper {
     if (this.#doors.count > 1) return;
     const { values, commandNames } = config;
     const model = { values, commandNames, control: pool.control, wire };
-    this.#endRehearsal = await rehearseFor(rehearsalMs(values, true), model, stats, logger);
+    this.#endRehearsal = await rehearseFor(rehearsalMs(values, true), model, this.#host, logger);
   }
 
   /** Resolves when no thread starts or ends any more, and no client moves. */

@@ -47,7 +47,7 @@ test('a rehearsal goes on beyond its time, until the door has clients, and is no
   const stats = ShardStats.create(1, 1);
   const logged = Promise.withResolvers<{ exchangeCount: number }>();
   const logger = { debug: (_: string, fields: never) => logged.resolve(fields), warning: logged.reject };
-  await rehearseFor(1, modelOf({ shards: 1 }), stats, logger as never);
+  await rehearseFor(1, modelOf({ shards: 1 }), { stats, door: { loading: false } }, logger as never);
   const beforeUs = usedUs();
   for (let turns = 0; turns < 60; turns++) await new Promise(setImmediate);
   expect(usedUs()).toBe(beforeUs);
@@ -56,6 +56,22 @@ test('a rehearsal goes on beyond its time, until the door has clients, and is no
   expect(exchangeCount).toBeGreaterThan(30);
   expect(exchangeCount).toBeLessThan(2000);
   await expect.poll(usedUs).toBeGreaterThan(beforeUs);
+});
+
+test.runIf(isLong)('the long passes of a rehearsal wait while data loads', async () => {
+  const [logged, waited] = [Promise.withResolvers<{ exchangeCount: number }>(), Promise.withResolvers<void>()];
+  const logger = { debug: (_: string, fields: never) => logged.resolve(fields), warning: logged.reject };
+  let looks = 0;
+  const door = {
+    get loading() {
+      if (++looks === 5) waited.resolve();
+      return true;
+    },
+  };
+  const end = await rehearseFor(1, modelOf({ shards: 1 }), { stats: ShardStats.create(1, 1), door }, logger as never);
+  await waited.promise;
+  await end!();
+  expect((await logged.promise).exchangeCount).toBeLessThan(6000);
 });
 
 const msOf = (changes: Partial<ConfigValues>, isAtStart = true) =>
