@@ -117,12 +117,12 @@ it.runIf(isLong)('waits at SIGTERM for a replica that is catching up, and hands 
   await replica.kill();
   // The replica is kept from its data until the primary has begun to stop.
   await ask(primary, 'SET', 'a', '1');
-  await ask(primary, 'CONFIG', 'SET', 'repl-diskless-sync-delay', '600');
+  await ask(primary, 'DEBUG', 'HOLD-SHARD', 0, 1);
   const back = await restart(replica);
-  await until('the replica waits for its data', async () => String(await ask(primary, 'INFO', 'replication')).includes('state=wait_bgsave'));
+  await until('the replica waits for its data', async () => String(await ask(primary, 'INFO', 'replication')).includes('slave0:'));
   process.kill(primary.pid, 'SIGTERM');
   await until('the primary waits', () => primary.log.includes('Waiting for a replica to be in sync'));
-  await ask(primary, 'CONFIG', 'SET', 'repl-diskless-sync-delay', '0');
+  await ask(primary, 'DEBUG', 'HOLD-SHARD', 0, 0);
   await primary.exited;
   expect(await served([back, witness], 'GET', 'a')).toBe('1');
 });

@@ -73,12 +73,10 @@ it.runIf(isLong && canLimitFiles)('does not replace a backup for which the disk 
   const [primary, second, third] = await settled(await Promise.all(ports.map((port) => startMember(port, ports, config, { shards: 1 })))) as [Server, Server, Server];
   await ask(primary, 'MSET', 'a', 1, 'b', 2);
 
-  // The sync waits until the disk is full.
+  // The disk is full before the process has got to its sync.
   await third.kill();
-  await ask(primary, 'CONFIG', 'SET', 'repl-diskless-sync-delay', 600);
-  const restored = await restart(third, { dir: dirWith(backup) });
+  const restored = await restart(third, { dir: dirWith(backup), awaitReady: false });
   limitFiles(restored, 50_000);
-  await ask(primary, 'CONFIG', 'SET', 'repl-diskless-sync-delay', 0);
   await until('it tells why it does not copy the data', () => /the 1 keys here are from a backup.*cannot be kept in .*Make room/.test(restored.log));
   expect(await ask(restored, 'INFO', 'keyspace')).toContain('db0:keys=1,');
   expect(keptBy(restored)).toEqual([]);
