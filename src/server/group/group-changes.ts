@@ -110,7 +110,8 @@ export class GroupChanges {
     if (this.#parts.member.role !== 'leading') return;
     const { values } = this.#host.config;
     const replicas = (): MemberView[] => this.#parts.group.view().members.filter(({ role, isReachable, isEligible }) => role === 'replica' && isReachable && isEligible !== false)
-      .filter(({ name }) => !this.#isGone(name));
+      // A restarted replica can ask for the data before the link to it works again.
+      .filter(({ name }) => !this.#isGone(name) || this.#parts.replication.sync.primary?.isConnected(name) === true);
     const isOver = (): boolean => this.#parts.member.role !== 'leading' || replicas().length === 0 || replicas().some(({ isInSync }) => isInSync);
     if (!isOver()) this.#host.logger.notice('Waiting for a replica to be in sync before shutting down');
     await this.#until(isOver, (values['shutdown-timeout'] * 1000) / values['group-timeout']);

@@ -103,6 +103,11 @@ export class SyncPrimary {
     return Object.fromEntries(this.#replicas().map(({ syncName, acknowledged }) => [syncName, Math.max(0, offset - acknowledged)]));
   }
 
+  /** Whether a replica is connected, even if it still waits for its data. */
+  isConnected(name: string): boolean {
+    return [...this.#feed.replicas].some(({ syncName }) => syncName === name);
+  }
+
   /** Whether a replica has just said that its disk is not slow. One that waits for its disk says nothing. */
   hasFastDisk(name: string, mayBeSilent = false): boolean {
     const sinceMs = mayBeSilent ? -Infinity : this.#host.clock.uptimeMs() - this.#term.timeoutMs;
