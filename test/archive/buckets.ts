@@ -34,6 +34,7 @@ export interface Proxy {
   readonly endpoint: string;
   readonly requests: IncomingMessage[];
   fault: (request: IncomingMessage) => Fault | undefined;
+  delayMs: (request: IncomingMessage) => number;
 }
 
 let minioPort: Promise<number> | undefined;
@@ -63,7 +64,7 @@ export function makeDirectoryBucket(): Bucket & { readonly directory: string } {
 export async function openProxy(): Promise<Proxy> {
   const port = await (minioPort ??= startMinio());
   const proxy: Proxy = {
-    requests: [], fault: () => undefined,
+    requests: [], fault: () => undefined, delayMs: () => 0,
     endpoint: await serve((asked, answer) => {
       const fault = proxy.fault(asked);
       proxy.requests.push(asked);
@@ -72,7 +73,8 @@ export async function openProxy(): Promise<Proxy> {
       const passed = request({ host: '127.0.0.1', port, method: asked.method, path: asked.url, headers: asked.headers }, (given) =>
         (fault === 'lose' ? given.resume().on('end', () => asked.socket.destroy()) : given.pipe(answer.writeHead(given.statusCode!, given.headers))));
       answer.on('close', () => answer.writableEnded || passed.destroy());
-      return void asked.pipe(passed.on('error', () => asked.socket.destroy()));
+      passed.on('error', () => asked.socket.destroy());
+      return void setTimeout(() => asked.pipe(passed), proxy.delayMs(asked));
     }),
   };
   return proxy;

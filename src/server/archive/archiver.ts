@@ -51,11 +51,11 @@ class Archiver implements ArchivePart {
   readonly stopSteps: Readonly<Record<'first' | 'last', readonly ShutdownStep[]>> = {
     first: [{
       name: 'upload to the archive', timeoutMs: claimMsMax + 2 * flushMsMax,
-      isProgressing: () => this.#flushTo > 0, run: () => this.#flush(),
+      isProgressing: () => this.#isFlushing, run: () => this.#flush(),
     }],
     last: [{
       name: 'upload the last writes to the archive', timeoutMs: 2 * flushMsMax,
-      isProgressing: () => this.#flushTo > 0, run: () => this.#close(),
+      isProgressing: () => this.#isFlushing, run: () => this.#close(),
     }],
   };
   readonly #host: Surroundings;
@@ -77,6 +77,7 @@ class Archiver implements ArchivePart {
   #isRestoring = false;
   #failure: Error | undefined;
   #loggedFailure = '';
+  #isFlushing = false;
   #flushTo = 0;
   #uploadedBytes = 0;
   #uploadedAtMs: number | undefined;
@@ -150,19 +151,26 @@ class Archiver implements ArchivePart {
     const startMs = clock.uptimeMs();
     if (!this.#isLeading()) return;
     await this.#replication.settle();
+    this.#isFlushing = true;
     this.#flushTo = Math.min(this.#replication.history.offset, this.#commitOffset());
     this.#tape.noteSettings(this.#settings.text());
     const isDone = (): boolean => this.#keeper?.uploader.isGrounded === true && this.#keeper.uploader.offset >= this.#flushTo
       && this.#keeper.uploader.hasSettings;
     const mayCome = (): boolean => this.#failure === undefined && this.#isLeading() && (!this.#isClosing || this.#keeper !== undefined);
-    let uploadedTo = this.#keeper?.uploader.offset ?? 0;
+    let progress = this.#flushProgress;
     for (let sinceMs = startMs; !isDone() && mayCome() && clock.uptimeMs() < sinceMs + flushMsMax; await delay(lookMs / 10)) {
       if (this.#claim.isWaiting) sinceMs = Math.min(clock.uptimeMs(), startMs + claimMsMax);
-      const offset = Math.min(this.#flushTo, this.#keeper?.uploader.offset ?? 0);
-      if (offset > uploadedTo) [uploadedTo, sinceMs] = [offset, clock.uptimeMs()];
+      if (this.#flushProgress > progress) [progress, sinceMs] = [this.#flushProgress, clock.uptimeMs()];
     }
     if (this.#isClosing && !isDone()) logger.warning('The last writes are not in the archive');
-    this.#flushTo = 0;
+    [this.#isFlushing, this.#flushTo] = [false, 0];
+  }
+
+  /** A long first snapshot is only waited for behind the handover and the local save, which a SIGKILL must not cost. */
+  get #flushProgress(): number {
+    const uploader = this.#keeper?.uploader;
+    if (uploader === undefined) return 0;
+    return Math.min(this.#flushTo, uploader.offset) + (this.#isClosing ? uploader.snapshotBytes : 0);
   }
 
   /** Once the node's last commands are executed, no term or snapshot is begun, which would open the stream again. */

@@ -46,6 +46,8 @@ export class Uploader {
   isGrounded: boolean;
   /** The offset behind the last write that is uploaded, as far as is known. */
   changedTo = 0;
+  /** The most bytes that one attempt at a snapshot has uploaded. */
+  snapshotBytes = 0;
   readonly #parts: UploaderParts;
   readonly #backlog: Backlog | undefined;
   readonly #memory = sharedBytes();
@@ -162,6 +164,7 @@ export class Uploader {
         if (this.isOver) return undefined;
         onUploaded(await vault.put(partName(name, partCount++), {}, part));
         bytes += part.length;
+        this.snapshotBytes = Math.max(this.snapshotBytes, bytes);
       }
       for (this.#awaitedTo = at.offset; this.#done.offset < at.offset; await delay(lookMs)) if (this.isOver) return undefined;
       // From here on the parts stay, since a manifest that seems to fail may arrive.
