@@ -34,6 +34,7 @@ import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { ClientEviction } from './doors/client-eviction.ts';
 import { checkClusterDirectives } from './cluster/cluster-directives.ts';
 import { listenToBell, openWire } from './open-wire.ts';
+import { watchSync } from './persistence/sync-progress.ts';
 import { SecretWatch } from './secret-watch.ts';
 import { makeServer, type Server } from './server.ts';
 import { followSettings } from './settings.ts';
@@ -164,7 +165,9 @@ export async function openServer(
     doors.delegation?.tick();
     collectYoungGarbage();
   }, samplePeriodMs);
-  const sync = { name: 'sync the append only files', timeoutMs: 60_000, run: () => persistence.sync() };
+  const syncStep = (name: string, run: () => Promise<void>): ShutdownStep =>
+    ({ name, timeoutMs: 60_000, isProgressing: watchSync(pool.effectLogs), run });
+  const sync = (): ShutdownStep => syncStep('sync the append only files', () => persistence.sync());
   const closeListeners = {
     name: 'close the listeners',
     timeoutMs: 5000,
@@ -181,18 +184,18 @@ export async function openServer(
   return {
     server,
     stopSteps: (isForced) => abandonsScript(server) ? [
-      { ...sync, mustSucceed: !isForced },
+      { ...sync(), mustSucceed: !isForced },
       { name: 'log the busy script', timeoutMs: 100, run: () => logger.warning(abandonedScriptLine) },
       closeListeners,
       refuseCommands,
       // Other shards have taken writes meanwhile.
-      sync,
+      sync(),
       ...flushLogs,
     ] : [
       ...archiver?.stopSteps.first ?? [],
       ...leavingSteps(server, isForced),
       { name: 'pass the last commands on to the primary', timeoutMs: 5000, run: () => groupClients?.drain() },
-      { ...sync, mustSucceed: !isForced },
+      { ...sync(), mustSucceed: !isForced },
       { name: 'save the DB on disk', timeoutMs: savingMsMax, mustSucceed: !isForced, run: () => persistence.saves.saveBeforeEnd() },
       closeListeners,
       { name: 'keep the threads as they are', timeoutMs: 10_000, run: () => threads.stop() },
@@ -217,7 +220,7 @@ export async function openServer(
         isProgressing: asLongAs(() => persistence.compaction.isRunning, isForced),
       },
       { name: 'stop the shards', timeoutMs: 10_000, run: () => node.workers.stop() },
-      { name: 'close the append only files', timeoutMs: 60_000, run: () => persistence.stop() },
+      syncStep('close the append only files', () => persistence.stop()),
       { name: 'keep the place in replication', timeoutMs: 5000, run: () => replication.end.keep() },
       { name: 'close the connections', timeoutMs: 5000, run: async () => { await doors.ask('closeAll'); } },
       { name: 'end the I/O threads', timeoutMs: 5000, run: () => doors.stop() },
