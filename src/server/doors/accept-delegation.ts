@@ -35,9 +35,13 @@ interface Delegate {
 
 /** A switch for our tests, with which doors accept at any rate. */
 const isForced = process.env['TESSERA_DOORS_ACCEPT'] === 'yes';
-/** Doors accept once so many connections end in a tick, for each door and at most, and until half as many do. A connection wakes all idle doors. */
+/** Doors accept once so many connections end in a tick, for each door and at most. A connection wakes all idle doors. */
 const closedPerDoor = 100;
 const closedMax = 800;
+/** The same for a single door, beside which no other is woken. */
+const closedAtLoneDoor = 20;
+/** They stop once under half as many have ended for so many ticks, so that the next burst finds them accepting. */
+const calmTicksMin = 50;
 /** The weight of the last tick in the mean rate. */
 const smoothing = 0.2;
 
@@ -49,6 +53,7 @@ export class AcceptDelegation {
   #acceptedCount = 0;
   #closedBefore = 0;
   #closedPerTick = 0;
+  #calmTicks = 0;
 
   constructor(parts: DelegationParts) {
     this.#parts = parts;
@@ -58,12 +63,15 @@ export class AcceptDelegation {
   tick(): void {
     const { clients, active } = this.#parts;
     this.look();
-    const threshold = isForced ? 0 : Math.min(closedPerDoor * active().length, closedMax);
+    const { length: doorCount } = active();
+    const usual = doorCount === 1 ? closedAtLoneDoor : Math.min(closedPerDoor * doorCount, closedMax);
+    const threshold = isForced ? 0 : usual;
     // A large pool that closes at once is no reason.
     const closedCount = Math.min(clients.closedCount - this.#closedBefore, 2 * threshold);
     this.#closedBefore = clients.closedCount;
     this.#closedPerTick += smoothing * (closedCount - this.#closedPerTick);
-    if (this.#closedPerTick < threshold / 2) this.end();
+    this.#calmTicks = this.#closedPerTick < threshold / 2 ? this.#calmTicks + 1 : 0;
+    if (this.#calmTicks >= calmTicksMin) this.end();
     else if (this.#closedPerTick >= threshold && this.#delegates.length === 0 && this.#isAllowed()) this.#begin();
   }
 
