@@ -24,6 +24,7 @@ export function popOrWait(call: Call, timeoutMs: number, { first, end, type, fin
     if (call.host.waits.claim()) pop(i, entry);
     return;
   }
-  const waits = Array.from({ length: end - first }, (_, i) => ({ key: first + i, type, words: about(first + i) }));
+  const waits = [];
+  for (let key = first; key < end; key++) waits.push({ key, type, words: about(key) });
   if (!call.host.waits.begin(timeoutMs, waits)) call.reply.nilArray();
 }
