@@ -15,7 +15,7 @@ const incidentSeconds = 60;
 const certificateDaysMin = 14;
 const seeLog = 'The log of the server says why.';
 const clientsAdvice = 'Close leaked connections, or raise maxclients.';
-const linkAdvice = `Check the primary, the network and masterauth. ${seeLog}`;
+const linkAdvice = `Check the primary, the network, masterauth and this node's disk. ${seeLog}`;
 
 export function nodeProblems(info: Fields): Problem[] {
   const rejections = (info.get('rejecting_commands') ?? '').split(',');
