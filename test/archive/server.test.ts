@@ -187,7 +187,7 @@ test.runIf(isLong)('a standby that has loaded nothing is promoted only once it h
   expect(JSON.stringify(await ask(standby, 'REPLICAOF', 'NO', 'ONE'))).toContain('has not loaded the archive (there is no directory');
   expect(await ask(standby, 'CONFIG', 'GET', 'archive-standby')).toEqual(['archive-standby', 'yes']);
   bucket.setDown(false);
-  await inState(standby, 'standby');
+  await until('it has loaded the archive', async () => await ask(standby, 'GET', 'a') === '1');
   bucket.setDown(true);
   await inState(standby, 'failing');
   expect([await ask(standby, 'REPLICAOF', 'NO', 'ONE'), await ask(standby, 'INCR', 'a')]).toEqual(['OK', 2]);

@@ -36,6 +36,8 @@ export class ArchiveSource implements PrimarySource {
   /** A replica that is loading only says that its link has gone, and this says why. */
   #linkError: Error | undefined;
   #applied: Point | undefined;
+  /** Whether a link that has ended had got past its snapshot. One that ends during the load leaves no data. */
+  #wasConnected = false;
   #lookedAtMs = -Infinity;
   /** The uptime at which a promotion was asked for. */
   #hurriedAtMs = -Infinity;
@@ -55,8 +57,11 @@ export class ArchiveSource implements PrimarySource {
 
   /** Whether all that has been sent is executed. */
   get isApplied(): boolean {
-    const { following, history } = this.#host.replication.figures();
-    return following?.state === 'connected' && history.offset === this.sent?.point.offset;
+    return this.#isConnected && this.#host.replication.figures().history.offset === this.sent?.point.offset;
+  }
+
+  get #isConnected(): boolean {
+    return this.#host.replication.figures().following?.state === 'connected';
   }
 
   /** The last point that was found to be executed. */
@@ -73,6 +78,7 @@ export class ArchiveSource implements PrimarySource {
 
   onEnd(error: Error): void {
     const { message } = this.#linkError ?? error;
+    this.#wasConnected ||= this.#isConnected;
     if (message === newTerm) this.#lookedAtMs = -Infinity;
     else this.failure = message;
   }
@@ -90,7 +96,10 @@ export class ArchiveSource implements PrimarySource {
       const isOwed = (this.sent?.lookedAtMs ?? -Infinity) < askedAtMs;
       if (isOwed && history.offset > offset) [offset, movedAtMs] = [history.offset, clock.uptimeMs()];
     }
-    if (this.isOnlySource && this.sent === undefined) throw new PromotionRefusal(standbyWithoutData(this.failure || 'it is still reading it'));
+    const isLoaded = this.sent !== undefined && (this.#wasConnected || this.#isConnected);
+    if (this.isOnlySource && !isLoaded) {
+      throw new PromotionRefusal(standbyWithoutData(this.failure || 'it is still reading it'));
+    }
     Object.assign(values, { 'archive-standby': false });
     await this.onPromotion();
   }
