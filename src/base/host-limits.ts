@@ -22,17 +22,18 @@ export type ReadText = (path: string) => string;
 
 const validMs = 2000;
 
-let known: HostLimits | undefined;
-/** Infinity on a system without control groups. */
-let validUntilMs = 0;
+/** `untilMs` is Infinity on a system without control groups. */
+let known: { readonly limits: HostLimits; readonly untilMs: number } | undefined;
 
 export function hostLimits(): HostLimits {
-  if (known !== undefined && (validUntilMs === Infinity || performance.now() < validUntilMs)) return known;
+  if (known !== undefined && (known.untilMs === Infinity || performance.now() < known.untilMs)) return known.limits;
   const hasGroups = readText('/proc/self/cgroup') !== '';
-  validUntilMs = hasGroups || known !== undefined ? performance.now() + validMs : Infinity;
+  const untilMs = hasGroups || known !== undefined ? performance.now() + validMs : Infinity;
   // A process that is out of file descriptors can read nothing, but still has its limits.
-  if (known !== undefined && !hasGroups) return known;
-  return (known = limitsWithin({ cores: availableParallelism(), memoryBytes: totalmem() }, readText));
+  const kept = hasGroups ? undefined : known?.limits;
+  const limits = kept ?? limitsWithin({ cores: availableParallelism(), memoryBytes: totalmem() }, readText);
+  known = { limits, untilMs };
+  return limits;
 }
 
 /** Returns what the system leaves to this process of a machine. */

@@ -122,8 +122,8 @@ async function run(): Promise<void> {
       restMs, roundCount,
     };
     const outcome = await simulator.play(seed, options);
-    const differs = values.twice && (await simulator.play(seed, options)).digest !== outcome.digest;
-    const failure = differs ? new Error('the same seed gives another trace') : outcome.failure;
+    const again = values.twice ? await simulator.play(seed, options) : outcome;
+    const failure = again.digest === outcome.digest ? outcome.failure : differenceOf(outcome.trace, again.trace);
     if (values.trace) console.log(`${outcome.trace.join('\n')}\ndigest ${outcome.digest}`);
     for (const [fault, count] of outcome.faults) totals.add(fault, count);
     for (const pair of outcome.featurePairs) totals.add(pairPrefix + pair, 1);
@@ -225,4 +225,10 @@ function oneOf<Word extends string>(name: string, text: string, words: readonly 
 function refuse(reason: string): never {
   console.error(reason);
   process.exit(2);
+}
+
+function differenceOf(first: readonly string[], second: readonly string[]): Error {
+  const at = first.findIndex((line, i) => line !== second[i]);
+  const lines = [first, second].map((trace) => trace.slice(Math.max(0, at - 8), at + 3).join('\n'));
+  return new Error(`the same seed gives another trace, from line ${at + 1} on:\n${lines.join('\n\n')}`);
 }
