@@ -203,7 +203,7 @@ describe('backup and restore', () => {
     const slot = String((await a.line()).slots[0]!.start);
     await b.call('CONFIG', 'SET', 'repl-diskless-sync-delay', '1000');
     const run = operate('backup', [a.name, path]);
-    await expect.poll(() => b.info('connected_slaves'), { timeout: 30_000 }).toBe('1');
+    await expect.poll(() => b.call('CLIENT', 'LIST', 'TYPE', 'replica')).toContain('flags=S');
     await a.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', (await b.line()).id);
     await expect.poll(async () => countSlots((await b.line()).slots), { timeout: 30_000 }).toBe(8193);
     await b.call('CONFIG', 'SET', 'repl-diskless-sync-delay', '0');
