@@ -3,12 +3,14 @@ import { constants } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { promise } from './clock.ts';
 import { Directory, type Disk, File, type Inode, systemError, workingDirectory } from './disk.ts';
+import type { Thread } from './process.ts';
 import { running } from './scheduler.ts';
 
 export interface OpenFile {
   readonly path: string;
   readonly inode: Inode;
   readonly isDirect: boolean;
+  readonly opener: Thread;
   position: number;
 }
 
@@ -73,7 +75,8 @@ function openSync(path: string, given: string | number = 'r'): number {
   const { files } = running().process;
   let descriptor = firstDescriptor;
   while (files.has(descriptor)) descriptor++;
-  files.set(descriptor, { path, inode, isDirect, position: flags[0] === 'a' ? (inode as File).size : 0 });
+  const position = flags[0] === 'a' ? (inode as File).size : 0;
+  files.set(descriptor, { path, inode, isDirect, position, opener: running() });
   return descriptor;
 }
 

@@ -214,12 +214,16 @@ export class Piscina extends EventEmitter {
   readonly #owner = running();
   readonly #role: string;
   readonly #threadsMax: number;
+  /** Whether the files that its threads have left open are closed with them. */
+  readonly #closesFiles: boolean;
   /** Each thread, and the job that it has. */
   readonly #threads = new Map<Thread, Job | undefined>();
   readonly #waiting: Job[] = [];
 
-  constructor({ filename, maxThreads }: { filename: string; maxThreads: number }) {
+  constructor(options: { filename: string; maxThreads: number; trackUnmanagedFds?: boolean }) {
     super();
+    const { filename, maxThreads } = options;
+    this.#closesFiles = options.trackUnmanagedFds === true;
     this.#role = /workers\/([\w-]+)/.exec(filename)![1]!;
     this.#threadsMax = maxThreads;
   }
@@ -235,6 +239,8 @@ export class Piscina extends EventEmitter {
   destroy(): Promise<void> {
     for (const job of [...this.#threads.values(), ...this.#waiting.splice(0)]) job?.reject(new Error('Terminating worker thread'));
     for (const thread of this.#threads.keys()) thread.end();
+    const { files } = this.#owner.process;
+    for (const [file, { opener }] of files) if (this.#closesFiles && this.#threads.has(opener)) files.delete(file);
     this.#threads.clear();
     return promise((resolve) => this.#owner.post(resolve));
   }
