@@ -28,10 +28,11 @@ const alone = [
 ];
 /**
  * Beside other files their servers lack CPU time: doctor names that in the place of the planted incident, clients time
- * out, and a rehearsal's time is over before it has played every mode.
+ * out, a rehearsal's time is over before it has played every mode, and INFO's cached sections expire between calls.
  */
 const onQuietHost = isLong
-  ? ['test/doctor/live.test.ts', 'test/group-clients/ride-through.test.ts', 'test/e2e/threads/deoptimizations.test.ts']
+  ? ['doctor/live', 'group-clients/ride-through', 'e2e/threads/deoptimizations', 'e2e/threads/greetings']
+    .map((name) => `test/${name}.test.ts`)
   : [];
 /** These are run by test/e2e/clients/own-network.test.ts, in a network where they disturb nobody. */
 const elsewhere = process.env['OWN_NETWORK'] === undefined ? ['test/own-network/**'] : [];

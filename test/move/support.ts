@@ -59,7 +59,8 @@ export class Following {
 
   /** Resolves once the output has the form. */
   async says(form: RegExp): Promise<void> {
-    await until(`the import says ${form}`, () => form.test(this.output) || this.#errors !== undefined)
+    // On a busy host an import has megabytes to catch up on.
+    await until(`the import says ${form}`, () => form.test(this.output) || this.#errors !== undefined, 90_000)
       .catch((error: Error) => assert.fail(`${error.message}\n${this.output}`));
     assert.match(`${this.output}${this.#errors ?? ''}`, form);
   }

@@ -61,7 +61,8 @@ test.runIf(isLong && isLinux && hasReference())(
   "greetings take at most five times Redis's CPU time",
   async () => {
     const config = { 'cluster-enabled': 'yes', 'cluster-announce-ip': '127.0.0.1' };
-    const threads = { 'io-threads': '16', 'io-threads-always-active': 'no' };
+    // Greetings do not end a rehearsal, whose CPU time would count as theirs.
+    const threads = { 'io-threads': '16', 'io-threads-always-active': 'no', rehearsal: 'no' };
     const ours = await startTessera({ shards: 16, asOperatorsDo: true, config: { ...config, ...threads } });
     const servers = [ours, await startReference({ config })];
     const clients = await Promise.all(servers.map((server) => clientsOf(server, 20)));
