@@ -188,7 +188,7 @@ export class Table {
   recordsBeside(place: number, out: AddressList): void {
     if (place === 0) return;
     const i32 = this.#arena.i32;
-    const first = (place & -BUCKET_WORDS) + REFERENCES;
+    const first = ((place & -BUCKET_WORDS) >>> 0) + REFERENCES;
     for (let at = first; at < first + BUCKET_PLACES; at++) if (i32[at] !== 0) out.push(i32[at]!);
   }
 
