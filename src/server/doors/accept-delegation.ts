@@ -35,7 +35,7 @@ interface Delegate {
 
 /** A switch for our tests, with which doors accept at any rate. */
 const isForced = process.env['TESSERA_DOORS_ACCEPT'] === 'yes';
-/** Doors accept once so many connections end in a tick, for each door and at most. A connection wakes all idle doors. */
+/** Doors accept once so many connections end in a tick, for each door and at most. Each wakes all idle doors. */
 const closedPerDoor = 100;
 const closedMax = 800;
 /** The same for a single door, beside which no other is woken. */

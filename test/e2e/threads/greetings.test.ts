@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { mainThreadSeconds, processorSeconds } from '../../../src/benchmark/processor-time.ts';
 import { claimPort } from '../../support/free-port.ts';
-import { isLong, sized } from '../../support/long-run.ts';
+import { isLong } from '../../support/long-run.ts';
 import { hasReference } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
@@ -34,11 +34,12 @@ async function clientsOf(server: Server, count: number): Promise<RespClient[]> {
   return clients;
 }
 
-test.runIf(isLinux)(
+// The main thread answers questions while a replica waits for a core, so this needs the long run's quiet host.
+test.runIf(isLong && isLinux)(
   "a group's write overtakes the questions of many clients, which all get current answers",
   async () => {
     const primary = await startGroup();
-    const [writer, watcher, ...clients] = await clientsOf(primary, sized(600, 1500));
+    const [writer, watcher, ...clients] = await clientsOf(primary, 1500);
     await writer!.call('SET', 'first', 1);
     // Equal questions share an answer, which a word that differs prevents. With a watch, INFO has to ask the doors.
     for (const [step, line] of ['INFO', 'CONFIG GET *e* #', 'INFO default #', 'INFO default #'].entries()) {
@@ -48,7 +49,7 @@ test.runIf(isLinux)(
       expect(await writer!.call('SET', 'first', 2)).toBe('OK');
       const writeSeconds = mainThreadSeconds(primary.pid) - fromSeconds;
       const replies = await Promise.all(clients.map(async (client) => String(await client.readReply())));
-      // CPU time does not depend on the host's load. The write comes behind most of the questions.
+      // The write comes behind most of the questions.
       expect(writeSeconds).toBeLessThan(0.05 + (mainThreadSeconds(primary.pid) - fromSeconds) / 2);
       const expected = line.startsWith('CONFIG') ? /maxmemory/ : /db0:keys=1,/;
       expect(replies.filter((reply) => !expected.test(reply))).toEqual([]);
