@@ -2,11 +2,12 @@
  * Decides how many doors and workers run, and between which doors clients move. It is given the load ten times a second, and knows no clock.
  *
  * More threads start when those that run are three quarters busy and the host has a free core, and more doors only if
- * requests queue too. Doors give their
- * clients up when fewer would have been less than half busy for 15 seconds. Between those two nothing changes, so the
- * number does not flap. A thread that has been needed keeps its compiled code: it ends only after a long rest.
+ * requests queue too. Doors give their clients up when fewer would have been less than half busy for 15 seconds, or
+ * when one door proves enough (single-door-trial.ts). Otherwise nothing changes, so the number does not flap.
+ * A thread that has been needed keeps its compiled code: it ends only after a long rest.
  */
 import { calmSamples } from '../../base/capacities.ts';
+import { SingleDoorTrial } from './single-door-trial.ts';
 
 export const samplePeriodMs = 100;
 /** A thread ends when it has not been needed for this time, so an hourly job finds the last one's code. */
@@ -75,6 +76,7 @@ export class ThreadRule {
   readonly #doors: Demand;
   readonly #workers: Demand;
   readonly #indexers: Demand;
+  readonly #trial = new SingleDoorTrial();
   /** The moving average of the time with all shards held, less the most that lets a further door gain. */
   #serialExcess = 0;
   /** The moving average of `hasQueue`. */
@@ -99,15 +101,25 @@ export class ThreadRule {
     this.#doors.keepsUp = this.#queueShare < busyShare;
     if (mayPass === true) this.#doors.notePassingCause();
     const wanted = this.#doors.next(doors, 1, freeCores, this.#serialExcess > 0);
-    return { doors: wanted, workers: this.#workers.next(workers, workersMin, freeCores), indexers, moves: this.#balance() };
+    return { ...this.#arrange(wanted), workers: this.#workers.next(workers, workersMin, freeCores), indexers };
   }
 
-  /** Pairs the busiest doors with the least busy. */
-  #balance(): Move[] {
+  #arrange(doors: number): Pick<Decision, 'doors' | 'moves'> {
+    const { shares } = this.#doors;
+    const busySum = shares.reduce((sum, share) => sum + share, 0);
+    const step = this.#trial.next(doors, busySum, this.#queueShare >= calmShare);
+    if (step === 'none') return { doors, moves: this.#balance(calmShare) };
+    if (step === 'failed') return { doors, moves: this.#balance(busyShare) };
+    if (step === 'passed') return { doors: 1, moves: [] };
+    return { doors, moves: step === 0 ? [] : shares.slice(1).map((_, i) => ({ from: i + 1, to: 0, share: step })) };
+  }
+
+  /** Pairs the busiest doors with the least busy, which have to be less busy than `takerShareMax`. */
+  #balance(takerShareMax: number): Move[] {
     const { shares } = this.#doors;
     const sorted = [...shares.keys()].toSorted((one, other) => shares[other]! - shares[one]!);
     const moves = sorted.map((from, i) => ({ from, to: sorted.at(-1 - i)! }))
-      .filter(({ from, to }) => shares[from]! >= busyShare && shares[to]! < calmShare)
+      .filter(({ from, to }) => shares[from]! >= busyShare && shares[to]! < takerShareMax)
       .map(({ from, to }) => ({ from, to, share: (1 - shares[to]! / shares[from]!) / 2 }));
     // Both are taken to be even from here on, until samples say otherwise.
     for (const { from, to } of moves) shares[from] = shares[to] = Math.min(calmShare, (shares[from]! + shares[to]!) / 2);
