@@ -83,6 +83,8 @@ export class Endpoint {
   readonly #received: Buffer[] = [];
   #hasFin = false;
   #isSilent = false;
+  /** Whether bytes have come after a reset. They fill the peer's window, so only a reset ends its write. */
+  #hasDropped = false;
   /** The segments on their way from here, and the number of their bytes that the peer has not read. */
   readonly #sent: Segment[] = [];
   #unreadBytes = 0;
@@ -141,7 +143,7 @@ export class Endpoint {
     this.onChange = () => undefined;
     this.#network.endpoints.delete(this);
     if (isSilent) this.#network.scheduler.after(this.#network.scheduler.spread(100, keepAliveMsMax), () => this.peer?.reset());
-    else this.#send(this.hasBytes ? 'reset' : 'fin');
+    else this.#send(this.hasBytes || this.#hasDropped ? 'reset' : 'fin');
     this.#received.length = 0;
   }
 
@@ -166,7 +168,8 @@ export class Endpoint {
     }
     if (segment === 'reset') this.isReset = true;
     else if (segment === 'fin') this.#hasFin = true;
-    else if (!this.isReset) this.#received.push(segment);
+    else if (this.isReset) this.#hasDropped = true;
+    else this.#received.push(segment);
     this.onChange();
   }
 }
