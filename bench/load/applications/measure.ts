@@ -2,8 +2,10 @@
 import { certificates } from '../../../test/support/certificates.ts';
 import { claimPort } from '../../../test/support/free-port.ts';
 import type { Server } from '../../../test/support/server.ts';
+import { until } from '../../../test/support/until.ts';
 import { openQueue } from '../../support/bullmq.ts';
 import { type Contestant, withClient, withServers } from '../../support/contestants.ts';
+import { info } from '../../support/info.ts';
 import { beginStep, countRequests, otherWork } from '../../support/meter.ts';
 import { mainThreadSeconds, wholeProcessSeconds } from '../../../src/benchmark/processor-time.ts';
 import type { Report } from '../../support/report.ts';
@@ -42,8 +44,11 @@ export async function measureApplications(contestants: readonly Contestant[], ef
   const loads = chosenLoads<Load | typeof bullMq>([...usualLoads, ...furtherLoads, bullMq], effort.only);
   const results: LoadResult[] = [];
   await withServers(contestants, {}, async (servers) => {
+    const doorsAtRest = await runningDoors(servers);
     for (const load of loads) {
       console.log(`${load.name} …`);
+      // Otherwise a load would pay for the doors that the one before it has needed.
+      await until('further doors are parked', async () => await runningDoors(servers) <= doorsAtRest);
       const ports = 'overTls' in load ? await openTlsPorts(servers) : servers.map(({ address }) => address.port);
       if (ports === undefined) {
         report.remark(`\`${load.name}\` is left out, since a server has refused to open a TLS port.`);
@@ -67,6 +72,11 @@ export function chosenLoads<T extends Pick<Load, 'name'>>(all: readonly T[], onl
     if (loads.length === 0) throw new Error(`There is no load '${text}'. The loads are ${all.map(({ name }) => name).join(', ')}.`);
     return loads;
   });
+}
+
+async function runningDoors(servers: readonly Server[]): Promise<number> {
+  const infos = await Promise.all(servers.map((server) => withClient(server, (client) => info(client, 'shards'))));
+  return infos.reduce((sum, fields) => sum + Number(fields.get('running_doors') ?? 0), 0);
 }
 
 /** Returns undefined if a server knows no TLS. */
