@@ -40,7 +40,9 @@ function draw({ seconds, nodes, problems, notes, checked }: Diagnosis, { say, pa
   }
   if (rows.length > 0) say('');
   for (const { address, commandsPerSecond, meanUs } of nodes) {
-    say(paint('dim', `${address}: ${formatCount(commandsPerSecond)} commands a second${meanUs === null ? '' : `, ${timeText(meanUs)} a request`}`));
+    const count = formatCount(commandsPerSecond);
+    const rate = `${count} ${count === '1' ? 'command' : 'commands'} a second`;
+    say(paint('dim', `${address}: ${rate}${meanUs === null ? '' : `, ${timeText(meanUs)} a request`}`));
   }
   const found = problems.length === 0 ? paint('green', 'nothing wrong') : plural(problems.length, 'problem');
   say(`Watched ${plural(nodes.length, 'node')} for ${seconds} seconds, and found ${found}.`);
