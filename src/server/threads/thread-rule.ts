@@ -108,18 +108,18 @@ export class ThreadRule {
     const { shares } = this.#doors;
     const busySum = shares.reduce((sum, share) => sum + share, 0);
     const step = this.#trial.next(doors, busySum, this.#queueShare >= calmShare);
-    if (step === 'none') return { doors, moves: this.#balance(calmShare) };
-    if (step === 'failed') return { doors, moves: this.#balance(busyShare) };
+    if (step === 'none') return { doors, moves: this.#balance((from, to) => from >= busyShare && to < calmShare) };
+    if (step === 'failed') return { doors, moves: this.#balance((from, to) => from > to) };
     if (step === 'passed') return { doors: 1, moves: [] };
     return { doors, moves: step === 0 ? [] : shares.slice(1).map((_, i) => ({ from: i + 1, to: 0, share: step })) };
   }
 
-  /** Pairs the busiest doors with the least busy, which have to be less busy than `takerShareMax`. */
-  #balance(takerShareMax: number): Move[] {
+  /** Pairs the busiest doors with the least busy. */
+  #balance(isUneven: (fromShare: number, toShare: number) => boolean): Move[] {
     const { shares } = this.#doors;
     const sorted = [...shares.keys()].toSorted((one, other) => shares[other]! - shares[one]!);
     const moves = sorted.map((from, i) => ({ from, to: sorted.at(-1 - i)! }))
-      .filter(({ from, to }) => shares[from]! >= busyShare && shares[to]! < takerShareMax)
+      .filter(({ from, to }) => isUneven(shares[from]!, shares[to]!))
       .map(({ from, to }) => ({ from, to, share: (1 - shares[to]! / shares[from]!) / 2 }));
     // Both are taken to be even from here on, until samples say otherwise.
     for (const { from, to } of moves) shares[from] = shares[to] = Math.min(calmShare, (shares[from]! + shares[to]!) / 2);

@@ -7,13 +7,13 @@ const seconds = (count: number, rate: number): number[] => Array<number>(count *
 const burst = seconds(3, 1.9);
 
 /** Plays rates, as multiples of one door's highest, on up to two doors. Returns the state after each sample. */
-function play(rates: readonly number[], busyAt: (rate: number) => number, canMove = true) {
+function play(rates: readonly number[], busyAt: (rate: number) => number, { canMove = true, queuesFrom = 0.93 } = {}) {
   const rule = new ThreadRule(2, 16);
   const rest = { workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => 8 };
   let parts = [1];
   return rates.map((rate) => {
     const busy = parts.map((part) => Math.min(1, busyAt(part * rate)));
-    const { doors, moves } = rule.decide({ ...rest, doors: busy, hasQueue: Math.max(...busy) >= 0.93 });
+    const { doors, moves } = rule.decide({ ...rest, doors: busy, hasQueue: Math.max(...busy) >= queuesFrom });
     if (doors !== parts.length) parts = Array<number>(doors).fill(1 / doors);
     else if (canMove) {
       for (const { from, to, share } of moves) {
@@ -39,9 +39,15 @@ test.each([1, 1.2, 1.45])('at %d times the rate of one door, trials overload no 
   expect(states.at(-1)!.firstRate / rate).toBeCloseTo(0.5, 1);
 });
 
+test('clients also move back from a door that has a queue while it is far from busy', () => {
+  const states = play([...burst, ...seconds(30, 0.9)], pipelines, { queuesFrom: 0.6 }).slice(burst.length);
+  expect(Math.max(...states.map(({ firstRate }) => firstRate))).toBeGreaterThan(0.6);
+  expect(states.at(-1)!.firstRate).toBeCloseTo(0.45, 1);
+});
+
 test('a load that does not move with the clients keeps its doors if one would be too few', () => {
   const fewestAt = (rate: number): number => {
-    const states = play([...burst, ...seconds(60, rate)], pipelines, false).slice(burst.length);
+    const states = play([...burst, ...seconds(60, rate)], pipelines, { canMove: false }).slice(burst.length);
     return Math.min(...states.map(({ doors }) => doors));
   };
   expect([fewestAt(0.8), fewestAt(1.2)]).toEqual([1, 2]);
