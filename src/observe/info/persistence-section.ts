@@ -97,8 +97,9 @@ function loadingFields({ source, nowMs }: InfoContext): readonly Field[] {
   if (load === undefined) return [];
   const { startMs, totalBytes, loadedBytes } = load;
   const tookSeconds = (nowMs - startMs) / 1000;
-  // Clients such as ioredis sleep for as long as they are told, and the first second says little about the rest.
-  const etaSeconds = tookSeconds < 1 || loadedBytes === 0 ? 1 : Math.round((tookSeconds * (totalBytes - loadedBytes)) / loadedBytes);
+  // Clients such as ioredis sleep for as long as they are told, and a load's start says little about the rest.
+  const isEarly = tookSeconds < 1 || loadedBytes === 0 || (tookSeconds < 10 && loadedBytes < totalBytes / 4);
+  const etaSeconds = isEarly ? 1 : Math.round((tookSeconds * (totalBytes - loadedBytes)) / loadedBytes);
   return [
     ['loading_start_time', Math.floor(startMs / 1000)],
     ['loading_total_bytes', totalBytes],

@@ -263,7 +263,9 @@ describe('figures', () => {
     expect(fields('stats')).toMatchObject({ dump_payload_sanitizations: '2' });
   });
 
-  it.each([[50, 10, '1'], [3000, 0, '1'], [2000, 250, '6']])('of a load that has taken %i ms for %i of 1000 bytes tell clients to wait %s s', (tookMs, loadedBytes, seconds) => {
+  it.each([
+    [50, 10, '1'], [3000, 0, '1'], [1200, 1, '1'], [2000, 250, '6'], [10_000, 100, '90'],
+  ])('of a load that has taken %i ms for %i of 1000 bytes tell clients to wait %s s', (tookMs, loadedBytes, seconds) => {
     const work = { startedMs: undefined, lastDurationMs: undefined, count: 0, failureCount: 0 };
     node.persistence = {
       loading: { startMs: nowMs - tookMs, totalBytes: 1000, loadedBytes }, compaction: work, backup: { isRunning: false }, isLogging: false, dump: undefined,
