@@ -45,7 +45,10 @@ test('clients also move back from a door that has a queue while it is far from b
   expect(states.at(-1)!.firstRate).toBeCloseTo(0.45, 1);
 });
 
-test.each([[0.8, 1], [1.2, 2]])('a load of %d doors that does not move with the clients keeps %d', (rate, count) => {
+test.each([
+  [0.8, 1],
+  [1.2, 2],
+])('a load of %d doors that does not move with the clients keeps %d', (rate, count) => {
   const states = play([...burst, ...seconds(60, rate)], pipelines, { canMove: false }).slice(burst.length);
   expect(Math.min(...states.map(({ doors }) => doors))).toBe(count);
 });
