@@ -25,6 +25,7 @@ const withTraces = globSync('test/{unit,agreement}/**/*.test.ts', { cwd: root })
 const alone = [
   'test/{generator,acl}/**/*.test.ts', 'test/lua/!(nothing-outlives|queue-calls).test.ts',
   'test/unit/socket/**/*.test.ts', 'test/unit/effects/effect-writer.test.ts',
+  'test/unit/door/shards/reply-rings.test.ts', 'test/unit/scripting/scripts.test.ts',
 ];
 /**
  * Beside other files their servers lack CPU time: doctor names that in the place of the planted incident, clients time
