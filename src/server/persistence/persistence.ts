@@ -323,12 +323,14 @@ export class Persistence {
       if (plan.kind === 'own') this.directory.unloaded = newer;
       if (plan.kind === 'own' && newer !== undefined) await recordNewerDump(this.root, path);
     }
-    this.#startLogThread();
+    const logThread = this.#startLogThread();
     const startMs = clock.now();
     if (plan.kind === 'own') await this.#loadOwn(plan);
     else if (plan.kind === 'foreign') await this.#takeOver(plan);
     else await this.#beginAnew();
     if (plan.kind !== 'fresh') this.#logger.notice(`DB loaded from append only file: ${((clock.now() - startMs) / 1000).toFixed(3)} seconds`);
+    // If that thread cannot start, the process has to end before it takes writes.
+    await logThread.started;
   }
 
   /**

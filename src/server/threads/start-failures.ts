@@ -16,8 +16,9 @@ export function startFailure(message: string): Error {
 }
 
 export function isStartFailure(error: unknown): boolean {
-  const { code, cause } = (error ?? {}) as NodeJS.ErrnoException;
-  return code === failureCode || cause === failureCode;
+  const { code, cause, syscall } = (error ?? {}) as NodeJS.ErrnoException;
+  // The working directory may be deleted after `ensureDirectory`, and before the new thread asks for its name.
+  return code === failureCode || cause === failureCode || syscall === 'uv_cwd';
 }
 
 export class StartFailures extends Incidents {

@@ -128,6 +128,21 @@ test('WAITAOF confirms no write while the files are lost', async () => {
   expect(await client.call('WAITAOF', 1, 0, 200)).toEqual([0, 0]);
 });
 
+test('a server goes on if its directory is deleted while threads start', async () => {
+  const dir = makeTempDir('deleted');
+  const config = { 'io-threads': '4', 'io-threads-always-active': 'no', 'enable-debug-command': 'yes' };
+  const server = await startTessera({ dir, shards: 8, config });
+  onTestFinished(() => server.kill());
+  const [client, other] = [await connect(server), await connect(server)];
+  await client.call('SET', 'a', 1);
+  const started = other.call('DEBUG', 'THREADS', 4, 8);
+  // The main thread answers this once it has made the new threads, which take longer to come up.
+  await client.call('CONFIG', 'GET', 'dir');
+  rmSync(dir, { recursive: true });
+  await started;
+  expect(await client.call('GET', 'a')).toBe('1');
+});
+
 test('a stop replaces single files that were deleted', async () => {
   const dir = makeTempDir('deleted');
   const { server, client } = await start(dir, 'yes');
