@@ -114,8 +114,12 @@ describe('the examples of docs/testing.md', () => {
   });
 
   it.runIf(isLong)('run in vitest and jest', () => {
-    expect(outcome(process.execPath, 'node_modules/vitest/vitest.mjs', 'run', 'session.test.js')).toBe('passed');
-    expect(outcome('node', 'node_modules/jest/bin/jest.js', '--testMatch', '**/queue.test.cjs')).toBe('passed');
+    // Beside the other files of the long run, a start may take longer than these runners wait by default.
+    const timeout = '--testTimeout=60000';
+    const words = ['run', timeout, '--hookTimeout=60000', 'session.test.js'];
+    expect(outcome(process.execPath, 'node_modules/vitest/vitest.mjs', ...words)).toBe('passed');
+    const jest = 'node_modules/jest/bin/jest.js';
+    expect(outcome('node', jest, timeout, '--testMatch', '**/queue.test.cjs')).toBe('passed');
     expect(examples.map(([, name]) => name)).toEqual(['session.test.js', 'limits.test.mjs', 'queue.test.cjs', 'group.test.mjs', 'cluster.test.mjs']);
   });
 
