@@ -52,7 +52,7 @@ export default defineConfig({
     // With the same options all processes share one compile cache.
     execArgv,
     // Tests wait for conditions, and these waits end first, with words. A busy machine takes many times as long as an idle one.
-    testTimeout: 180_000,
+    testTimeout: sized(180_000, 600_000),
     hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
     // Many tests wait for servers most of their time. Each further worker has its own pool, and more idle servers.

@@ -220,4 +220,4 @@ test.runIf(isLong)('each damaged, cut or missing object is named, and so is a wr
   expect(await ask(reader, 'GET', 'n')).toBe('3');
   rmSync(join(bucket.directory, 'changes', readdirSync(join(bucket.directory, 'changes')).toSorted()[0]!));
   expect(await tessera('archive', 'list', ...words)).toEqual({ code: 1, text: expect.stringMatching(/NOT WHOLE: the object changes.* is missing/) });
-}, 600_000);
+});

@@ -22,4 +22,4 @@ test.each<Case>([
   expect(bytes.map(([name]) => name)).toEqual(names);
   // The smallest object takes 16 bytes.
   expect(bytes.filter(([, each]) => Number(each) >= 4)).toEqual([]);
-}, 180_000);
+});
