@@ -3,7 +3,10 @@ import { nameThread } from '../src/base/thread-name.ts';
 import { prepareScripts } from '../src/shard/shard-scripts.ts';
 import { ShardThread, type ShardTask } from '../src/shard/shard-thread.ts';
 
-export { prepareScripts };
+/** A worker that `rehearses` loads Lua before it takes any shard. */
+export function prepare(rehearses: boolean): void {
+  if (rehearses) prepareScripts();
+}
 
 export default function run(task: ShardTask): Promise<void> {
   nameThread(`shard-${task.index}`);

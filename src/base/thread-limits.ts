@@ -8,7 +8,7 @@ import { v8 } from './lazy-modules.ts';
  * thread that is in use. A script that builds 10,000 tables takes four times as long with 4 MB as with 16, and such scripts run in shards'
  * workers. Doors make few objects, and snapshots hardly any. The main thread's size is in src/node-options.txt.
  */
-const semiSpaceMb = { shard: 16, door: 4, snapshot: 1 } as const;
+const semiSpaceMb = { shard: 16, door: 4, snapshot: 1, log: 1 } as const;
 /** V8 counts the young generation as this many semi-spaces. */
 const semiSpaceCount = 3;
 

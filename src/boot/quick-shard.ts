@@ -6,4 +6,5 @@ declare const programName: string;
 
 const program = runKeptProgram(`${import.meta.dirname}/shared`, programName) as typeof import('../../workers/shard.ts');
 
+export const { prepare } = program;
 export default program.default;

@@ -72,7 +72,8 @@ export interface OpeningHooks {
 
 /** Opens the server. `workerThreads` are those of the first workers; a single shard may do without at first. */
 export async function openServer(
-  config: Config, workerThreads: readonly Piscina[], logger: ServerLogger, { onFault, onLoading, requestStop }: OpeningHooks,
+  config: Config, workerThreads: readonly Promise<Piscina>[], logger: ServerLogger,
+  { onFault, onLoading, requestStop }: OpeningHooks,
 ): Promise<OpenedServer> {
   const { values } = config;
   checkClusterDirectives(values);

@@ -24,9 +24,12 @@ import { ListenError } from '../socket/listen-error.ts';
 import { openServer } from './open-server.ts';
 import type { OpenedServer } from './open-server.ts';
 import { setupLines } from './start-lines.ts';
+import { isStartFailure } from './threads/start-failures.ts';
 
 /** Starts the node with its first workers' threads; the process then lives until it is stopped. */
-export async function runNode(config: Config, warnings: readonly string[], threads: readonly Piscina[]): Promise<void> {
+export async function runNode(
+  config: Config, warnings: readonly string[], threads: readonly Promise<Piscina>[],
+): Promise<void> {
   const { logfile, loglevel } = config.values;
   const logger = new ServerLogger({ level: loglevel, path: logfile === '' ? '' : resolve(logfile) });
   for (const warning of warnings) logger.warning(warning);
@@ -49,12 +52,15 @@ class NodeProcess {
     this.#pidFile = pidFilePath(config.values);
   }
 
-  async run(threads: readonly Piscina[]): Promise<void> {
+  async run(threads: readonly Promise<Piscina>[]): Promise<void> {
     const { values, filePath } = this.#config;
     const leash = Leash.find(process.env);
     greet(this.#config, this.#logger);
     for (const advice of systemAdvice(values['tcp-backlog'])) this.#logger.warning(advice);
-    const onFault = (error: unknown): void => this.#die([faultLine(values.appendonly)], { error });
+    const onFault = (error: unknown): void => {
+      if (this.#opened === undefined && isStartFailure(error)) this.#refuse(noThreadError(error as Error));
+      this.#die([faultLine(values.appendonly)], { error });
+    };
     process.on('uncaughtException', onFault);
     process.on('unhandledRejection', onFault);
     stopOnSignals({
@@ -132,6 +138,10 @@ class NodeProcess {
 
 /** Errors whose messages tell the operator what is wrong, where, and what to do. */
 const operatorsErrors = [StartError, PersistenceError, NodesFileInUseError, NodesConfError];
+
+function noThreadError({ message }: Error): StartError {
+  return new StartError(`A thread that the server needs cannot start: ${message}`);
+}
 
 function greet({ values }: Config, logger: ServerLogger): void {
   const mode = values['cluster-enabled'] ? 'cluster' : 'standalone';

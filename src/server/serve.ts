@@ -18,7 +18,7 @@ import { fitToNode, fitToWitness } from './node-limits.ts';
 import { doorThreadCount } from './doors/door-count.ts';
 import { rehearses } from './rehearsal/rehearsal-time.ts';
 import { sizeFilePool } from './threads/file-pool.ts';
-import { startWorker } from './threads/start-thread.ts';
+import { startPrepared } from './threads/start-thread.ts';
 import { workersAtRest } from './threads/thread-rule.ts';
 import { enterDirectory } from './threads/working-directory.ts';
 
@@ -40,7 +40,11 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   sizeFilePool(shards, config.values['cluster-enabled'] || config.values.group.length > 0);
   enterDirectory(dir);
   config.onChange(['dir'], (values) => enterDirectory(values.dir));
-  const threads = isSmall(config.values) ? [] : Array.from({ length: config.values['io-threads-always-active'] ? shards : workersAtRest(shards) }, () => startWorker(rehearses(config.values)));
+  const wanted = config.values['io-threads-always-active'] ? shards : workersAtRest(shards);
+  const length = isSmall(config.values) ? 0 : wanted;
+  const threads = Array.from({ length }, () => startPrepared('shard', rehearses(config.values)));
+  // Failures are handled when the node takes these threads.
+  void Promise.allSettled(threads);
   const { runNode } = await import('./run-node.ts');
   await runNode(config, [...warnings, ...reductions, ...addressSpaceWarnings(config.values)], threads);
 }

@@ -57,7 +57,7 @@ export interface ServerParts {
   readonly clock: Clock;
   readonly pool: ShardPool;
   /** The threads of the first workers. */
-  readonly workerThreads: readonly Piscina[];
+  readonly workerThreads: readonly Promise<Piscina>[];
   readonly logControl: LogControl;
   /** Serves plain connections; undefined where Node's sockets do. */
   readonly wire: Wire | undefined;

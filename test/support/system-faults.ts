@@ -7,7 +7,8 @@ import { makeTempDir } from './temp-dir.ts';
 
 export type SystemFault =
   'syncs-hang' | 'syncs-slow' | 'increment-syncs-hang' | 'syncs-beyond-shard-0-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail'
-  | 'shard-syncs-meet' | 'rings-fail' | 'aio-fails' | 'syncs-after-checkpoint-hang' | 'main-thread-aborts';
+  | 'shard-syncs-meet' | 'rings-fail' | 'aio-fails' | 'syncs-after-checkpoint-hang' | 'main-thread-aborts'
+  | 'event-loops-fail';
 
 export const canInjectFaults = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
 
@@ -19,6 +20,7 @@ const source = `
   #include <stdio.h>
   #include <stdlib.h>
   #include <string.h>
+  #include <sys/epoll.h>
   #include <sys/socket.h>
   #include <sys/syscall.h>
   #define syscall variadicSyscall
@@ -78,6 +80,15 @@ const source = `
     if ((isLimit || isList) && access("memory.max", F_OK) == 0) path = isLimit ? "memory.max" : "cgroup";
     return REAL(open64)(path, flags, mode);
   }
+  /* Node's own threads start before the server enters its directory. */
+  static int hasEntered;
+  int chdir(const char *path) { hasEntered = 1; return REAL(chdir)(path); }
+  /* A new thread fails after it was created, as at the limit of open files. */
+  int epoll_create1(int flags) {
+    if (!hasEntered || gettid() == getpid() || access("event-loops-fail", F_OK) != 0) return REAL(epoll_create1)(flags);
+    errno = EMFILE;
+    return -1;
+  }
   int pthread_create(pthread_t *thread, const pthread_attr_t *traits, void *(*run)(void *), void *argument) {
     return access("threads-fail", F_OK) == 0 ? EAGAIN : REAL(pthread_create)(thread, traits, run, argument);
   }`;
@@ -97,7 +108,7 @@ export function limitMemory({ dir }: Server, bytes: number): void {
 }
 
 /** Begins a fault, and returns what ends it. */
-export function inject({ dir }: Server, fault: SystemFault): () => void {
+export function inject({ dir }: Pick<Server, 'dir'>, fault: SystemFault): () => void {
   writeFileSync(join(dir, fault), '');
   return () => rmSync(join(dir, fault));
 }

@@ -47,7 +47,7 @@ import { type LoadedLogs, loadOwnLogs } from './own-logs.ts';
 import { RdbSaves } from './rdb-saves.ts';
 import { type TakeOverHost, takeOverFile } from '../replication/staged-sync.ts';
 import { SnapshotError, Snapshots, type SnapshotsHost } from './snapshots.ts';
-import { type LogThread, startLogThread } from './start-log-thread.ts';
+import { LogThread } from './start-log-thread.ts';
 import { recordSavedLogs, reportIgnoredLogs } from './unloaded-files.ts';
 import { unsavedError } from './unsaved-error.ts';
 
@@ -74,7 +74,7 @@ export class Persistence {
   /** The same, but kept while the files wait to be rewritten. */
   #lastLengths: LogLengths | undefined;
   #lock: FileLock | undefined;
-  #logThread: LogThread | undefined;
+  readonly #logThread: LogThread;
   /** Whether append-only files are written. */
   isOn = false;
   #everySecond: NodeJS.Timeout | undefined;
@@ -89,6 +89,7 @@ export class Persistence {
     this.#server = server;
     this.#logger = logger;
     this.root = resolve(values.dir, values.appenddirname);
+    this.#logThread = new LogThread(server, logger, this.root);
     this.snapshots = new Snapshots(server);
     this.directory = new DataDirectory(server, this);
     this.saves = new RdbSaves(server, this.snapshots, logger, {
@@ -141,7 +142,7 @@ export class Persistence {
 
   /** Resolves once everything written so far is synced; rejects if it cannot be. */
   async sync(): Promise<void> {
-    if (this.#logThread === undefined) return;
+    if (!this.#logThread.exists) return;
     const { logControl, pool } = this.#server;
     if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
     const lengths = pool.effectLogs.map((log) => log.progress.lengthAt(log.written));
@@ -169,7 +170,7 @@ export class Persistence {
   /** Writes out and syncs everything, and ends the log thread. */
   async stop(): Promise<void> {
     await this.snapshots.stop();
-    if (this.#logThread === undefined) return;
+    if (!this.#logThread.exists) return;
     this.#server.logControl.stop();
     await this.#logThread.join();
     if (this.isOn && this.saves.hasSavedAll && this.#dump.path) await recordSavedLogs(this.root, this.#dump.path);
@@ -323,14 +324,14 @@ export class Persistence {
       if (plan.kind === 'own') this.directory.unloaded = newer;
       if (plan.kind === 'own' && newer !== undefined) await recordNewerDump(this.root, path);
     }
-    const logThread = this.#startLogThread();
+    const logThread = this.#logThread.start().catch(this.#server.onFault);
     const startMs = clock.now();
     if (plan.kind === 'own') await this.#loadOwn(plan);
     else if (plan.kind === 'foreign') await this.#takeOver(plan);
     else await this.#beginAnew();
     if (plan.kind !== 'fresh') this.#logger.notice(`DB loaded from append only file: ${((clock.now() - startMs) / 1000).toFixed(3)} seconds`);
     // If that thread cannot start, the process has to end before it takes writes.
-    await logThread.started;
+    await logThread;
   }
 
   /**
@@ -463,7 +464,7 @@ export class Persistence {
     await this.lock();
     try {
       // Replies wait for that thread as soon as shards log.
-      await this.#startLogThread().started;
+      await this.#logThread.start();
       await this.#beginGeneration([], true);
     } catch (error) {
       this.#unlock();
@@ -485,10 +486,6 @@ export class Persistence {
     this.logLengths = undefined;
     await this.#order(() => ({ order: 'log-to', generation: 0, sequence: 0 }));
     while (!pool.effectLogs.every((log) => log.isSwitched) || logControl.error !== 0) await new Promise((done) => { setTimeout(done, 1); });
-  }
-
-  #startLogThread(): LogThread {
-    return this.#logThread ??= startLogThread(this.#server, this.#logger, this.root);
   }
 
   /** Sends one order to each shard and waits for all answers. Throws PersistenceError with the first failure. */

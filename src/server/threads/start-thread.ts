@@ -5,13 +5,13 @@ import { threadLimits } from '../../base/thread-limits.ts';
 import { ensureDirectory } from './working-directory.ts';
 
 /** If the system refuses the thread, either this throws or the first task is rejected (start-failures.ts). */
-export function startThread(kind: 'shard' | 'door' | 'search' | 'snapshot'): Piscina {
+export function startThread(kind: 'shard' | 'door' | 'search' | 'snapshot' | 'log'): Piscina {
   ensureDirectory();
   const thread = new Piscina({
     filename: threadEntry(kind), minThreads: 1, maxThreads: 1, atomics: 'disabled', name: 'default',
     resourceLimits: threadLimits(kind === 'search' ? undefined : kind),
     // Files of cold values are opened by one thread and closed by another.
-    trackUnmanagedFds: kind === 'snapshot',
+    trackUnmanagedFds: kind === 'snapshot' || kind === 'log',
     // Its histograms take 720 KB.
     recordTiming: false,
   });
@@ -19,10 +19,17 @@ export function startThread(kind: 'shard' | 'door' | 'search' | 'snapshot'): Pis
   return thread.on('error', () => undefined);
 }
 
-/** Starts a worker's thread. One that `rehearses` loads Lua before it takes any shard. */
-export function startWorker(rehearses: boolean): Piscina {
-  const thread = startThread('shard');
-  // What keeps the thread from starting also fails its real task.
-  if (rehearses) thread.run(undefined, { name: 'prepareScripts' }).catch(() => undefined);
-  return thread;
+/**
+ * Resolves once a new thread has run its `prepare`, and rejects if it cannot start. A task must not be queued before
+ * that: a pool whose threads fail to start would keep it for ever, and the ports that it has.
+ */
+export async function startPrepared(kind: 'shard' | 'log', rehearses = false): Promise<Piscina> {
+  const thread = startThread(kind);
+  try {
+    await thread.run(rehearses, { name: 'prepare' });
+    return thread;
+  } catch (error) {
+    await thread.destroy().catch(() => undefined);
+    throw error;
+  }
 }

@@ -21,7 +21,7 @@ import type { StreamHandle } from '../../shard/stream-output.ts';
 import type { CommandReport } from '../../shard/thread-shards.ts';
 import { postToOwner, type ToWorker } from '../../shard/worker-mail.ts';
 import type { StartFailures } from './start-failures.ts';
-import { startWorker } from './start-thread.ts';
+import { startPrepared } from './start-thread.ts';
 import { workersToLoad } from './thread-rule.ts';
 
 export type ShardReport = CommandReport | SlowCycle | Question;
@@ -60,7 +60,7 @@ export class Workers {
   readonly #owners: ShardOwners;
   readonly #workers: (Worker | undefined)[] = [];
   /** Threads that are loading their program, and have no task yet. */
-  readonly #spare: Piscina[];
+  readonly #spare: Promise<Piscina>[];
   readonly #changes = new OneAtATime();
   /** Who waits for the shards' answers to each order, by its number. */
   readonly #pending = new Map<number, readonly PromiseWithResolvers<OrderAnswer>[]>();
@@ -69,7 +69,7 @@ export class Workers {
   readonly #lasting = new Map<string, ToWorker>();
 
   /** Without `threads` there is one shard, which gets a worker once the door does not get along alone. */
-  constructor(threads: readonly Piscina[], parts: WorkersParts) {
+  constructor(threads: readonly Promise<Piscina>[], parts: WorkersParts) {
     this.#parts = parts;
     this.#owners = parts.pool.control.locks.owners;
     this.#spare = [...threads];
@@ -236,13 +236,15 @@ export class Workers {
   async #start(index: number): Promise<boolean> {
     if (this.#workers[index]?.isLeaving === true) await this.#workers[index].ended;
     if (this.#workers[index]?.ended !== undefined) return true;
+    const spare = this.#spare.shift();
     try {
-      const thread = this.#spare.pop() ?? startWorker(this.#parts.rehearses);
+      const thread = await (spare ?? startPrepared('shard', this.#parts.rehearses));
       const worker = this.#open(index);
       worker.ended = this.#run(index, worker, thread).catch((error: unknown) => this.#parts.onFailure(index, error));
       return await worker.ready.promise;
     } catch (error) {
-      if (!this.#parts.startFailures.take(error)) throw error;
+      // A node that begins with workers cannot load its data without one.
+      if ((index === 0 && spare !== undefined) || !this.#parts.startFailures.take(error)) throw error;
       return false;
     }
   }
@@ -251,10 +253,7 @@ export class Workers {
     const { memory, stats } = this.#parts.pool;
     // Piscina's types take the transfer list for the web's, which it is not.
     const transferList: object = [worker.ownPort];
-    await thread.run({ ...memory, index, port: worker.ownPort } satisfies ShardTask, { transferList }).catch((error: unknown) => {
-      // The first worker may have been sent messages, which are lost with its port.
-      if (index === 0 || !this.#parts.startFailures.take(error)) throw error;
-    });
+    await thread.run({ ...memory, index, port: worker.ownPort } satisfies ShardTask, { transferList });
     this.#drain(worker);
     worker.port.close();
     await thread.destroy().catch(() => undefined);

@@ -1,17 +1,23 @@
-/** A server that the system gives no further thread, as at a container's limit of processes. */
-import { expect, test } from 'vitest';
+/** A server that the system gives no further thread, as at a limit of processes or of open files. */
+import { expect, test, vi } from 'vitest';
 import { healthOf } from '../../../src/health/health.ts';
 import { Wire } from '../../../src/socket/wire/wire.ts';
+import { startServer } from '../../../src/testing/library.ts';
 import { ReplyError } from '../../support/resp-reply.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { canInjectFaults, faultEnvironment, inject } from '../../support/system-faults.ts';
+import { makeTempDir } from '../../support/temp-dir.ts';
 
-test.runIf(canInjectFaults)('goes on with the threads that run, says so, and starts more once it can', async () => {
-  const config = { 'io-threads': '2', 'io-threads-always-active': 'no' };
+test.runIf(canInjectFaults).each([
+  ['threads-fail', 'no'],
+  ['event-loops-fail', 'no'],
+  ['event-loops-fail', 'yes'],
+] as const)('%s, rehearsal %s: goes on, says so, and starts more threads once it can', async (fault, rehearsal) => {
+  const config = { 'io-threads': '2', 'io-threads-always-active': 'no', rehearsal };
   const server = await startTessera({ shards: 3, config, environment: faultEnvironment() });
   const client = await connect(server);
   const info = async () => String(await client.call('INFO'));
-  const repair = inject(server, 'threads-fail');
+  const repair = inject(server, fault);
   await client.pipeline([['DEBUG', 'THREADS', 2, 3], ['FT.CREATE', 'i', 'SCHEMA', 't', 'TAG']]);
   const refused = expect.any(ReplyError);
   expect(await client.pipeline([['HSET', 'a', 't', 'x'], ['SAVE'], ['FT.SEARCH', 'i', '*'], ['CONFIG', 'SET', 'appendonly', 'yes'], ['KEYS', '*']]))
@@ -23,7 +29,30 @@ test.runIf(canInjectFaults)('goes on with the threads that run, says so, and sta
   await client.call('DEBUG', 'THREADS', 2, 3);
   expect(await info()).toContain('running_workers:3');
   expect(await client.pipeline([['SAVE'], ['FT.SEARCH', 'i', '*', 'NOCONTENT']])).toEqual(['OK', [1, 'a']]);
+  expect(await client.pipeline([['CONFIG', 'SET', 'appendonly', 'yes'], ['SET', 'b', 1], ['WAITAOF', 1, 0, 0]]))
+    .toEqual(['OK', 'OK', [1, 0]]);
   await server.kill();
+});
+
+test.runIf(canInjectFaults).each([
+  { rehearsal: 'no', appendonly: 'no' },
+  { rehearsal: 'yes', appendonly: 'yes' },
+])('a start without threads ends with a sentence: %o', async (config) => {
+  const dir = makeTempDir('refused');
+  inject({ dir }, 'event-loops-fail');
+  await expect(startTessera({ dir, config: { ...config, 'io-threads': '1' }, environment: faultEnvironment() }))
+    .rejects.toThrow(/ended with 1[^]*A thread that the server needs cannot start: .*EMFILE/);
+});
+
+test.runIf(canInjectFaults)('a server that begins without a worker tries again to start its first', async () => {
+  const dir = makeTempDir('refused');
+  const repair = inject({ dir }, 'event-loops-fail');
+  vi.stubEnv('LD_PRELOAD', faultEnvironment()['LD_PRELOAD']);
+  await using server = await startServer({ dir }).finally(() => vi.unstubAllEnvs());
+  await server.command('SET', 'a', 'kept');
+  await expect.poll(() => server.command('INFO', 'incidents')).toMatch(/thread_start_failures:[1-9]/);
+  repair();
+  expect([await server.command('SAVE'), await server.command('GET', 'a')]).toEqual(['OK', 'kept']);
 });
 
 const canRefuseRings = canInjectFaults && Wire.open('io_uring') instanceof Wire;
