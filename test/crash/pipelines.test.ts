@@ -68,11 +68,19 @@ test.each([
     const answered = laps.map(() => 0);
     const writing = Promise.all(laps.map(async (_, writer) => await write(await connect(primary), writer, answered)));
     const enough = 200 + random.below(400);
-    await until('the writers have been answered', async () => {
+    const whileChecking = (what: string, probe: () => boolean | Promise<boolean>) => until(what, async () => {
       await readCounts(replica, 'on the running replica');
       if (rewrites) await client.call('BGREWRITEAOF');
-      return Math.min(...answered) >= enough && (!rewrites || /aof_rewrites:([2-9]|\d\d)/.test(String(await client.call('INFO', 'persistence'))));
+      return await probe();
     });
+    // The deadline is for each further lap, so that a stall fails and a slow host does not.
+    for (let least = 0; least < enough; least = Math.min(...answered)) {
+      await whileChecking(`each writer gets past lap ${least}`, () => Math.min(...answered) > least);
+    }
+    if (rewrites) {
+      await whileChecking('a second rewrite has begun', async () =>
+        /aof_rewrites:([2-9]|\d\d)/.test(String(await client.call('INFO', 'persistence'))));
+    }
     await primary.kill();
     await writing;
     await replica.call('REPLICAOF', 'NO', 'ONE');
