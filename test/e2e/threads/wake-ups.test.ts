@@ -65,7 +65,8 @@ describe.runIf(linuxFfi() !== undefined && existsSync('/proc/self/io'))('a door'
       const { server, client, costOf, info } = await start({ shards: 2, tls: true, config });
       for (const closer of ['replica', 'primary']) {
         const link = await connect(server, isTls ? 'tls' : 'tcp');
-        expect(await link.call('PSYNC', '?', -1)).toMatch(/^FULLRESYNC/);
+        // The answer is not read as RESP, since keepalive newlines may come before it.
+        link.write('PSYNC ? -1\r\n');
         await until('the replica is online', async () => (await info()).includes('state=online'));
         const cost = await costOf(async (i) => {
           link.write(`REPLCONF ACK ${i + 1}\r\n`);
