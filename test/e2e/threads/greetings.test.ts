@@ -58,33 +58,30 @@ test.runIf(isLong && isLinux)(
   },
 );
 
-test.runIf(isLong && isLinux && hasReference())(
-  "greetings take at most five times Redis's CPU time",
-  async () => {
-    const config = { 'cluster-enabled': 'yes', 'cluster-announce-ip': '127.0.0.1' };
-    // Greetings do not end a rehearsal, whose CPU time would count as theirs.
-    const threads = { 'io-threads': '16', 'io-threads-always-active': 'no', rehearsal: 'no' };
-    const ours = await startTessera({ shards: 16, asOperatorsDo: true, config: { ...config, ...threads } });
-    const servers = [ours, await startReference({ config })];
-    const clients = await Promise.all(servers.map((server) => clientsOf(server, 20)));
-    for (const [client] of clients) await client!.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
-    const lines =
-      'INFO,CLUSTER SLOTS,CLUSTER SHARDS,CLUSTER NODES,HELLO 2,CLIENT SETINFO lib-name x,COMMAND,CONFIG GET *';
-    for (const line of lines.split(',')) {
-      const leastSeconds = [Infinity, Infinity];
-      for (let round = 0; round < 16; round++) {
-        const { pid } = servers[round % 2]!;
-        const before = processorSeconds(pid);
-        for (let i = 0; i < (line === 'COMMAND' ? 1 : 25); i++) {
-          await Promise.all(clients[round % 2]!.map((client) => client.callRaw(...line.split(' '))));
-        }
-        leastSeconds[round % 2] = Math.min(leastSeconds[round % 2]!, processorSeconds(pid) - before);
+test.runIf(isLong && isLinux && hasReference())("greetings take at most five times Redis's CPU time", async () => {
+  const config = { 'cluster-enabled': 'yes', 'cluster-announce-ip': '127.0.0.1' };
+  // Greetings do not end a rehearsal, whose CPU time would count as theirs.
+  const threads = { 'io-threads': '16', 'io-threads-always-active': 'no', rehearsal: 'no' };
+  const ours = await startTessera({ shards: 16, asOperatorsDo: true, config: { ...config, ...threads } });
+  const servers = [ours, await startReference({ config })];
+  const clients = await Promise.all(servers.map((server) => clientsOf(server, 20)));
+  for (const [client] of clients) await client!.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
+  const lines =
+    'INFO,CLUSTER SLOTS,CLUSTER SHARDS,CLUSTER NODES,HELLO 2,CLIENT SETINFO lib-name x,COMMAND,CONFIG GET *';
+  const costs = lines.split(',').map((line) => ({ line, leastSeconds: [Infinity, Infinity] }));
+  // The first rounds include V8's compiling. Commands take turns, so a noisy second costs each of them one round.
+  for (let round = 0; round < 64; round++) {
+    for (const { line, leastSeconds } of costs) {
+      const { pid } = servers[round % 2]!;
+      const before = processorSeconds(pid);
+      for (let i = 0; i < (line === 'COMMAND' ? 1 : 25); i++) {
+        await Promise.all(clients[round % 2]!.map((client) => client.callRaw(...line.split(' '))));
       }
-      expect.soft(leastSeconds[0]! / leastSeconds[1]!, line).toBeLessThan(5);
+      leastSeconds[round % 2] = Math.min(leastSeconds[round % 2]!, processorSeconds(pid) - before);
     }
-  },
-  180_000,
-);
+  }
+  for (const { line, leastSeconds } of costs) expect.soft(leastSeconds[0]! / leastSeconds[1]!, line).toBeLessThan(5);
+});
 
 test('clients that ask the same at once get answers that are right for each, and all are counted', async () => {
   const server = await startTessera({ shards: 2, config: { 'io-threads': '2' } });
