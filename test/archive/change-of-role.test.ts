@@ -30,4 +30,4 @@ test('uploads once the node leads again', async () => {
   expect(await client.call('REPLICAOF', 'NO', 'ONE')).toBe('OK');
   await until('the archive is uploaded', () => has('archive_state:uploading'));
   for (const each of [client, looper, operator]) each.close();
-}, 60_000);
+});

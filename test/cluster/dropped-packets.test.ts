@@ -24,7 +24,7 @@ test('a node that is denied all packets suspects the others, until it gets them 
   await node.sees(other.port, /fail/);
   expect(String(await node.client.call('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', '-1'))).toBe('OK');
   await node.sees(other.port, /^master$/);
-}, 120_000);
+});
 
 test('a link can be ended, and a new one takes its place', async () => {
   const linkTo = async (id: string): Promise<string> => {
@@ -36,4 +36,4 @@ test('a link can be ended, and a new one takes its place', async () => {
   expect((await node.client.callRaw('DEBUG', 'CLUSTERLINK', 'KILL', 'to', 'x')).toString()).toBe('-ERR Unknown node x\r\n');
   expect(String(await node.client.call('DEBUG', 'CLUSTERLINK', 'KILL', 'to', id))).toBe('OK');
   await node.when('there is a new link', async () => !['undefined', before].includes(await linkTo(id)));
-}, 120_000);
+});

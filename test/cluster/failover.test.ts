@@ -38,7 +38,7 @@ describe.runIf(hasRedis()).each<[string, Readonly<Record<string, string>>, Start
     await follower.when('the link to the primary is up', async () => (await follower.client.callRaw('INFO', 'replication')).includes('master_link_status:up'));
     for (const member of members) await member.sees(follower.port, replica);
     await cluster.converge();
-  }, 120_000);
+  });
 
   test('two of three primaries make the replica the owner of its primary\'s slots', async () => {
     const [first, second, tessera, follower] = members as [ClusterMember, ClusterMember, ClusterMember, ClusterMember];
@@ -53,7 +53,7 @@ describe.runIf(hasRedis()).each<[string, Readonly<Record<string, string>>, Start
     }
     expect(await votesSent(tessera)).toBeGreaterThan(votesBefore);
     expect((await tessera.client.callRaw('SET', keyOf(slots), '1')).toString()).toMatch(new RegExp(`^-MOVED \\d+ 127.0.0.1:${follower.port}\r\n$`));
-  }, 120_000);
+  });
 
   test('the former primary comes back as a replica', async () => {
     const [first, second, tessera, follower] = members as [ClusterMember, ClusterMember, ClusterMember, ClusterMember];
@@ -62,7 +62,7 @@ describe.runIf(hasRedis()).each<[string, Readonly<Record<string, string>>, Start
     await tessera.when('its primary is known', async () => (await tessera.nodes()).some((node) => node.port === first.port && node.primaryId !== '-'));
     const line = (await tessera.nodes()).find(({ port }) => port === first.port)!;
     expect([line.primaryId, line.slots]).toEqual([await follower.id(), '']);
-  }, 120_000);
+  });
 });
 
 async function votesSent(member: ClusterMember): Promise<number> {

@@ -84,7 +84,7 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[]]>([
     await tessera.start();
     for (const member of cluster.members) await member.sees(port, well);
     for (const member of cluster.members) await member.isUp();
-  }, 120_000);
+  });
 
   test.runIf(isLong)('find out that a redis-server was killed, and take it back', async () => {
     const { port } = redis;
@@ -94,5 +94,5 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[]]>([
     await redis.start();
     for (const member of cluster.members) await member.sees(port, well);
     for (const member of cluster.members) await member.isUp();
-  }, 120_000);
+  });
 });

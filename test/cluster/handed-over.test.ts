@@ -52,4 +52,4 @@ test.each(pairs)('a %s that stops has a %s lead, which has every write', async (
   void primary.client.callRaw('SHUTDOWN', 'FAILOVER').catch(() => undefined);
   await until('the replica leads', async () => (await replica.client.callRaw('SET', 'beside{06S}', 'new')).toString() === '+OK\r\n', waitMs);
   expect(String(await replica.client.call('GET', key))).toBe('kept');
-}, 180_000);
+});

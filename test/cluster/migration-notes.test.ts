@@ -48,5 +48,5 @@ for (const [command, move] of servers) {
     expect(await says(replica, 'cmdstat_cluster|syncslots', 'INFO', 'commandstats')).toBe(true);
     expect(nodes[2]!.log).not.toContain('the data may differ');
     for (const node of nodes) await node.kill();
-  }, 120_000);
+  });
 }

@@ -42,7 +42,7 @@ describe('a destination whose replica is cut off', () => {
         const owner = job['state'] === 'success' ? replica : source;
         expect(await owner.client.call('GET', key)).toBe('value');
         expect(job['message']).toContain(`replica 127.0.0.1:${replica.port} is not connected`);
-      }, 90_000);
+      });
 
       test('gets the slot once the replica is back, which then has the keys', async () => {
         shards = await startTwoShards({ source: [from], destination: to });
@@ -52,7 +52,7 @@ describe('a destination whose replica is cut off', () => {
         await reconnect(replica);
         expect(await tryToMove(source, destination)).toMatchObject({ state: 'success' });
         await replica.when('it has the key', async () => (await replica.client.call('DBSIZE')) === 1);
-      }, 90_000);
+      });
     });
   }
 });
@@ -134,7 +134,7 @@ describe('among Tesseras', () => {
     );
     await destination.client.call('CONFIG', 'SET', 'cluster-replica-validity-factor', 1, 'repl-ping-replica-period', 1);
     await source.when('the slot moves', async () => (await tryToMove(source, destination))['state'] === 'success');
-  }, 90_000);
+  });
 });
 
 test('a replica that has not heard its primary for too long is not elected, though it keeps trying to connect', async () => {
@@ -153,4 +153,4 @@ test('a replica that has not heard its primary for too long is not elected, thou
   } finally {
     await cluster.stop();
   }
-}, 90_000);
+});

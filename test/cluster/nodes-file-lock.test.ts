@@ -47,7 +47,7 @@ describe('nodes.conf', () => {
     await third.stop();
     const fourth = await start(startTessera, dir, 'two');
     expect(await idOf(fourth)).toBe(id);
-  }, 120_000);
+  });
 
   test.runIf(hasRedis())('is refused in the words of redis-server', async () => {
     const dir = makeTempDir('nodes-lock');

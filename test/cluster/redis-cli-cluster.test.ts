@@ -68,7 +68,7 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[], 'tessera' | 'redis', '
     await agree();
     for (const { port } of cluster.members) expect(Math.abs(await slotCount(port) - 16384 / 3)).toBeLessThan(60);
     expect(await redisCli('--cluster', 'check', address(2))).toContain(allCovered);
-  }, 120_000);
+  });
 
   test(`a ${newcomer} is added, gets slots and keys, gives them back and is deleted`, async () => {
     // Without this setting the node would become a replica when it has no slots, and would have keys again.
@@ -97,7 +97,7 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[], 'tessera' | 'redis', '
     } finally {
       await added.kill();
     }
-  }, 120_000);
+  });
 
   test(`the keys of a ${alone} on its own are imported`, async () => {
     const source = await (alone === 'tessera' ? startTessera({ shards: 2 }) : startRedis());
@@ -116,7 +116,7 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[], 'tessera' | 'redis', '
       client.close();
       await source.kill();
     }
-  }, 120_000);
+  });
 
   test('fix ends migrations that were broken off', async () => {
     await agree();
@@ -144,7 +144,7 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[], 'tessera' | 'redis', '
       }
       expect(await redisCli('--cluster', 'check', address(i % 3))).toContain(allCovered);
     }
-  }, 120_000);
+  });
 });
 
 /** Returns a slot in the middle of the longest range. */

@@ -45,7 +45,7 @@ describe.runIf(hasRedis())('a member in whose place a stranger answers', () => {
       await member.when('it is back', async () => (await lineOf(member, id)).startsWith(`${id} 127.0.0.1:${port}@`));
       await member.sees(port, /^master$/);
     }
-  }, 120_000);
+  });
 });
 
 /** Returns how a member shows another one in CLUSTER NODES, without the times. */

@@ -73,7 +73,7 @@ describe.runIf(hasRedis())('in a cluster of redis-server and Tessera', () => {
     await lost.start();
     await lost.sees(lost.port, replica);
     await isLinked(lost);
-  }, 180_000);
+  });
 
   test.each([['redis-server', 0, 3], ['Tessera', 1, 4]])('a %s gets its place back when it asks for it', async (_, former, next) => {
     const [asking, leading] = [members[former]!, members[next]!];
@@ -87,7 +87,7 @@ describe.runIf(hasRedis())('in a cluster of redis-server and Tessera', () => {
     await leading.sees(leading.port, replica);
     await asking.isUp();
     expect(await valuesOf(asking, tags[former]!)).toEqual(values);
-  }, 120_000);
+  });
 });
 
 async function isLinked(member: ClusterMember): Promise<void> {

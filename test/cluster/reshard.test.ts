@@ -158,5 +158,5 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[]]>([
     const counts = await Promise.all(cluster.members.map(async ({ client }) => Number(await client.call('DBSIZE'))));
     expect(counts.reduce((sum, count) => sum + count, 0)).toBe(keys.length + 20);
     expect(await redisCli('--cluster', 'check', `127.0.0.1:${first.port}`)).toContain('[OK] All 16384 slots covered.');
-  }, 120_000);
+  });
 });

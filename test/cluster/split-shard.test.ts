@@ -56,4 +56,4 @@ test('status and doctor name a shard with two primaries, and rebalance reunites 
   } finally {
     await cluster.stop();
   }
-}, 120_000);
+});

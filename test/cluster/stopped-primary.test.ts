@@ -36,7 +36,7 @@ test('a write that came while it was stopped is not taken and lost', async () =>
   expect((await reply).toString()).toMatch(/^-(CLUSTERDOWN|MOVED)/);
   await primary.sees(primary.port, /slave/);
   expect(String(await replica.client.call('GET', key))).toBe('after');
-}, 120_000);
+});
 
 /** A front door's thread may serve for a moment after the signal. Only Linux tells. */
 function isStopped(pid: number): boolean {

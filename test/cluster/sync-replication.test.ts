@@ -92,7 +92,7 @@ test.runIf(isLong)('a primary that restarts without its data leaves the shard to
   await expect(careless.start()).rejects.toThrow('has run with sync-replication yes');
   await start(primary);
   expect(await countUp()).toBe(replica);
-}, 120_000);
+});
 
 test.runIf(isLong)('a replica that has missed writes is not elected, also by FORCE, and TAKEOVER says what it gives up', async () => {
   const [primary, replica] = await settled();
@@ -107,7 +107,7 @@ test.runIf(isLong)('a replica that has missed writes is not elected, also by FOR
   count = 0;
   expect(await countUp()).toBe(replica);
   await start(primary);
-}, 120_000);
+});
 
 test('CLUSTER FAILOVER and SHUTDOWN FAILOVER hand the shard over', async () => {
   const [primary, replica] = await settled();
@@ -124,7 +124,7 @@ test('CLUSTER FAILOVER and SHUTDOWN FAILOVER hand the shard over', async () => {
   await kill(replica);
   expect(await countUp()).toBe(primary);
   await start(replica);
-}, 120_000);
+});
 
 test('a primary that cannot write to its disk hands the shard over', async () => {
   const [primary, replica] = await settled();
@@ -137,7 +137,7 @@ test('a primary that cannot write to its disk hands the shard over', async () =>
   expect(primary.server.log).toContain('which cannot write to its disk');
   await say(primary, 'CONFIG', 'SET', 'save', '');
   rmSync(obstacle, { recursive: true });
-}, 120_000);
+});
 
 test.runIf(canInjectFaults)('a primary whose disk hangs hands the shard over, and sends its clients there', async () => {
   const [primary, replica] = await settled();
@@ -150,7 +150,7 @@ test.runIf(canInjectFaults)('a primary whose disk hangs hands the shard over, an
   await kill(primary);
   repair();
   await start(primary);
-}, 120_000);
+});
 
 test.runIf(isLong)('the replica of a destination has a slot that has moved whole', async () => {
   const [source, , target, heir] = await settled();
@@ -159,7 +159,7 @@ test.runIf(isLong)('the replica of a destination has a slot that has moved whole
   await kill(target);
   await start(target);
   expect(await countUp()).toBe(heir);
-}, 120_000);
+});
 
 test.runIf(isLong)('a move by MIGRATE goes on between the successors of both ends', async () => {
   const [source, sourceHeir, target, targetHeir] = await settled();
@@ -177,7 +177,7 @@ test.runIf(isLong)('a move by MIGRATE goes on between the successors of both end
   await settled();
   expect((await tessera(['status', `127.0.0.1:${source.port}`])).output).toContain('in sync');
   expect((await tessera(['rebalance', `127.0.0.1:${source.port}`, '--by', 'slots'])).output).toContain('Checked');
-}, 120_000);
+});
 
 test.runIf(canInjectFaults && isLong)('a primary whose only door hangs in a write is replaced', async () => {
   const [primary, replica] = await settled();
@@ -191,7 +191,7 @@ test.runIf(canInjectFaults && isLong)('a primary whose only door hangs in a writ
   repair();
   expect([await write, await countUp() === replica]).toEqual(['closed', true]);
   await start(primary);
-}, 120_000);
+});
 
 test.skipIf(!hasRedis())('a Redis follows by REPLICAOF, and is not waited for', async () => {
   const primary = await countUp();
@@ -204,4 +204,4 @@ test.skipIf(!hasRedis())('a Redis follows by REPLICAOF, and is not waited for', 
     link.close();
     await redis.kill();
   }
-}, 120_000);
+});

@@ -41,7 +41,7 @@ describe.runIf(hasRedis())('the nodes.conf of a member', () => {
       expect((await member.nodes()).map((node) => `${node.port} ${node.slots}`).toSorted()).toEqual(slots);
     }
     expect(await epochsOf(after)).toEqual(epochs);
-  }, 120_000);
+  });
 });
 
 async function epochsOf(member: ClusterMember): Promise<unknown> {

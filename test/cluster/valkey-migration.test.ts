@@ -50,7 +50,7 @@ describe.runIf(hasMigrations)('between Tessera and a real Valkey', () => {
     expect(load.errors).toEqual([]);
     expect(await load.wrongs()).toEqual([]);
     expect((await jobs(tessera)).map(({ operation, state }) => `${operation} ${state}`)).toEqual(['IMPORT success', 'IMPORT success', 'EXPORT success']);
-  }, 120_000);
+  });
 
   async function settled(tessera: ClusterMember): Promise<void> {
     await whenIdle(tessera);

@@ -38,7 +38,7 @@ test('status names the witness, and neither rebalance nor a migration gives it s
   expect(JSON.parse((await tessera(['rebalance', `127.0.0.1:${primary.port}`, '--by', 'slots', '--dry-run', '--json'])).output).plan).toEqual([]);
   expect(String(await witness.client.callRaw('CLUSTER', 'MIGRATION', 'IMPORT', '0', '5'))).toMatch(/^-ERR This node is a witness/);
   expect(String(await primary.client.callRaw('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', '0', '5', 'NODE', await witness.id()))).toMatch(/^-ERR Target node is a witness/);
-}, 120_000);
+});
 
 test.skipIf(!hasRedis())('the witness does not vote while a Redis is a member', async () => {
   const redis = new ClusterMember('redis', { port: await claimPort(), config: { 'cluster-enabled': 'yes', 'cluster-port': String(await claimPort()) } });
@@ -51,7 +51,7 @@ test.skipIf(!hasRedis())('the witness does not vote while a Redis is a member', 
   await redis.kill();
   for (const member of [witness, primary, replica]) await member.client.callRaw('CLUSTER', 'FORGET', id);
   for (const member of [witness, primary, replica]) await infoHas(member, 'cluster_voters:3');
-}, 120_000);
+});
 
 test('the replica takes the place of the only primary, whose directory is of no use to a witness', async () => {
   expect(readFileSync(join(witness.server.dir, 'nodes.conf'), 'utf8')).toContain(`witnesses ${await witness.id()}`);
@@ -59,4 +59,4 @@ test('the replica takes the place of the only primary, whose directory is of no 
   await replica.when('it takes writes', async () => String(await replica.client.callRaw('SET', 'key', 'value')) === '+OK\r\n');
   const misused = new ClusterMember('tessera', { ...primary.options, dir: primary.server.dir, config: { ...primary.options.config, witness: 'yes' } });
   await expect(misused.start()).rejects.toThrow('a witness has no slots');
-}, 120_000);
+});

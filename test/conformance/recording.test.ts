@@ -20,7 +20,7 @@ test.runIf(isLong && askable.length > 0)('the reference still answers as recorde
     script.cases.flatMap((recorded, i) => [...answers[i]!].flatMap(([protocol, list]) => differing(script, i, protocol, list).map((line) => `${script.name}: ${recorded.title}: ${line}`))),
   );
   expect(outdated).toEqual([]);
-}, 240_000);
+});
 
 function differing(script: Script, caseIndex: number, protocol: 2 | 3, answers: readonly Buffer[]): string[] {
   const recorded = readRecording(script)[caseIndex]!.get(protocol)!;

@@ -26,7 +26,7 @@ describe.runIf(isLong).each([
     const problems: string[] = [];
     for (const command of commands) problems.push(...await breakCommand({ server: its.server, random, pointsMax: command.isTriedWhole === true ? Infinity : 1 }, its.fill(command)));
     expect(problems, `seed ${seed}`).toEqual([]);
-  }, 300_000);
+  });
 });
 
 it.runIf(isLong)('a defect in a save of nodes.conf ends the process, so that no later save waits for it', async () => {
@@ -38,7 +38,7 @@ it.runIf(isLong)('a defect in a save of nodes.conf ends the process, so that no 
   expect(await server.exited).toBe(1);
   expect(server.log).toContain('is broken by the test');
   await Promise.all([server.kill(), peer.kill()]);
-}, 200_000);
+});
 
 it('is tried with each command of the door', () => {
   const tried = [...aloneCommands, ...clusterCommands].map(({ command }) => command.toLowerCase()).concat(others);

@@ -15,4 +15,4 @@ afterAll(async () => { await server.kill(); });
 it.each(Object.keys(conversations))('others go on after defects in %s', async (about) => {
   expect(await breakDoor({ server, random: new Random(seed), pointsMax }, about), `seed ${seed}`).toEqual([]);
   expect(server.log).toContain('is broken by the test');
-}, 120_000);
+});

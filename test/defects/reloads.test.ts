@@ -16,4 +16,4 @@ afterAll(async () => { await Promise.all([its.server.kill(), its.peer.kill()]); 
 it.runIf(isLong)('loses nothing, wherever DEBUG RELOAD and DEBUG LOADAOF fail', async () => {
   expect(await breakReloads(its, new Random(seed), reloads), `seed ${seed}`).toEqual([]);
   expect(its.server.log).toContain('is broken by the test');
-}, 300_000);
+});

@@ -17,4 +17,4 @@ it.runIf(isLong)('leaves each slot whole with one node, wherever a move fails', 
   expect(await breakMoves(its, new Random(seed), moves), `seed ${seed}`).toEqual([]);
   const defects = its.server.log.split('is broken by the test","stack"').length - 1;
   expect(defects).toBeGreaterThan(0);
-}, 300_000);
+});

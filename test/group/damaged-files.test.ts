@@ -41,7 +41,7 @@ it.each([increments, ...longOnly('dump.rdb')])('a flipped bit in %s of the prima
   expect(globSync(`${members[0].dir}/**/damaged-*/**/*.{aof,rdb}`).filter((path) => readFileSync(path).includes('balance=9'))).toHaveLength(1);
   expect(globSync(`${members[0].dir}/**/*.damaged`)).toEqual([]);
   expect(globSync(`${members[1].dir}/group-*.damaged-*`)).toHaveLength(1);
-}, 120_000);
+});
 
 it.runIf(isLong)('a replica that was damaged after a graceful shutdown does not go on from its place in the stream', async () => {
   const [primary, replica, other] = await membersWithAccount();
@@ -50,7 +50,7 @@ it.runIf(isLong)('a replica that was damaged after a graceful shutdown does not 
   const again = await restart(replica);
   await settled([primary, again, other]);
   expect(await ownValue(again)).toBe('balance=1000');
-}, 120_000);
+});
 
 it.runIf(isLong)('members that are all damaged wait for an operator, also after another restart', async () => {
   let members: Server[] = await membersWithAccount();
@@ -64,7 +64,7 @@ it.runIf(isLong)('members that are all damaged wait for an operator, also after 
   await ask(members[0]!, 'GROUP', 'FAILOVER', 'FORCE');
   await settled(members);
   expect(await ask(members[0]!, 'DBSIZE')).toBe(0);
-}, 120_000);
+});
 
 it('the only copy does not start, names file and byte, and leaves its files where they are', async () => {
   const [port] = await claimPorts(1) as [number];
@@ -76,4 +76,4 @@ it('the only copy does not start, names file and byte, and leaves its files wher
   expect(await refusalOf({ port, dir: server.dir, config: { ...config, group: `127.0.0.1:${port}` } }))
     .toMatch(/incr\.aof at byte 0: it is damaged, .* truncate -s 0 /);
   expect(globSync(`${server.dir}/**/*damaged*`)).toEqual([]);
-}, 120_000);
+});

@@ -52,7 +52,7 @@ it.runIf(canInjectFaults)('replaces a primary whose disk hangs, but not while al
   expect(await write).toBe(4);
   await until('all are well', async () => (await healthAt(successor)).isWell);
   expect((await viewOf(successor)).epoch).toBe(epoch);
-}, 120_000);
+});
 
 it.runIf(canInjectFaults && isLong).each([
   ['syncs-hang', { appendfsync: 'everysec' }],
@@ -69,4 +69,4 @@ it.runIf(canInjectFaults && isLong).each([
   repair();
   await write;
   await settled(servers);
-}, 120_000);
+});

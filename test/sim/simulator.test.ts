@@ -20,7 +20,7 @@ test(`${seedCount} seeds: nothing that must hold is ever broken, and all agree i
     }
   }
   expect(electionCount).toBeGreaterThan(seedCount / 10);
-}, 120_000);
+});
 
 test('one seed always takes the same course', () => {
   expect(courseOf(5)).toEqual(courseOf(5));

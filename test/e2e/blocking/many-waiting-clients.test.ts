@@ -50,7 +50,7 @@ test('clients of the other shard are served at once, and those of the busy one a
   for (const { socket } of workers) socket.destroy();
   for (const one of [client, looper]) one.close();
   await server.stop();
-}, 120_000);
+});
 
 async function startWorker(port: number, key: string): Promise<Worker> {
   const socket = connectSocket(port, '127.0.0.1');

@@ -33,4 +33,4 @@ test('nodes are found where they are', async () => {
   expect(await tessera(['start', '--dir', dir])).toEqual({ code: 0, output: 'All 2 nodes run already.\n', errors: '' });
   expect(await tessera(['stop', '--dir', dir])).toMatchObject({ code: 0, errors: '' });
   expect(processesIn(dir)).toEqual([]);
-}, 90_000);
+});

@@ -93,7 +93,7 @@ test.runIf(isLong)('a full group is restarted, and a journal that is left over e
   writeFileSync(path, JSON.stringify({ runIds: finished, primaryIds: [] }));
   expect((await restart('--dry-run')).output).toContain('3. restart the primary');
   await call('CONFIG', 'SET', 'maxmemory', '0');
-}, 180_000);
+});
 
 test.runIf(isLong)('a restore fails if the group evicts keys meanwhile', async () => {
   const { primary } = JSON.parse((await group('status', '--dir', dir, '--json')).output);

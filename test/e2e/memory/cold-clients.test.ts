@@ -103,7 +103,7 @@ test.each([
   for (const [i, client] of clients.entries()) client.write(encodeCommand(['GET', `client${i}:text:0`]));
   await server.stop();
   for (const client of [admin, ...clients]) client.close();
-}, 120_000);
+});
 
 test('a client whose value is on disk is told BUSY and LOADING as any other', async () => {
   const server = await startTessera({ shards: 2, config: { ...config, 'busy-reply-threshold': '200' } });

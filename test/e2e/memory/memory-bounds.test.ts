@@ -107,7 +107,7 @@ describe('values of the largest size', () => {
     sender.write(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${LARGEST_BYTES + 1}\r\n`);
     expect(String(await sender.readToEnd())).toBe('-ERR Protocol error: invalid bulk length\r\n');
     expect(await other.call('DEL', 'k')).toBe(1);
-  }, 180_000);
+  });
 });
 
 /** Sends a command and counts the bytes of its reply, without keeping them. */

@@ -21,7 +21,7 @@ test.runIf(isLong && hasReference())('new keys are told of at the same moments a
   const lines = readEventLines();
   const server = await borrowSubject();
   expect(await eventsOfServer(server, lines, 'An')).toEqual(await eventsOfRedis(lines, 'An'));
-}, 120_000);
+});
 
 describe('a server', () => {
   let server: Server;

@@ -89,7 +89,7 @@ test.each([
     if (server === primary) await restore(watcher, name);
   }
   watcher.close();
-}, 120_000);
+});
 
 test('a replica cannot make its primary follow another server', async () => {
   const [link, watcher] = [await connect(primary!), await connect(primary!)];
@@ -116,7 +116,7 @@ test('a server survives them on the link of a replica', async () => {
   }
   link!.close();
   watcher.close();
-}, 120_000);
+});
 
 function nameOf(id: number): string {
   if (['ft.cursor', 'ft.config'].includes(fullNames[id]!) && rows[id]!.name !== fullNames[id]) return `${fullNames[id]} ${rows[id]!.name}`;

@@ -78,4 +78,4 @@ test.each([...longOnly(1), 3])('clients are answered in the order of their comma
   expect(await first.call('VCARD', 'large')).toBe(elementCount);
   first.close();
   await server.stop();
-}, 120_000);
+});

@@ -34,4 +34,4 @@ test.runIf(isLong && process.platform === 'linux')('a door that is needed no mor
   await clients[0]!.call('SET', 'key', 1);
   for (const client of clients.slice(1)) expect(String(await client.readReply())).toContain('key');
   await server.stop();
-}, 60_000);
+});

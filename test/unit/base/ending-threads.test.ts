@@ -7,7 +7,7 @@ test.runIf(linuxFfi() !== undefined)('a thread can end while V8 optimizes its ca
   const flags = ['--allow-natives-syntax', '--max-inlined-bytecode-size=900', '--max-inlined-bytecode-size-cumulative=4500'];
   const { status, stderr } = spawnSync(process.execPath, [...flags, `${import.meta.dirname}/ending-threads-fixture.ts`], { encoding: 'utf8' });
   expect({ status, stderr }).toMatchObject({ status: 0 });
-}, 60_000);
+});
 
 test('every C function is declared with at least four arguments, or with the type of pointer that V8 does not compile', () => {
   const signatures = readSources('src').flatMap(({ text }) => text.match(/arguments: \[[^\]]*\](?=, return:)/g) ?? []);

@@ -57,7 +57,7 @@ const all = evictionPolicies.slice(1).flatMap(({ name }, i) =>
 it.each(isLong ? all : usual)('%s with %s under %s has the hit rate of one shard', (...each) => {
   const [many, one] = [hitRate(each, 16), hitRate(each, 1)];
   expect(many).toBeGreaterThan(one - 0.01);
-}, 60_000);
+});
 
 /** Returns the share of reads that find their key, and the share that find its value in memory. */
 function coldHitRates(spread: keyof typeof spreads, shards: number): [found: number, inMemory: number] {
@@ -97,4 +97,4 @@ it.runIf(isLong).each(coldSpreads)('%s under maxmemory-cold: the hit rates of me
   const [many, one] = [coldHitRates(spread, 16), coldHitRates(spread, 1)];
   expect(many[0]).toBeGreaterThan(one[0] - 0.01);
   expect(many[1]).toBeGreaterThan(one[1] - 0.01);
-}, 180_000);
+});
