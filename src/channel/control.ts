@@ -94,6 +94,8 @@ export const Setting = {
    * may.
    */
   clientWriteRefusal: 36,
+  /** 1 while clients may not write, since the last snapshot has failed (stop-writes-on-bgsave-error). */
+  snapshotStopsWrites: 41,
   /** 1 while clients are not to be given data, since it may be old. */
   isStale: 44,
   /** 1 while the node is a replica. */

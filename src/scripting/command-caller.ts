@@ -16,6 +16,7 @@ import type { ResultUse } from '../lua/call-forms.ts';
 import { countCopied, countSteps, look } from '../lua/countdown.ts';
 import type { LuaValue } from '../lua/value.ts';
 import { growBuffer } from '../protocol/buffer-sink.ts';
+import { unsavedSnapshot } from '../protocol/persistence-errors.ts';
 import { quotedText } from '../protocol/quoted-text.ts';
 import { writeRefusals } from '../protocol/replication-errors.ts';
 import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
@@ -293,8 +294,11 @@ export class CommandCaller {
     if (run.hasWritten) return;
     const refusal = this.#call.host.refusalOfWrite(run.allowsOom ? flags & ~CommandFlag.denyoom : flags);
     if (refusal !== '') throw new CallRefusal(refusal);
-    const unwanted = writeRefusals[this.#call.control.settings[Setting.clientWriteRefusal]!]!;
+    const { settings } = this.#call.control;
+    const unwanted = writeRefusals[settings[Setting.clientWriteRefusal]!]!;
     if (unwanted !== '') throw new CallRefusal(unwanted);
+    // A script that is replayed has no time, and is not refused.
+    if (settings[Setting.snapshotStopsWrites] === 1 && this.#call.nowMs !== 0) throw new CallRefusal(unsavedSnapshot);
   }
 
   /** Judges the script's first write in each database by the limit of that database. */

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { isDefect } from '../../base/assert.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import type { Logger } from '../../base/logger.ts';
+import { Setting } from '../../channel/control.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Saves } from '../../commands/call/saves.ts';
 import type { SavePoint } from '../../config/list-kinds.ts';
@@ -179,9 +180,11 @@ export class RdbSaves implements Saves {
    * there are none.
    */
   #judgeWrites(): void {
-    const { config: { values }, door } = this.#server;
+    const { config: { values }, door, pool } = this.#server;
     const refuses = this.hasFailed && values['stop-writes-on-bgsave-error'] && this.hasSavePoints;
     door.refusals.set({ unsavedSnapshot: refuses ? unsavedSnapshot : '' });
+    // The door cannot know whether a script without flags will write, so redis.call checks this setting.
+    pool.control.settings[Setting.snapshotStopsWrites] = Number(refuses);
   }
 
   async #write(values: ConfigValues, begin: () => void): Promise<number> {
