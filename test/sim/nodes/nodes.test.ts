@@ -35,6 +35,7 @@ test.each<Case>([
     ['damaged nodes repair themselves', ['--topology', 'sync-cluster', '--runs', '2', '--faults', 'flipped bits,lost pages']],
     ['a job queue is served while keys are evicted and the node is killed',
       ['--topology', 'single', '--runs', '1', '--faults', 'kill -9', '--with', 'queues,eviction,aof']],
+    ['two starts each read their snapshot on a new thread', ['--seed', '8700159', '--runs', '1']],
     ['seeds draw their own nodes and faults', ['--seed', '2', '--runs', '4']],
   ),
 ])('%s', patience, async (_, words) => {

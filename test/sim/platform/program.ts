@@ -67,8 +67,10 @@ function bindImports(chunk: string): string {
 function prepare(path: string, source: string, bug: string | undefined): string {
   let code = countStates(bug === undefined ? source : switchOn(source, bug));
   const added: string[] = [];
-  // A variable that is declared without a value is a cache, and may stay.
-  const variables = Array.from(code.matchAll(/^(?:export )?let (\w+)\b[^;\n]* = /gm), ([, name]) => `simulator.variable(${name}, (value) => { ${name} = value; });`);
+  // In src, a variable that is declared without a value is a cache, and may stay. In workers it is a thread's state.
+  const declaration = path.startsWith('workers/') ? /^let (\w+)/gm : /^(?:export )?let (\w+)\b[^;\n]* = /gm;
+  const variables = Array.from(code.matchAll(declaration), ([, name]) =>
+    `simulator.variable(${name}, (value) => { ${name} = value; });`);
   const collections = Array.from(code.matchAll(/^const (\w+) = new (?:Map|Set)(?:<.*>)?\(\);/gm), ([, name]) => `simulator.collection(${name});`);
   code = code.replaceAll(scratchDeclaration, 'let $1 simulator.variable(undefined, () => { $1 });');
   if (path === 'src/channel/shared-lock.ts') added.push('lock = simulator.countLocks(lock, 1); unlock = simulator.countLocks(unlock, -1);');
