@@ -32,7 +32,8 @@ const alone = [
  * out, a rehearsal's time is over before it has played every mode, and INFO's cached sections expire between calls.
  */
 const onQuietHost = isLong
-  ? ['doctor/live', 'group/doctor', 'group-clients/ride-through', 'e2e/threads/deoptimizations', 'e2e/threads/greetings']
+  ? ['doctor/live', 'group/doctor', 'group-clients/ride-through', 'e2e/threads/deoptimizations',
+    'e2e/threads/greetings']
     .map((name) => `test/${name}.test.ts`)
   : [];
 /** These are run by test/e2e/clients/own-network.test.ts, in a network where they disturb nobody. */
