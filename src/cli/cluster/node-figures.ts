@@ -16,7 +16,7 @@ export interface ThreadFigures {
 }
 
 export interface NodeFigures {
-  /** The name and version of the server, such as `Tessera 0.1.0+1a2b3c4d` with the commit, or `redis 7.0.15`. */
+  /** The name and version of the server, such as `Tessera 1.2.3+1a2b3c4d` with the commit, or `redis 7.0.15`. */
   readonly server: string;
   /** Its availability zone, if it has one. */
   readonly zone?: string;
