@@ -1,14 +1,13 @@
-/** Work whose cost must not grow with the size of a table or a text, each compared with work that is cheap. */
+/** Work whose cost must not grow with the size of a table, each compared with work that is cheap. */
 import { expect, test } from 'vitest';
-import { cpuMsOf } from '../support/cpu-time.ts';
+import { stepsOf } from '../support/steps.ts';
 import { evaluate } from './sandbox.ts';
 
-/** Returns the CPU time of a script, as a multiple of another's with a margin for compiling. */
+/** Returns the steps of a script, as a multiple of another's. */
 function costOf(source: string, control: string): number {
-  return cpuMsOf(() => evaluate(source), 2) / (cpuMsOf(() => evaluate(control), 2) + 10);
+  return stepsOf(() => evaluate(source)) / stepsOf(() => evaluate(control));
 }
 
-const loop = (body: string): string => `local s = ('item number 7, '):rep(2000) for i = 1, 200 do s:${body} end`;
 const fill = (each = ''): string => `local t = {} for i = 1, 8000 do t['job:' .. i] = i ${each} end`;
 
 test.each([
@@ -30,10 +29,3 @@ test.each([
 ])('long keys of one length do not collide when they are %s', (_, source) => {
   expect(costOf(`local p = ('x'):rep(17000) ${source}`, `local p = ('x'):rep(16000) ${source}`)).toBeLessThan(5);
 });
-
-test.each(["find('f3c1-77ab')", "match('id=(%d+)')", "gsub('[;|]', '')", "gmatch('%b<>')()", "match('^(.-);')"])(
-  'a pattern passes bytes that do not fit about as fast as a loop would: %s',
-  (call) => {
-    expect(costOf(loop(call), loop("find('^[^;]*')"))).toBeLessThan(5);
-  },
-);

@@ -3,7 +3,7 @@ import type { Session } from '../../../src/door/clients/session.ts';
 import { WaitState } from '../../../src/door/clients/wait-state.ts';
 import { Wait } from '../../../src/door/clients/wait.ts';
 import { Waiting } from '../../../src/door/clients/waiting.ts';
-import { cpuMsOf } from '../../support/cpu-time.ts';
+import { stepsOf } from '../../support/steps.ts';
 
 const client = (): Session => ({ wait: new WaitState() }) as Session;
 
@@ -16,7 +16,7 @@ it('a client that blocks again and again among many is as quick as a new one, an
   const [first, ...others] = Array.from({ length: 10_000 }, client);
   for (const each of [first!, ...others]) waiting.begin(each, Wait.keys);
   const cost = (next: () => Session): number =>
-    cpuMsOf(() => {
+    stepsOf(() => {
       for (let i = 0; i < 20_000; i++) {
         const session = next();
         waiting.end(session);

@@ -3,7 +3,7 @@ import { Control } from '../../../src/channel/control.ts';
 import { Broker, type Subscriber } from '../../../src/messages/broker.ts';
 import { Message } from '../../../src/messages/message.ts';
 import { SubscriptionKind, type Subscriptions } from '../../../src/messages/subscriptions.ts';
-import { cpuMsOf } from '../../support/cpu-time.ts';
+import { stepsOf } from '../../support/steps.ts';
 import { inOrder } from './at-once.ts';
 
 const { channel, pattern, shardChannel } = SubscriptionKind;
@@ -92,30 +92,30 @@ describe('a broker', () => {
   });
 });
 
-/** Returns the CPU time of many subscriptions that end at once. */
-function churnMs(kind: SubscriptionKind, pair: (i: number) => [Client, string]): number {
-  return cpuMsOf(() => {
+/** Returns the steps of many subscriptions that end at once. */
+function churnSteps(kind: SubscriptionKind, pair: (i: number) => [Client, string]): number {
+  return stepsOf(() => {
     for (let i = 0; i < 8000; i++) {
       const [client, name] = pair(i);
       broker.subscribe(client, kind, name);
       broker.unsubscribe(client, kind, name);
     }
-  }, 1);
+  });
 }
 
 describe('leaving and joining again costs no more than a first time', () => {
   it.each([channel, pattern, shardChannel])('among many names of kind %i', (kind) => {
     const client = new Client();
     for (let i = 0; i < 17_000; i++) broker.subscribe(client, kind, `user:${i}`);
-    const firstMs = churnMs(kind, (i) => [client, `lock:${i}`]);
-    expect(churnMs(kind, () => [client, 'lock'])).toBeLessThan(2 * firstMs + 10);
+    const firstSteps = churnSteps(kind, (i) => [client, `lock:${i}`]);
+    expect(churnSteps(kind, () => [client, 'lock'])).toBeLessThan(2 * firstSteps + 10);
   });
 
   it('among many subscribers, and whoever has left hears nothing', () => {
     const [stays, leaves] = [new Client(), new Client()];
     for (let i = 0; i < 17_000; i++) broker.subscribe(i === 0 ? stays : new Client(), channel, 'news');
-    const firstMs = churnMs(channel, () => [new Client(), 'news']);
-    expect(churnMs(channel, () => [leaves, 'news'])).toBeLessThan(2 * firstMs + 10);
+    const firstSteps = churnSteps(channel, () => [new Client(), 'news']);
+    expect(churnSteps(channel, () => [leaves, 'news'])).toBeLessThan(2 * firstSteps + 10);
     expect([publish('news'), stays.told.length, leaves.told.length]).toEqual([17_000, 1, 0]);
   });
 });

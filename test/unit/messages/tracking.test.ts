@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Control } from '../../../src/channel/control.ts';
 import { Tracking, type TrackedClient, type TrackingMode } from '../../../src/messages/tracking.ts';
-import { cpuMsOf } from '../../support/cpu-time.ts';
+import { stepsOf } from '../../support/steps.ts';
 import { inOrder } from './at-once.ts';
 
 const plain: TrackingMode<TrackedClient> = {
@@ -118,15 +118,15 @@ it('takes no longer for a hot key among many, or at the limit, than for a new ke
   const { tracking, track, read } = rig();
   const client = track(1);
   for (let i = 0; i < 70_000; i++) read(client, `old:${i}`);
-  const cost = (nameOf: (i: number) => string, changes: boolean): number => cpuMsOf(() => {
+  const cost = (nameOf: (i: number) => string, changes: boolean): number => stepsOf(() => {
     for (let i = 0; i < 20_000; i++) {
       read(client, nameOf(i));
       if (changes) tracking.noteChange(nameOf(i), 0, true);
     }
-  }, 1);
-  const boundMs = 2 * cost((i) => `new:${i}`, true) + 10;
-  expect(cost(() => 'hot', true)).toBeLessThan(boundMs);
+  });
+  const stepsMax = 2 * cost((i) => `new:${i}`, true) + 10;
+  expect(cost(() => 'hot', true)).toBeLessThan(stepsMax);
   tracking.limit(70_000);
-  expect(cost((i) => `more:${i}`, false)).toBeLessThan(boundMs);
+  expect(cost((i) => `more:${i}`, false)).toBeLessThan(stepsMax);
   expect(tracking.keyCount).toBe(70_000);
 });
