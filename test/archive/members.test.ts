@@ -3,7 +3,9 @@ import { readdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
-import { ask, killMembers, nameOf, refusalOf, restart, settled, startMembers } from '../group/members.ts';
+import {
+  ask, detectsFailures, killMembers, nameOf, refusalOf, restart, settled, startMembers,
+} from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
 import { encodeCommand } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -19,7 +21,7 @@ const startEmpty = (member: Server) => restart(member, { dir: makeTempDir('membe
 
 test.runIf(isLong)('a group goes on after a failover without a gap or a snapshot, and a new group loads the archive', async () => {
   const bucket = await makeBucket();
-  const config = { ...bucket.config, 'archive-restore-if-empty': 'yes', 'archive-interval': '3' };
+  const config = { ...bucket.config, 'archive-restore-if-empty': 'yes', 'archive-interval': '3', ...detectsFailures };
   const [first, ...others] = await startMembers(config, { witness: 'yes' });
   await ask(first, 'SET', 'early', 1);
   await uploaded(first);
@@ -51,7 +53,7 @@ test.runIf(isLong)('a group whose members all crash rolls their older dumps forw
 
 test.runIf(isLong)("a replica's volume from before the group restored itself does not win over the archive", async () => {
   const config = { ...makeDirectoryBucket().config, 'archive-restore-if-empty': 'yes', appendonly: 'yes' };
-  const members = await startMembers(config);
+  const members = await startMembers({ ...config, ...detectsFailures });
   await write(members[0], 'INCR', 'n');
   await members[2].kill();
   await write(members[0], 'INCR', 'n');
@@ -66,7 +68,7 @@ test.runIf(isLong)("a replica's volume from before the group restored itself doe
 
 test.runIf(isLong)('a write that is not committed is not uploaded', async () => {
   const bucket = await makeBucket();
-  const [primary, replica] = await startMembers({ ...bucket.config, 'group-timeout': '600000' });
+  const [primary, replica] = await startMembers(bucket.config);
   await uploaded(primary);
   process.kill(replica.pid, 'SIGSTOP');
   const reply = (await connect(primary)).call('SET', 'a', 1);

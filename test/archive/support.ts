@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseInfo } from '../../src/cli/replies.ts';
+import { neverSuspects } from '../cluster/mixed-cluster.ts';
 import { ask } from '../group/members.ts';
 import type { Server } from '../support/server.ts';
 import { startTessera } from '../support/start-server.ts';
@@ -28,7 +29,8 @@ export function startWith(bucket: Bucket, config: Readonly<Record<string, string
 }
 
 export async function startCluster(count: number, config: Readonly<Record<string, string>>): Promise<Server[]> {
-  const nodes = await Promise.all(Array.from({ length: count }, () => startTessera({ shards: 1, config: { ...config, 'cluster-enabled': 'yes' } })));
+  const options = { shards: 1, config: { ...neverSuspects, ...config, 'cluster-enabled': 'yes' } };
+  const nodes = await Promise.all(Array.from({ length: count }, () => startTessera(options)));
   const [, busPort] = await ask(nodes[0]!, 'CONFIG', 'GET', 'cluster-port') as string[];
   for (const [i, node] of nodes.entries()) {
     await ask(node, 'CLUSTER', 'ADDSLOTSRANGE', Math.round((i * 16384) / count), Math.round(((i + 1) * 16384) / count) - 1);

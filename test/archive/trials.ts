@@ -15,7 +15,7 @@ import { childSeconds, processorSeconds } from '../../src/benchmark/processor-ti
 import { redisBenchmark } from '../../bench/support/redis-benchmark.ts';
 import { median } from '../../src/benchmark/statistics.ts';
 import { Random } from '../../src/base/random.ts';
-import { ask, nameOf, restart, settled, startMembers } from '../group/members.ts';
+import { ask, nameOf, restart, settled, startMembers, usualTimeout } from '../group/members.ts';
 import type { Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -77,7 +77,9 @@ async function kills(): Promise<boolean> {
 }
 
 async function moments(): Promise<boolean> {
-  let members: Server[] = await startMembers({ ...bucket.config, appendonly: 'yes', 'archive-snapshot-interval': '20s' });
+  let members: Server[] = await startMembers({
+    ...bucket.config, ...usualTimeout, appendonly: 'yes', 'archive-snapshot-interval': '20s',
+  });
   const [recorded, tally] = [[] as (readonly [string, string])[], new Map<string, number>()];
   const note = (what: string): unknown => tally.set(what, (tally.get(what) ?? 0) + 1);
   let isDown = false;

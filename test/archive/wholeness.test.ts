@@ -85,7 +85,7 @@ test('a lost term is written again, and a snapshot that has lost a part is repla
 
 test.runIf(isLong)('the restore of a cluster tells a shard that uploads no more from an idle one', async () => {
   const bucket = makeDirectoryBucket();
-  const [one, two] = await startCluster(2, { ...bucket.config, 'cluster-node-timeout': '600000' }) as [Server, Server];
+  const [one, two] = await startCluster(2, bucket.config) as [Server, Server];
   await write(two, 'SET', 'a', 1);
   await write(one, 'SET', 'b', 1);
   expect(await restore(bucket)).toEqual(outcome(0, /^As of .*: 2 keys/));

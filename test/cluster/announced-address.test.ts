@@ -12,7 +12,7 @@ import { hasRedis } from '../support/redis-binary.ts';
 import { Relay } from '../support/relay.ts';
 import { connect } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
-import { ClusterMember, MixedCluster, redisCli } from './mixed-cluster.ts';
+import { ClusterMember, MixedCluster, neverSuspects, redisCli } from './mixed-cluster.ts';
 import type { Kind } from './mixed-cluster.ts';
 
 const patienceMs = 20_000;
@@ -66,7 +66,7 @@ describe.runIf(hasRedis() && process.platform === 'linux')('nodes that announce 
       shards: 1,
       tls: kind === 'tessera',
       config: {
-        'cluster-enabled': 'yes', 'cluster-node-timeout': '3000', 'cluster-port': String(busPort),
+        'cluster-enabled': 'yes', ...neverSuspects, 'cluster-port': String(busPort),
         ...(isHidden ? {
           'cluster-announce-ip': host, 'cluster-announce-port': String(place.port), 'cluster-announce-bus-port': String(place.busPort),
           'cluster-announce-hostname': `${kind}.example.com`,

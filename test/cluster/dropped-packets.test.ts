@@ -10,7 +10,7 @@ let node: ClusterMember;
 let other: ClusterMember;
 
 beforeAll(async () => {
-  cluster = await MixedCluster.start(['tessera', 'tessera', hasRedis() ? 'redis' : 'tessera'], { 'enable-debug-command': 'yes', 'cluster-node-timeout': '2000' });
+  cluster = await MixedCluster.start(['tessera', 'tessera', hasRedis() ? 'redis' : 'tessera'], { 'enable-debug-command': 'yes' });
   await cluster.create();
   [node, other] = cluster.members as [ClusterMember, ClusterMember];
 }, 120_000);
@@ -20,10 +20,12 @@ afterAll(async () => {
 });
 
 test('a node that is denied all packets suspects the others, until it gets them again', async () => {
-  expect(String(await node.client.call('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', everyType))).toBe('OK');
-  await node.sees(other.port, /fail/);
-  expect(String(await node.client.call('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', '-1'))).toBe('OK');
-  await node.sees(other.port, /^master$/);
+  await cluster.detectingFailures(async () => {
+    expect(String(await node.client.call('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', everyType))).toBe('OK');
+    await node.sees(other.port, /fail/);
+    expect(String(await node.client.call('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', '-1'))).toBe('OK');
+    await node.sees(other.port, /^master$/);
+  }, 2000);
 });
 
 test('a link can be ended, and a new one takes its place', async () => {

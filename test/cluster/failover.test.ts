@@ -46,6 +46,7 @@ describe.runIf(hasRedis()).each<[string, Readonly<Record<string, string>>, Start
     const slots = (await tessera.nodes()).find((node) => node.port === port)!.slots;
     const votesBefore = await votesSent(tessera);
     await first.kill();
+    await cluster.detectingFailures(() => follower.sees(follower.port, primary));
     for (const member of [second, tessera, follower]) {
       await member.sees(follower.port, primary);
       await member.when('the slots have moved', async () => (await member.nodes()).find((node) => node.port === follower.port)!.slots === slots);

@@ -78,21 +78,25 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[]]>([
   test('find out that a Tessera was killed, and take it back', async () => {
     const { port } = tessera;
     await tessera.kill();
-    await redis.sees(port, failed);
-    await cluster.members[1]!.sees(port, failed);
-    expect((await redis.client.callRaw('CLUSTER', 'INFO')).includes('cluster_state:fail')).toBe(true);
-    await tessera.start();
-    for (const member of cluster.members) await member.sees(port, well);
+    await cluster.detectingFailures(async () => {
+      await redis.sees(port, failed);
+      await cluster.members[1]!.sees(port, failed);
+      expect((await redis.client.callRaw('CLUSTER', 'INFO')).includes('cluster_state:fail')).toBe(true);
+      await tessera.start();
+      for (const member of cluster.members) await member.sees(port, well);
+    });
     for (const member of cluster.members) await member.isUp();
   });
 
   test.runIf(isLong)('find out that a redis-server was killed, and take it back', async () => {
     const { port } = redis;
     await redis.kill();
-    await tessera.sees(port, failed);
-    expect((await tessera.client.callRaw('GET', 'a')).toString()).toMatch(/^-(CLUSTERDOWN|MOVED)/);
-    await redis.start();
-    for (const member of cluster.members) await member.sees(port, well);
+    await cluster.detectingFailures(async () => {
+      await tessera.sees(port, failed);
+      expect((await tessera.client.callRaw('GET', 'a')).toString()).toMatch(/^-(CLUSTERDOWN|MOVED)/);
+      await redis.start();
+      for (const member of cluster.members) await member.sees(port, well);
+    });
     for (const member of cluster.members) await member.isUp();
   });
 });

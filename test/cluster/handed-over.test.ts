@@ -8,8 +8,6 @@ import type { ClusterMember, Kind } from './mixed-cluster.ts';
 const waitMs = 60_000;
 /** A key in a slot of the first of three primaries. */
 const key = '06S';
-/** Nobody is taken for failed within this time, so the replica leads only if it is asked to. */
-const nodeTimeoutMs = 120_000;
 const hasValkey = Number.parseInt(valkeyVersion() ?? '0') >= 9;
 const refusal = '-ERR Errors trying to SHUTDOWN. Check logs.\r\n';
 let cluster: MixedCluster;
@@ -21,7 +19,7 @@ afterEach(async () => {
 const pairs: readonly (readonly [Kind, Kind])[] = [['tessera', 'tessera'], ...(hasValkey ? [['tessera', 'valkey'], ['valkey', 'tessera']] as const : [])];
 
 test.each(pairs)('a %s that stops has a %s lead, which has every write', async (primaryKind, replicaKind) => {
-  const config = { 'cluster-node-timeout': String(nodeTimeoutMs), 'enable-debug-command': 'yes' };
+  const config = { 'enable-debug-command': 'yes' };
   cluster = await MixedCluster.start([primaryKind, 'tessera', 'tessera', replicaKind], config);
   await cluster.create(3);
   const [primary, , , replica] = cluster.members as [ClusterMember, ClusterMember, ClusterMember, ClusterMember];

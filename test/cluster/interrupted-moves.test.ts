@@ -4,7 +4,7 @@ import { claimPort } from '../support/free-port.ts';
 import { isLong, sized } from '../support/long-run.ts';
 import { smallDisk } from '../support/small-disk.ts';
 import { beginMigration, jobs, whenIdle } from './migration-support.ts';
-import { ClusterMember } from './mixed-cluster.ts';
+import { ClusterMember, neverSuspects } from './mixed-cluster.ts';
 
 const half = 8192;
 const keyCount = sized(6000, 12_000);
@@ -14,7 +14,7 @@ async function startMember(dir?: string): Promise<ClusterMember> {
   const member = new ClusterMember('tessera', {
     port: await claimPort(), shards: 2, ...(dir === undefined ? {} : { dir }),
     config: {
-      'cluster-enabled': 'yes', 'cluster-node-timeout': '3000', 'cluster-port': String(await claimPort()), 'cluster-announce-ip': '127.0.0.1', appendonly: 'yes',
+      'cluster-enabled': 'yes', ...neverSuspects, 'cluster-port': String(await claimPort()), 'cluster-announce-ip': '127.0.0.1', appendonly: 'yes',
     },
   });
   await member.start();

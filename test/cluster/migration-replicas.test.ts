@@ -90,10 +90,12 @@ describe('among Tesseras', () => {
   });
 
   test('a replica that hangs fails it too, and the source hears why', async () => {
-    const { source, destination, destinationReplica: replica } = shards;
-    process.kill(replica.server.pid, 'SIGSTOP');
-    const job = await tryToMove(source, destination).finally(() => process.kill(replica.server.pid, 'SIGCONT'));
-    expect(job['message']).toContain(`replica 127.0.0.1:${replica.port} has not received the keys`);
+    const { cluster, source, destination, destinationReplica: replica } = shards;
+    await cluster.detectingFailures(async () => {
+      process.kill(replica.server.pid, 'SIGSTOP');
+      const job = await tryToMove(source, destination).finally(() => process.kill(replica.server.pid, 'SIGCONT'));
+      expect(job['message']).toContain(`replica 127.0.0.1:${replica.port} has not received the keys`);
+    });
     await whenIdle(destination);
   });
 
@@ -126,14 +128,18 @@ describe('among Tesseras', () => {
     const { cluster, source, destination, destinationReplica: replica } = shards;
     const { port } = replica;
     await replica.kill();
-    for (const member of cluster.members) if (member !== replica) await member.sees(port, /fail$/);
+    await cluster.detectingFailures(async () => {
+      for (const member of cluster.members) if (member !== replica) await member.sees(port, /fail$/);
+    });
     const address = `127.0.0.1:${source.port}`;
     const third = `127.0.0.1:${cluster.members[0]!.port}`;
     expect(await refusal('remove', [address, address, third, `127.0.0.1:${port}`])).toContain(
       `replica 127.0.0.1:${port} is not connected`,
     );
     await destination.client.call('CONFIG', 'SET', 'cluster-replica-validity-factor', 1, 'repl-ping-replica-period', 1);
-    await source.when('the slot moves', async () => (await tryToMove(source, destination))['state'] === 'success');
+    await cluster.detectingFailures(() =>
+      source.when('the slot moves', async () => (await tryToMove(source, destination))['state'] === 'success'),
+    );
   });
 });
 
@@ -148,7 +154,9 @@ test('a replica that has not heard its primary for too long is not elected, thou
       return Number(/master_link_down_since_seconds:(\d+)/.exec(info)?.[1]) >= 7;
     });
     await destination.kill();
-    await replica.when('it decides', async () => /validity-factor allows|election won/.test(replica.server.log));
+    await cluster.detectingFailures(() =>
+      replica.when('it decides', async () => /validity-factor allows|election won/.test(replica.server.log)),
+    );
     expect(replica.server.log).not.toContain('election won');
   } finally {
     await cluster.stop();

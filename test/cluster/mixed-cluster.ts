@@ -11,9 +11,10 @@ import type { StartOptions } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
 const run = promisify(execFile);
-/** The time is long enough for a busy machine: a node that is late by this is suspected. */
-const nodeTimeoutMs = 3000;
 const patienceMs = 50_000;
+
+/** A node timeout that no test reaches, so that no node is suspected however slow the host is. */
+export const neverSuspects = { 'cluster-node-timeout': '3600000' };
 
 export type Kind = 'redis' | 'valkey' | 'tessera';
 
@@ -78,7 +79,7 @@ export class MixedCluster {
       ...options,
       port: await claimPort(),
       config: {
-        'cluster-enabled': 'yes', 'cluster-node-timeout': String(nodeTimeoutMs), 'cluster-port': String(await claimPort()), ...config,
+        'cluster-enabled': 'yes', ...neverSuspects, 'cluster-port': String(await claimPort()), ...config,
       },
     })));
     cluster.members.push(...members);
@@ -105,6 +106,18 @@ export class MixedCluster {
       const roles = new Set(views.map((nodes) => nodes.map(({ id, primaryId }) => id + primaryId).toSorted().join()));
       return roles.size === 1 && views.flat().every(({ isLinked }) => isLinked);
     }, patienceMs);
+  }
+
+  /** Has the running members detect failures during `step` only. A member that is paused would not answer. */
+  async detectingFailures(step: () => Promise<unknown>, nodeTimeoutMs = 3000): Promise<void> {
+    await this.#setNodeTimeout(String(nodeTimeoutMs));
+    await step();
+    await this.#setNodeTimeout(neverSuspects['cluster-node-timeout']);
+  }
+
+  async #setNodeTimeout(value: string): Promise<void> {
+    const running = this.members.filter(({ client }) => !client.closed);
+    await Promise.all(running.map(({ client }) => client.call('CONFIG', 'SET', 'cluster-node-timeout', value)));
   }
 
   async stop(): Promise<void> {

@@ -8,7 +8,7 @@ import { claimPort } from '../support/free-port.ts';
 import { longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { connect, startRedis, startTessera } from '../support/start-server.ts';
-import { ClusterMember, MixedCluster, redisCli } from './mixed-cluster.ts';
+import { ClusterMember, MixedCluster, neverSuspects, redisCli } from './mixed-cluster.ts';
 import type { Kind } from './mixed-cluster.ts';
 
 const allCovered = '[OK] All 16384 slots covered.';
@@ -74,7 +74,7 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[], 'tessera' | 'redis', '
     // Without this setting the node would become a replica when it has no slots, and would have keys again.
     const added = new ClusterMember(newcomer, {
       port: await claimPort(),
-      config: { 'cluster-enabled': 'yes', 'cluster-node-timeout': '3000', 'cluster-port': String(await claimPort()), 'cluster-allow-replica-migration': 'no' },
+      config: { 'cluster-enabled': 'yes', ...neverSuspects, 'cluster-port': String(await claimPort()), 'cluster-allow-replica-migration': 'no' },
     });
     await added.start();
     try {

@@ -12,8 +12,7 @@ describe.runIf(hasRedis())('a member in whose place a stranger answers', () => {
   let cluster: MixedCluster;
 
   beforeAll(async () => {
-    // Nobody is to be suspected, however long a start takes.
-    cluster = await MixedCluster.start(['tessera', 'redis', 'redis'], { 'cluster-node-timeout': '60000' });
+    cluster = await MixedCluster.start(['tessera', 'redis', 'redis']);
     await cluster.create();
   });
 

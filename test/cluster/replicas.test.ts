@@ -67,7 +67,8 @@ describe.runIf(hasRedis())('in a cluster of redis-server and Tessera', () => {
     await heir.client.call('READONLY');
     expect(await valuesOf(heir, tag)).toEqual(values);
     await lost.kill();
-    for (const member of [heir, members[2]!]) await member.sees(heir.port, primary);
+    await cluster.detectingFailures(() => heir.sees(heir.port, primary));
+    await members[2]!.sees(heir.port, primary);
     await heir.isUp();
     expect(await valuesOf(heir, tag)).toEqual(values);
     await lost.start();

@@ -11,7 +11,7 @@ const key = '06S';
 let cluster: MixedCluster;
 
 beforeAll(async () => {
-  cluster = await MixedCluster.start(['tessera', 'tessera', 'tessera', 'tessera'], { 'cluster-node-timeout': '2000' });
+  cluster = await MixedCluster.start(['tessera', 'tessera', 'tessera', 'tessera']);
   await cluster.create(3);
 }, 120_000);
 
@@ -28,6 +28,7 @@ test('a write that came while it was stopped is not taken and lost', async () =>
   await replica.when('the link to the primary is up', async () => (await replica.client.callRaw('INFO', 'replication')).includes('master_link_status:up'));
   for (const member of cluster.members) await member.sees(replica.port, /slave/);
   expect(String(await primary.client.call('SET', key, 'before'))).toBe('OK');
+  for (const { client } of cluster.members) await client.call('CONFIG', 'SET', 'cluster-node-timeout', 2000);
   process.kill(primary.server.pid, 'SIGSTOP');
   await until('all threads have stopped', () => isStopped(primary.server.pid));
   const reply = primary.client.callRaw('SET', key, 'too late');

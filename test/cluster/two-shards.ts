@@ -1,4 +1,5 @@
 /** A cluster for tests of slots that move between two shards. A third primary makes a majority when one of theirs fails. */
+import { expect } from 'vitest';
 import { type ClusterMember, type Kind, MixedCluster } from './mixed-cluster.ts';
 
 export interface Kinds {
@@ -48,6 +49,15 @@ export async function startTwoShards(kinds: Kinds, config: Readonly<Record<strin
   return { cluster, source, destination, sourceReplica, destinationReplica };
 }
 
+/** Marks 20 slots as importing at the destination, and returns how long that has taken. */
+export async function importingMsOf({ source, destination }: TwoShards): Promise<number> {
+  const [id, startMs] = [await source.id(), performance.now()];
+  for (let slot = 0; slot < 20; slot++) {
+    expect(await destination.client.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', id)).toBe('OK');
+  }
+  return performance.now() - startMs;
+}
+
 export async function isLinked(replica: ClusterMember): Promise<void> {
   await replica.when('it follows its primary', async () =>
     (await replica.client.callRaw('INFO', 'replication')).includes('master_link_status:up'),
@@ -69,10 +79,10 @@ export async function reconnect(replica: ClusterMember): Promise<void> {
 export async function failOver(cluster: MixedCluster, primary: ClusterMember, replica: ClusterMember): Promise<void> {
   await primary.kill();
   cluster.members.splice(cluster.members.indexOf(primary), 1);
-  for (const member of cluster.members) {
-    await member.sees(replica.port, /master/);
-    await member.isUp();
-  }
+  await cluster.detectingFailures(async () => {
+    for (const member of cluster.members) await member.sees(replica.port, /master/);
+  });
+  for (const member of cluster.members) await member.isUp();
 }
 
 export async function swapRoles(cluster: MixedCluster, replica: ClusterMember, primary: ClusterMember): Promise<void> {

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { tessera } from '../support/cluster-command.ts';
 import { claimPort } from '../support/free-port.ts';
 import { hasRedis } from '../support/redis-binary.ts';
-import { ClusterMember, MixedCluster } from './mixed-cluster.ts';
+import { ClusterMember, MixedCluster, neverSuspects } from './mixed-cluster.ts';
 
 const cluster = new MixedCluster();
 let [witness, primary, replica] = [] as unknown as [ClusterMember, ClusterMember, ClusterMember];
@@ -16,7 +16,7 @@ const infoHas = (member: ClusterMember, text: string): Promise<void> =>
 beforeAll(async () => {
   const ports = [await claimPort(), await claimPort(), await claimPort()];
   const shared = {
-    'cluster-enabled': 'yes', 'cluster-node-timeout': '3000', 'cluster-primaries': '1', 'cluster-replicas': '1', 'repl-diskless-sync-delay': '0',
+    'cluster-enabled': 'yes', ...neverSuspects, 'cluster-primaries': '1', 'cluster-replicas': '1', 'repl-diskless-sync-delay': '0',
     'cluster-seeds': ports.map((port) => `127.0.0.1:${port}`).join(' '), 'shards': '1',
   };
   for (const [i, port] of ports.entries()) {
@@ -56,7 +56,8 @@ test.skipIf(!hasRedis())('the witness does not vote while a Redis is a member', 
 test('the replica takes the place of the only primary, whose directory is of no use to a witness', async () => {
   expect(readFileSync(join(witness.server.dir, 'nodes.conf'), 'utf8')).toContain(`witnesses ${await witness.id()}`);
   await primary.kill();
-  await replica.when('it takes writes', async () => String(await replica.client.callRaw('SET', 'key', 'value')) === '+OK\r\n');
+  await cluster.detectingFailures(() =>
+    replica.when('it takes writes', async () => String(await replica.client.callRaw('SET', 'key', 'value')) === '+OK\r\n'));
   const misused = new ClusterMember('tessera', { ...primary.options, dir: primary.server.dir, config: { ...primary.options.config, witness: 'yes' } });
   await expect(misused.start()).rejects.toThrow('a witness has no slots');
 });

@@ -1,6 +1,7 @@
 /** Servers in which commands can be made to fail (throwing-calls.ts, throwing-door.ts), each with another server that it may talk to. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { neverSuspects } from '../cluster/mixed-cluster.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startProgram, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -40,7 +41,7 @@ export async function startWithReplica(): Promise<BrokenServer> {
 }
 
 export async function startInCluster(): Promise<BrokenServer> {
-  const config = { 'cluster-enabled': 'yes', 'cluster-require-full-coverage': 'no' };
+  const config = { ...neverSuspects, 'cluster-enabled': 'yes', 'cluster-require-full-coverage': 'no' };
   const [server, peer] = await Promise.all([start(config), startTessera({ shards: 1, readyTimeoutMs, config })]);
   const [mine, others] = await Promise.all([connect(server), connect(peer)]);
   await mine.call('CLUSTER', 'ADDSLOTSRANGE', 0, 15_999);

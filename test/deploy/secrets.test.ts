@@ -43,7 +43,7 @@ test('a server takes new passwords from its files, and keeps them when a file is
 
 test('a member with a password is never open, and gives it to a group that has none', async () => {
   const path = fileWith('sesame');
-  const config = { shards: '1', 'group-timeout': '3000' };
+  const config = { shards: '1' };
   const servers = await startMembers(config);
   const [primary, replica] = servers;
   await replica.kill();

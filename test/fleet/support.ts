@@ -11,6 +11,7 @@ import type { LocalNode } from '../../src/cli/local/local-nodes.ts';
 import { isMyself, parseInfo, parseNodeLines } from '../../src/cli/replies.ts';
 import type { NodeLine } from '../../src/cli/replies.ts';
 import { CommandError } from '../../src/cli/usage.ts';
+import { neverSuspects } from '../cluster/mixed-cluster.ts';
 import { requestOf } from '../support/command-line.ts';
 import { atExit } from '../support/at-exit.ts';
 import { claimPort } from '../support/free-port.ts';
@@ -50,7 +51,7 @@ export class Node {
     const { program } = options;
     const config = {
       bind: host, 'bind-source-addr': host, 'cluster-announce-ip': host, 'cluster-enabled': 'yes', 'cluster-port': String(busPort), 'protected-mode': 'no',
-      'cluster-node-timeout': program === undefined ? '15000' : '4000',
+      ...neverSuspects,
       ...(node.access.tls === undefined ? {} : { port: '0', 'tls-port': String(port) }), ...options.config,
     };
     const all = { port, dir: makeTempDir('fleet'), config };

@@ -32,7 +32,7 @@ test.runIf(isLong).each(['yes', 'no'])('they outlast a restart before the group 
   const [ports, dir] = [await claimPorts(2), makeTempDir()];
   const kept = join(dir, 'appendonlydir', 'tessera.settings');
   copyFileSync(join(folder, 'dump.rdb'), join(dir, 'dump.rdb'));
-  const config = { appendonly, 'group-timeout': '3000' };
+  const config = { appendonly };
   const first = await startMember(ports[0]!, ports, { ...config, save: '3600 1' }, { dir, shards: 1 });
   await first.stop();
   expect(existsSync(kept) && readFileSync(kept, 'latin1')).toBe(appendonly === 'yes' && readFileSync(join(folder, 'tessera.settings'), 'latin1'));

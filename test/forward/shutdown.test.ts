@@ -33,7 +33,7 @@ async function lostJobs(server: Server, connect: () => Promise<RespClient>, prod
 }
 
 test("a group's replica and its primary deliver every job that they have popped", async () => {
-  const [first, replica, third] = await startMembers({ appendonly: 'yes', 'group-timeout': '3000', shards: '1' });
+  const [first, replica, third] = await startMembers({ appendonly: 'yes', shards: '1' });
   expect(await lostJobs(replica, () => open(replica), await open(first))).toBe(0);
   await ask(first, 'DEL', 'queue');
   const [primary, other] = await settled([first, third, await restart(replica)]) as [Server, Server];

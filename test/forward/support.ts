@@ -1,5 +1,6 @@
 /** Clusters whose nodes forward commands, made without redis-cli. */
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
+import { neverSuspects } from '../cluster/mixed-cluster.ts';
 import { claimPort } from '../support/free-port.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { ReplyError } from '../support/resp-reply.ts';
@@ -20,7 +21,11 @@ export interface Member {
 export async function startMember(config: Record<string, string> = {}, start = startTessera): Promise<Member> {
   const busPort = await claimPort();
   const forwards = start === startTessera ? { 'cluster-forward': 'yes' } : {};
-  const server = await start({ tls: config['tls-cluster'] === 'yes', config: { 'cluster-enabled': 'yes', 'cluster-port': String(busPort), requirepass: password, masterauth: password, ...forwards, ...config } });
+  const node = { 'cluster-enabled': 'yes', ...neverSuspects, 'cluster-port': String(busPort) };
+  const server = await start({
+    tls: config['tls-cluster'] === 'yes',
+    config: { ...node, requirepass: password, masterauth: password, ...forwards, ...config },
+  });
   const own = await plainClient({ server });
   await own.call('CLIENT', 'CAPA', 'redirect');
   return { server, own, busPort, id: String(await own.call('CLUSTER', 'MYID')) };

@@ -9,7 +9,7 @@ import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { say } from '../forward/support.ts';
-import { restart, settled, startMembers, viewOf } from '../group/members.ts';
+import { detectsFailures, restart, settled, startMembers, usualTimeout, viewOf } from '../group/members.ts';
 import { sized } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
@@ -23,7 +23,7 @@ let servers: Server[] = [];
 
 beforeAll(async () => {
   // In the suite, the pauses of a busy machine are not to put the replica out of sync.
-  servers = await startMembers(failoverCount > 3 ? {} : { 'group-timeout': '3000' }, { witness: 'yes' });
+  servers = await startMembers(failoverCount > 3 ? usualTimeout : detectsFailures, { witness: 'yes' });
 });
 
 afterAll(() => Promise.all(servers.map((server) => server.kill())));

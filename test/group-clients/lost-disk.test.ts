@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { restart, startMembers } from '../group/members.ts';
+import { detectsFailures, restart, startMembers } from '../group/members.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { open } from './support.ts';
 
 test('a forwarded command waits for the next primary if the former one comes back without its disk', async () => {
-  const servers = await startMembers({ 'group-timeout': '3000', shards: '1' });
+  const servers = await startMembers({ ...detectsFailures, shards: '1' });
   onTestFinished(async () => { await Promise.all(servers.map((server) => server.kill())); });
   expect(await (await open(servers[0])).call('INCR', 'count')).toBe(1);
   await servers[0].kill();

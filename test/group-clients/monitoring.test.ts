@@ -2,7 +2,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { fieldsOf } from '../../src/health/info-fields.ts';
 import { say } from '../forward/support.ts';
-import { ask, killMembers, listOf, restart, startMembers } from '../group/members.ts';
+import { ask, detectsFailures, killMembers, listOf, restart, startMembers } from '../group/members.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
 import { open } from './support.ts';
@@ -33,7 +33,7 @@ async function linkOf(server: Server) {
 afterEach(killMembers);
 
 test('alerts fire for a replica that loads and for a lost majority, and not for a witness or a backup', async () => {
-  const config = { 'group-present-as-primary': 'yes', 'group-timeout': '3000' };
+  const config = { 'group-present-as-primary': 'yes', ...detectsFailures };
   const servers = await startMembers(config, { witness: 'yes' });
   const [primary, replica, witness] = servers;
   expect(await alertsOf(servers)).toEqual([]);

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { say } from '../forward/support.ts';
-import { ask, killMembers, restart, settled, startMembers, viewOf } from '../group/members.ts';
+import { ask, detectsFailures, killMembers, restart, settled, startMembers, viewOf } from '../group/members.ts';
 import { claimPort } from '../support/free-port.ts';
 import { isLong } from '../support/long-run.ts';
 import { until } from '../support/until.ts';
@@ -13,7 +13,8 @@ afterEach(killMembers);
 
 test.runIf(isLong)('ioredis is subscribed again after an outage, and other clients are told of that', async () => {
   const httpPort = await claimPort();
-  const members = await startMembers({ appendonly: 'yes' }, { witness: 'yes', 'http-port': String(httpPort) });
+  const config = { appendonly: 'yes', ...detectsFailures };
+  const members = await startMembers(config, { witness: 'yes', 'http-port': String(httpPort) });
   const [witness, others] = [members[2], members.slice(0, 2)];
   const subscriber = new Redis(witness.address.port, '127.0.0.1').on('error', () => {});
   onTestFinished(() => subscriber.disconnect());

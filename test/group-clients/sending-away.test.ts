@@ -1,15 +1,23 @@
 /** A member that cannot serve sends its clients away, and one that does not know the primary answers as a Sentinel. */
 import { afterEach, expect, test } from 'vitest';
 import { say } from '../forward/support.ts';
-import { ask, killMembers, listOf, nameOf, restart, settled, startMembers, viewOf } from '../group/members.ts';
+import {
+  ask,
+  detectsFailures,
+  killMembers,
+  listOf,
+  nameOf,
+  restart,
+  settled,
+  startMembers,
+  viewOf,
+} from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
 import { cutOff, heal, lead, next, open } from './support.ts';
 
-const config = { 'enable-debug-command': 'yes' };
-/** The pauses of a busy machine are not to look like failures. */
-const patient = { 'group-timeout': '3000' };
+const config = { 'enable-debug-command': 'yes', ...detectsFailures };
 const refused = expect.stringMatching(/^-MASTERDOWN/);
 const placeOf = (server: Server) => `127.0.0.1 ${server.address.port}`;
 const addressOf = (server: Server) => ['127.0.0.1', String(server.address.port)];
@@ -18,7 +26,7 @@ const lookUp = (server: Server) => ask(server, 'SENTINEL', 'GET-MASTER-ADDR-BY-N
 afterEach(killMembers);
 
 test('a member that is cut off closes the clients that it refuses, and the others call it down', async () => {
-  const servers = await startMembers({ ...config, ...patient });
+  const servers = await startMembers(config);
   const [primary, other, lone] = servers;
   const [writer, monitor, listener, watcher] = await Promise.all([open(lone), open(lone), open(lone), open(other)]);
   await say(writer, 'SET a 1');
@@ -61,7 +69,7 @@ test.runIf(isLong)('a member that has the majority but not the primary sends its
 });
 
 test.runIf(isLong)('a member that loads its data answers as a Sentinel from its first client', async () => {
-  const servers = await startMembers(patient);
+  const servers = await startMembers(detectsFailures);
   const [former, ...others] = servers;
   await say(await open(former), 'SET a 1', 'SAVE');
   const watcher = await open(others[0]);
@@ -70,7 +78,7 @@ test.runIf(isLong)('a member that loads its data answers as a Sentinel from its 
   expect(await next(watcher)).toContain(`master mymaster ${placeOf(former)}`);
   const [primary, replica] = await settled(others);
   const group = listOf(servers.map(({ address }) => address.port).toSorted((a, b) => a - b));
-  await restart(former, { awaitReady: false, config: { ...patient, group, 'key-load-delay': '600000000' } });
+  await restart(former, { awaitReady: false, config: { ...detectsFailures, group, 'key-load-delay': '600000000' } });
   const client = await until('the member listens', () => open(former).catch(() => false as const));
 
   expect(await client.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster')).toEqual(addressOf(primary!));

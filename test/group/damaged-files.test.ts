@@ -5,9 +5,11 @@ import { isLong, longOnly } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { connect } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
-import { ask, claimPorts, killMembers, never, refusalOf, restart, settled, startMember, startMembers } from './members.ts';
+import {
+  ask, claimPorts, detectsFailures, killMembers, never, refusalOf, restart, settled, startMember, startMembers,
+} from './members.ts';
 
-const config = { 'group-timeout': '3000', 'repl-diskless-sync-delay': '0', appendonly: 'yes', appendfsync: 'always' };
+const config = { ...detectsFailures, 'repl-diskless-sync-delay': '0', appendonly: 'yes', appendfsync: 'always' };
 const increments = 'appendonlydir/gen-*/*/*.incr.aof';
 
 afterEach(killMembers);

@@ -1,59 +1,24 @@
-/** Why a group is slow: the latency of requests, the one view at any member, and `tessera doctor` with planted incidents. */
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+/** What doctor reads in a group: the counts of commands, and the one view at any member. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { type Diagnosis, examine } from '../../src/cli/doctor/examine.ts';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeActivity } from '../../src/health/activity.ts';
-import { healthOf } from '../../src/health/health.ts';
-import { fieldsOf } from '../../src/health/info-fields.ts';
-import { requestLatencyOf } from '../../src/health/request-latency.ts';
-import { chromium, Page } from '../support/browser.ts';
-import { runProgram } from '../support/cluster-command.ts';
-import { ask as askHttp } from '../support/http-request.ts';
 import { firstFrame } from '../support/live-frames.ts';
-import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { connect } from '../support/start-server.ts';
-import { faultEnvironment } from '../support/system-faults.ts';
-import { makeTempDir } from '../support/temp-dir.ts';
-import { patienceMs, until } from '../support/until.ts';
-import { incidents, longScript, startLoad } from './incidents.ts';
-import { ask, claimPorts, killMembers, nameOf, never, settled, startMember } from './members.ts';
+import { until } from '../support/until.ts';
+import { ask, killMembers } from './members.ts';
+import { askAll, httpPortOf, infoOf, startWatchedGroup } from './watched-group.ts';
 
 let members: Server[];
 let [primary, replica, third] = [] as unknown as [Server, Server, Server];
-let archiveDir: string;
 
 beforeAll(async () => {
-  const [ports, httpPorts] = [await claimPorts(3), await claimPorts(3)];
-  mkdirSync(archiveDir = join(makeTempDir('doctor'), 'archive'));
-  const files = isLong ? { appendonly: 'yes', 'archive-url': `file://${archiveDir}`, 'archive-interval': '1' } : {};
-  // The target leaves room for the pauses of a busy machine.
-  const config = { ...never, ...files, 'latency-target': '400', 'latency-monitor-threshold': '400' };
-  const environment = isLong ? faultEnvironment() : {};
-  members = await settled(await Promise.all(ports.map((port, i) =>
-    startMember(port, ports, { ...config, 'http-port': String(httpPorts[i]) }, { environment }))));
+  members = await startWatchedGroup();
   [primary, replica, third] = members as [Server, Server, Server];
 });
 afterAll(killMembers);
 
-const infoOf = async (server: Server) => fieldsOf(String(await ask(server, 'INFO', 'everything')));
-const httpPortOf = async (server: Server) => Number((await ask(server, 'CONFIG', 'GET', 'http-port') as string[])[1]);
-const resetStats = () => Promise.all(members.map((member) => ask(member, 'CONFIG', 'RESETSTAT')));
-const examineAtAll = () => Promise.all(members.map((member) => examine({ name: nameOf(member), address: member.address, access: {} }, 3)));
-/** A busy machine is an incident of its own, so a diagnosis may be repeated. */
-const soon = (check: () => Promise<void>) => vi.waitFor(check, { timeout: patienceMs });
-
-/** Has the diagnoses of all members checked. */
-async function diagnose(check: (diagnosis: Diagnosis) => void) {
-  await soon(async () => (await examineAtAll()).forEach(check));
-}
-
-async function longWaitsAt(member: Server) {
-  const { causes, replicas } = requestLatencyOf(await infoOf(member));
-  return [...causes, ...replicas].filter(({ slowUs }) => slowUs >= 1e6).map((row) => ('cause' in row ? row.cause : row.address));
-}
+const resetStats = () => askAll(members, 'CONFIG', 'RESETSTAT');
 
 test('traffic between members counts as no command', async () => {
   await resetStats();
@@ -92,27 +57,6 @@ test.each([
   expect(['multi', 'exec'].map((name) => info.get(`cmdstat_${name}`)?.split(',')[0])).toEqual(['calls=1', 'calls=1']);
 });
 
-test('a wait for a replica shows in INFO, LATENCY, health and metrics, and leaves the probes green', async () => {
-  await resetStats();
-  await delay(300);
-  process.kill(replica.pid, 'SIGSTOP');
-  const written = ask(third, 'INCR', 'n');
-  await until('the write is executed', async () => (await infoOf(primary)).has('cmdstat_incr'));
-  await delay(1100);
-  process.kill(replica.pid, 'SIGCONT');
-  await written;
-  expect(await longWaitsAt(primary)).toEqual(['replicas', nameOf(replica)]);
-  expect(healthOf({ info: String(await ask(primary, 'INFO')) }).problems[0]!.summary).toBe(`writes wait for the slow replica ${nameOf(replica)}`);
-  expect(await longWaitsAt(third)).toEqual(['forwarding']);
-  expect(await ask(primary, 'LATENCY', 'DOCTOR')).toMatch(/wait-replicas: .* \d{4,} ms at worst/);
-  expect(await ask(primary, 'LATENCY', 'HISTOGRAM', 'requests')).toContain('requests|replicas');
-  const port = await httpPortOf(primary);
-  const { body } = await askHttp(port, '/metrics');
-  expect(body).toMatch(/^tessera_request_wait_seconds_sum\{cause="replicas"\} [1-9]/m);
-  expect(body).toMatch(new RegExp(`^tessera_replica_confirmation_seconds_sum\\{replica="${nameOf(replica)}"\\} [1-9]`, 'm'));
-  for (const probe of ['live', 'ready', 'in-sync', 'may-stop']) expect((await askHttp(port, `/health/${probe}`)).status).toBe(200);
-});
-
 test("any member shows slow commands with their real client, and only the key names that the viewer's rules allow", async () => {
   await ask(primary, 'ACL', 'SETUSER', 'shop', 'on', '>pass', '~*', '+@all');
   await ask(primary, 'ACL', 'SETUSER', 'tenant', 'on', '>pass', '~own:*', '+@all', '-client|list');
@@ -141,52 +85,4 @@ test("any member shows slow commands with their real client, and only the key na
   }
   client.close();
   tenant.close();
-});
-
-describe('under load', () => {
-  const load = new AsyncDisposableStack();
-  beforeAll(async () => {
-    // Latency depends on the machine, so only incidents about it set a target. Recorded healthy loads have the default.
-    await Promise.all(members.map((member) => ask(member, 'CONFIG', 'SET', 'latency-target', 0)));
-    await startLoad(members, load);
-  });
-  afterAll(() => load.disposeAsync());
-
-  test('doctor finds nothing in a healthy group', async () => {
-    await diagnose((found) => expect([found.problems, found.nodes.length, found.checked.length]).toEqual([[], 3, 30]));
-    await soon(async () => {
-      const outcome = await runProgram(['doctor', `redis://${nameOf(replica)}`, '--seconds', '3']);
-      expect(outcome).toMatchObject({ code: 0, output: expect.stringContaining('Watched 3 nodes for 3 seconds, and found nothing wrong.') });
-      expect(outcome.output).toMatch(/^Checked on each node[^]*^ {2}locks +the busiest shard/m);
-    });
-  });
-
-  for (const [name, { code, isPossible = true, plant }] of Object.entries(incidents)) {
-    test.runIf(isLong && isPossible)(`doctor at any member names ${name} first`, async () => {
-      await using ends = new AsyncDisposableStack();
-      const named = await plant({ primary, replica, archiveDir, ends });
-      await diagnose(({ problems }) => {
-        // On a busy machine a slow replica also lacks CPU time, which doctor lists before it as a cause.
-        const first = problems.find((problem) => code !== 'slow-replica' || problem.code !== 'cpu-starved');
-        expect(first).toMatchObject({ code, remedy: expect.stringMatching(/\w/) });
-        expect(`${first!.summary} ${first!.evidence}`).toMatch(named);
-      });
-    });
-  }
-
-  test.runIf(isLong && chromium !== undefined)('in a browser, the page of one replica names the other as slow', async () => {
-    await using ends = new AsyncDisposableStack();
-    const page = ends.adopt(await Page.open(`http://127.0.0.1:${await httpPortOf(third)}/`, 1280, 1900), (open) => open.close());
-    const shows = (id: string, text: RegExp) => soon(async () => expect(await page.evaluate(`document.getElementById('${id}').innerText`)).toMatch(text));
-    await incidents['a slow replica']!.plant({ primary, replica, archiveDir, ends });
-    await shows('state', new RegExp(`writes wait for the slow replica ${nameOf(replica)}`));
-    await shows('waits', /forwarding\s+\d{2,}%[^]*On the primary[^]*replicas\s+\d{2,}%/i);
-    await shows('tiles', /Mean latency\s+(\d{3}\sms|[\d.]+\ss)/i);
-    await shows('group', /primary\s+leads\s+[\d.,]+\/s/);
-    await ask(replica, 'EVAL', longScript, 0, 20);
-    await shows('slow', /EVAL local[^]*user default/);
-    await page.press('3');
-    await shows('clients', new RegExp(`${nameOf(primary)}\\s+shop`));
-    expect(page.complaints).toEqual([]);
-  });
 });

@@ -8,7 +8,9 @@ import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { ask, claimPorts, killMembers, nameOf, never, restart, settled, startMember, startMembers, viewOf } from './members.ts';
+import {
+  ask, claimPorts, detectsFailures, killMembers, nameOf, never, restart, settled, startMember, startMembers, viewOf,
+} from './members.ts';
 
 afterEach(killMembers);
 
@@ -23,7 +25,8 @@ async function served(servers: readonly Server[], ...words: string[]) {
 }
 
 it('elects the replica with the help of a witness, and a paused primary answers nothing from its old data', async () => {
-  const [primary, replica, witness] = await startMembers({ requirepass: 'secret', shards: sized('1', '2') }, { witness: 'yes', shards: '1' });
+  const config = { ...detectsFailures, requirepass: 'secret', shards: sized('1', '2') };
+  const [primary, replica, witness] = await startMembers(config, { witness: 'yes', shards: '1' });
   await served([primary, replica, witness], 'SET', 'a', 'old');
   const [first, second] = await settled([primary, replica, witness]) as [Server, Server];
   const stale = await connect(first);
@@ -52,7 +55,7 @@ it.runIf(isLong)('does not elect a primary again that has come back empty', asyn
 });
 
 it.runIf(isLong)('keeps all writes when all members die together under appendfsync always, and does not wait for all of them', async () => {
-  const members = await startMembers({ appendonly: 'yes', appendfsync: 'always', 'group-timeout': '3000' });
+  const members = await startMembers({ appendonly: 'yes', appendfsync: 'always', ...detectsFailures });
   await served(members, 'SET', 'a', '1');
   const [, ...replicas] = await settled(members);
   await Promise.all(members.map((member) => member.kill()));
@@ -61,7 +64,7 @@ it.runIf(isLong)('keeps all writes when all members die together under appendfsy
 });
 
 it('does not elect the only member that was in sync on an older volume, if the witness knows that it had more', async () => {
-  const members = await startMembers({ appendonly: 'yes', 'group-timeout': '3000' }, { witness: 'yes', shards: '1' });
+  const members = await startMembers({ appendonly: 'yes', ...detectsFailures }, { witness: 'yes', shards: '1' });
   const [primary] = members;
   const { name } = (await viewOf(primary)).members.find(({ role }) => role === 'witness')!;
   const witness = members.find((member) => nameOf(member) === name)!;
@@ -79,7 +82,8 @@ it('does not elect the only member that was in sync on an older volume, if the w
 });
 
 it.runIf(isLong)('waits for the only member that was in sync, until an operator gives its writes up', async () => {
-  const [primary, replica, witness] = await startMembers({ appendonly: 'yes' }, { witness: 'yes', shards: '1' });
+  const config = { ...detectsFailures, appendonly: 'yes' };
+  const [primary, replica, witness] = await startMembers(config, { witness: 'yes', shards: '1' });
   await served([primary, replica, witness], 'SET', 'a', 'both');
   const [first, second] = await settled([primary, replica, witness]) as [Server, Server];
   await second.kill();

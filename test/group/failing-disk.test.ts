@@ -7,7 +7,7 @@ import { readStateFile } from '../../src/server/group/state-file.ts';
 import { canLimitFiles, limitFiles } from '../support/file-limit.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { ask, nameOf, settled, startMembers, viewOf } from './members.ts';
+import { ask, detectsFailures, nameOf, settled, startMembers, viewOf } from './members.ts';
 
 const problemsAt = async (server: Server): Promise<string[]> =>
   healthOf({ info: String(await ask(server, 'INFO')) }).problems.filter(({ scope }) => scope === 'group').map(({ code, nodeId }) => `${code} ${nodeId}`);
@@ -15,7 +15,7 @@ const hasProblem = async (at: Server, code: string, of: Server): Promise<boolean
 const savedAt = (server: Server): Settings => readStateFile(join(server.dir, `group-${addressOf(nameOf(server)).port}.json`))!.roster.settings!;
 
 it.runIf(canLimitFiles)('shows a witness that cannot vote, and has a primary with a full disk give way and take new passwords', async () => {
-  const servers = await startMembers({ appendonly: 'yes', shards: '1', 'group-timeout': '3000' }, { witness: 'yes' });
+  const servers = await startMembers({ appendonly: 'yes', shards: '1', ...detectsFailures }, { witness: 'yes' });
   const witness = servers.find((server) => nameOf(server) === servers.map(nameOf).toSorted()[2])!;
   limitFiles(witness, 0);
   await until('the witness is reported', () => hasProblem(servers[0], 'member-cannot-vote', witness));

@@ -15,7 +15,7 @@ afterEach(killMembers);
 test('edited files are a warning until apply or a restart puts them in force', async () => {
   const include = join(makeTempDir(), 'shared.conf');
   writeFileSync(include, 'maxmemory 1gb\narchive-retention 7d\n');
-  const [primary, replica] = await startMembers({ include, shards: '1', 'group-timeout': '5000' }, { witness: 'yes' });
+  const [primary, replica] = await startMembers({ include, shards: '1' }, { witness: 'yes' });
   const setting = async (name: string) => (await ask(primary, 'CONFIG', 'GET', name) as string[])[1];
 
   writeFileSync(include, 'maxmemory 2gb\narchive-retention 90d\nuser gone on\n');
@@ -49,7 +49,7 @@ test.runIf(isLong)("apply succeeds while other members' files differ, and says w
   writeFileSync(include, 'maxmemory 2gb\n');
   const stale = join(makeTempDir(), 'stale.conf');
   writeFileSync(stale, 'maxmemory 2gb\n');
-  const [primary] = await startMembers({ include, shards: '1', 'group-timeout': '5000' }, { include: stale, witness: 'yes' });
+  const [primary] = await startMembers({ include, shards: '1' }, { include: stale, witness: 'yes' });
   writeFileSync(include, 'maxmemory 1gb\nuser x on +nonsense\n');
   expect(await tessera('group', 'apply', nameOf(primary))).toEqual({ code: 1, text: expect.stringContaining(`user 'x' at line 2 of ${include}`) });
   writeFileSync(include, 'maxmemory 1gb\nuser x on +get\n');

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { sized } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { ask, claimPorts, killMembers, restart, settled, startMember, viewOf } from './members.ts';
+import { ask, claimPorts, detectsFailures, killMembers, restart, settled, startMember, viewOf } from './members.ts';
 
 afterEach(killMembers);
 
@@ -39,7 +39,9 @@ class Writer {
 describe.runIf(sized(false, true))('a group of five', { timeout: 600_000 }, () => {
   test.each([0, 1, 2])('with %i witnesses loses no write when two members die at once, and serves nobody when three do', async (witnessCount) => {
     const ports = await claimPorts(memberCount);
-    const config = (at: number) => ({ witness: at < witnessCount ? 'yes' : 'no', save: '', 'repl-diskless-sync-delay': '0' });
+    const config = (at: number) => ({
+      ...detectsFailures, witness: at < witnessCount ? 'yes' : 'no', save: '', 'repl-diskless-sync-delay': '0',
+    });
     let servers = await settled(await Promise.all(ports.map((port, at) => startMember(port, ports, config(at), { shards: 1 }))));
     const isWitness = ({ address }: Server) => ports.indexOf(address.port) < witnessCount;
     await using writer = new Writer(() => servers);

@@ -6,8 +6,12 @@ import type { Server } from '../support/server.ts';
 import { connect, startTessera, type StartOptions } from '../support/start-server.ts';
 import { until, within } from '../support/until.ts';
 
-/** A timeout that no test reaches, so that only what a test does changes the roles. */
-export const never = { 'group-timeout': '600000' };
+/** A timeout that no test reaches, so that only what a test does changes the roles. Members have it by default. */
+export const never = { 'group-timeout': '3600000' };
+/** For tests of what follows when a member falls silent. The timeout cannot be changed while a member runs. */
+export const detectsFailures = { 'group-timeout': '3000' };
+/** The server's own default, for runs that measure what users get. */
+export const usualTimeout = { 'group-timeout': '1000' };
 
 export const nameAt = (port: number) => `127.0.0.1:${port}`;
 export const nameOf = (server: Server) => nameAt(server.address.port);
@@ -36,7 +40,7 @@ const options = new WeakMap<Server, StartOptions>();
 const started: Server[] = [];
 
 export async function startMember(port: number, ports: readonly number[], config: Record<string, string> = {}, more: StartOptions = {}) {
-  return await start({ shards: 2, port, ...more, config: { group: listOf(ports), ...config } });
+  return await start({ shards: 2, port, ...more, config: { group: listOf(ports), ...never, ...config } });
 }
 
 /** Starts a member again with its directory, unless `changes` name another. */

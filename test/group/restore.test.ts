@@ -9,7 +9,7 @@ import type { Server } from '../support/server.ts';
 import { startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { ask, claimPorts, killMembers, nameAt, restart, settled, startMember } from './members.ts';
+import { ask, claimPorts, detectsFailures, killMembers, nameAt, restart, settled, startMember } from './members.ts';
 
 afterEach(killMembers);
 
@@ -27,7 +27,7 @@ it('keeps a backup aside that is put into one member, and nothing of a member th
   await ask(single, 'SAVE');
   const backup = join(single.dir, 'dump.rdb');
   const ports = await claimPorts(3);
-  const config = { appendonly: 'yes', 'group-timeout': '3000', 'repl-diskless-sync-delay': '0' };
+  const config = { appendonly: 'yes', 'repl-diskless-sync-delay': '0' };
   const [primary, second, third] = await settled(await Promise.all(ports.map((port, i) =>
     startMember(port, ports, config, { shards: 1, ...(i === 2 ? { dir: dirWith(backup) } : {}) })))) as [Server, Server, Server];
   expect(await ask(primary, 'GETDEL', 'restored')).toBe('yes');
@@ -56,7 +56,7 @@ it('tells its log once, and its clients, that several members of a new group hav
   const backup = join(import.meta.dirname, '../formats/withheld/dump.rdb');
   const ports = await claimPorts(sized(2, 3));
   const [member] = await Promise.all(ports.map((port) =>
-    startMember(port, ports, { 'group-timeout': '3000' }, { shards: 1, dir: dirWith(backup) }))) as [Server];
+    startMember(port, ports, detectsFailures, { shards: 1, dir: dirWith(backup) }))) as [Server];
   const advice = `${ports.map(nameAt).join(' and ')} have keys. Start all but one on an empty directory`;
   await until('it has logged the advice', () => member.log.includes(advice));
   expect(await ask(member, 'SET', 'a', 1)).toMatchObject({ text: expect.stringContaining(advice) });
@@ -69,7 +69,7 @@ it.runIf(isLong && canLimitFiles)('does not replace a backup for which the disk 
   await ask(single, 'SAVE');
   const backup = join(single.dir, 'dump.rdb');
   const ports = await claimPorts(3);
-  const config = { 'group-timeout': '10000', 'repl-diskless-sync-delay': '0' };
+  const config = { 'repl-diskless-sync-delay': '0' };
   const [primary, second, third] = await settled(await Promise.all(ports.map((port) => startMember(port, ports, config, { shards: 1 })))) as [Server, Server, Server];
   await ask(primary, 'MSET', 'a', 1, 'b', 2);
 

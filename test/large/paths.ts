@@ -3,6 +3,7 @@ import { deepStrictEqual, strictEqual } from 'node:assert/strict';
 import { linkSync } from 'node:fs';
 import { join } from 'node:path';
 import { keySlot } from '../../src/base/crc16.ts';
+import { neverSuspects } from '../cluster/mixed-cluster.ts';
 import { claimPort } from '../support/free-port.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -160,8 +161,8 @@ export class Paths {
   async #slots(): Promise<void> {
     if (this.#set.keys.length === 0) return;
     const busPort = await claimPort();
-    const first = await this.#load({ 'cluster-enabled': 'yes' });
-    const second = await this.#start({ 'cluster-enabled': 'yes', 'cluster-port': String(busPort) });
+    const first = await this.#load({ ...neverSuspects, 'cluster-enabled': 'yes' });
+    const second = await this.#start({ ...neverSuspects, 'cluster-enabled': 'yes', 'cluster-port': String(busPort) });
     // A node has the slots of the keys that it has loaded.
     for (const range of [[0, slot - 1], [slot + 1, 16_383]]) await ask(first.client, 'CLUSTER', 'ADDSLOTSRANGE', ...range);
     await ask(first.client, 'CLUSTER', 'MEET', '127.0.0.1', second.server.address.port, busPort);

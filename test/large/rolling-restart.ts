@@ -5,7 +5,7 @@
 import { deepStrictEqual, strictEqual } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ask, claimPorts, killMembers, restart, settled, startMember } from '../group/members.ts';
+import { ask, claimPorts, killMembers, restart, settled, startMember, usualTimeout } from '../group/members.ts';
 import { ask as askHttp } from '../support/http-request.ts';
 import type { Server } from '../support/server.ts';
 import { connect } from '../support/start-server.ts';
@@ -21,7 +21,7 @@ const [written, writePauseMs] = ['x'.repeat(60_000), 20];
 
 export async function rollGroup(bytes: number, shards: number): Promise<void> {
   const [ports, httpPorts] = [await claimPorts(3), await claimPorts(3)];
-  const config = { appendonly: 'yes', 'auto-aof-rewrite-percentage': '0', rdbcompression: 'no' };
+  const config = { ...usualTimeout, appendonly: 'yes', 'auto-aof-rewrite-percentage': '0', rdbcompression: 'no' };
   const servers = await Promise.all(
     ports.map((port, i) => {
       const own = { 'http-port': String(httpPorts[i]), witness: i === 2 ? 'yes' : 'no' };

@@ -72,10 +72,7 @@ describe.runIf(isLong)('the backlog of a group', () => {
   afterAll(killMembers);
 
   it('covers the writes during a restart, unless it is given a size', async () => {
-    const [primary, replica, witness] = await startMembers(
-      { appendonly: 'yes', 'group-timeout': '3000' },
-      { witness: 'yes' },
-    );
+    const [primary, replica, witness] = await startMembers({ appendonly: 'yes' }, { witness: 'yes' });
     const fullCount = await fieldOf(primary, 'sync_full');
     await replica.stop();
     for (let i = 0; i < 10; i++) await ask(primary, 'SET', 'key', 'x'.repeat(mib));

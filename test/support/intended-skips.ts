@@ -12,7 +12,7 @@ const variants = new Set([
   "needs isLong && kind === 'tessera'",
 ]);
 /** The workflows run test/deploy in a job of its own. The libraries' table is measured with those that are there. */
-const elsewhere = /^test\/(deploy\/|group-clients\/ride-through)/;
+const elsewhere = /^test\/(deploy\/|timing\/ride-through)/;
 
 export function isIntended({ file, reason }: RunReport['skipped'][number], isLong: boolean): boolean {
   if (!isLong && /\bisLong\b|\bsized\(/.test(reason)) return true;

@@ -170,9 +170,7 @@ test('the time is kept, and what comes later stays', async () => {
   for (const words of [['BLPOP', 'a', 'b', 0.2], ['XREAD', 'BLOCK', 200, 'STREAMS', 'a', '$'], ['BZPOPMIN', 'a', 0.2]]) {
     const from = performance.now();
     expect(await worker.call(...words)).toBe(null);
-    const ms = performance.now() - from;
-    expect(ms).toBeGreaterThanOrEqual(199);
-    expect(ms).toBeLessThan(10_000);
+    expect(performance.now() - from).toBeGreaterThanOrEqual(199);
   }
   await main.call('RPUSH', 'a', 1);
   expect(await main.call('LLEN', 'a')).toBe(1);

@@ -27,7 +27,7 @@ describe('a cluster over TLS', () => {
     port = await claimPortRow(nodeCount);
     created = await tessera([
       'create', '--dir', dir, '--nodes', String(nodeCount), '--base-port', String(port), '--shards', '1', '--tls', ...files,
-      '--', '--appendonly', 'yes', '--cluster-node-timeout', '5000',
+      '--', '--appendonly', 'yes', '--cluster-node-timeout', '3600000',
     ]);
   }, patienceMs);
 

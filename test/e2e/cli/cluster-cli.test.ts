@@ -24,7 +24,7 @@ let created: Outcome;
 beforeAll(async () => {
   port = await claimPortRow(nodeCount);
   created = await tessera([
-    'create', '--dir', dir, '--base-port', String(port), '--', '--appendonly', 'yes', '--cluster-node-timeout', '5000', '--appendfsync', 'always', '--requirepass', 'open sesame',
+    'create', '--dir', dir, '--base-port', String(port), '--', '--appendonly', 'yes', '--cluster-node-timeout', '3600000', '--appendfsync', 'always', '--requirepass', 'open sesame',
   ]);
 }, patienceMs);
 afterAll(async () => {

@@ -1,67 +1,16 @@
 /** Scripts that have been short, begin on a door, and then turn out long. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { linuxFfi } from '../../../src/base/ffi.ts';
-import { shortCallsMin } from '../../../src/scripting/placement.ts';
-import { MixedCluster } from '../../cluster/mixed-cluster.ts';
 import { say } from '../../forward/support.ts';
 import { next, open } from '../../group-clients/support.ts';
-import { ask, killMembers, startMembers, viewOf } from '../../group/members.ts';
+import { ask } from '../../group/members.ts';
 import { haveSameData } from '../../replication/same-data.ts';
 import { isLong } from '../../support/long-run.ts';
-import { hasRedis } from '../../support/redis-binary.ts';
-import type { RespClient, Word } from '../../support/resp-client.ts';
+import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
-
-const soonBusy = { 'busy-reply-threshold': '20' };
-/** Without arguments a script does nothing. `spin` is too long for a door. */
-const head = 'if not ARGV[1] then return end local function spin() for _ = 1, 1e5 do end end ';
-
-async function isDirect(client: RespClient, call: Word[]): Promise<boolean> {
-  const count = async () => /direct_commands:(\d+)/.exec(String(await client.call('INFO', 'shards')))![1];
-  const before = await count();
-  await client.call(...call);
-  return (await count()) !== before;
-}
-
-/** Repeats a call until doors run it, and returns it. */
-async function warmUp(client: RespClient, call: Word[]): Promise<Word[]> {
-  await until('a door runs the script', async () => {
-    await client.pipeline(Array<Word[]>(shortCallsMin).fill(call));
-    return await isDirect(client, call);
-  });
-  return call;
-}
-
-async function shortScript(client: RespClient, body: string, key = 'k'): Promise<Word[]> {
-  return await warmUp(client, ['EVALSHA', String(await client.call('SCRIPT', 'LOAD', head + body)), 1, key]);
-}
-
-/** Runs a script that only reads and one that has written, each until `meanwhile` has ended. */
-async function expectBusy(server: Server, meanwhile = async (): Promise<void> => {}): Promise<void> {
-  const [caller, ...others] = await Promise.all([open(server), open(server), open(server)]);
-  const areRefused = async () => {
-    await until('the script runs', async () => (await say(others[0], 'GET b'))[0]!.startsWith('-BUSY'));
-    await meanwhile();
-    for (const other of [...others, await open(server)]) expect((await say(other, 'GET b'))[0]).toMatch(/^-BUSY/);
-  };
-
-  const killed = caller.callRaw(...(await shortScript(caller, 'while true do end', 'b')), 'go');
-  await areRefused();
-  expect(await ask(server, 'SCRIPT', 'KILL')).toBe('OK');
-  expect(String(await killed)).toMatch(/killed by user/);
-
-  const writes = `redis.call('INCR', KEYS[1])
-    repeat spin() until redis.call('INFO', 'clients'):find('maxclients:777')
-    return redis.call('INCR', KEYS[1])`;
-  const finished = caller.call(...(await shortScript(caller, writes, 'b')), 'go');
-  await areRefused();
-  expect((await say(others[0], 'SCRIPT KILL'))[0]).toMatch(/^-UNKILLABLE/);
-  await ask(server, 'CONFIG', 'SET', 'maxclients', 777);
-  expect(await finished).toBe(2);
-}
+import { expectBusy, head, isDirect, shortScript, soonBusy, warmUp } from './short-scripts.ts';
 
 describe('with an AOF and a replica', () => {
   let server: Server;
@@ -206,7 +155,6 @@ describe('with an AOF and a replica', () => {
 
 describe.runIf(isLong)('a long script', () => {
   const drivers = ['auto', 'node', ...(linuxFfi() === undefined ? [] : ['epoll'])];
-  const timeoutMs = 2000;
 
   describe.each(drivers)('with socket-driver %s', (driver) => {
     test.each(['1', '2'])('leaves %s doors serving', async (doors) => {
@@ -216,27 +164,6 @@ describe.runIf(isLong)('a long script', () => {
       if (doors !== '1') await ask(server, 'DEBUG', 'THREADS', doors, 2);
       await expectBusy(server);
       expect(await ask(server, 'GET', 'b')).toBe('2');
-    });
-  });
-
-  test('causes no failover in a group', async () => {
-    onTestFinished(killMembers);
-    const [primary, replica] = await startMembers({ ...soonBusy, 'group-timeout': String(timeoutMs) });
-    await expectBusy(primary, async () => {
-      await delay(2 * timeoutMs);
-      expect((await viewOf(primary)).state).toBe('leading');
-    });
-    expect(await say(await open(replica), 'GET b')).toEqual(['$1 2']);
-  });
-
-  test.runIf(hasRedis())('has no node of a cluster suspected', async () => {
-    const config = { ...soonBusy, 'cluster-node-timeout': String(timeoutMs), 'io-threads': '1' };
-    const cluster = await MixedCluster.start(['tessera', 'redis', 'redis'], config, { shards: 2 });
-    onTestFinished(() => cluster.stop());
-    await cluster.create();
-    await expectBusy(cluster.members[0]!.server, async () => {
-      await delay(2 * timeoutMs);
-      for (const { client } of cluster.members) expect(await client.call('CLUSTER', 'NODES')).not.toContain('fail');
     });
   });
 });

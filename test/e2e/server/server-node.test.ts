@@ -1,7 +1,7 @@
 /** The server's commands on a running node: figures that are real, over all shards. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { CommandIndex } from '../../../src/commands/server/command-index.ts';
-import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
+import { type RespClient } from '../../support/resp-client.ts';
 import { ReplyError, type Reply } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
 import { borrowTessera } from '../../support/server-pool.ts';
@@ -98,14 +98,6 @@ describe('INFO', () => {
 });
 
 describe('SLOWLOG', () => {
-  it.each(['wait 1 500', 'waitaof 0 1 500', 'blpop none 0.5'])('leaves out the blocked time of %s', async (line) => {
-    const words = line.split(' ');
-    await client.pipeline([['CONFIG', 'SET', 'slowlog-log-slower-than', 400_000], ['SLOWLOG', 'RESET'], words]);
-    expect(await client.call('SLOWLOG', 'GET')).toEqual([]);
-    const stats = (await info('commandstats'))[`cmdstat_${words[0]}`]!;
-    expect(Number(/^calls=1,usec=(\d+)/.exec(stats)![1])).toBeLessThan(400_000);
-  });
-
   it('shows commands of shards and of the door with their client, and no passwords', async () => {
     const guest = await connect(server);
     await guest.call('CLIENT', 'SETNAME', 'guest');
@@ -147,27 +139,6 @@ describe('COMMANDLOG', () => {
     expect(await client.call('COMMANDLOG', 'LEN', 'large-request')).toBe(0);
     await client.call('CONFIG', 'SET', 'commandlog-request-larger-than', 2 ** 20, 'commandlog-reply-larger-than', 2 ** 20);
     guest.close();
-  });
-});
-
-describe('SLOWLOG after a slow command', () => {
-  it('does not show those that had to wait for it', async () => {
-    const guests = await Promise.all(Array.from({ length: 12 }, () => connect(server)));
-    await client.call('CONFIG', 'SET', 'slowlog-log-slower-than', 100_000);
-    await client.call('SLOWLOG', 'RESET');
-    // Every shard is asked for something while it sleeps, and then sleeps again.
-    client.write(encodeCommand(['DEBUG', 'SLEEP', 0.2]));
-    for (const [i, guest] of guests.entries()) guest.write(Buffer.concat([encodeCommand(['SET', `key:${i}`, 'v']), encodeCommand(['DBSIZE'])]));
-    client.write(encodeCommand(['DEBUG', 'SLEEP', 0.2]));
-    for (const [i, guest] of guests.entries()) guest.write(encodeCommand(['GET', `key:${i}`]));
-    for (const guest of guests) for (let replies = 0; replies < 3; replies++) await guest.readReply();
-    for (let replies = 0; replies < 2; replies++) await client.readReply();
-    const names = (await client.call('SLOWLOG', 'GET', -1) as Reply[][]).map((entry) => (entry[3] as string[])[0]);
-    expect(names.filter((name) => name === 'DEBUG')).toHaveLength(2);
-    // A busy machine may leave a thread without a processor in the middle of one of them.
-    expect(names.length - 2).toBeLessThan(guests.length / 2);
-    await client.call('CONFIG', 'SET', 'slowlog-log-slower-than', 10_000);
-    for (const guest of guests) guest.close();
   });
 });
 

@@ -7,6 +7,7 @@ import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
+import { missedCountOf } from './missed-messages.ts';
 
 describe.runIf(linuxFfi() !== undefined).each(['auto', ...longOnly('epoll')])('with socket-driver %s', (driver) => {
   let server: Server;
@@ -27,14 +28,13 @@ describe.runIf(linuxFfi() !== undefined).each(['auto', ...longOnly('epoll')])('w
   }
 
   async function missedMessages(): Promise<number> {
-    let missedCount = 0;
-    for (let round = 0; round < 50; round++) {
+    return await missedCountOf(50, async (round) => {
       const listener = await connect(server);
       listener.write(encodeCommand(['SUBSCRIBE', `answer${round}`]));
-      if (await admin.call('PUBLISH', `answer${round}`, 'done') === 0) missedCount++;
+      const count = await admin.call('PUBLISH', `answer${round}`, 'done');
       listener.close();
-    }
-    return missedCount;
+      return count !== 0;
+    });
   }
 
   beforeAll(async () => {

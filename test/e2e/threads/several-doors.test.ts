@@ -1,5 +1,4 @@
 /** Clients of every kind stay in their doors, and see each other there as on one thread. Clients that connect one after the other get different doors. */
-import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { isLong, sized } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
@@ -7,6 +6,7 @@ import type { Server } from '../../support/server.ts';
 import { freeze } from '../../support/server-time.ts';
 import { connect, startTessera, type Transport } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
+import { missedCountOf } from './missed-messages.ts';
 
 const doorCount = 4;
 let server: Server;
@@ -52,15 +52,15 @@ test.each<[string, Word[][]]>([
 
 test('a PUBLISH does not overtake an unanswered SUBSCRIBE in another door', async () => {
   const [publisher, ...listeners] = await oneInEachDoor();
-  let missedCount = 0;
-  for (let round = 0; round < 200; round++) {
+  const missedCount = await missedCountOf(200, async (round) => {
     const listener = listeners[round % listeners.length]!;
     listener.write(encodeCommand(['SUBSCRIBE', 'answer']));
     await publisher.call('PUBLISH', 'answer', 'done');
     await listener.readReply();
-    if (String(await listener.callRaw('UNSUBSCRIBE')).includes('done')) await listener.readReply();
-    else missedCount++;
-  }
+    const isHeard = String(await listener.callRaw('UNSUBSCRIBE')).includes('done');
+    if (isHeard) await listener.readReply();
+    return isHeard;
+  });
   expect(missedCount).toBeLessThanOrEqual(2);
 });
 
@@ -140,37 +140,3 @@ test("a user's rate limit counts the commands of all doors together", async () =
   await admin.pipeline([['CONFIG', 'SET', 'commands-per-second-per-user', 0], ['DEBUG', 'FREEZE-TIME', 0]]);
   expect(replies.flat().filter((reply) => String(reply) === '+PONG\r\n')).toHaveLength(100);
 });
-
-test.runIf(isLong && process.platform === 'linux')('the main thread sleeps while doors serve a unix socket, a subscriber and a caching client', async () => {
-  const [subscriber, cache, writer] = await oneInEachDoor('unix');
-  await subscriber.call('SUBSCRIBE', 'news');
-  await cache.pipelineRaw([['HELLO', 3], ['CLIENT', 'TRACKING', 'ON', 'BCAST']]);
-  const before = wakeUps();
-  for (let i = 0; i < sized(1000, 2000); i++) await writer.pipeline([['SET', 'k', i], ['PUBLISH', 'news', i], ['AUTH', 'default', 'any']]);
-  const after = wakeUps();
-  expect(after.main - before.main).toBeLessThan((after.doors - before.doors) / 4);
-});
-
-test.runIf(process.platform === 'linux')('the main thread only accepts new clients, which log in at their doors', async () => {
-  const commands = [['AUTH', 'default', 'any'], ['HELLO', 2], ['CLIENT', 'SETINFO', 'lib-name', 'test'], ['SELECT', 1], ['GET', 'k']];
-  const before = wakeUps();
-  for (let i = 0; i < 50; i++) {
-    const client = await connect(server);
-    for (let round = 0; round < 8; round++) for (const words of commands) await client.callRaw(...words);
-    client.close();
-  }
-  // A connection wakes it when it comes and when it goes. Any of the commands would add eight times.
-  expect((wakeUps().main - before.main) / 50).toBeLessThan(8);
-});
-
-/** Returns how often the main thread and the doors have gone to sleep. */
-function wakeUps() {
-  const counts = { main: 0, doors: 0 };
-  for (const thread of readdirSync(`/proc/${server.pid}/task`)) {
-    const status = readFileSync(`/proc/${server.pid}/task/${thread}/status`, 'latin1');
-    const count = Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)![1]);
-    if (thread === String(server.pid)) counts.main += count;
-    else if (/^Name:\s+door/.test(status)) counts.doors += count;
-  }
-  return counts;
-}

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, test } from 'vitest';
 import { healthOf } from '../../../src/health/health.ts';
 import { MixedCluster } from '../../cluster/mixed-cluster.ts';
-import { ask, killMembers, nameOf, startMembers, viewOf } from '../../group/members.ts';
+import { ask, detectsFailures, killMembers, nameOf, startMembers, viewOf } from '../../group/members.ts';
 import { claimPort } from '../../support/free-port.ts';
 import { ask as get } from '../../support/http-request.ts';
 import { isLong } from '../../support/long-run.ts';
@@ -88,7 +88,7 @@ test.runIf(isLong && canInjectFaults).concurrent.for(['syncs-hang', 'writes-hang
 test.runIf(isLong).concurrent(
   'a group replaces a primary that is stuck, and loses no acknowledged write',
   async ({ expect }) => {
-    const [primary, replica] = await startMembers({ 'group-timeout': '3000' });
+    const [primary, replica] = await startMembers(detectsFailures);
     expect(await ask(primary, 'INCR', held)).toBe(1);
     await hold(primary);
     const write = ask(primary, 'INCR', held).catch(String);

@@ -53,7 +53,7 @@ describe('a cluster over TLS', () => {
 
   beforeAll(async () => {
     const kinds = ['tessera', 'tessera', ...(redisVersion() === undefined ? [] : ['redis' as const])] as const;
-    cluster = await MixedCluster.start(kinds, { 'tls-cluster': 'yes', 'cluster-node-timeout': '3600000' }, { shards: 1, tls: true });
+    cluster = await MixedCluster.start(kinds, { 'tls-cluster': 'yes' }, { shards: 1, tls: true });
     [first, second] = cluster.members as [ClusterMember, ClusterMember];
     for (const [i, member] of [first, second].entries()) await run(member, `CLUSTER ADDSLOTSRANGE ${i * 8192} ${i * 8192 + 8191}`, 'CONFIG SET requirepass secret');
     await meet(second);

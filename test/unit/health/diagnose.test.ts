@@ -1,4 +1,4 @@
-/** Doctor's diagnosis of readings that test/doctor/live.test.ts has recorded, and of variations of them. */
+/** Doctor's diagnosis of readings that test/timing/doctor.test.ts has recorded, and of variations of them. */
 import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { ClientActivity, HostUse, NodeActivity } from '../../../src/health/activity.ts';

@@ -1,59 +1,17 @@
 import { once } from 'node:events';
 import { closeSync, openSync, readdirSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
-import type { Server, Socket } from 'node:net';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { Control } from '../../../../src/channel/control.ts';
-import { acceptOn, idleSocketOver, stopAccepting, takeDescriptor } from '../../../../src/socket/accept.ts';
-import type { ConnectionOwner } from '../../../../src/socket/connection.ts';
-import { addressesOf } from '../../../../src/socket/peer-address.ts';
 import { fileBytesMax, type SocketDriver } from '../../../../src/socket/wire/socket-driver.ts';
 import { Wire } from '../../../../src/socket/wire/wire.ts';
-import type { WireConnection } from '../../../../src/socket/wire/wire-connection.ts';
 import { sized } from '../../../support/long-run.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
+import { listenOn, until } from './wire-rig.ts';
 
 const megabyte = 2 ** 20;
-
-/** What became of a connection, as its owner was told. */
-class Owner implements ConnectionOwner {
-  readonly connection: WireConnection;
-  readonly received: Buffer[] = [];
-  hasEnded = false;
-  isClosed = false;
-  writableCount = 0;
-  answer: (bytes: Buffer) => void = () => undefined;
-
-  constructor(connection: WireConnection) {
-    this.connection = connection;
-  }
-
-  onBytes(bytes: Uint8Array, start: number, end: number): void {
-    const copy = Buffer.from(bytes.subarray(start, end));
-    this.received.push(copy);
-    this.answer(copy);
-  }
-
-  onWritable(): void {
-    this.writableCount++;
-  }
-
-  onEnd(): void {
-    this.hasEnded = true;
-  }
-
-  onClose(): void {
-    this.isClosed = true;
-  }
-
-  send(bytes: Uint8Array): void {
-    this.connection.output.append(bytes, 0, bytes.length);
-    this.connection.output.flush();
-  }
-}
 
 /** Tests the wire over one driver. A thread sleeps in one wire only, so each driver has a test file of its own. */
 export function describeWire(name: SocketDriver['name']): void {
@@ -62,39 +20,7 @@ export function describeWire(name: SocketDriver['name']): void {
 }
 
 function behaveAsWire(wire: Wire): void {
-  const owners: Owner[] = [];
-  let server: Server;
-  let port = 0;
-
-  const take = (handle: Parameters<typeof idleSocketOver>[0]): void => {
-    const accepted = idleSocketOver(handle);
-    const addresses = addressesOf(accepted, 'tcp', '');
-    const connection = wire.adopt(takeDescriptor(accepted), addresses);
-    const owner = new Owner(connection);
-    owners.push(owner);
-    connection.start(owner);
-  };
-
-  beforeAll(async () => {
-    server = await acceptOn({ host: '127.0.0.1', port: 0 }, { take, failed: () => undefined });
-    port = (server.address() as { port: number }).port;
-  });
-
-  afterAll(async () => {
-    for (const { connection } of owners) connection.closeNow();
-    await stopAccepting(server);
-  });
-
-  /** Connects a client. Returns it with the owner of its connection. */
-  async function join(): Promise<{ client: Socket; owner: Owner }> {
-    const client = connect({ host: '127.0.0.1', port, allowHalfOpen: true });
-    client.on('error', () => undefined);
-    await once(client, 'connect');
-    const address = `127.0.0.1:${client.localPort}`;
-    const find = (): Owner | undefined => owners.findLast(({ connection, isClosed }) => !isClosed && connection.peerAddress === address);
-    await until(() => find() !== undefined);
-    return { client, owner: find()! };
-  }
+  const { owners, join, quit, leaveWorkBehind } = listenOn(wire);
 
   it('hands on a large request in one piece where the driver can, all around its ring of buffers', async () => {
     const { client, owner } = await join();
@@ -200,21 +126,7 @@ function behaveAsWire(wire: Wire): void {
   });
 
   it('closes a connection as soon as its last words are sent, with nothing else to wake it', async () => {
-    const timesMs: number[] = [];
-    for (let i = 0; i < 5; i++) {
-      const { client, owner } = await join();
-      owner.answer = () => {
-        owner.send(Buffer.from('bye'));
-        owner.connection.closeAfterFlush();
-      };
-      const startMs = performance.now();
-      client.write('QUIT');
-      client.resume();
-      await once(client, 'end');
-      timesMs.push(performance.now() - startMs);
-    }
-    // The thread looks after its timers once a second at least.
-    expect(Math.min(...timesMs)).toBeLessThan(100);
+    expect(await quit(await join())).toBe('bye');
   });
 
   it('tells of clients that end, and sends them what is left', async () => {
@@ -260,26 +172,7 @@ function behaveAsWire(wire: Wire): void {
   });
 
   it('sleeps without keeping Node from timers, promises, immediates and sockets of its own', async () => {
-    const started = performance.now();
-    await sleep(30);
-    await nextTurn();
-    await Promise.resolve();
-    const { client, owner } = await join();
-    // Each of these is left behind by a client's bytes, while the thread serves sockets.
-    const seen: string[] = [];
-    owner.answer = () => {
-      void Promise.resolve().then(() => seen.push('promise'));
-      process.nextTick(() => seen.push('tick'));
-      setImmediate(() => seen.push('immediate'));
-      setTimeout(() => seen.push('timer'), 5);
-      const another = connect(port, '127.0.0.1', () => { seen.push('socket'); another.destroy(); });
-      wire.soon(() => seen.push('soon'));
-    };
-    client.write('x');
-    await until(() => seen.length === 6);
-    expect(seen.toSorted()).toEqual(['immediate', 'promise', 'socket', 'soon', 'tick', 'timer']);
-    expect(performance.now() - started).toBeLessThan(5000);
-    client.destroy();
+    expect((await leaveWorkBehind()).toSorted()).toEqual(['immediate', 'promise', 'socket', 'soon', 'tick', 'timer']);
   });
 
   it('is woken by other threads, as often as it has announced that it sleeps', async () => {
@@ -319,8 +212,4 @@ function behaveAsWire(wire: Wire): void {
 
 function randomBytes(random: Random, length: number): Buffer {
   return Buffer.from(new Uint32Array(Math.ceil(length / 4)).map(() => random.uint32()).buffer, 0, length);
-}
-
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await sleep(2);
 }

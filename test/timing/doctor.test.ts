@@ -10,18 +10,17 @@ import { surveyKeys } from '../../src/cli/doctor/survey-keys.ts';
 import { watchNodes } from '../../src/cli/doctor/watch-nodes.ts';
 import { needsSurvey } from '../../src/health/resources/memory.ts';
 import { hasQueues } from '../../src/health/resources/queues.ts';
+import { problemLines, saveRecording } from '../doctor/recordings.ts';
+import { healthyLoads, incidents } from '../doctor/scenes.ts';
 import { startLoad, times } from '../group/incidents.ts';
 import { ask } from '../group/members.ts';
-import { isLong } from '../support/long-run.ts';
 import { startTessera } from '../support/start-server.ts';
-import { problemLines, saveRecording } from './recordings.ts';
-import { healthyLoads, incidents } from './scenes.ts';
 
 const records = process.env['TEST_RECORD'] === '1';
 /** The load runs before doctor begins. A healthy server also needs time to start threads and to compile its code. */
 const [leadMs, healthyLeadMs] = [1000, 6000];
 
-test.runIf(isLong || records).each(Object.entries(incidents))('doctor names %s', async (scene, [named, ...steps]) => {
+test.each(Object.entries(incidents))('doctor names %s', async (scene, [named, ...steps]) => {
   expect(await play(scene, steps)).toContainEqual(expect.stringMatching(named));
 });
 

@@ -9,17 +9,16 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ask, killMembers, nameOf, restart, settled, startMembers, viewOf } from '../group/members.ts';
-import { isLong } from '../support/long-run.ts';
+import { cutOff, heal, lead } from '../group-clients/support.ts';
+import { libraries, type Mode } from '../group-clients/writers/writers.ts';
+import { ask, killMembers, nameOf, restart, settled, startMembers, usualTimeout, viewOf } from '../group/members.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { cutOff, heal, lead } from './support.ts';
-import { libraries, type Mode } from './writers/writers.ts';
 
 const host = '127.0.0.1';
 const resumeMsMax = 3000;
 const rows = libraries.flatMap(({ name, modes, find }) => {
-  const program = isLong ? find() : undefined;
+  const program = find();
   return modes.map((mode) => ({ title: `${name}, ${mode}`, mode, program, cells: [] as string[] }));
 });
 /** The first is the primary before each event, and the last is a witness. */
@@ -78,7 +77,7 @@ class Writer {
 }
 
 beforeAll(async () => {
-  const config = { 'group-present-as-primary': 'yes', 'enable-debug-command': 'yes' };
+  const config = { ...usualTimeout, 'group-present-as-primary': 'yes', 'enable-debug-command': 'yes' };
   servers = await startMembers(config, { witness: 'yes' });
   servers.sort((one, other) => nameOf(one).localeCompare(nameOf(other)));
 });
@@ -86,7 +85,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await killMembers();
   const measured = rows.filter(({ program }) => program !== undefined);
-  if (isLong) console.log(measured.map(({ title, cells }) => `| ${[title, ...cells].join(' | ')} |`).join('\n'));
+  console.log(measured.map(({ title, cells }) => `| ${[title, ...cells].join(' | ')} |`).join('\n'));
 });
 
 const startAgain = async () => void (servers[0] = await restart(servers[0]!));
@@ -121,7 +120,7 @@ async function play({ begin, end, isPlanned }: Event, chosen: typeof rows) {
   return [...writers].map(([row, writer]) => ({ row, writer, ...times }));
 }
 
-describe.runIf(isLong).each<Event>([
+describe.each<Event>([
   { name: 'a handover', begin: () => ask(servers[0]!, 'GROUP', 'FAILOVER'), isPlanned: true },
   { name: 'a kill', begin: () => servers[0]!.kill(), end: startAgain },
   { name: 'a partition', begin: () => cutOff(servers[0]!, servers), end: () => heal(servers) },

@@ -3,8 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hasRedis } from '../support/redis-binary.ts';
 import { connect } from '../support/start-server.ts';
-import { MixedCluster } from './mixed-cluster.ts';
-import type { ClusterMember } from './mixed-cluster.ts';
+import { MixedCluster } from '../cluster/mixed-cluster.ts';
+import type { ClusterMember } from '../cluster/mixed-cluster.ts';
 
 /** A timeout of 1 s would be too strict for a test machine that is busy itself; `BUSY_SECONDS=10 NODE_TIMEOUT=1000` is the full exercise. */
 const nodeTimeoutMs = Number(process.env['NODE_TIMEOUT'] ?? 2000);
@@ -14,7 +14,11 @@ describe.runIf(hasRedis())('a Tessera with busy shards', () => {
   let cluster: MixedCluster;
 
   beforeAll(async () => {
-    cluster = await MixedCluster.start(['tessera', 'tessera', 'redis'], { 'cluster-node-timeout': String(nodeTimeoutMs) }, { shards: 2 });
+    cluster = await MixedCluster.start(
+      ['tessera', 'tessera', 'redis'],
+      { 'cluster-node-timeout': String(nodeTimeoutMs) },
+      { shards: 2 },
+    );
     await cluster.create();
   });
 
@@ -32,7 +36,9 @@ describe.runIf(hasRedis())('a Tessera with busy shards', () => {
     while (!awake.signal.aborted) {
       await busy.client.call('CLUSTER', 'SLOTS');
       if (!awake.signal.aborted) answerCount++;
-      for (const { client } of [busy, other, redis]) if ((await client.callRaw('CLUSTER', 'NODES')).includes('fail')) suspected.add(String(client.socket.remotePort));
+      for (const { client } of [busy, other, redis])
+        if ((await client.callRaw('CLUSTER', 'NODES')).includes('fail'))
+          suspected.add(String(client.socket.remotePort));
       // The pause sets the rate.
       await delay(20);
     }

@@ -3,11 +3,10 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect as connectSocket } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Random } from '../../../src/base/random.ts';
-import { isLong } from '../../support/long-run.ts';
-import type { Word } from '../../support/resp-client.ts';
-import { connect, startTessera } from '../../support/start-server.ts';
-import { makeTempDir } from '../../support/temp-dir.ts';
+import { Random } from '../../src/base/random.ts';
+import type { Word } from '../support/resp-client.ts';
+import { connect, startTessera } from '../support/start-server.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
 
 const keyCount = 20_000;
 const clientCount = 20;
@@ -32,7 +31,7 @@ function exchange(random: Random): Word[][] {
   return kinds[random.below(kinds.length)]!();
 }
 
-test.runIf(isLong)('a snapshot, a replica and the AOF deoptimize few functions of a warm door', async () => {
+test('a snapshot, a replica and the AOF deoptimize few functions of a warm door', async () => {
   // V8 then writes a file for each thread into the working directory. The door's is number 3, behind the workers'.
   const preload = join(makeTempDir('trace'), 'trace.cjs');
   writeFileSync(preload, "require('node:v8').setFlagsFromString('--trace-deopt --redirect-code-traces');");
@@ -92,7 +91,7 @@ test.runIf(isLong)('a snapshot, a replica and the AOF deoptimize few functions o
   await server.kill();
 });
 
-test.runIf(isLong)('a shard beyond 2 GiB keeps its optimized code', async () => {
+test('a shard beyond 2 GiB keeps its optimized code', async () => {
   const preload = join(makeTempDir('trace'), 'trace.cjs');
   writeFileSync(preload, "require('node:v8').setFlagsFromString('--trace-deopt --redirect-code-traces');");
   const server = await startTessera({

@@ -1,0 +1,3 @@
+import { describeWireDelays } from './wire-delays.ts';
+
+describeWireDelays('io_uring');
