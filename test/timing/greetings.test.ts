@@ -36,11 +36,11 @@ test.runIf(isLinux && hasReference())("greetings take at most five times Redis's
     }
     return processorSeconds(pid) - before;
   };
+  const compare = (line: string) => mediansOf(secondsAt(0, line), secondsAt(1, line), 17);
   // The first pass includes V8's compiling.
-  for (const isWarm of [false, true]) {
-    for (const line of lines.split(',')) {
-      const medians = await mediansOf(secondsAt(0, line), secondsAt(1, line), 17);
-      if (isWarm) expectBelow(medians, 5 * medians.control, line);
-    }
+  for (const line of lines.split(',')) await compare(line);
+  for (const line of lines.split(',')) {
+    const medians = await compare(line);
+    expectBelow(medians, 5 * medians.control, line);
   }
 });
