@@ -1,6 +1,7 @@
 /** The program: runs a command such as `tessera status`, or else a server, which needs no code of the commands. */
 import { parseCommandLine } from './config/command-line.ts';
 import { versionText } from './config/version.ts';
+import { belowFloor } from './memory/platform-floor.ts';
 
 const words = process.argv.slice(2);
 const mayBeCommand = /^(?:[a-z]+|-[hpas]|--help)$/.test(words[0] ?? '');
@@ -16,6 +17,11 @@ if (exitCode !== undefined) {
 } else {
   const commandLine = parseCommandLine(words);
   if (commandLine.action === 'run') {
+    const shortfall = belowFloor();
+    if (shortfall !== undefined) {
+      process.stderr.write(`tessera: ${shortfall}\n`);
+      process.exit(1);
+    }
     const { serve } = await import('./server/serve.ts');
     await serve(commandLine);
   } else {

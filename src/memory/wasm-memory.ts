@@ -39,6 +39,7 @@ interface WasmApi {
     new (descriptor: MemoryDescriptor): WasmMemory & ScratchMemory;
     readonly prototype: { readonly toResizableBuffer?: ToResizableBuffer };
   };
+  validate(code: Uint8Array): boolean;
   readonly Module: new (code: Uint8Array) => object;
   readonly Instance: new (module: object, imports: Readonly<Record<string, Readonly<Record<string, unknown>>>>) => { readonly exports: unknown };
 }
@@ -63,6 +64,11 @@ export function bufferOf(memory: WasmMemory): SharedArrayBuffer {
  */
 export function expectLargeOffsets(): void {
   setFlagsFromString('--no-maglev');
+}
+
+/** Whether V8 can compile the code of a module on this CPU. */
+export function isValidWasm(code: Uint8Array): boolean {
+  return WebAssembly.validate(code);
 }
 
 /** Compiles the code of a module, which any number of memories can be used with. */

@@ -4,7 +4,7 @@
  * the length less 2 (7: the next byte is added), its lower five the top of a 13-bit distance less 1.
  */
 import { copyBytes } from '../../base/copy-bytes.ts';
-import { loadWasm, type WasmProgram } from '../../memory/wasm-program.ts';
+import { copyWords, loadWasm, type WasmProgram, wordBytes } from '../../memory/wasm-program.ts';
 import { expectFormat } from './bad-format.ts';
 
 export const literalsMax = 32;
@@ -29,8 +29,7 @@ func expand (length i32 kept i32) (at i64 stop i64 to i64 control i64 count i64 
     (br_if done (i64.ge_u to ${windowBytes}))
     (local.set control (i64.load8_u+${inputAt} at))
     (i64.lt_u control ${literalsMax}) if
-      (v128.store+${outputAt} to (v128.load+${inputAt + 1} at))
-      (v128.store+${outputAt + 16} to (v128.load+${inputAt + 17} at))
+      ${copyWords(literalsMax, 'to', outputAt, 'at', inputAt + 1)}
       (local.set to (i64.add to (i64.add control 1)))
       (local.set at (i64.add at (i64.add control 2)))
       br items
@@ -44,8 +43,8 @@ func expand (length i32 kept i32) (at i64 stop i64 to i64 control i64 count i64 
     (local.set at (i64.add at 2))
     (local.set next (i64.add to (i64.add count 2)))
     loop:copy
-      (v128.store+${outputAt} to (v128.load+${outputAt} from))
-      (i64.lt_u (i64.sub to from) 16) if
+      ${copyWords(16, 'to', outputAt, 'from', outputAt)}
+      (i64.lt_u (i64.sub to from) ${wordBytes}) if
         ; Only one period of the pattern was there to be copied. Now there are two.
         (local.set to (i64.add to (i64.sub to from)))
       else

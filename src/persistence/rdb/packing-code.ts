@@ -4,6 +4,7 @@
  * A hash table holds the low 16 bits of the address at which four bytes were last seen. Each match is verified, so the
  * entries of earlier strings do no harm. Bytes are read and copied in whole words, also beyond their end.
  */
+import { copyWords } from '../../memory/wasm-program.ts';
 import { distanceMax, literalsMax, matchMax } from './lzf.ts';
 import { Piece, pieceHeaderBytes } from './piece-writer.ts';
 
@@ -39,8 +40,7 @@ const putLiterals = (stop: string): string => `
   (i64.lt_u literal ${stop}) if loop:literals
     (local.set count ${lesser(`(i64.sub ${stop} literal)`, literalsMax)})
     (i64.store8 to (i64.sub count 1))
-    (v128.store+1 to (v128.load literal))
-    (v128.store+17 to (v128.load+16 literal))
+    ${copyWords(literalsMax, 'to', 1, 'literal', 0)}
     ${advance('to', '(i64.add count 1)')}
     (br_if literals (i64.lt_u (local.tee literal (i64.add literal count)) ${stop}))
   end end`;
@@ -110,13 +110,14 @@ func putCount (to i64 count i64) () -> i64
   (i64.add to 5)
 end
 
-func putBytes (to i64 from i64 count i64) (done i64) -> i64
+func putBytes (to i64 from i64 count i64) (stop i64) -> i64
+  (local.set stop (i64.add to count))
   loop:copy
-    (v128.store+16 (i64.add to done) (v128.load+16 (i64.add from done)))
-    (v128.store (i64.add to done) (v128.load (i64.add from done)))
-    (br_if copy (i64.lt_u (local.tee done (i64.add done 32)) count))
+    ${copyWords(32, 'to', 0, 'from', 0)}
+    ${advance('from', 32)}
+    (br_if copy (i64.lt_u (local.tee to (i64.add to 32)) stop))
   end
-  (i64.add to count)
+  stop
 end
 
 func putString (to i64 from i64 count i64 compresses i32) (packed i64) -> i64

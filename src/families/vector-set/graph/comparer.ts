@@ -5,7 +5,9 @@
 import type { Arena } from '../../../memory/arena.ts';
 import { assemble } from '../../../memory/wasm-assembler.ts';
 import { compileWasm, linkWasm, newScratchMemory } from '../../../memory/wasm-memory.ts';
+import { hasSimd } from '../../../memory/wasm-program.ts';
 import { distanceCode, distancesAt, listAt, listMax, scratchPages } from './distance-code.ts';
+import { type DistanceSteps, scalarSteps, simdSteps } from './distance-steps.ts';
 import { VectorForm, vectorBytes } from './vector-form.ts';
 import { floatAt, nodeBytes, NodeWord } from './vector-node.ts';
 
@@ -29,7 +31,7 @@ const byteMax = 127;
 /** From this dimension on Redis rounds differently. */
 const longDimension = 32;
 /** The code is compiled when a thread first needs it. */
-let module: object | undefined;
+const modules = new Map<DistanceSteps, object>();
 
 export class Comparer {
   /** The nodes that the query is compared with. There is room for `listMax` of them. */
@@ -51,10 +53,11 @@ export class Comparer {
   /** The size that each node has at least. Nothing behind that may be read, since the memory may end there. */
   #nodeSize = 0;
 
-  constructor(arena: Arena) {
-    module ??= compileWasm(assemble(distanceCode, {
+  constructor(arena: Arena, steps: DistanceSteps = hasSimd ? simdSteps : scalarSteps) {
+    const module = modules.get(steps) ?? compileWasm(assemble(distanceCode(steps), {
       arena: { pages: arenaPagesMax, isShared: true }, scratch: { pages: scratchPages, isShared: false },
     }));
+    modules.set(steps, module);
     const scratch = newScratchMemory(scratchPages);
     this.#arena = arena;
     this.#code = linkWasm(module, { arena: arena.memory, scratch }) as Code;

@@ -5,6 +5,7 @@
  * There are two functions for each form of vectors: `take…` makes the vector of a node the query, and `measure…` compares the query with
  * all nodes of the list, of which there is at least one. A distance is one minus the cosine: 0 is the same direction, 2 the opposite one.
  */
+import type { DistanceSteps } from './distance-steps.ts';
 import { nameAt, nameLengthAt, rangeAt } from './vector-node.ts';
 
 /** Where the parts of the thread's own memory begin, in bytes. The query is first, with up to 65,536 components of 4 bytes. */
@@ -43,11 +44,6 @@ const nextOfQuery = (size: number): string => `
       local.get query i64.const ${size} i64.add local.tee query local.get end i64.lt_u br_if 0`;
 const nextOfVector = (size: number): string => `local.get vector i64.const ${size} i64.add local.set vector`;
 
-/** Sums the four lanes of `$sum`. */
-const sumLanes = (type: 'i32' | 'f32'): string => `
-      local.get sum ${type}x4.extract_lane 0 local.get sum ${type}x4.extract_lane 1 ${type}.add
-      local.get sum ${type}x4.extract_lane 2 local.get sum ${type}x4.extract_lane 3 ${type}.add ${type}.add`;
-
 /**
  * Reads a word of each cache line of all nodes of the list, whose first `size` bytes will be needed. None of these reads depends on another,
  * so the processor fetches many lines at once, where it would wait for one vector after the other.
@@ -72,33 +68,29 @@ end`;
  * of 32, and `range` what 127 stands for in it, divided by 127. With `isLong` the last step rounds once, as in Redis where vectors have at
  * least 32 components, else after the multiplication, too.
  */
-const bytes = `
-func takeBytes (address i32 size i32) (node i64 vector i64 query i64 end i64 part v128)
+const bytes = (steps: DistanceSteps): string => `
+func takeBytes (address i32 size i32) (node i64 vector i64 query i64 end i64 ${steps.locals})
     ${addressOf('address')} local.set node
     ${findVector}
     local.get size i64.extend_i32_u local.set end
     loop
-      local.get vector v128.load local.set part
-      local.get query local.get part i16x8.extend_low_i8x16_s v128.store@1
-      local.get query local.get part i16x8.extend_high_i8x16_s v128.store@1+16
+      ${steps.widenBytes}
       ${nextOfVector(16)}
       ${nextOfQuery(32)}
     end
 end
 
-func measureBytes (count i32 size i32 range f32 isLong i32) (at i64 node i64 vector i64 query i64 end i64 part v128 sum v128 product f32 scale f32)
+func measureBytes (count i32 size i32 range f32 isLong i32)
+    (at i64 node i64 vector i64 query i64 end i64 ${steps.locals} product f32 scale f32)
     local.get size i64.extend_i32_u local.set end
     ${beginNode}
-      v128.const 0 local.set sum
+      ${steps.clearSum}
       loop
-        local.get vector v128.load local.tee part
-        i16x8.extend_low_i8x16_s local.get query v128.load@1 i32x4.dot_i16x8_s
-        local.get part i16x8.extend_high_i8x16_s local.get query v128.load@1+16 i32x4.dot_i16x8_s
-        i32x4.add local.get sum i32x4.add local.set sum
+        ${steps.addByteProducts}
         ${nextOfVector(16)}
         ${nextOfQuery(32)}
       end
-      ${sumLanes('i32')}
+      ${steps.integerSum}
       f32.convert_i32_s local.set product
       local.get node f32.load+${rangeAt} f32.const 127 f32.div local.get range f32.mul local.set scale
       local.get at
@@ -111,29 +103,30 @@ func measureBytes (count i32 size i32 range f32 isLong i32) (at i64 node i64 vec
 end`;
 
 /** Floats are compared as they are. `size` is a multiple of 16. What is no number, as it comes from infinite components, counts as 1. */
-const floats = `
+const floats = (steps: DistanceSteps): string => `
 func takeFloats (address i32 size i32) (node i64 vector i64 query i64 end i64)
     ${addressOf('address')} local.set node
     ${findVector}
     local.get size i64.extend_i32_u local.set end
     loop
-      local.get query local.get vector v128.load v128.store@1
+      ${steps.copyFloats}
       ${nextOfVector(16)}
       ${nextOfQuery(16)}
     end
 end
 
-func measureFloats (count i32 size i32 range f32 isLong i32) (at i64 node i64 vector i64 query i64 end i64 distance f32 sum v128)
+func measureFloats (count i32 size i32 range f32 isLong i32)
+    (at i64 node i64 vector i64 query i64 end i64 distance f32 ${steps.locals})
     local.get size i64.extend_i32_u local.set end
     ${beginNode}
-      v128.const 0 local.set sum
+      ${steps.clearSum}
       loop
-        local.get vector v128.load local.get query v128.load@1 f32x4.mul local.get sum f32x4.add local.set sum
+        ${steps.addFloatProducts}
         ${nextOfVector(16)}
         ${nextOfQuery(16)}
       end
       f32.const 1
-      ${sumLanes('f32')}
+      ${steps.floatSum}
       f32.sub local.set distance
       local.get at
       local.get distance f32.const 1 local.get distance local.get distance f32.eq select
@@ -141,19 +134,19 @@ func measureFloats (count i32 size i32 range f32 isLong i32) (at i64 node i64 ve
 end`;
 
 /** The squared Euclidean distance of floats, which become the query by `takeFloats`. */
-const squares = `
-func measureSquares (count i32 size i32 range f32 isLong i32) (at i64 node i64 vector i64 query i64 end i64 part v128 sum v128)
+const squares = (steps: DistanceSteps): string => `
+func measureSquares (count i32 size i32 range f32 isLong i32)
+    (at i64 node i64 vector i64 query i64 end i64 ${steps.locals})
     local.get size i64.extend_i32_u local.set end
     ${beginNode}
-      v128.const 0 local.set sum
+      ${steps.clearSum}
       loop
-        local.get vector v128.load local.get query v128.load@1 f32x4.sub local.tee part
-        local.get part f32x4.mul local.get sum f32x4.add local.set sum
+        ${steps.addSquaredDifferences}
         ${nextOfVector(16)}
         ${nextOfQuery(16)}
       end
       local.get at
-      ${sumLanes('f32')}
+      ${steps.floatSum}
     ${endNode}
 end`;
 
@@ -184,4 +177,6 @@ func measureBits (count i32 size i32 range f32 isLong i32) (at i64 node i64 vect
     ${endNode}
 end`;
 
-export const distanceCode: string = touching + bytes + floats + squares + bits;
+export function distanceCode(steps: DistanceSteps): string {
+  return touching + bytes(steps) + floats(steps) + squares(steps) + bits;
+}

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Random } from '../../../../../src/base/random.ts';
 import { Arena, Purpose } from '../../../../../src/memory/arena.ts';
 import { Comparer } from '../../../../../src/families/vector-set/graph/comparer.ts';
+import { scalarSteps, simdSteps } from '../../../../../src/families/vector-set/graph/distance-steps.ts';
 import { decodeVector, encodeVector, normalize, vectorBytes, VectorForm } from '../../../../../src/families/vector-set/graph/vector-form.ts';
 import { nodeBytes, NodeWord, setFloatAt, vectorOffset } from '../../../../../src/families/vector-set/graph/vector-node.ts';
 import { assemble } from '../../../../../src/memory/wasm-assembler.ts';
@@ -45,6 +46,22 @@ describe.each(Object.entries(VectorForm))('vectors of %s', (_, form) => {
       comparer.measure(nodes.length);
       for (const [i, { vector }] of nodes.entries()) expect(comparer.distances[i]).toBeCloseTo(distance(query.vector, vector, form), 5);
     }
+  });
+
+  test.each([1, 17, 32, 300, 4097])('with %d components have the same distances without SIMD', (dimension) => {
+    const arena = Arena.create({ initialBytes: 0, maxBytes: 2 ** 26 });
+    const nodes = makeNodes(arena, form, dimension).map(({ node }) => node);
+    const [scalar, simd] = [scalarSteps, simdSteps].map((steps) => {
+      const comparer = new Comparer(arena, steps);
+      comparer.prepare(form, dimension);
+      comparer.nodes.set(nodes);
+      return nodes.map((query) => {
+        comparer.takeNode(query);
+        comparer.measure(nodes.length);
+        return [...comparer.distances.subarray(0, nodes.length)];
+      });
+    });
+    expect(scalar).toEqual(simd);
   });
 
   test('are compared where they lie after the arena has grown', () => {
