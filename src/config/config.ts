@@ -26,6 +26,7 @@ import { opensWhatIsClosed, plainPassword } from './user-lines.ts';
 import type { UserLine, WrittenUser } from './user-lines.ts';
 import { shardsToHold, usualCounts } from './thread-counts.ts';
 
+const optionNames = Object.keys(options) as OptionName[];
 const visibleNames = [...optionsByName].filter(([, { option }]) => !option.hidden).map(([name]) => name);
 
 /** Called after values have changed. If it throws or rejects, the change is refused with the error's message as the reason. */
@@ -117,6 +118,8 @@ export class Config {
   readonly #prepareHooks: { readonly names: readonly OptionName[]; readonly hook: PrepareHook }[] = [];
   readonly #changes = new OneAtATime();
   readonly #setNames = new Set<OptionName>();
+  /** The values that `adjust` has replaced, until CONFIG SET names their options. */
+  readonly #asked = new Map<OptionName, unknown>();
 
   constructor(
     values: ConfigValues = defaultValues(),
@@ -200,6 +203,17 @@ export class Config {
     return this.givenNames.has(name) || this.#setNames.has(name);
   }
 
+  /**
+   * Puts values in force that the server has to use instead of the configured ones, such as fewer clients under a low
+   * limit of files. They are nobody's choice, so CONFIG REWRITE does not write them. No hook runs.
+   */
+  adjust(changes: Partial<ConfigValues>): void {
+    for (const name of Object.keys(changes) as OptionName[]) {
+      if (!this.#asked.has(name)) this.#asked.set(name, this.values[name]);
+    }
+    Object.assign(this.values, changes);
+  }
+
   /** Whether the value of an option must be kept out of logs. */
   isSensitive(name: string): boolean {
     return isSensitive(name);
@@ -230,7 +244,8 @@ export class Config {
     const included = [this.#included, includedIn(this.#read(content).state)];
     const secrets = included.flatMap((some) => some.secrets).filter(([name, value]) => isSame(name, value, this.values[name])).map(([name]) => name);
     const unwritten = new Set<OptionName>([...secrets, ...secretPaths(this.values).keys()]);
-    const values = { ...this.values, ...Object.fromEntries([...unwritten].map((name) => [name, options[name].fallback])) };
+    const fallbacks = Array.from(unwritten, (name) => [name, options[name].fallback] as const);
+    const values = { ...this.values, ...Object.fromEntries([...this.#asked, ...fallbacks]) };
     const allUsers = this.users();
     const lineOf = (user: string): string | undefined =>
       allUsers.find(({ kind, name }) => kind === 'user' && name === user)?.line;
@@ -242,9 +257,12 @@ export class Config {
       .map(({ kind, name }) => `${kind} ${name}`);
     const elsewhere = new Set([...included.flatMap((some) => some.users), ...given]);
     const users = allUsers.filter(({ kind, name }) => !elsewhere.has(`${kind} ${name}`));
-    const text = rewriteConfigText(content, values, users);
+    const derived = optionNames.filter((name) => options[name].isDerived && !this.isGiven(name));
+    const text = rewriteConfigText(content, values, users, derived);
     const { state, isWhole } = this.#read(text);
-    const names = (Object.keys(options) as OptionName[]).filter((name) => !unwritten.has(name) && !isSame(name, state.values[name], values[name]));
+    const isStated = (name: OptionName): boolean =>
+      isSame(name, state.values[name], values[name]) && (state.places.has(name) || !options[name].isDerived);
+    const names = optionNames.filter((name) => !unwritten.has(name) && !derived.includes(name) && !isStated(name));
     if (!isWhole) return text;
     const completed = appendOptions(text, names, values);
     this.#checkUsers(completed);
@@ -312,6 +330,7 @@ export class Config {
     this.onAccepted(before as Partial<ConfigValues>, setter);
     for (const { found: { name, option } } of changes) {
       this.#setNames.add(name);
+      this.#asked.delete(name);
       const reason = option.ignoredReason(this.values[name]);
       if (reason !== undefined) this.onIgnored(ignoredText([name], reason, 'CONFIG SET'));
     }

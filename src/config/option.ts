@@ -42,6 +42,11 @@ export interface Traits<Value> {
   /** Whether CONFIG REWRITE writes the option even if it has its default. */
   readonly alwaysWritten?: boolean;
   /**
+   * Whether the default follows from the host, the data or other options. CONFIG REWRITE writes such an option exactly
+   * if somebody has set it, be it to the default.
+   */
+  readonly isDerived?: boolean;
+  /**
    * Whether the option names a file or directory. Its contents may have changed, so CONFIG SET applies the value again even if it
    * is the same.
    */
@@ -108,6 +113,7 @@ export function defineOption<Value>(shape: Shape<Value>, traits: Traits<Value>):
     hidden: traits.hidden ?? false,
     denyLoading: traits.denyLoading ?? false,
     alwaysWritten: traits.alwaysWritten ?? false,
+    isDerived: traits.isDerived ?? false,
     namesFile: traits.namesFile ?? false,
     onlyTunes: traits.onlyTunes ?? false,
     unused: traits.unused,

@@ -35,8 +35,8 @@ export function tooFewFiles({ values }: Config, filesMax: number): string | unde
     `Please increase your open file limit to at least ${values.maxclients + reserved}. Exiting.`;
 }
 
-/** Lowers maxclients to what fits. From then on CONFIG SET refuses more. */
-export async function limitClients(config: Config, filesMax: number, logger: Logger): Promise<void> {
+/** Lowers maxclients to what fits, before any door has started. From then on CONFIG SET refuses more. */
+export function limitClients(config: Config, filesMax: number, logger: Logger): void {
   const { maxclients: wanted } = config.values;
   const reserved = reservedFiles(config.values);
   const clientsMax = filesMax - reserved;
@@ -45,7 +45,7 @@ export async function limitClients(config: Config, filesMax: number, logger: Log
     logger.warning(
       `Current maximum open files is ${filesMax}. maxclients has been reduced to ${clientsMax} to compensate for low ulimit. ` +
       "If you need higher maxclients increase 'ulimit -n'.");
-    await config.configSet([['maxclients', String(clientsMax)]], { isLocal: true, isLoading: false });
+    config.adjust({ maxclients: clientsMax });
   }
   const memberFiles = reserved + config.values.maxclients * Math.max(usualMemberCount, config.values.group.length);
   if (config.values.group.length > 0 && memberFiles > filesMax) {

@@ -99,7 +99,7 @@ export async function openServer(
   const secrets = new SecretWatch({ config, logger, access: services.guard.access }, groupMembership);
   await groupMembership.recall();
   persistence.snapshots.savedSettings = () => groupMembership.node?.founding.text ?? groupMembership.backup.text();
-  await limitClients(config, openFilesMax(), logger);
+  limitClients(config, openFilesMax(), logger);
   door.loading = true;
   doors.open();
   await threads.open(wire);

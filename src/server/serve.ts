@@ -34,7 +34,7 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
     await startDaemon(standardInput);
     process.exit(0);
   }
-  const reductions = fitToNode(config.values);
+  const reductions = fitToNode(config);
   const refusal = tooFewFiles(config, openFilesMax()) ?? tooLittleAddressSpace(config.values);
   if (refusal !== undefined) refuse(refusal);
   sizeFilePool(shards, config.values['cluster-enabled'] || config.values.group.length > 0);

@@ -72,7 +72,10 @@ export const clusterOptions = {
   'replica-full-sync-buffer-limit': memory(0, 0, int64Max, foreign('what follows a data set waits at the primary')),
   'min-replicas-to-write': integer(0, 0, int32Max, { aliases: ['min-slaves-to-write'] }),
   'min-replicas-max-lag': integer(10, 0, int32Max, { aliases: ['min-slaves-max-lag'] }),
-  'repl-backlog-size': memory(2 ** 20, 1, int64Max, { adjust: (bytes) => Math.max(backlogBytesMin, bytes) }),
+  'repl-backlog-size': memory(2 ** 20, 1, int64Max, {
+    adjust: (bytes) => Math.max(backlogBytesMin, bytes),
+    isDerived: true,
+  }),
   'repl-backlog-ttl': integer(3600, 0, int64Max),
   'repl-timeout': integer(60, 1, int32Max),
   'repl-ping-replica-period': integer(10, 1, int32Max, { aliases: ['repl-ping-slave-period'] }),

@@ -43,7 +43,7 @@ export const networkOptions = {
   'tracking-table-max-keys': integer(1_000_000, 0, int64Max, groupWide),
 
   'socket-driver': oneOf('auto', ['auto', 'io_uring', 'epoll', 'node'], atStart),
-  'io-threads': integer(usualDoors(thisHost()), 1, threadCountMax, atStart),
+  'io-threads': integer(usualDoors(thisHost()), 1, threadCountMax, { ...atStart, isDerived: true }),
   'io-threads-do-reads': yesNo(false, { ...atStart, ...foreign('threads that write to sockets read them, too') }),
   'io-threads-always-active': yesNo(false),
   rehearsal: oneOf('auto', ['auto', 'yes', 'no'], atStart),

@@ -9,9 +9,9 @@ const syslog = { ...atStart, ...foreign('logs go to a file or to standard output
 
 export const processOptions = {
   /** The number of cores to plan for. The defaults of `shards` and `io-threads` follow from it. */
-  cores: integer(thisHost().cores, 1, int32Max, atStart),
+  cores: integer(thisHost().cores, 1, int32Max, { ...atStart, isDerived: true }),
   /** The number of shards. Each has its own memory and lock, and slots are distributed over them. */
-  shards: integer(usualShards(thisHost()), 1, threadCountMax, atStart),
+  shards: integer(usualShards(thisHost()), 1, threadCountMax, { ...atStart, isDerived: true }),
   'scripts-stay-in-slot': yesNo(false, groupWide),
   daemonize: yesNo(false, atStart),
   pidfile: text('', atStart),
