@@ -1,5 +1,5 @@
 /** An atomic migration ends only once the destination's replicas that could be elected have its keys. */
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, aroundEach, beforeAll, describe, expect, test } from 'vitest';
 import { encodeRequest } from '../../src/protocol/encode-request.ts';
 import { refusal } from '../fleet/support.ts';
 import { valkeyVersion } from '../support/redis-binary.ts';
@@ -37,7 +37,7 @@ describe('a destination whose replica is cut off', () => {
         const { cluster, source, destination, destinationReplica: replica } = shards;
         await source.client.call('SET', key, 'value');
         await disconnect(replica, destination);
-        const job = await tryToMove(source, destination);
+        const job = await cluster.detectingFailures(() => tryToMove(source, destination));
         await failOver(cluster, destination, replica);
         const owner = job['state'] === 'success' ? replica : source;
         expect(await owner.client.call('GET', key)).toBe('value');
@@ -66,6 +66,8 @@ describe('among Tesseras', () => {
     await shards.source.client.call('SET', key, 'value');
   });
   afterAll(() => shards?.cluster.stop());
+  // The node timeout also limits a destination's wait for its replicas.
+  aroundEach((runTest) => shards.cluster.detectingFailures(runTest));
 
   /** Begins an import in the source's name, so that the test chooses when each step comes. */
   async function beginImport() {
@@ -90,12 +92,10 @@ describe('among Tesseras', () => {
   });
 
   test('a replica that hangs fails it too, and the source hears why', async () => {
-    const { cluster, source, destination, destinationReplica: replica } = shards;
-    await cluster.detectingFailures(async () => {
-      process.kill(replica.server.pid, 'SIGSTOP');
-      const job = await tryToMove(source, destination).finally(() => process.kill(replica.server.pid, 'SIGCONT'));
-      expect(job['message']).toContain(`replica 127.0.0.1:${replica.port} has not received the keys`);
-    });
+    const { source, destination, destinationReplica: replica } = shards;
+    process.kill(replica.server.pid, 'SIGSTOP');
+    const job = await tryToMove(source, destination).finally(() => process.kill(replica.server.pid, 'SIGCONT'));
+    expect(job['message']).toContain(`replica 127.0.0.1:${replica.port} has not received the keys`);
     await whenIdle(destination);
   });
 
@@ -128,18 +128,14 @@ describe('among Tesseras', () => {
     const { cluster, source, destination, destinationReplica: replica } = shards;
     const { port } = replica;
     await replica.kill();
-    await cluster.detectingFailures(async () => {
-      for (const member of cluster.members) if (member !== replica) await member.sees(port, /fail$/);
-    });
+    for (const member of cluster.members) if (member !== replica) await member.sees(port, /fail$/);
     const address = `127.0.0.1:${source.port}`;
     const third = `127.0.0.1:${cluster.members[0]!.port}`;
     expect(await refusal('remove', [address, address, third, `127.0.0.1:${port}`])).toContain(
       `replica 127.0.0.1:${port} is not connected`,
     );
     await destination.client.call('CONFIG', 'SET', 'cluster-replica-validity-factor', 1, 'repl-ping-replica-period', 1);
-    await cluster.detectingFailures(() =>
-      source.when('the slot moves', async () => (await tryToMove(source, destination))['state'] === 'success'),
-    );
+    await source.when('the slot moves', async () => (await tryToMove(source, destination))['state'] === 'success');
   });
 });
 

@@ -109,10 +109,11 @@ export class MixedCluster {
   }
 
   /** Has the running members detect failures during `step` only. A member that is paused would not answer. */
-  async detectingFailures(step: () => Promise<unknown>, nodeTimeoutMs = 3000): Promise<void> {
+  async detectingFailures<T>(step: () => Promise<T>, nodeTimeoutMs = 3000): Promise<T> {
     await this.#setNodeTimeout(String(nodeTimeoutMs));
-    await step();
+    const result = await step();
     await this.#setNodeTimeout(neverSuspects['cluster-node-timeout']);
+    return result;
   }
 
   async #setNodeTimeout(value: string): Promise<void> {
