@@ -1,14 +1,19 @@
 /**
  * Warm Tesseras that tests borrow. Each process of vitest has a pool, whose servers outlive its test files.
  *
- * They run as users' servers do: the launcher starts the shipped bundle, with `cores 16` and threads on demand.
+ * They run as users' servers do: the launcher starts the shipped bundle, with `cores 16` and threads on demand, and
+ * each door rehearses. Only the assertions and the head start (head-start.ts) are the tests' own.
  *
  * A returned server is reset, and kept only if its state equals the one that it had when new (server-reset.ts). Any
  * other is stopped. A kept server moves to another port, out of reach of its former clients, and sleeps under SIGSTOP.
+ * A start costs as much CPU time as four by `startTessera`, so a server that is sure to be refused, such as a replica,
+ * had better come from there.
  */
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { defaultValues } from '../../src/config/options.ts';
+import { commandsMax } from '../../src/server/rehearsal/rehearse-for.ts';
 import { atProcessExit } from './at-exit.ts';
 import { claimPort } from './free-port.ts';
 import { RespClient } from './resp-client.ts';
@@ -36,6 +41,7 @@ interface Member {
   port: number;
 }
 
+const manyCoresShardCount = 16;
 /** A server takes about 200 MB. */
 const idleCountMax = 4;
 /** A server that takes longer for a command of the reset is probably paused or busy. */
@@ -49,9 +55,10 @@ const loans = new Set<Loan>();
 /** Returns a Tessera that is as new, with an empty log. `stop` or the end of the test file gives it back. */
 export async function borrowTessera({ shards, config = {} }: BorrowOptions = {}): Promise<Loan> {
   const doors = drawThreads()['io-threads']!;
-  const kind = `${shards} ${doors}`;
+  const shardCount = shards ?? (doors === '1' ? manyCoresShardCount : 2);
+  const kind = `${shardCount} ${doors}`;
   const index = idle.findLastIndex((member) => member.kind === kind);
-  const member = index < 0 ? await startMember(kind, shards, doors) : idle.splice(index, 1)[0]!;
+  const member = index < 0 ? await startMember(kind, shardCount, doors) : idle.splice(index, 1)[0]!;
   const { server, port } = member;
   process.kill(server.pid, 'SIGCONT');
   try {
@@ -121,18 +128,53 @@ export class Loan extends Server {
   }
 }
 
-async function startMember(kind: string, shards: number | undefined, doors: string): Promise<Member> {
+async function startMember(kind: string, shards: number, doors: string): Promise<Member> {
   const dir = mkdtempSync(join(tmpdir(), 'tessera-pool-'));
   atProcessExit(() => removeTempDir(dir));
   // Runs and files that ask for several doors get them all at once.
-  const threads = doors === '1' ? { hasManyCores: true } : { shards: 2, config: { 'io-threads': doors } };
-  const named = shards === undefined ? {} : { shards };
-  const server = await startTessera({ ...threads, ...named, dir, asOperatorsDo: true, outlivesFile: true });
-  Server.inUse.delete(server);
-  const { port } = server.address;
-  return await withClient(port, async (client) => {
-    return { server, kind, port, newSettings: await readSettings(client), newState: await readState(client, dir) };
+  const threads = doors === '1' ? { hasManyCores: true } : { config: { 'io-threads': doors } };
+  const server = await startTessera({
+    ...threads,
+    // A user leaves the shards to `cores`.
+    ...(threads.hasManyCores && shards === manyCoresShardCount ? {} : { shards }),
+    config: { ...threads.config, loglevel: 'debug' },
+    environment: { TESSERA_SKIP_REHEARSAL: 'no' },
+    dir,
+    asOperatorsDo: true,
+    outlivesFile: true,
   });
+  const { port } = server.address;
+  try {
+    return await withClient(port, async (client) => {
+      await endRehearsals(server, Number(doors));
+      await configure(client, { loglevel: defaultValues().loglevel });
+      return { server, kind, port, newSettings: await readSettings(client), newState: await readState(client, dir) };
+    });
+  } catch (error) {
+    await server.kill();
+    throw error;
+  } finally {
+    Server.inUse.delete(server);
+  }
+}
+
+/**
+ * Sends each door commands on data, as its first clients would. Otherwise its rehearsal would go on for seconds of CPU
+ * time. Throws if one has met an error or a broken assertion, which the server only logs.
+ */
+async function endRehearsals(server: Server, doorCount: number): Promise<void> {
+  const outcomes = (): string[] => server.log.match(/^.*"(Rehearsed"|The rehearsal has failed).*(?=\n)/gm) ?? [];
+  const reads = Array.from({ length: commandsMax }, () => ['GET', 'none']);
+  // A new connection goes to the door that has the fewest, so each is kept open until the others have been served.
+  const useDoors = (count: number): Promise<void> =>
+    withClient(server.address.port, async (client) => {
+      await client.pipeline(reads);
+      if (count > 1) await useDoors(count - 1);
+    });
+  await useDoors(doorCount);
+  await until('each door has ended its rehearsal', () => outcomes().length >= doorCount);
+  const failure = outcomes().find((line) => !line.includes('"problems":[]'));
+  if (failure !== undefined) throw new Error(`a rehearsal has gone wrong: ${failure}`);
 }
 
 /** Resets a server. Throws unless it is as new afterwards. */

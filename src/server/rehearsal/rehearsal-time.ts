@@ -1,5 +1,4 @@
 /** Decides whether threads rehearse, and for how long at most. */
-import { assertsAll } from '../../base/assert.ts';
 import { hostLimits } from '../../base/host-limits.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { Leash } from '../../lifecycle/leash.ts';
@@ -11,8 +10,10 @@ const memberMs = 3000;
 
 export function rehearses({ rehearsal, witness }: ConfigValues): boolean {
   if (rehearsal !== 'auto') return rehearsal === 'yes';
-  // Servers of tests are to start quickly, and under `ulimit -v` the data needs the address space of a scratch node.
-  return !witness && !Leash.isThere(process.env) && !assertsAll && hostLimits().addressSpaceBytes === Infinity;
+  // Servers of the testing library, and the short-lived ones of our own tests, are to start quickly.
+  const isShortLived = Leash.isThere(process.env) || process.env['TESSERA_SKIP_REHEARSAL'] === 'yes';
+  // Under `ulimit -v` the data needs the address space of a scratch node.
+  return !witness && !isShortLived && hostLimits().addressSpaceBytes === Infinity;
 }
 
 /** Returns the time for a door; 0 for no rehearsal. */

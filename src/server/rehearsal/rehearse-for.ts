@@ -16,7 +16,7 @@ export interface RealDoor {
 
 const lookMs = 20;
 /** With so many commands on data the door is in use. Fewer may be a probe's. */
-const commandsMax = 16;
+export const commandsMax = 16;
 
 /**
  * Resolves after about `forMs` at most. The rest of the rehearsal runs while data loads or the door is idle, and ends

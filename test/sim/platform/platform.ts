@@ -30,7 +30,7 @@ const performance = { now: uptimeMs, nodeTiming: { uvMetricsInfo: { loopCount: 0
 
 /** The variables of all simulated processes. */
 export const environment: Record<string, string> = {
-  TESSERA_ASSERT_ALL: 'yes', TESSERA_MOVE_BLOCKS: 'yes', TESSERA_SUSPEND_SCRIPTS: 'yes',
+  TESSERA_ASSERT_ALL: 'yes', TESSERA_MOVE_BLOCKS: 'yes', TESSERA_SUSPEND_SCRIPTS: 'yes', TESSERA_SKIP_REHEARSAL: 'yes',
 };
 
 export type Capacities = Record<keyof typeof realCapacities, number>;

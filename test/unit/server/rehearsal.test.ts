@@ -1,5 +1,5 @@
 /** Whole rehearsals, which a server on a busy machine cuts short. Their scratch workers open channels of node:worker_threads. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { usedUs } from '../../../src/base/busy-share.ts';
 import { advanceClocks, Clock } from '../../../src/base/clock.ts';
 import { Control, Setting } from '../../../src/channel/control.ts';
@@ -81,4 +81,10 @@ test('a member has longer to rehearse than a lone server, and servers of tests h
   const member = { rehearsal: 'yes', 'cluster-enabled': true } as const;
   expect([msOf({}), msOf({ rehearsal: 'yes' }), msOf(member), msOf(member, false)]).toEqual([0, 800, 3000, 800]);
   expect(msOf({ ...member, rehearsal: 'no' })).toBe(0);
+});
+
+test('assertions do not keep a server from rehearsing', () => {
+  vi.stubEnv('TESSERA_SKIP_REHEARSAL', undefined);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(msOf({})).toBe(800);
 });
