@@ -21,7 +21,7 @@ let target: Server;
 let to: RespClient;
 
 beforeAll(async () => {
-  target = await borrowTessera({ shards: 2 });
+  target = await borrowTessera({ shards: 3 });
   to = await connect(target);
 });
 

@@ -2,8 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
-import { borrowTessera } from '../support/server-pool.ts';
-import { connect } from '../support/start-server.ts';
+import { connect, startTessera } from '../support/start-server.ts';
 import { pass } from '../support/server-time.ts';
 import { until } from '../support/until.ts';
 
@@ -20,7 +19,7 @@ let primary: Member;
 let replica: Member;
 
 async function start(shards: number): Promise<Member> {
-  const server = await borrowTessera({ shards, config });
+  const server = await startTessera({ shards, config });
   return { server, client: await connect(server, 'tcp', waitMs) };
 }
 

@@ -199,7 +199,7 @@ test.runIf(isLong)('passwords may be any bytes', async () => {
   expect((await other.callRaw('CONFIG', 'GET', 'masterauth')).toString('latin1')).toBe(`*2\r\n$10\r\nmasterauth\r\n$${password.length}\r\n${password.toString('latin1')}\r\n`);
   await other.call('SET', 'a', '1');
 
-  const replica = await borrowTessera();
+  const replica = await startTessera();
   const reader = await connect(replica);
   await reader.call('CONFIG', 'SET', 'masterauth', password);
   await reader.call('REPLICAOF', '127.0.0.1', `${port}`);

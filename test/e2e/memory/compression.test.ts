@@ -10,7 +10,6 @@ import { isLong, longOnly } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { pass } from '../../support/server-time.ts';
-import { borrowTessera } from '../../support/server-pool.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 import { jsonValue, webValue } from '../../support/web-values.ts';
@@ -26,7 +25,7 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await borrowTessera({ config: { appendonly: 'no', save: '' } });
+  server = await startTessera({ hasManyCores: true, config: { appendonly: 'no', save: '' } });
   client = await connect(server);
 }, testMs);
 

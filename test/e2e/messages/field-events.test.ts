@@ -5,8 +5,8 @@ import type { RespClient } from '../../support/resp-client.ts';
 import { decodeReply, ReplyError } from '../../support/resp-reply.ts';
 import { pass } from '../../support/server-time.ts';
 import type { Server } from '../../support/server.ts';
-import { borrowSubject, borrowTessera } from '../../support/server-pool.ts';
-import { connect } from '../../support/start-server.ts';
+import { borrowSubject } from '../../support/server-pool.ts';
+import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 let server: Server;
@@ -166,7 +166,7 @@ test('fields expire without being asked for', async () => {
 });
 
 test('a replica tells its own subscribers of what its primary does', async () => {
-  const replica = await borrowTessera({ config: { 'notify-keyspace-events': 'Sh' } });
+  const replica = await startTessera({ config: { 'notify-keyspace-events': 'Sh' } });
   const [control, listener] = [await connect(replica), await connect(replica)];
   try {
     await client.call('FLUSHALL');

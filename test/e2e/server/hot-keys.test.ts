@@ -5,8 +5,7 @@ import type { RespClient } from '../../support/resp-client.ts';
 import { asMap, type Reply } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
 import { freeze, pass } from '../../support/server-time.ts';
-import { borrowTessera } from '../../support/server-pool.ts';
-import { connect } from '../../support/start-server.ts';
+import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 import { seed } from '../../unit/base/seed.ts';
 
@@ -14,7 +13,7 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await borrowTessera();
+  server = await startTessera({ hasManyCores: true });
   client = await connect(server);
 });
 afterAll(async () => {
