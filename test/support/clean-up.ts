@@ -6,6 +6,7 @@ import { chargeTo, nobody } from '../../src/memory/payer.ts';
 import { seed } from '../unit/base/seed.ts';
 import { cleanUp } from './at-exit.ts';
 import { useHeadStartOf } from './head-start.ts';
+import { treeCpuSeconds } from './process-tree.ts';
 import { endLoans } from './server-pool.ts';
 import { Server } from './server.ts';
 import { varyThreadsOf } from './thread-mix.ts';
@@ -16,6 +17,10 @@ varyThreadsOf(expect.getState().testPath!, seed);
 useHeadStartOf(expect.getState().testPath!, seed);
 // The last command of the file before may have named a database that this file's keyspaces lack.
 chargeTo(nobody);
+const cpuSecondsBefore = treeCpuSeconds();
+// Hooks run in reverse order, so this one is the last. run-report.ts reads the figure.
+// oxlint-disable-next-line no-empty-pattern
+afterAll(({}, file) => void Object.assign(file.meta, { cpuSeconds: treeCpuSeconds() - cpuSecondsBefore }));
 afterAll(() => endLoans().finally(cleanUp));
 // Node would write its cache only at exit, and until then each process would compile all sources for itself.
 afterAll(() => flushCompileCache());

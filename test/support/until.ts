@@ -1,11 +1,12 @@
 /**
  * Bounded waits by condition. A test never sleeps for "long enough": it asks again until the
- * condition holds, and fails with the condition's words when the deadline passes.
+ * condition holds, and fails with the condition's words when the deadline passes (deadline.ts).
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { Deadline, patienceMs } from './deadline.ts';
 
-/** How long tests wait for what is a matter of milliseconds on an idle machine. */
-export const patienceMs = 30_000;
+export { patienceMs };
+
 const pauseMinMs = 5;
 const pauseMaxMs = 50;
 /** The share of the time waited so far that passes until the next question. */
@@ -21,13 +22,14 @@ export async function until<T>(
   timeoutMs = patienceMs,
 ): Promise<Exclude<T, undefined | null | false>> {
   const startMs = performance.now();
+  const deadline = new Deadline(timeoutMs);
   for (;;) {
     const value = await probe();
     if (value !== undefined && value !== null && value !== false) {
       return value as Exclude<T, undefined | null | false>;
     }
+    if (deadline.check() <= 0) throw new Error(`not within ${timeoutMs} ms: ${what}`);
     const waitedMs = performance.now() - startMs;
-    if (waitedMs > timeoutMs) throw new Error(`not within ${timeoutMs} ms: ${what}`);
     await delay(Math.min(pauseMaxMs, Math.max(pauseMinMs, waitedMs * pauseShare)));
   }
 }
@@ -36,7 +38,13 @@ export async function until<T>(
 export async function within<T>(what: string, promise: Promise<T>, timeoutMs = patienceMs): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`not within ${timeoutMs} ms: ${what}`)), timeoutMs);
+    const deadline = new Deadline(timeoutMs);
+    const check = (): void => {
+      const againMs = deadline.check();
+      if (againMs > 0) timer = setTimeout(check, Math.ceil(againMs));
+      else reject(new Error(`not within ${timeoutMs} ms: ${what}`));
+    };
+    timer = setTimeout(check, Math.ceil(deadline.check()));
   });
   try {
     return await Promise.race([promise, late]);

@@ -1,0 +1,63 @@
+/** What this process and all that it has started do, as Linux tells it. Elsewhere only this process is seen. */
+import { readdirSync, readFileSync } from 'node:fs';
+
+interface Entry {
+  readonly pid: string;
+  readonly parentPid: string;
+  /** With that of the children that have ended. */
+  readonly cpuTicks: number;
+}
+
+const ticksPerSecond = 100;
+
+/** Returns the CPU time of this process and its descendants, also of those that have ended. */
+export function treeCpuSeconds(): number {
+  if (process.platform !== 'linux') return (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
+  return tree().reduce((sum, { cpuTicks }) => sum + cpuTicks, 0) / ticksPerSecond;
+}
+
+/** Returns how long the threads of this process's living descendants have run or have waited for a core. */
+export function descendantsBusyMs(): number {
+  if (process.platform !== 'linux') return 0;
+  const threads = tree()
+    .slice(1)
+    .flatMap(({ pid }) => list(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}`));
+  return threads.reduce((sum, thread) => {
+    const [runNs = 0, waitNs = 0] = read(`${thread}/schedstat`).split(' ').map(Number);
+    return sum + (runNs + waitNs) / 1e6;
+  }, 0);
+}
+
+/** Returns the entry of this process, and then those of its descendants. */
+function tree(): Entry[] {
+  const all = list('/proc').flatMap((name) => (/^\d+$/.test(name) ? entryOf(name) : []));
+  const found = all.filter(({ pid }) => pid === String(process.pid));
+  for (const { pid } of found) found.push(...all.filter(({ parentPid }) => parentPid === pid));
+  return found;
+}
+
+function entryOf(pid: string): Entry[] {
+  const text = read(`/proc/${pid}/stat`);
+  if (text === '') return [];
+  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
+  return [
+    { pid, parentPid: fields[1]!, cpuTicks: fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0) },
+  ];
+}
+
+/** Returns nothing for a process that has just ended. */
+function read(path: string): string {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch {
+    return '';
+  }
+}
+
+function list(path: string): string[] {
+  try {
+    return readdirSync(path);
+  } catch {
+    return [];
+  }
+}
