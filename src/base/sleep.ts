@@ -28,8 +28,11 @@ export const Sleep = {
 } as const;
 export type Sleep = (typeof Sleep)[keyof typeof Sleep];
 
-/** The words that a thread publishes of itself. `state` is 0 without a thread, `awake`, or a Sleep. */
-export const StateWord = { state: 0, beats: 1 } as const;
+/**
+ * The words that a thread publishes of itself. `state` is 0 without a thread, `awake`, or a Sleep. `served` counts the
+ * sleeps after which it had the room or the answer that it waited for.
+ */
+export const StateWord = { state: 0, beats: 1, served: 2 } as const;
 export const awake = -1;
 
 export interface Sleeper {
@@ -83,6 +86,7 @@ export function sleep(kind: Sleep, words: Int32Array, word: number, value: numbe
   sleeper.words[StateWord.state] = kind;
   const outcome = Atomics.wait(words, word, value, Math.min(timeoutMs, sleepMsMax));
   sleeper.words[StateWord.state] = awake;
+  if (mayBeLong && Atomics.load(words, word) !== value) sleeper.words[StateWord.served]! += 1;
   if (mayBeLong && outcome === 'timed-out') sleeper.makeRoom?.();
   return undefined;
 }

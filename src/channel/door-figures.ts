@@ -46,7 +46,7 @@ export class DoorFigures {
   readonly sleepWords: readonly Int32Array[];
 
   constructor(layout: Layout, doorCount: number) {
-    this.sleepWords = Array.from({ length: doorCount }, () => layout.words(2));
+    this.sleepWords = Array.from({ length: doorCount }, () => layout.words(3));
     this.ofDoors = Array.from({ length: doorCount }, () => layout.floats(Object.keys(Figure).length));
     const durations = (): Durations => new Durations(layout.floats(durationWords));
     this.requests = this.ofDoors.map(() => ({ whole: durations(), byCause: waitCauses.map(durations) }));

@@ -7,7 +7,7 @@
  *
  *   line 0            [0] the number of workers that take shards   [1] 1 once each shard is held for a worker of its own   [2] the number of indexers
  *   a line a worker   [0] signal   [1] 1 while it sleeps   [2] the shard of its step   float64 [2] since when that lasts, or 0   [3] the time of all its steps
- *                     [8] and [9] what it sleeps for (base/sleep.ts)
+ *                     [8] to [10] what it sleeps for (base/sleep.ts)
  *   for each shard    float64 the time of all steps; then 1 if it has called for a worker; then its owner, plus `oneHold` for each hold
  *
  * Sleep is announced before the last look at the calls, and a call is published before the look at the announcements. So no wake-up is lost.

@@ -31,6 +31,9 @@ interface Thread {
   readonly words: Int32Array;
   beats: number;
   silentMs: number;
+  served: number;
+  /** The time since it last got the room or the answer that it slept for. */
+  unservedMs: number;
 }
 
 /** A shard with work that is watched. */
@@ -63,6 +66,11 @@ export class StuckShards {
 
   get areAny(): boolean {
     return this.shards.length > 0;
+  }
+
+  /** Changes whenever queued work or a long command goes on in any shard. */
+  get progress(): string {
+    return Array.from({ length: this.#control.shardCount }, (_, shard) => this.#progressOf(shard)).join();
   }
 
   /** Has to be called each `samplePeriodMs`, by the main thread. */
@@ -145,7 +153,7 @@ export class StuckShards {
 }
 
 function newThread(name: string, words: Int32Array): Thread {
-  return { name, words, beats: 0, silentMs: 0 };
+  return { name, words, beats: 0, silentMs: 0, served: 0, unservedMs: Infinity };
 }
 
 function describe(thread: Thread, step = ''): string[] {
@@ -158,12 +166,17 @@ function listen(thread: Thread): void {
   const beats = Atomics.load(thread.words, StateWord.beats);
   thread.silentMs = beats === thread.beats && stateOf(thread) !== 0 ? thread.silentMs + samplePeriodMs : 0;
   thread.beats = beats;
+  const served = Atomics.load(thread.words, StateWord.served);
+  thread.unservedMs = served === thread.served ? thread.unservedMs + samplePeriodMs : 0;
+  thread.served = served;
 }
 
 function stateOf({ words }: Thread): number {
   return words[StateWord.state]!;
 }
 
+/** A command that keeps getting room or answers is a long one too, though its thread shows signs of life. */
 function isSlow(thread: Thread): boolean {
-  return thread.silentMs >= slowAfterMs || stateOf(thread) === Sleep.logRoom || stateOf(thread) === Sleep.files;
+  if (thread.silentMs >= slowAfterMs || thread.unservedMs < slowAfterMs) return true;
+  return stateOf(thread) === Sleep.logRoom || stateOf(thread) === Sleep.files;
 }

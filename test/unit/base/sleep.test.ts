@@ -5,7 +5,7 @@ import { locked } from '../../../src/channel/shared-lock.ts';
 import { twoViews } from '../channel/two-views.ts';
 import { readSources } from '../source-tree.ts';
 
-const newWords = (): Int32Array => new Int32Array(new SharedArrayBuffer(8));
+const newWords = (): Int32Array => new Int32Array(new SharedArrayBuffer(12));
 const nap = (kind: Sleep): void => sleep(kind, newWords(), 0, 0, 0.01);
 
 function become(role: Sleeper['role'], handOn = (): void => {}): { calls: string[]; words: Int32Array } {
@@ -24,7 +24,7 @@ test.each(['door', 'room', 'logRoom'] as const)(
     nap(Sleep[kind]);
     expect([calls, [...words]]).toEqual([
       ['handOn', 'makeRoom'],
-      [awake, 1],
+      [awake, 1, 0],
     ]);
   },
 );

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { awake, Sleep, StateWord } from '../../../src/base/sleep.ts';
+import { awake, setSleeper, Sleep, sleep, StateWord } from '../../../src/base/sleep.ts';
 import { Control } from '../../../src/channel/control.ts';
 import { StuckShards } from '../../../src/server/threads/stuck-shards.ts';
 
@@ -47,6 +47,17 @@ class Rig {
   }
 }
 
+/** Returns a function that has a thread sleep once, get what it waits for or not, and begin its next sleep. */
+function sleeping(words: Int32Array, kind: Sleep, isServed: boolean): () => void {
+  const word = new Int32Array(new SharedArrayBuffer(4)).fill(Number(isServed));
+  return () => {
+    setSleeper({ role: 'worker', words, handOn() {} });
+    sleep(kind, word, 0, 0, 0);
+    setSleeper(undefined);
+    words[StateWord.state] = kind;
+  };
+}
+
 test('a shard is stuck after five seconds, though others work, and no more once its queue moves', () => {
   const rig = new Rig();
   const { sequence } = rig.control;
@@ -68,7 +79,7 @@ test('a shard is stuck whose worker keeps waiting for room on another', () => {
   rig.control.locks.owners.tryHold(1, 1);
   rig.control.locks.resume(1);
   rig.beginStep(2, Sleep.room);
-  expect(rig.after(6)).toEqual([1]);
+  expect(rig.after(6, sleeping(rig.worker, Sleep.room, false))).toEqual([1]);
   expect(rig.lines[0]).toMatch(
     /handedOver, owner worker1, calls for a worker.*worker1 on shard2 waits for room in a ring/,
   );
@@ -81,6 +92,15 @@ const slowThings: Record<string, (rig: Rig) => (() => void) | void> = {
   },
   'a long script that keeps asking the main thread': (rig) => {
     rig.beginStep(1, Sleep.message);
+  },
+  'a reply that goes through its ring piece by piece': (rig) => {
+    rig.beginStep(1);
+    return sleeping(rig.worker, Sleep.room, true);
+  },
+  'a door that keeps getting room for the stream': (rig) => sleeping(rig.door, Sleep.room, true),
+  'a script over several shards that keeps asking the main thread': (rig) => {
+    rig.beginStep(2);
+    return sleeping(rig.worker, Sleep.message, true);
   },
   'a door in a system call': (rig) => void rig.lively.delete(rig.door),
   'a sleeping worker that gets no processor': (rig) => void rig.lively.delete(rig.worker),
