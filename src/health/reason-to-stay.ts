@@ -1,17 +1,20 @@
 /** Decides whether a node may be stopped now, for rolling restarts that go on as soon as a node serves clients. */
 import { groupStateOf } from './group-state.ts';
 import type { HealthFacts } from './health.ts';
-import { fieldsOf, rowsNamed } from './info-fields.ts';
+import { type Fields, fieldsOf, rowsNamed } from './info-fields.ts';
 import { type Member, membersOf } from './members.ts';
+import { stuckProblems } from './stuck-problems.ts';
 
 /**
- * Returns that the node has lost its files, or which replica is catching up and counts on this node meanwhile; '' if
- * neither holds. Nodes that are away are not waited for, or the last ones of a group that is being shut down would
- * never stop.
+ * Returns that the node may have the only copy and has lost its files, or which replica is catching up and counts on
+ * this node meanwhile; '' if neither holds. Nodes that are away are not waited for, or the last ones of a group that is
+ * being shut down would never stop. A stuck node can neither save nor help a replica.
  */
 export function reasonToStay({ info, cluster }: HealthFacts): string {
   const fields = fieldsOf(info);
-  if (fields.has('data_files_lost')) return `the data is only in memory: ${fields.get('data_files_lost')}`;
+  if (stuckProblems(fields).length > 0) return '';
+  const loss = fields.get('data_files_lost');
+  if (loss !== undefined) return followsPrimary(fields) ? '' : `the data is only in memory: ${loss}`;
   const group = groupStateOf(fields);
   if (group !== undefined) {
     const hasCopy = group.members.some(({ address, isInSync }) => address === group.myself && isInSync);
@@ -27,6 +30,12 @@ export function reasonToStay({ info, cluster }: HealthFacts): string {
   if (behind !== undefined) return `the replica ${behind.get('ip')}:${behind.get('port')} is not in sync yet`;
   const successor = findSuccessor(members);
   return successor === undefined ? '' : `${successor.address} has come back without its data, and is no replica yet`;
+}
+
+/** Whether the node is a replica whose primary is there, and has the data. */
+export function followsPrimary(info: Fields): boolean {
+  if (info.has('group_state')) return info.get('group_state') === 'following';
+  return info.get('master_link_status') === 'up';
 }
 
 /** Finds a node that may be about to take the place of a replica of this primary (cluster/forming/replacement.ts). */

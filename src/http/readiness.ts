@@ -19,7 +19,7 @@ export async function whyNotInSync(host: HttpHost): Promise<string> {
 
 /** Resolves with why the node should not be stopped yet; '' if it may. */
 export async function whyNotStop(host: HttpHost): Promise<string> {
-  return reasonToStay(await healthFacts(host, ['persistence', 'replication', 'group']));
+  return reasonToStay(await healthFacts(host, ['persistence', 'replication', 'group', 'shards']));
 }
 
 /** Asks for what decides the node's health, with these sections of INFO. None of it waits for a shard. */

@@ -15,7 +15,8 @@ import { type Logins, surveyMember } from './member-link.ts';
 import { memberName } from './member-names.ts';
 
 /** What is needed of the node. */
-export type ChangesHost = Pick<Host, 'clock' | 'config' | 'disk' | 'door' | 'doors' | 'logger' | 'onFault' | 'stuckShards'>;
+export type ChangesHost = Pick<Host, 'clock' | 'config' | 'disk' | 'door' | 'doors' | 'logger' | 'onFault'> &
+  Pick<Host, 'persistence' | 'stuckShards'>;
 
 export interface ChangesParts {
   readonly member: Member;

@@ -29,7 +29,7 @@ import { TransientMember } from './transient-member.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node. */
-export type GroupHost = ChangesHost & Pick<Host, 'pool' | 'logControl' | 'persistence' | 'runId'>;
+export type GroupHost = ChangesHost & Pick<Host, 'pool' | 'logControl' | 'runId'>;
 
 /** How a member begins. */
 export interface Seat {

@@ -1,15 +1,17 @@
-/** Tells when a primary should give its role to a replica, because its disk fails or hangs, or it is stuck. */
+/** Tells when a primary should give its role to a replica, because its disk or its files fail, or it is stuck. */
 import type { Host } from '../host.ts';
 
-type Surroundings = Pick<Host, 'clock' | 'disk' | 'door' | 'logControl' | 'stuckShards'>;
+type Surroundings = Pick<Host, 'clock' | 'disk' | 'door' | 'logControl' | 'persistence' | 'stuckShards'>;
 
 /** A shorter failure is sat out. */
 const failingMsMin = 1000;
 /** The pause after an attempt. */
 const retryMs = 10_000;
 
-/** Whether the files cannot be written or shards are stuck, so that clients of a primary get MISCONF or wait. */
-export function cannotWrite({ disk, door, logControl, stuckShards }: Omit<Surroundings, 'clock'>): boolean {
+/** Whether the writes of a primary's clients would get MISCONF, wait, or go to files that are gone. */
+export function cannotWrite(host: Omit<Surroundings, 'clock'>): boolean {
+  const { disk, door, logControl, persistence, stuckShards } = host;
+  if (persistence.directory.loss !== '') return true;
   return stuckShards.areAny || disk.isStalled || logControl.refusal !== 0 || door.refusals.ofWrites.startsWith('MISCONF');
 }
 
@@ -19,8 +21,9 @@ export function holdsReplies({ disk, stuckShards }: Pick<Surroundings, 'disk' | 
 }
 
 /** Says for the log what is wrong with a node that `cannotWrite`. */
-export function troubleOf({ stuckShards }: Pick<Surroundings, 'stuckShards'>): string {
-  return stuckShards.areAny ? 'is stuck' : 'cannot write to its disk';
+export function troubleOf({ persistence, stuckShards }: Pick<Surroundings, 'persistence' | 'stuckShards'>): string {
+  if (stuckShards.areAny) return 'is stuck';
+  return persistence.directory.loss === '' ? 'cannot write to its disk' : 'has lost its files';
 }
 
 export class FailingDisk {

@@ -22,7 +22,7 @@ import { closeOrdinaryClients } from './sync-replication.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'config' | 'clock' | 'disk' | 'door' | 'logger' | 'logControl' | 'cluster' | 'replication' | 'settleWrites'> &
-  Pick<Host, 'doors' | 'noteDefect' | 'stuckShards'>;
+  Pick<Host, 'doors' | 'noteDefect' | 'persistence' | 'stuckShards'>;
 
 const lookMs = 10;
 /** How long the election may take. */

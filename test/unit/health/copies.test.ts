@@ -43,3 +43,17 @@ test('events tell what has changed, the newest first', () => {
     '3 a was elected primary, in epoch 2.', '3 b is in sync.', '3 b answers again.', '3 A snapshot was saved.', '1 b is no longer in sync.', '1 b stopped answering.',
   ]);
 });
+
+const lost = 'data_files_lost:/data is gone';
+test.each([
+  ['a primary that has lost its files', [lost], true],
+  ["a group's primary that has", [lost, 'group_state:leading'], true],
+  ['a member that has, while there is no primary', [lost, 'group_state:electing', 'master_link_status:up'], true],
+  ['a member that has, and follows', [lost, 'group_state:following'], false],
+  ['a replica that has, and is linked', [lost, 'master_link_status:up'], false],
+  ['a replica that has, and is cut off', [lost, 'master_link_status:down'], true],
+  ['a stuck node that has', [lost, 'stuck_shards:1'], false],
+  ['a stuck primary whose replica is behind', [groupInfo('a', 'behind', 'stuck_shards:1')], false],
+])('%s has to stay or not', (_, lines, stays) => {
+  expect(reasonToStay({ info: lines.join('\r\n') }) !== '').toBe(stays);
+});

@@ -14,6 +14,7 @@ test.each([
     config: { values: { 'disk-timeout': 1000 } },
     disk: { isStalled: true, holdsReplies: true, writeWaitMs },
     logger: { warning() {} },
+    persistence: { directory: { loss: '' } },
     pool: { effectLogs: [] },
     stuckShards: { areAny: false },
   } as never;

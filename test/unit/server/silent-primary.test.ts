@@ -18,6 +18,7 @@ function attempts({ diskTimeout = 10_000, linkedSeconds = 60, isBusy = false, lo
     door: { loading, refusals: { ofWrites: '' } },
     logControl: { refusal: 0 },
     logger: { warning() {} },
+    persistence: { directory: { loss: '' } },
     stuckShards: { areAny: false },
   };
   const handOver = new DiskHandOver(host as never, undefined as never);
