@@ -31,6 +31,11 @@ export function goesOnLine(step: string, pid: number): string {
   return `Could not ${step}, so the server goes on and keeps the data in memory. Fix the cause and stop it again, or end it without saving: SHUTDOWN NOSAVE FORCE, or kill -9 ${pid}`;
 }
 
+/** Tells why a server ends although it has not saved. `step` is what it could not do. */
+export function endsUnsavedLine(step: string): string {
+  return `Could not ${step}, and waiting longer would not help, so the server exits. What its files lack is lost`;
+}
+
 export const calledOffLine = 'Shutdown manually aborted.';
 
 export const abandonedScriptLine = 'Stopping without waiting for a busy script. Unless it ends, its writes are dropped';

@@ -3,6 +3,7 @@
  * SIGHUP and SIGALRM change nothing.
  */
 import type { Logger } from '../base/logger.ts';
+import { exitNow } from './exit-now.ts';
 import { insistedLine, stopRequestedLine, stopWhileLoadingLine } from './log-lines.ts';
 
 export type StopSignal = 'SIGTERM' | 'SIGINT';
@@ -25,7 +26,7 @@ const echoMsMax = 500;
 
 /** Listens for signals. `exit` ends the process with a code. */
 export function stopOnSignals(
-  { stop, isLoading }: Stoppable, logger: Logger, source: SignalSource = process, exit: (code: number) => void = process.exit,
+  { stop, isLoading }: Stoppable, logger: Logger, source: SignalSource = process, exit: (code: number) => void = exitNow,
 ): void {
   let stoppingSinceMs: number | undefined;
   const receive = async (signal: StopSignal): Promise<void> => {

@@ -1,6 +1,9 @@
 /**
  * Tells the service manager that started the process (`supervised`) about its state. systemd is told by datagrams that the server
  * is ready and that it stops. For upstart, the process stops itself when it is ready, and upstart lets it continue.
+ *
+ * Under a unit with WatchdogSec, a node that works also sends keep-alives. From a stop on, they extend TimeoutStopSec,
+ * which so ends only a process that hangs, and none that saves for long or keeps data that it cannot save.
  */
 import type { Logger } from '../base/logger.ts';
 import type { ConfigValues } from '../config/options.ts';
@@ -18,15 +21,21 @@ export function findSupervisor(mode: ConfigValues['supervised'], environment: En
   return (mode === 'systemd' || mode === 'auto') && socket !== undefined ? 'systemd' : 'no';
 }
 
+const keepAliveMsMax = 10_000;
+
 export class Supervisor {
   readonly #socket: string | undefined;
   readonly #logger: Logger;
+  /** WatchdogSec; 0 if there is none. */
+  readonly #watchdogUs: number;
+  #hasBegunToStop = false;
 
   /** Logs which service manager there is, or that there is none although `mode` says so. */
   constructor(mode: ConfigValues['supervised'], logger: Logger, environment: Environment = process.env) {
     this.#logger = logger;
     const kind = findSupervisor(mode, environment);
     this.#socket = kind === 'systemd' ? environment['NOTIFY_SOCKET'] : undefined;
+    this.#watchdogUs = kind === 'systemd' ? Number(environment['WATCHDOG_USEC']) || 0 : 0;
     if (kind === 'systemd') {
       logger.notice('Supervised by systemd. Please make sure you set appropriate values for TimeoutStartSec and TimeoutStopSec in your service unit.');
       this.#tell('STATUS=Tessera is loading...\n');
@@ -40,18 +49,26 @@ export class Supervisor {
     }
   }
 
-  ready(): void {
+  /** Keep-alives are sent from now on, while `isWorking`. */
+  ready(isWorking: () => boolean): void {
     this.#tell('STATUS=Ready to accept connections\n');
     this.#tell('READY=1\n');
+    if (this.#watchdogUs === 0) return;
+    setInterval(() => isWorking() && this.#keepAlive(), Math.min(keepAliveMsMax, this.#watchdogUs / 4000)).unref();
   }
 
   stopping(): void {
     this.#tell('STOPPING=1\n');
+    this.#hasBegunToStop = true;
   }
 
   /** Tells that a stop was given up, because what was written cannot be saved. */
   goesOn(): void {
     this.#tell("STATUS=Errors trying to save what was written, can't exit.\n");
+  }
+
+  #keepAlive(): void {
+    this.#tell(`WATCHDOG=1\n${this.#hasBegunToStop ? `EXTEND_TIMEOUT_USEC=${this.#watchdogUs}\n` : ''}`);
   }
 
   #tell(message: string): void {

@@ -15,6 +15,8 @@ import { EffectLog } from '../effects/effect-log.ts';
 import { LogControl } from '../effects/log-control.ts';
 import { prepareColdDirectory } from '../cold/cold-disk.ts';
 import type { Config } from '../config/config.ts';
+import { fieldsOf } from '../health/info-fields.ts';
+import { followsPrimary } from '../health/reason-to-stay.ts';
 import { abandonedScriptLine } from '../lifecycle/log-lines.ts';
 import type { ShutdownStep } from '../lifecycle/shutdown.ts';
 import { attempt } from '../lifecycle/start-error.ts';
@@ -34,11 +36,11 @@ import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { ClientEviction } from './doors/client-eviction.ts';
 import { checkClusterDirectives } from './cluster/cluster-directives.ts';
 import { listenToBell, openWire } from './open-wire.ts';
-import { watchSync } from './persistence/sync-progress.ts';
 import { SecretWatch } from './secret-watch.ts';
 import { makeServer, type Server } from './server.ts';
 import { followSettings } from './settings.ts';
 import { listeningLine, pageLine } from './start-lines.ts';
+import { whileRunning, whileSaving, whileShardsWork, whileSyncing } from './stop-progress.ts';
 import { TlsConfiguration } from './tls-configuration.ts';
 
 /** The time beyond shutdown-timeout that a busy machine may need to notice that it is over. */
@@ -46,11 +48,6 @@ const spareMs = 10_000;
 /** How long an election may take when a replica is to have the slots, with some time to spare. */
 const handOverMsMax = 10_000;
 const withdrawMsMax = 5000;
-/**
- * The longest time that saving may take when the server stops. It is long enough that no data is lost only because there is much
- * of it.
- */
-const savingMsMax = 24 * 60 * 60 * 1000;
 
 export interface OpenedServer {
   readonly server: Server;
@@ -166,8 +163,14 @@ export async function openServer(
     doors.delegation?.tick();
     collectYoungGarbage();
   }, samplePeriodMs);
+  const stopTimers = (): void => {
+    [everySecond, sampling].forEach(clearInterval);
+    server.keyWindows.end();
+    // The later steps still ask whether the node is stuck, and whether its disk hangs.
+    setInterval(() => [node.disk, node.stuckShards].forEach((monitor) => monitor.sample()), samplePeriodMs);
+  };
   const syncStep = (name: string, run: () => Promise<void>): ShutdownStep =>
-    ({ name, timeoutMs: 60_000, isProgressing: watchSync(pool.effectLogs), run });
+    ({ name, ...whileSyncing(node), saves: true, run });
   const sync = (): ShutdownStep => syncStep('sync the append only files', () => persistence.sync());
   const closeListeners = {
     name: 'close the listeners',
@@ -175,9 +178,6 @@ export async function openServer(
     run: async () => void (await Promise.all([http.close(), listeners.close()])),
   };
   const refuseCommands = { name: 'take up no more commands', timeoutMs: 100, run: () => endCommands(door) };
-  /** Work that grows with the data gets its time, unless the stop is forced or the disk hangs. */
-  const asLongAs = (isRunning: () => boolean, isForced: boolean) => (): boolean =>
-    isRunning() && !isForced && !node.disk.isStalled;
   const flushLogs = [
     { name: 'log the last changes', timeoutMs: 100, run: () => node.changes.flush() },
     { name: 'write the audit log', timeoutMs: 5000, run: () => node.auditLog.flush() },
@@ -197,36 +197,49 @@ export async function openServer(
       ...leavingSteps(server, isForced),
       { name: 'pass the last commands on to the primary', timeoutMs: 5000, run: () => groupClients?.drain() },
       { ...sync(), mustSucceed: !isForced },
-      { name: 'save the DB on disk', timeoutMs: savingMsMax, mustSucceed: !isForced, run: () => persistence.saves.saveBeforeEnd() },
+      saveStep(server, isForced),
       closeListeners,
       { name: 'keep the threads as they are', timeoutMs: 10_000, run: () => threads.stop() },
       refuseCommands,
       { name: 'end what other servers are waited for', timeoutMs: 100, run: () => server.keyMigrations.stop() },
-      { name: 'answer what was asked', timeoutMs: 10_000, run: () => answerAll(() => doors.each('isAnswering').includes(true)) },
+      {
+        name: 'answer what was asked', ...whileShardsWork(node, 10_000),
+        run: () => answerAll(() => doors.each('isAnswering').includes(true)),
+      },
       { name: 'end the commands that block on other nodes', timeoutMs: withdrawMsMax + spareMs, run: () => withdrawBlocked(server) },
       { name: 'close the links to the primary', timeoutMs: 100, run: () => groupClients?.stop() },
-      { name: 'stop the timers', timeoutMs: 100, run: () => { [everySecond, sampling].forEach(clearInterval); server.keyWindows.end(); } },
+      { name: 'stop the timers', timeoutMs: 100, run: stopTimers },
       { name: 'close the links for forwarded commands', timeoutMs: 1000, run: () => void doors.each('stopForwarding') },
       ...(values['cluster-enabled'] ? [{ name: 'leave the cluster', timeoutMs: 5000, run: () => membership.leave() }] : []),
       { name: 'have a transient member removed', timeoutMs: 10_000, run: () => groupMembership.node?.transient.leave() },
       { name: 'leave the group', timeoutMs: 100, run: () => groupMembership.node?.stop() },
       {
-        name: 'leave the primary', timeoutMs: 5000, run: () => replication.stop(),
-        isProgressing: asLongAs(() => replication.isSyncing, isForced),
+        name: 'leave the primary', run: () => replication.stop(),
+        ...whileRunning(node, () => replication.isSyncing && !isForced, 5000),
       },
       { name: 'bring the replicas up to date', timeoutMs: values['shutdown-timeout'] * 1000 + 1000, run: () => replication.finish() },
       ...archiver?.stopSteps.last ?? [],
       {
-        name: 'end what is written in the background', timeoutMs: 10_000, run: () => persistence.endBackgroundWork(),
-        isProgressing: asLongAs(() => persistence.compaction.isRunning, isForced),
+        name: 'end what is written in the background', run: () => persistence.endBackgroundWork(),
+        ...whileRunning(node, () => persistence.compaction.isRunning && !isForced, 10_000),
       },
-      { name: 'stop the shards', timeoutMs: 10_000, run: () => node.workers.stop() },
+      { name: 'stop the shards', ...whileShardsWork(node, 10_000), run: () => node.workers.stop() },
       syncStep('close the append only files', () => persistence.stop()),
       { name: 'keep the place in replication', timeoutMs: 5000, run: () => replication.end.keep() },
       { name: 'close the connections', timeoutMs: 5000, run: async () => { await doors.ask('closeAll'); } },
       { name: 'end the I/O threads', timeoutMs: 5000, run: () => doors.stop() },
       ...flushLogs,
     ],
+  };
+}
+
+/** A replica that has lost its files stops without them, since its primary has the data. */
+function saveStep({ node, persistence: { directory, saves } }: Server, isForced: boolean): ShutdownStep {
+  const fields = () => fieldsOf(node.observer.info(['replication', 'group'], node.clock.now()));
+  return {
+    name: 'save the DB on disk', ...whileSaving(node, () => saves.atEnd !== false), saves: true,
+    get mustSucceed() { return !isForced && !(directory.loss !== '' && followsPrimary(fields())); },
+    run: () => saves.saveBeforeEnd(),
   };
 }
 

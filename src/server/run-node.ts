@@ -8,6 +8,7 @@ import { NodesConfError } from '../cluster/nodes-conf.ts';
 import { NodesFileInUseError } from '../cluster/nodes-file-lock.ts';
 import type { Config } from '../config/config.ts';
 import { tesseraVersion } from '../config/version.ts';
+import { exitNow } from '../lifecycle/exit-now.ts';
 import { Leash } from '../lifecycle/leash.ts';
 import { byeLine, calledOffLine, containerReadyLine, faultLine, goesOnLine, initializedLine, readyLine, startedLine } from '../lifecycle/log-lines.ts';
 import { logoText } from '../lifecycle/logo.ts';
@@ -76,10 +77,14 @@ class NodeProcess {
     if (values['set-proc-title']) process.title = processTitle(values, filePath ?? '');
     this.#logger.notice(initializedLine);
     this.#logger.notice(process.env['TESSERA_CONTAINER'] === 'yes' ? containerReadyLine(values.port) : readyLine);
-    this.#supervisor.ready();
+    this.#supervisor.ready(() => this.#stopping !== undefined || !this.#isStuck());
     leash?.ready();
     // Threads have freed the garbage of their start by now (base/thread-start.ts).
     trimAllocator();
+  }
+
+  #isStuck(): boolean {
+    return this.#opened?.server.node.stuckShards.areAny === true;
   }
 
   #notePid(): void {
@@ -107,7 +112,7 @@ class NodeProcess {
   /** Runs the steps of a stop. While data is being loaded there are none: nothing has been written, so there is nothing to wait for. */
   async #stopInOrder(forced: boolean): Promise<boolean> {
     this.#supervisor.stopping();
-    const outcome = await runShutdown(this.#opened?.stopSteps(forced) ?? [], this.#logger);
+    const outcome = await runShutdown(this.#opened?.stopSteps(forced) ?? [], this.#logger, () => this.#isStuck());
     if (!outcome.isComplete) {
       this.#opened?.server.replication.end.goOn();
       if (outcome.stoppedAt === undefined) this.#logger.notice(calledOffLine);
@@ -118,7 +123,9 @@ class NodeProcess {
     if (this.#pidFile !== undefined) removePidFile(this.#pidFile, process.pid);
     this.#logger.warning(byeLine);
     this.#logger.drain();
-    process.exit(outcome.failedSteps.length === 0 ? 0 : 1);
+    if (outcome.failedSteps.length > 0) exitNow(1);
+    if (this.#opened?.server.node.disk.isStalled === true) exitNow(0);
+    process.exit(0);
   }
 
   /** Ends a start that failed. If the operator can mend the reason, only that is logged. */
@@ -132,6 +139,7 @@ class NodeProcess {
   #die(lines: readonly string[], details?: object): never {
     for (const line of lines) this.#logger.warning(line, details);
     this.#logger.drain();
+    if (this.#opened !== undefined) exitNow(1);
     process.exit(1);
   }
 }

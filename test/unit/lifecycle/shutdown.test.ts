@@ -53,7 +53,7 @@ describe('runShutdown', () => {
     ], logger);
     expect(outcome).toEqual({ isComplete: true, failedSteps: ['throw', 'hang'] });
     expect(events.filter((event) => event.startsWith('warning'))).toEqual([
-      'warning: Shutdown: failed to throw: no', 'warning: Shutdown: failed to hang: not done within 5 ms',
+      'warning: Shutdown: failed to throw: no', 'warning: Shutdown: failed to hang: no progress for 5 ms',
     ]);
     expect(events.at(-1)).toBe('verbose: Shutdown: end');
   });
