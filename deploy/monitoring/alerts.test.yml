@@ -166,6 +166,49 @@ tests:
           - { labels: '{alertname="TesseraMemberNotInSync",member="b"}', value: 1 }
           - { labels: '{alertname="TesseraMemberCannotVote",member="w"}', value: 1 }
 
+  - name: a stuck member leaves one copy
+    interval: 1m
+    input_series:
+      - { series: 'tessera_group_copies{job="shop",instance="a"}', values: '1x20' }
+      - { series: 'tessera_group_member_eligible{job="shop",instance="a",member="a"}', values: '1x20' }
+      - { series: 'tessera_group_member_eligible{job="shop",instance="a",member="b"}', values: '0x20' }
+      - { series: 'tessera_group_member_can_write{job="shop",instance="a",member="b"}', values: '0x20' }
+    promql_expr_test:
+      - expr: count by (alertname, instance, member) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="TesseraOneCopy"}', value: 1 }
+
+  - name: each problem of health fires by its level, and one that several members see fires once
+    interval: 1m
+    input_series:
+      - { series: 'tessera_health_problem{job="shop",instance="a",code="any",level="down",scope="node"}', values: '1x20' }
+      - { series: 'tessera_health_problem{job="shop",instance="b",code="any",level="error",scope="node"}', values: '1x20' }
+      - { series: 'tessera_health_problem{job="shop",instance="c",code="loading",level="down",scope="node"}', values: '1x20' }
+      - { series: 'tessera_health_problem{job="shop",instance="a",code="any",level="warning",scope="group",member="d"}', values: '1x20' }
+      - { series: 'tessera_health_problem{job="shop",instance="b",code="any",level="warning",scope="group",member="d"}', values: '1x20' }
+      - { series: 'tessera_health_problem{job="shop",instance="e",code="any",level="advice",scope="node"}', values: '1x20' }
+    promql_expr_test:
+      - expr: count by (alertname, instance, member) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="TesseraNotReady",instance="a"}', value: 1 }
+          - { labels: '{alertname="TesseraNeedsRepair",instance="b"}', value: 1 }
+          - { labels: '{alertname="TesseraNeedsRepair",instance="c"}', value: 1 }
+          - { labels: '{alertname="TesseraNeedsRepair",member="d"}', value: 1 }
+
+  - name: advice and slowness are reported once they last
+    interval: 1m
+    input_series:
+      - { series: 'tessera_health_problem{job="shop",instance="a",code="any",level="advice",scope="node"}', values: '1x130' }
+      - { series: 'tessera_health_problem{job="shop",instance="b",code="any",level="slow",scope="node"}', values: '1x130' }
+    promql_expr_test:
+      - expr: count by (alertname, instance, member) (ALERTS{alertstate="firing"})
+        eval_time: 2h
+        exp_samples:
+          - { labels: '{alertname="TesseraAdvice",instance="a"}', value: 1 }
+          - { labels: '{alertname="TesseraAdvice",instance="b"}', value: 1 }
+
   - name: a member with sync-eligible no fires nothing
     interval: 1m
     input_series:

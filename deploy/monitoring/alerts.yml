@@ -17,6 +17,25 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations: { summary: 'Prometheus finds no node of {{ $labels.job }}.' }
+      # These three cover every problem of health, by its level. A load is no outage until it takes long.
+      - alert: TesseraNotReady
+        expr: tessera_health_problem{level="down",code!="loading"}
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} is not ready: {{ $labels.code }}. `tessera doctor` says more.' }
+      - alert: TesseraNeedsRepair
+        expr: |
+          tessera_health_problem{level=~"error|warning",scope="node"} or tessera_health_problem{code="loading"}
+          or max by (namespace, job, code, member) (tessera_health_problem{level=~"error|warning",scope!="node"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.instance $labels.member $labels.job }}: {{ $labels.code }}. Run `tessera doctor`.'
+      - alert: TesseraAdvice
+        expr: tessera_health_problem{level!~"down|error|warning"}
+        for: 1h
+        labels: { severity: info }
+        annotations: { summary: '{{ $labels.instance }}: {{ $labels.code }}. `tessera doctor` says more.' }
       - alert: TesseraMemoryNearlyFull
         expr: |
           redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
@@ -82,10 +101,14 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations: { summary: 'The group {{ $labels.job }} has no primary. `tessera group status` says why.' }
+      # A member that is stuck or whose disk fails is not eligible either, but is meant to have a copy.
       - alert: TesseraOneCopy
         expr: |
           max by (namespace, job) (tessera_group_copies) < 2
-          and count by (namespace, job) (max by (namespace, job, member) (tessera_group_member_eligible) == 1) > 1
+          and count by (namespace, job) (group by (namespace, job, member) (
+            tessera_group_member_eligible == 1 or tessera_group_member_can_write == 0
+            or (tessera_group_member_can_vote == 0 and tessera_group_member_eligible)
+          )) > 1
         for: 2m
         labels: { severity: critical }
         annotations: { summary: 'The group {{ $labels.job }} acknowledges writes with one copy.' }

@@ -74,8 +74,8 @@ test.runIf(isLong && has('prometheus'))('Prometheus has data for each query of t
   }
   const copies = JSON.parse(read('monitoring/dashboard.json')).panels.find(({ title }: any) => title === 'Copies of each acknowledged write').targets[0].expr;
   expect(await query(copies.replaceAll('$job', 'cluster').replaceAll('$namespace', '.*'))).toHaveLength(1);
-  // A name that no server has would keep its alert silent for ever. These are only there with an archive, TLS, cold values or a failing disk.
-  const names = new Set(read('monitoring/alerts.yml').match(/\b(redis|tessera)_\w+/g)!.filter((name) => !/archive|certificate|cold_keys|cluster_can_vote/.test(name)));
+  // A name that no server has would keep its alert silent for ever. These are only there with an archive, TLS, cold values or a problem.
+  const names = new Set(read('monitoring/alerts.yml').match(/\b(redis|tessera)_\w+/g)!.filter((name) => !/archive|certificate|cold_keys|cluster_can_vote|health_problem/.test(name)));
   for (const name of names) await until(`there is ${name}`, async () => (await query(name)).length > 0);
   expect(await query('ALERTS{job="tessera", alertname!="TesseraDiskNearlyFull"}')).toEqual([]);
 });

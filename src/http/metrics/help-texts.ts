@@ -238,6 +238,7 @@ const tessera = textsOf('tessera_', `
   shard_gc_pause_max_ms Longest garbage collection of the worker of a shard's number.
   shard_gc_pause_total_ms Time that the worker of a shard's number has spent on garbage collection.
   thread_clients Clients of the main thread (door) or another I/O thread.
+  health_problem 1 for each problem that health reports now. A node without problems has no such series.
   stuck_shards Shards with queued work that no thread executes.
   disk_stalled 1 while a write or a sync takes longer than disk-timeout.
   running_doors I/O threads that run.
@@ -277,7 +278,7 @@ const tessera = textsOf('tessera_', `
   group_files_differences Settings in this member's configuration files that are not in force.
   group_files_unreadable 1 if this member's configuration files have an error.
   group_copies On the primary, the members that have every acknowledged write, with itself.
-  group_member_eligible 0 for a member with sync-eligible no, and while it stops or its disk fails. Witnesses are left out.
+  group_member_eligible 0 for a member with sync-eligible no, and while it stops or cannot write. Witnesses are left out.
   cluster_copies On a primary of a synchronous cluster, the nodes that have every acknowledged write, with itself.
   cluster_in_sync 1 if this node has every acknowledged write of its replica set.
   cluster_sync_eligible The directive sync-eligible.

@@ -3,17 +3,19 @@
  * comes from other commands is left out if they are not allowed.
  */
 import { timeSlices } from '../../base/time-slices.ts';
+import { healthSections } from '../../health/health.ts';
 import { fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { HttpClient } from '../http-client.ts';
 import { HttpError } from '../http-error.ts';
 import type { HttpHost, Words } from '../http-host.ts';
+import { healthFacts } from '../readiness.ts';
 import { valueOf } from '../replies.ts';
 import { allowedOf } from '../rights.ts';
 import { Exposition } from './exposition.ts';
 import { addClusterInfo, addInfo } from './info-metrics.ts';
 import { addPatterns } from './pattern-metrics.ts';
-import { addClusterSync, addDisk } from './safety-metrics.ts';
+import { addClusterSync, addDisk, addProblems } from './safety-metrics.ts';
 
 /** The number of slots whose figures are told, those with the most keys first. All 16384 would be too much for a scrape. */
 const slotsShown = '16';
@@ -45,6 +47,7 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
   if (!String(info).includes('\nerrorstat_OOM:')) metrics.add('counter', 'redis_errors_total', 0, { err: 'OOM' });
   addEmptyDatabases(metrics, values['cluster-enabled'] ? 1 : values.databases);
   addConfig(metrics, values);
+  addProblems(metrics, await healthFacts(host, healthSections));
   await addDisk(metrics, values.dir);
   addPatterns(metrics, await host.patternUsages.look());
   addSlowLog(metrics, replyTo(lengthOfSlowLog), replyTo(latestSlowCommand));

@@ -1,8 +1,16 @@
-/** The figures that say how safe the data is and that INFO does not have: the room on the disk, and who is in sync in a cluster. */
+/** The figures that say how safe the data is and that INFO does not have: health, the disk's room, who is in sync. */
 import { diskSpace } from '../../base/disk-space.ts';
+import { type HealthFacts, healthOf } from '../../health/health.ts';
 import { fieldsOf } from '../../health/info-fields.ts';
 import { membersOf } from '../../health/members.ts';
 import type { Exposition } from './exposition.ts';
+
+/** The shipped alerts go by the level, so each problem of health has one. */
+export function addProblems(metrics: Exposition, facts: HealthFacts): void {
+  for (const { code, level, scope, nodeId } of healthOf(facts).problems) {
+    metrics.add('gauge', 'tessera_health_problem', 1, { code, level, scope, ...(nodeId && { member: nodeId }) });
+  }
+}
 
 export async function addDisk(metrics: Exposition, dir: string): Promise<void> {
   const disk = await diskSpace(dir);

@@ -41,7 +41,9 @@ test.concurrent('a stuck node says who holds what, and fails its probes until it
   expect(server.log).toMatch(/shard1 has 1 parts queued.*lock exclusive\+slow.*worker0 .*door1 is not blocked/);
   expect(await probe()).toEqual([503, 503, 503]);
   expect(await problemsOf(server)).toContain('down stuck');
-  expect((await get(port, '/metrics')).body).toContain('\ntessera_stuck_shards 1\n');
+  const { body } = await get(port, '/metrics');
+  expect(body).toContain('\ntessera_stuck_shards 1\n');
+  expect(body).toContain('\ntessera_health_problem{code="stuck",level="down",scope="node"} 1\n');
   expect(await ask(server, 'DEBUG', 'HOLD-SHARD', 1, 0)).toBe(0);
   expect(await write).toBe(1);
   await until('the node is ready', async () => (await probe()).every((status) => status === 200));
