@@ -3,20 +3,25 @@ name: tessera
 
 x-member: &member
   build: ../..
-  command: [/etc/tessera/tessera.conf]
+  command: [/etc/tessera/tessera.conf, --pidfile, /tmp/tessera.pid]
   user: '999:999'
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
+  # The health check ends a stuck server, so that it is restarted. It could not kill process 1.
+  init: true
   restart: unless-stopped
   stop_grace_period: 5m
   secrets: [password]
-  configs: [{ source: tessera, target: /etc/tessera/tessera.conf }]
+  configs:
+    - { source: tessera, target: /etc/tessera/tessera.conf }
+    - { source: healthcheck, target: /etc/tessera/healthcheck.sh }
   # Other services reach any member by this name.
   networks: { default: { aliases: [tessera] } }
   healthcheck:
-    test: [CMD, bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/8080 && printf "GET /health/in-sync HTTP/1.0\r\nHost: localhost\r\n\r\n" >&3 && head -n 1 <&3 | grep -q " 200 "']
+    test: [CMD, bash, /etc/tessera/healthcheck.sh, '8080', /tmp/tessera.pid]
+    timeout: 10s
     interval: 5s
     start_period: 1m
 
@@ -62,6 +67,7 @@ services:
 
 configs:
   tessera: { file: ./tessera.conf }
+  healthcheck: { file: ./healthcheck.sh }
 
 secrets:
   password: { file: ./password }

@@ -21,6 +21,12 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
     expect(helm('lint', '--strict', chart, '--set', `mode=${mode}`)).toContain('0 chart(s) failed');
   });
 
+  test("a container that fails a probe does not get the pod's grace period", () => {
+    const [container] = render().find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers;
+    const probes = [container.startupProbe, container.livenessProbe];
+    expect(probes.map((probe) => probe.terminationGracePeriodSeconds)).toEqual([120, 120]);
+  });
+
   test.each([
     ['cores=2', 'maxmemory 1306mb'], ['resources.limits.memory=1.5G', 'maxmemory 843mb'], ['cores=4', 'maxmemory 1081mb'], ['config.maxmemory=0', 'maxmemory 0'],
     ['config.appendonly=false', 'appendonly no'], ['config.save=', 'save ""'], ['config.maxmemory=null', 'maxmemory 1306mb'],

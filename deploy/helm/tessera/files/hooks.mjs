@@ -7,6 +7,8 @@ const { get } = await import(`node:${scheme}`);
 /** The time that proxies get to take the pod out of the Service. */
 const drainMs = 3000;
 const retryMs = 500;
+/** A server that takes longer to answer hangs. */
+const answerMsMax = 30_000;
 
 await delay(drainMs);
 while (await isNeeded()) await delay(retryMs);
@@ -15,6 +17,8 @@ while (await isNeeded()) await delay(retryMs);
 function isNeeded() {
   const options = { host: '127.0.0.1', port, path: '/health/may-stop', agent: false, rejectUnauthorized: false };
   return new Promise((resolve) => {
-    get(options, (response) => resolve(response.resume().statusCode === 503)).on('error', () => resolve(false));
+    const request = get({ ...options, signal: AbortSignal.timeout(answerMsMax) });
+    request.on('response', (response) => resolve(response.resume().statusCode === 503));
+    request.on('error', () => resolve(false));
   });
 }

@@ -69,11 +69,14 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 300
+            terminationGracePeriodSeconds: 120
+          # A node that loads or saves passes this probe. One that fails it does not get the pod's long grace period.
           livenessProbe:
             httpGet: { path: /health/live, port: http, scheme: {{ $scheme }} }
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+            terminationGracePeriodSeconds: 120
           # A member of a group serves clients while it catches up, so it is ready then, and the hook below holds the rollout back.
           # The threshold outlasts an election, during which commands wait.
           readinessProbe:
