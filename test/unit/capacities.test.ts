@@ -35,7 +35,7 @@ const others: Record<string, readonly string[]> = {
     'late-facts textBytesMax',
     'received-stream memoryBytesMax',
     'batch-order turnCount',
-    'ignored-dump endBytes',
+    'dump-age endBytes',
     'snapshots unusedLogBytes',
     'empty-parts logBytes',
     'received-file headBytes',

@@ -21,9 +21,9 @@ import { incrementName, manifestName } from '../../persistence/manifest.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import type { Host } from '../host.ts';
 import { reenterDirectory } from '../threads/working-directory.ts';
-import type { UnloadedFile } from './ignored-dump.ts';
+import { fingerprintOf, noteVerdict, noteWrittenMs, type UnloadedFile } from './dump-age.ts';
 
-type Surroundings = Pick<Host, 'config' | 'logger' | 'pool'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'pool'>;
 
 /** What the node keeps in its directory. */
 export interface KeptFiles {
@@ -47,6 +47,8 @@ export class DataDirectory {
   readonly #files: KeptFiles;
   /** The inodes of `dir` when a snapshot was last written or loaded, and of the generation in force. */
   readonly #inodes = new Map<string, number | undefined>();
+  /** The time of `unloaded` when its contents were last compared. */
+  #comparedMs = 0;
   #noteCount = 0;
   #seconds = 0;
   #isLooking = false;
@@ -65,6 +67,14 @@ export class DataDirectory {
     this.#inodes.set(path, inode);
     this.#noteCount++;
     if (kind === 'logs' || !this.#files.isOn) this.#setLoss('');
+  }
+
+  /** Notes that the append-only files have had the data until now, and with it all of the snapshot at `dumpPath`. */
+  async noteUse(dumpPath?: string): Promise<void> {
+    const { root } = this.#files;
+    if (this.loss !== '') return;
+    const verdict = dumpPath === undefined ? undefined : noteVerdict(root, dumpPath, 'covered');
+    await Promise.all([verdict, noteWrittenMs(root, this.#host.clock.now())]);
   }
 
   everySecond(): void {
@@ -139,11 +149,14 @@ export class DataDirectory {
 
   async #lookAtUnloaded(): Promise<void> {
     if (this.unloaded === undefined) return;
-    const { path, modifiedMs } = this.unloaded;
-    const isThere = await fileSystem()
-      .stat(path)
-      .then(({ mtimeMs }) => mtimeMs === modifiedMs, isStillThere);
-    if (!isThere) this.unloaded = undefined;
+    const { path, fingerprint } = this.unloaded;
+    try {
+      const { mtimeMs } = await fileSystem().stat(path);
+      if (mtimeMs !== this.#comparedMs && fingerprintOf(path) !== fingerprint) this.unloaded = undefined;
+      this.#comparedMs = mtimeMs;
+    } catch (error) {
+      if (!isStillThere(error)) this.unloaded = undefined;
+    }
   }
 
   #setLoss(loss: string): void {

@@ -39,7 +39,7 @@ import { DumpFile } from './dump-file.ts';
 import { writeFirstBases } from './first-bases.ts';
 import { loadThroughDoor } from './foreign-loader.ts';
 import type { Host } from '../host.ts';
-import { recordNewerDump, recordOwnDump, reportIgnoredDump } from './ignored-dump.ts';
+import { reportIgnoredDump } from './ignored-dump.ts';
 import { LogCompaction } from './log-compaction.ts';
 import { loadInPlace } from './load-in-place.ts';
 import { LoadWatch } from './load-watch.ts';
@@ -93,7 +93,7 @@ export class Persistence {
     this.snapshots = new Snapshots(server);
     this.directory = new DataDirectory(server, this);
     this.saves = new RdbSaves(server, this.snapshots, logger, {
-      onSaved: (path) => Promise.all([this.isOn && recordOwnDump(this.root, path), this.directory.noteFiles('snapshot')]),
+      onSaved: (path) => Promise.all([this.isOn && this.directory.noteUse(path), this.directory.noteFiles('snapshot')]),
       replaceLostLogs: () => this.#replaceLostLogs(),
     });
     this.compaction = new LogCompaction(server, this.snapshots, this, logger);
@@ -173,6 +173,7 @@ export class Persistence {
     if (!this.#logThread.exists) return;
     this.#server.logControl.stop();
     await this.#logThread.join();
+    if (this.isOn) await this.directory.noteUse();
     if (this.isOn && this.saves.hasSavedAll && this.#dump.path) await recordSavedLogs(this.root, this.#dump.path);
     this.#unlock();
     if (this.#server.logControl.error !== 0) throw new PersistenceError(unsavedError(this.#server.logControl));
@@ -228,6 +229,7 @@ export class Persistence {
   async rebase(): Promise<void> {
     this.directory.unloaded = undefined;
     await this.#changeFiles(() => this.#rebase());
+    if (this.isOn) await this.directory.noteUse(this.#dump.path);
   }
 
   async #rebase(): Promise<void> {
@@ -319,10 +321,9 @@ export class Persistence {
     const { path } = this.#dump;
     if (path !== undefined && plan.kind !== 'fresh') {
       const logPaths = plan.kind === 'own' ? plan.logs.flatMap(({ paths }) => paths) : plan.paths;
-      const newer = reportIgnoredDump(this.#logger, path, this.root, logPaths);
+      const newer = await reportIgnoredDump(this.#logger, path, this.root, logPaths);
       // redis-server writes its snapshot at a stop, behind append-only files with the same data.
       if (plan.kind === 'own') this.directory.unloaded = newer;
-      if (plan.kind === 'own' && newer !== undefined) await recordNewerDump(this.root, path);
     }
     const logThread = this.#logThread.start().catch(this.#server.onFault);
     const startMs = clock.now();
@@ -330,6 +331,7 @@ export class Persistence {
     else if (plan.kind === 'foreign') await this.#takeOver(plan);
     else await this.#beginAnew();
     if (plan.kind !== 'fresh') this.#logger.notice(`DB loaded from append only file: ${((clock.now() - startMs) / 1000).toFixed(3)} seconds`);
+    await this.directory.noteUse(plan.kind === 'own' ? undefined : this.#dump.path);
     // If that thread cannot start, the process has to end before it takes writes.
     await logThread;
   }
@@ -353,8 +355,7 @@ export class Persistence {
     if (witness) return;
     if (dumpPath !== undefined) await this.#dump.load(dumpPath);
     if (dumpPath !== undefined) this.saves.noteLoaded();
-    const dumpSecond = Number(this.dump?.facts['ctime']);
-    this.directory.unloaded = reportIgnoredLogs(this.#logger, { root: this.root, appendFilename, dumpPath, dumpSecond });
+    this.directory.unloaded = await reportIgnoredLogs(this.#logger, { root: this.root, appendFilename, dumpPath });
   }
 
   plan(): Promise<RecoveryPlan> {
@@ -446,7 +447,7 @@ export class Persistence {
     if (isWanted === this.isOn) return;
     await this.#changeFiles(async () => {
       if (isWanted) await this.#beginLogs();
-      else await this.#endLogs();
+      else await this.#endLogs().then(() => this.directory.noteUse());
       if (!isWanted) this.#unlock();
       this.isOn = isWanted;
       this.#setStale(0);
@@ -466,6 +467,7 @@ export class Persistence {
       // Replies wait for that thread as soon as shards log.
       await this.#logThread.start();
       await this.#beginGeneration([], true);
+      await this.directory.noteUse(this.#dump.path);
     } catch (error) {
       this.#unlock();
       throw error;

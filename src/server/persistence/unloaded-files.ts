@@ -9,9 +9,17 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { ignoreSystemError, replaceFile } from '../../base/durable-file.ts';
 import type { Logger } from '../../base/logger.ts';
-import { errnoOf } from '../../persistence/errno-of.ts';
 import { diskFiles } from '../../persistence/files.ts';
-import { fingerprintOf, type UnloadedFile } from './ignored-dump.ts';
+import { layoutName } from '../../persistence/layout.ts';
+import {
+  dumpTimes,
+  fingerprintOf,
+  notedVerdict,
+  notedWrittenMs,
+  noteVerdict,
+  noteWrittenMs,
+  type UnloadedFile,
+} from './dump-age.ts';
 
 const savedName = 'tessera.saved';
 
@@ -21,8 +29,6 @@ export interface LoadedFiles {
   readonly appendFilename: string;
   /** Undefined if there is no snapshot. */
   readonly dumpPath: string | undefined;
-  /** The second in which the snapshot says that it began, or NaN. Unlike the file's time, it survives a copy. */
-  readonly dumpSecond: number;
 }
 
 /** Records that the snapshot has all that the closed append-only files in `root` have. */
@@ -34,30 +40,41 @@ export async function recordSavedLogs(root: string, dumpPath: string): Promise<v
   }
 }
 
-/** Warns of the append-only file that was written last, and returns it, if that was after the snapshot. */
-export function reportIgnoredLogs(logger: Logger, files: LoadedFiles): UnloadedFile | undefined {
-  const { root, appendFilename, dumpPath, dumpSecond } = files;
-  let newest: UnloadedFile | undefined;
+/** Warns of the append-only files, and resolves with the last of them, if they were written after the snapshot. */
+export async function reportIgnoredLogs(logger: Logger, files: LoadedFiles): Promise<UnloadedFile | undefined> {
+  const { root, dumpPath } = files;
   // A file that cannot be read here must not stop the start.
-  errnoOf(() => {
-    if (dumpPath !== undefined && areSaved(root, dumpPath)) return;
-    const dumpMs =
-      dumpPath === undefined ? 0 : Math.min(statSync(dumpPath).mtimeMs, (dumpSecond + 1) * 1000 || Infinity);
-    for (const path of [`${dirname(root)}/${appendFilename}`, ...logsIn(root)]) {
-      const found = statSync(path, { throwIfNoEntry: false });
-      if (found === undefined || found.size === 0) continue;
-      if (found.mtimeMs > (newest?.modifiedMs ?? dumpMs)) newest = { path, modifiedMs: found.mtimeMs };
-    }
-  });
-  if (newest === undefined) return undefined;
-  const place = newest.path.startsWith(`${root}/`) ? root : newest.path;
+  const newer = await findNewerLog(files).catch((error: unknown) => void ignoreSystemError(error));
+  if (newer === undefined) return undefined;
+  const place = newer.path.startsWith(`${root}/`) ? root : newer.path;
   const loaded = dumpPath === undefined ? 'the server starts empty' : `the older ${basename(dumpPath)} is the data`;
   logger.warning(
-    `WARNING The append only files in ${place} were written at ${new Date(newest.modifiedMs).toISOString()}, but are ` +
+    `WARNING The append only files in ${place} were in use at ${new Date(newer.writtenMs).toISOString()}, but are ` +
       `NOT loaded: with appendonly no ${loaded}. To load them, stop the server and start it with appendonly yes ` +
       '(CONFIG SET would overwrite them). If they are obsolete, move them away',
   );
-  return newest;
+  return newer;
+}
+
+async function findNewerLog(files: LoadedFiles): Promise<(UnloadedFile & { writtenMs: number }) | undefined> {
+  const { root, appendFilename, dumpPath } = files;
+  if (dumpPath !== undefined && areSaved(root, dumpPath)) return undefined;
+  const paths = [`${dirname(root)}/${appendFilename}`, ...logsIn(root)].filter((path) => existsSync(path));
+  const logs = paths.map((path) => ({ path, stats: statSync(path) })).filter(({ stats }) => stats.size > 0);
+  const last = logs.toSorted((one, other) => one.stats.mtimeMs - other.stats.mtimeMs).at(-1);
+  if (last === undefined) return undefined;
+  const foreignSizes = existsSync(`${root}/${layoutName}`) ? '' : sizesOf(paths, dirname(root));
+  const notedMs = notedWrittenMs(root, foreignSizes);
+  const writtenMs = notedMs ?? last.stats.mtimeMs;
+  const found = { path: last.path, fingerprint: fingerprintOf(last.path), writtenMs };
+  if (notedMs === undefined) await noteWrittenMs(root, writtenMs, foreignSizes);
+  if (dumpPath === undefined || notedVerdict(root, dumpPath) === 'covered') return found;
+  const { firstMs, lastMs } = dumpTimes(dumpPath);
+  if (writtenMs > lastMs) return found;
+  // Within the snapshot's second only the times of the files can tell.
+  if (notedMs !== undefined || writtenMs <= Math.max(firstMs, statSync(dumpPath).mtimeMs)) return undefined;
+  await noteVerdict(root, dumpPath, 'covered');
+  return found;
 }
 
 function areSaved(root: string, dumpPath: string): boolean {
@@ -66,8 +83,11 @@ function areSaved(root: string, dumpPath: string): boolean {
 }
 
 function recordOf(root: string, dumpPath: string): string {
-  const sizes = logsIn(root).map((path) => `${path.slice(root.length + 1)} ${statSync(path).size}\n`);
-  return fingerprintOf(dumpPath) + sizes.join('');
+  return fingerprintOf(dumpPath) + sizesOf(logsIn(root), root);
+}
+
+function sizesOf(paths: readonly string[], directory: string): string {
+  return paths.map((path) => `${path.slice(directory.length + 1)} ${statSync(path).size}\n`).join('');
 }
 
 /** Lists the bases and increments of all shards, and those of redis-server. */

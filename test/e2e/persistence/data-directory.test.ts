@@ -1,5 +1,5 @@
 /** A server says when its directory has newer data than it loads, or no longer has its data, and a stop loses none. */
-import { cpSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
+import { cpSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { healthOf } from '../../../src/health/health.ts';
@@ -36,6 +36,8 @@ test('a start tells of newer data that it does not load, and of no other', async
   await old.client.call('SAVE');
   await old.server.stop();
 
+  // As after a copy that came to the snapshot first.
+  utimesSync(join(dir, 'dump.rdb'), 1, 1);
   await (await start(dir, 'yes')).server.stop();
   const logged = await start(dir, 'yes', '3600 1');
   expect([await logged.client.call('GET', 'a'), await logged.problems()]).toEqual([
@@ -52,6 +54,20 @@ test('a start tells of newer data that it does not load, and of no other', async
 
   rmSync(join(dir, 'dump.rdb'));
   expect((await start(dir, 'no')).server.log).toMatch(/NOT loaded: with appendonly no the server starts empty/);
+});
+
+test('a snapshot that was taken over is not called newer after a copy of the directory', async () => {
+  const [dir, copy] = [makeTempDir('taken'), makeTempDir('copy')];
+  const first = await start(dir, 'no');
+  await first.client.pipeline([['SET', 'a', 'old'], ['SAVE']]);
+  await first.server.kill();
+  const second = await start(dir, 'yes');
+  await second.client.call('SET', 'a', 'new');
+  await second.server.kill();
+  for (const name of ['appendonlydir', 'dump.rdb']) cpSync(join(dir, name), join(copy, name), { recursive: true });
+  const { server, client, problems } = await start(copy, 'yes');
+  expect([await client.call('GET', 'a'), await problems()]).toEqual(['new', []]);
+  expect(server.log).not.toContain('dump.rdb');
 });
 
 test.each([

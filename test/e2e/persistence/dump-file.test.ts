@@ -90,7 +90,7 @@ describe('dump.rdb', () => {
     await use({ dir, shards: 3, config: logging }, async (client) => {
       expect(await client.call('KEYS', '*')).toEqual(['a']);
     });
-    expect(running!.log).toMatch(/dump\.rdb is older than the append only files, and is not loaded/);
+    expect(running!.log).not.toContain('dump.rdb');
     expect(readFileSync(join(dir, 'dump.rdb'))).toEqual(before);
   });
 
@@ -108,7 +108,7 @@ describe('dump.rdb', () => {
     expect(running!.log).toMatch(/The append only files are empty, and .*dump\.rdb is not loaded beside them/);
   });
 
-  test.runIf(isLong)('that is newer than the append only files is warned of, unless the node has written it', async () => {
+  test.runIf(isLong)('that is put beside the append only files is warned of, unless the node has written it', async () => {
     const dir = makeTempDir('dump');
     const path = join(dir, 'dump.rdb');
     await use({ dir, config: logging }, async (client) => await client.pipeline([['SET', 'a', 1], ['SAVE']]));
@@ -118,7 +118,7 @@ describe('dump.rdb', () => {
     copyFileSync(join(recorded, 'dump.rdb'), path);
     utimesSync(path, 1, 1);
     await use({ dir, config: logging }, async (client) => expect(await client.call('KEYS', '*')).toEqual(['a']));
-    expect(running!.log).toMatch(/WARNING .*dump\.rdb is newer than the append only files, but is NOT loaded.* move .*appendonlydir away/);
+    expect(running!.log).toMatch(/WARNING .*dump\.rdb is older than the append only files, and is NOT loaded.* move .*appendonlydir away/);
   });
 
   // The reader is the same whether append only files are to follow or not, so each file is opened in one of the two ways.
