@@ -85,7 +85,7 @@ export const Setting = {
   slotMetrics: 24,
   /** Who wants hot keys counted, as bits of HotKeyUser. */
   hotKeys: 27,
-  /** 1 if the transaction that the door goes on with after its first record may go on. */
+  /** Whether the transaction that the door goes on with after its first record may go on: a GoesOn. */
   transactionGoesOn: 25,
   /** The events of keys that shards tell of, as bits of effects/key-events.ts. */
   eventClasses: 35,

@@ -5,20 +5,18 @@
 import { assert } from '../base/assert.ts';
 import type { Clock } from '../base/clock.ts';
 import { Interest } from '../channel/audience.ts';
-import { Setting } from '../channel/control.ts';
 import { type Question, Questioner } from '../channel/question.ts';
 import { oom } from '../protocol/errors.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag, mayWrite } from '../commands/table/command.ts';
 import { arityOf, flagsOf, lookupForClient, lookupSubcommand, Place, placeOf } from '../commands/table/table.ts';
+import { refusalOfScriptWrite } from '../commands/transactions/script-writes.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { ResultUse } from '../lua/call-forms.ts';
 import { countCopied, countSteps, look } from '../lua/countdown.ts';
 import type { LuaValue } from '../lua/value.ts';
 import { growBuffer } from '../protocol/buffer-sink.ts';
-import { unsavedSnapshot } from '../protocol/persistence-errors.ts';
 import { quotedText } from '../protocol/quoted-text.ts';
-import { writeRefusals } from '../protocol/replication-errors.ts';
 import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
 import * as errors from '../protocol/script-errors.ts';
 import { CallRefusal } from './call-refusal.ts';
@@ -292,13 +290,8 @@ export class CommandCaller {
   #judgeWrite(flags: number, run: ScriptRun): void {
     if (run.isReadOnly) throw new CallRefusal(errors.readOnly);
     if (run.hasWritten) return;
-    const refusal = this.#call.host.refusalOfWrite(run.allowsOom ? flags & ~CommandFlag.denyoom : flags);
+    const refusal = refusalOfScriptWrite(this.#call, run.allowsOom ? flags & ~CommandFlag.denyoom : flags);
     if (refusal !== '') throw new CallRefusal(refusal);
-    const { settings } = this.#call.control;
-    const unwanted = writeRefusals[settings[Setting.clientWriteRefusal]!]!;
-    if (unwanted !== '') throw new CallRefusal(unwanted);
-    // A script that is replayed has no time, and is not refused.
-    if (settings[Setting.snapshotStopsWrites] === 1 && this.#call.nowMs !== 0) throw new CallRefusal(unsavedSnapshot);
   }
 
   /** Judges the script's first write in each database by the limit of that database. */

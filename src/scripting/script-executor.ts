@@ -14,6 +14,7 @@ import { ScriptKind, type ScriptStore } from '../channel/script-store.ts';
 import type { Question } from '../channel/question.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
+import { refusalOfScriptWrite } from '../commands/transactions/script-writes.ts';
 import { redisVersion } from '../config/version.ts';
 import { look, onCountdown, restartCountdown } from '../lua/countdown.ts';
 import type { SharedState } from '../lua/globals.ts';
@@ -24,7 +25,7 @@ import { formatNumber } from '../lua/number-text.ts';
 import { LuaTable } from '../lua/table.ts';
 import { first, type LuaFunction, type LuaValue } from '../lua/value.ts';
 import { latin1 } from '../protocol/ascii.ts';
-import { primaryDown, readOnlyReplica, writeRefusals, writerOnReplica } from '../protocol/replication-errors.ts';
+import { primaryDown, readOnlyReplica, writerOnReplica } from '../protocol/replication-errors.ts';
 import * as errors from '../protocol/script-errors.ts';
 import { CommandCaller, type ScriptRun, type SuspendedCommands } from './command-caller.ts';
 import type { GivenTexts } from './given-texts.ts';
@@ -329,10 +330,8 @@ export class ScriptExecutor {
 /** Returns what speaks against running a script at all, by what it says it needs; '' if nothing does. */
 function refusalOf(call: Call, { noWrites, allowsOom, noCluster }: ScriptFlags, isReadOnly: boolean): string {
   if (!noWrites) {
-    const refusal = call.host.refusalOfWrite(CommandFlag.write | (allowsOom ? 0 : CommandFlag.denyoom));
-    if (refusal !== '') return refusal;
-    const unwanted = writeRefusals[call.control.settings[Setting.clientWriteRefusal]!]!;
-    if (unwanted !== '') return unwanted === readOnlyReplica ? writerOnReplica : unwanted;
+    const refusal = refusalOfScriptWrite(call, CommandFlag.write | (allowsOom ? 0 : CommandFlag.denyoom));
+    if (refusal !== '') return refusal === readOnlyReplica ? writerOnReplica : refusal;
   }
   if (noCluster && call.control.settings[Setting.clusterEnabled] === 1) return errors.clusterNotAllowed;
   return isReadOnly && !noWrites ? errors.writerCalledReadOnly : '';

@@ -10,6 +10,7 @@ import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { hasConditions, takeConditions } from './conditions.ts';
 import { partWord, PlanMode, planWord } from './plan.ts';
+import { allowed, allowedFlagsOf, GoesOn } from './script-writes.ts';
 
 const whole = new WholeEffects();
 
@@ -33,14 +34,19 @@ function executePlan(call: Call): void {
   if (mode === PlanMode.judge || isEmpty) return;
   whole.begin(call.effects);
   call.effects = whole;
-  call.executeParts();
+  allowed.flags = mode === PlanMode.whole ? allowedFlagsOf(call, call.planWord(planWord.flags)) : 0;
+  try {
+    call.executeParts();
+  } finally {
+    allowed.flags = 0;
+  }
   call.effects = whole.end();
 }
 
 /** Ends what a transaction has begun when its keys are not here. */
 export function leaveTransaction(call: Call): void {
   endWatches(call);
-  if (call.planWord(planWord.mode) === PlanMode.judge) call.control.settings[Setting.transactionGoesOn] = 0;
+  if (call.planWord(planWord.mode) === PlanMode.judge) noteVerdict(call, false);
 }
 
 /** Begins the reply. Returns false if nothing is to be executed. */
@@ -49,11 +55,19 @@ function begins(call: Call, mode: number, isChanged: boolean): boolean {
   const isMet = !isChanged && (refusal !== '' || (call.planWord(planWord.flags) & hasConditions) === 0 || takeConditions(call));
   if (isMet === undefined) refusal = errors.wrongType;
   const goesOn = refusal === '' && isMet === true;
-  if (mode === PlanMode.judge) call.control.settings[Setting.transactionGoesOn] = goesOn ? 1 : 0;
+  if (mode === PlanMode.judge) noteVerdict(call, goesOn);
   if (refusal !== '') call.fail(errors.execRejected(refusal));
   else if (!goesOn) call.reply.nilArray();
   else call.reply.array(countParts(call));
   return goesOn;
+}
+
+/** Tells the door and the later steps what has become of a transaction in steps. */
+function noteVerdict(call: Call, goesOn: boolean): void {
+  const { settings } = call.control;
+  settings[Setting.transactionGoesOn] = goesOn ? GoesOn.yes : GoesOn.no;
+  if (!goesOn || allowedFlagsOf(call, call.planWord(planWord.flags)) === 0) return;
+  settings[Setting.transactionGoesOn] = GoesOn.mayWrite;
 }
 
 function countParts(call: Call): number {

@@ -12,6 +12,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { Setting } from '../../channel/control.ts';
+import { GoesOn } from '../../commands/transactions/script-writes.ts';
 import type { Session } from '../clients/session.ts';
 import type { CommonParts } from '../common-parts.ts';
 import type { LocalCommands } from '../local-commands.ts';
@@ -97,7 +98,7 @@ export class LoneTransaction {
     if (!this.#isBegun) {
       if (!session.replies.isSettled) return;
       this.#isBegun = true;
-      if (this.#parts.control.settings[Setting.transactionGoesOn] !== 1) this.#next = transaction.count;
+      if (this.#parts.control.settings[Setting.transactionGoesOn] === GoesOn.no) this.#next = transaction.count;
     }
     while (this.#next < transaction.count && session.wait.reason === Wait.nothing) {
       this.#step ??= this.#makeStep(session, transaction);
