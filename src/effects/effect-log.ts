@@ -208,7 +208,12 @@ export class EffectLog {
 
   /** Whether something is missing for good. As it also writes the word, no earlier read can slip behind it. */
   get isLost(): boolean {
-    return Atomics.or(this.words, LogWord.lost, 0) === 1;
+    return Atomics.or(this.words, LogWord.lost, 0) !== 0;
+  }
+
+  /** The number that `lose` was first called with, or 0. */
+  get lossCause(): number {
+    return Atomics.load(this.words, LogWord.lost);
   }
 
   /** The descriptor of the file that `consumed` is in, for whoever keeps the files. */
@@ -354,8 +359,8 @@ export class EffectLog {
   }
 
   /** Tells the reader that something is missing. From here on what it has not read may be overwritten. */
-  lose(): void {
-    Atomics.store(this.words, LogWord.lost, 1);
+  lose(cause = 1): void {
+    Atomics.compareExchange(this.words, LogWord.lost, 0, cause);
   }
 
   /** Returns the new limit once there is room for at least one byte, which it waits for. */
@@ -369,7 +374,7 @@ export class EffectLog {
         return words[LogWord.limit]!;
       }
       // Nobody waits for the reader of a log that is lost.
-      if (this.#reader.mayFallBehind === true || words[LogWord.lost] === 1) {
+      if (this.#reader.mayFallBehind === true || words[LogWord.lost] !== 0) {
         this.lose();
         words[LogWord.limit] = (head + this.capacityBytes) | 0;
         return words[LogWord.limit]!;

@@ -28,6 +28,9 @@ export const PartWord = { isWithin: 48, position: 49, database: 50, slot: 51, ha
 const writingKeysWord = 53;
 const openWord = 55;
 
+/** Why a change feed is lost, where that is known (`EffectLog.lossCause`). */
+export const TapLoss = { databasesChanged: 2, unreadableValue: 3 } as const;
+
 export interface TapOptions {
   readonly id: string;
   /** Holds 1 for each slot that the tap has. */

@@ -13,7 +13,7 @@ import { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
 import { type EffectReader, isToldBefore } from '../effects/shared-effects.ts';
-import { hasPassed, hasRoomToWalk, setWritingKeys } from '../effects/tap.ts';
+import { hasPassed, hasRoomToWalk, setWritingKeys, TapLoss } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { KeyWalk, type WalkPath } from './key-walk.ts';
 
@@ -63,7 +63,7 @@ export class TapShare implements EffectReader {
       this.#walk.step(step);
     } catch (error) {
       if (!(error instanceof ColdReadError)) throw error;
-      tap.lose();
+      tap.lose(TapLoss.unreadableValue);
       return false;
     } finally {
       setWritingKeys(tap, false);
@@ -92,7 +92,7 @@ export class TapShare implements EffectReader {
   }
 
   changeDatabases(): void {
-    this.#writer.log.lose();
+    this.#writer.log.lose(TapLoss.databasesChanged);
   }
 
   publish(): void {

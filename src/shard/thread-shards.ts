@@ -13,13 +13,16 @@ import { attachLanes } from './shard-queue.ts';
 import { type ScriptLine, scriptsOf, type ThreadScripts, type WorkerScripts } from './shard-scripts.ts';
 import { tellOfUnreadable } from './shared-cold.ts';
 import { type StreamHandle, StreamOutput } from './stream-output.ts';
-import { ThreadTaps } from './thread-taps.ts';
+import { ThreadTaps, type ThreadTapsParts } from './thread-taps.ts';
 
 export type CommandReport = SlowCommand | LargeCommand | ChangeReport | Defect | ScriptLine;
 
 interface WorkerHooks extends WorkerScripts {
   readonly readMail: () => void;
 }
+
+/** The main thread reads the change feeds. */
+type MainHooks = Pick<ThreadTapsParts, 'makeRoom'>;
 
 export class ThreadShards {
   readonly streams: readonly StreamOutput[];
@@ -33,7 +36,10 @@ export class ThreadShards {
   readonly #effectWriters: readonly EffectWriter[];
   readonly #scripts: ThreadScripts;
 
-  constructor(shards: AttachedShards, clock: Clock, onReport: (report: CommandReport) => void, worker?: WorkerHooks) {
+  constructor(
+    shards: AttachedShards, clock: Clock, onReport: (report: CommandReport) => void,
+    worker?: WorkerHooks, main?: MainHooks,
+  ) {
     const { control, keyspaces, effectLogs } = shards;
     this.#shards = shards;
     this.#clock = clock;
@@ -41,7 +47,7 @@ export class ThreadShards {
     this.deferred = new DeferredCalls(control);
     this.#effectWriters = effectLogs.map((log) => new EffectWriter(log));
     this.streams = effectLogs.map((log, index) => new StreamOutput(keyspaces, index, log, control));
-    this.taps = new ThreadTaps({ control, keyspaces, effectLogs, readMail: worker?.readMail });
+    this.taps = new ThreadTaps({ control, keyspaces, effectLogs, readMail: worker?.readMail, ...main });
     this.taps.deferred = this.deferred;
     this.#scripts = scriptsOf({ clock, control, onLog: onReport, ...worker });
     tellOfUnreadable(keyspaces, onReport);

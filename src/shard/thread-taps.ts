@@ -4,7 +4,8 @@
  *
  * The main thread announces each one to all doors and workers. A thread that meets one that it does not know
  * reads its announcements at once.
- * The main thread reads change feeds, and a door must not wait for it. So doors write to one only while it has ample room.
+ * The main thread reads change feeds, so doors begin to write to one only while it has ample room. If their commands
+ * fill it all the same, they wait as workers do, and the main thread makes room itself.
  */
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { assert } from '../base/assert.ts';
@@ -37,6 +38,8 @@ export interface ThreadTapsParts {
   readonly effectLogs: readonly EffectLog[];
   /** Has a worker take in the announcements that it has been sent. Absent in doors. */
   readonly readMail?: (() => void) | undefined;
+  /** Empties the change feeds that are full. Only the thread that reads them has it. */
+  readonly makeRoom?: (() => void) | undefined;
 }
 
 export class ThreadTaps implements EffectReader {
@@ -274,7 +277,7 @@ class KnownTap implements EffectReader {
     const log = this.#logs[shard]!;
     const isDoor = this.#parts.readMail === undefined;
     if (!('reader' in handle)) {
-      if (isDoor) log.onFull = () => log.lose();
+      log.onFull = this.#parts.makeRoom;
       return new TapShare(keyspace, log, handle);
     }
     const reader = new SnapshotReader(handle.reader);

@@ -38,6 +38,8 @@ export class ShardPool {
   /** The door's own view of each keyspace, for counts; it must not read anything else. */
   readonly keyspaces: readonly Keyspace[];
   readonly effectLogs: readonly EffectLog[];
+  /** For each change feed that is open, the function that makes room in it. */
+  readonly feedReaders = new Set<() => void>();
   #mainShards: ThreadShards | undefined;
   #makeRoom: ((shard: number) => void) | undefined;
 
@@ -95,10 +97,18 @@ export class ShardPool {
     for (let shard = 0; shard < this.links.length; shard++) this.#makeRoom?.(shard);
   }
 
+  /** Makes room in all logs that the main thread reads. */
+  makeRoom(): void {
+    this.makeRoomInStream();
+    for (const makeRoom of this.feedReaders) makeRoom();
+  }
+
   /** Returns the shards as the main thread executes on them. */
   forDoor(clock: Clock, onReport: (report: CommandReport) => void): ThreadShards {
     const { control, keyspaces, effectLogs, stats, memory: { lanes } } = this;
-    return (this.#mainShards = new ThreadShards({ control, keyspaces, effectLogs, stats, lanes }, clock, onReport));
+    const shards = { control, keyspaces, effectLogs, stats, lanes };
+    const makeRoom = (): void => this.feedReaders.forEach((each) => each());
+    return (this.#mainShards = new ThreadShards(shards, clock, onReport, undefined, { makeRoom }));
   }
 }
 

@@ -101,7 +101,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
   /** From here on doors are told of every change. */
   open(): void {
     const { host } = this.#parts;
-    setSleeper(host.door.links.asSleeper(() => host.pool.makeRoomInStream()));
+    setSleeper(host.door.links.asSleeper(() => host.pool.makeRoom()));
     if (this.count === 1) return;
     host.config.onChange(['maxclients', 'connections-per-second-per-address'], () => this.delegation?.end());
     host.door.onChange = (isStricter) => this.#tellView(isStricter);

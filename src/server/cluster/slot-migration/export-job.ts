@@ -7,7 +7,9 @@ import { SLOT_COUNT } from '../../../base/crc16.ts';
 import { guarded } from '../../../base/guarded.ts';
 import { noteGarbage } from '../../../base/large-garbage.ts';
 import type { EffectLog } from '../../../effects/effect-log.ts';
-import { createTapLogs, doorAsReader, emptyTap, hasRoomToWalk, isTapEmpty, isWalkOver, isWritingKeys, takeFromTap } from '../../../effects/tap.ts';
+import {
+  createTapLogs, doorAsReader, emptyTap, hasRoomToWalk, isTapEmpty, isWalkOver, isWritingKeys, takeFromTap, TapLoss,
+} from '../../../effects/tap.ts';
 import { ExportTask } from '../../../cluster/migration/export-task.ts';
 import type { ExportOutput, ExportParts, ExportState } from '../../../cluster/migration/export-task.ts';
 import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
@@ -45,6 +47,8 @@ export class ExportJob {
   #keyBytes = 0;
   /** The tap's log of each shard; empty while there is no tap. */
   #taps: readonly EffectLog[] = [];
+  /** What has been taken from them and is not sent yet. It counts as unapplied. */
+  readonly #taken: { readonly shard: number; readonly piece: Buffer }[] = [];
   /** Unlike the task's id, it differs from that of an earlier attempt, which a thread may still know. */
   readonly #tapId = `export-${++jobCount}`;
   #stream: 'none' | 'open' | 'closing' = 'none';
@@ -111,7 +115,7 @@ export class ExportJob {
     if (this.task.isOver || !this.isStarted) return;
     this.#run((nowMs) => {
       watchExport(this.task, this.#host.cluster.state, nowMs, this.#host.cluster.term !== undefined);
-      if (this.#stream === 'open' && this.#isTapLost) this.task.broken(nowMs, 'a database was flushed');
+      if (this.#stream === 'open' && this.#isTapLost) this.task.broken(nowMs, this.#reasonOfLoss());
       if (this.isTrimmed) this.task.trimmed(nowMs);
       this.task.tick(nowMs);
     });
@@ -123,24 +127,24 @@ export class ExportJob {
    * emptied, so that no shard waits for room.
    */
   readonly pump = guarded((error) => this.#fail(error), (): void => {
-    if (this.#stream === 'closing' || (this.#stream === 'open' && this.task.isPastReturn)) {
-      this.#taps.forEach(emptyTap);
-      return;
-    }
+    if (this.#isDiscarding) return this.#discard();
     if (this.#stream !== 'open' || this.#link === undefined) return;
     const { control } = this.#host.server.pool;
     for (const [shard, tap] of this.#taps.entries()) {
-      while (this.#mayTake(tap)) {
-        const piece = takeFromTap(tap, migrationPieceBytes);
-        if (piece === undefined) return;
-        this.#unappliedBytes += piece.length;
-        if (isWritingKeys(tap)) this.#keyBytes += piece.length;
-        this.#link.sendData(shard, piece);
-      }
+      while (this.#mayTake(tap)) if (!this.#take(shard, tap)) return;
       if (!isWalkOver(tap) && hasRoomToWalk(tap)) control.wakeShard(shard);
+    }
+    for (let next = this.#taken.shift(); next !== undefined; next = this.#taken.shift()) {
+      this.#link?.sendData(next.shard, next.piece);
     }
     if (!this.#isRunning) this.#look();
   });
+
+  /** Is called in the middle of a command or a sleep of the main thread, so it only takes what `pump` will send. */
+  readonly #makeRoom = (): void => {
+    if (this.#isDiscarding) return this.#discard();
+    for (const [shard, tap] of this.#taps.entries()) while (isCrowded(tap) && this.#take(shard, tap));
+  };
 
   view(): JobView {
     const { task } = this;
@@ -151,7 +155,7 @@ export class ExportJob {
     };
   }
 
-  /** Whether the tap lacks changes. Shards wait for the door, so only changes to whole databases can be missing. */
+  /** Whether the tap lacks changes. That is never for lack of room, since shards wait for it. */
   get #isTapLost(): boolean {
     return this.#taps.some((tap) => tap.isLost);
   }
@@ -162,7 +166,33 @@ export class ExportJob {
   }
 
   #mayTake(tap: EffectLog): boolean {
-    return !isTapEmpty(tap) && (this.#unappliedBytes < migrationWindowBytes || tap.freeBytes < (tap.capacityBytes / 8) * 5);
+    return !isTapEmpty(tap) && (this.#unappliedBytes < migrationWindowBytes || isCrowded(tap));
+  }
+
+  /** Returns false if the tap is lost. */
+  #take(shard: number, tap: EffectLog): boolean {
+    const piece = takeFromTap(tap, migrationPieceBytes);
+    if (piece === undefined) return false;
+    this.#unappliedBytes += piece.length;
+    if (isWritingKeys(tap)) this.#keyBytes += piece.length;
+    this.#taken.push({ shard, piece });
+    return true;
+  }
+
+  get #isDiscarding(): boolean {
+    return this.#stream === 'closing' || (this.#stream === 'open' && this.task.isPastReturn);
+  }
+
+  #discard(): void {
+    this.#taps.forEach(emptyTap);
+    this.#taken.length = 0;
+  }
+
+  #reasonOfLoss(): string {
+    const causes = this.#taps.map((tap) => tap.lossCause);
+    if (causes.includes(TapLoss.databasesChanged)) return 'a database was flushed';
+    if (causes.includes(TapLoss.unreadableValue)) return 'a value cannot be read from disk';
+    return 'a large key changed while it was being sent';
   }
 
   /** Tells the task how far the stream is. */
@@ -322,6 +352,7 @@ export class ExportJob {
     const options = { id: this.#tapId, slots, databases: new Uint8Array(keyspaces[0]!.databaseCount).fill(1), mayFallBehind: false };
     this.#taps = createTapLogs(effectLogs.length, tapBytes, effectLogs[0]!.control, doorAsReader(control, false));
     const tap = { ...options, logs: this.#taps.map(({ handle }) => handle) };
+    server.pool.feedReaders.add(this.#makeRoom);
     server.persistence.snapshots.announce(tap);
     await server.order(() => ({ order: 'open-tap', id: tap.id }));
     this.pump();
@@ -331,6 +362,8 @@ export class ExportJob {
     this.#stream = 'closing';
     if (await this.#host.insist(() => this.#host.server.order(() => ({ order: 'close-tap', id: this.#tapId }))) === undefined) return;
     this.#host.server.persistence.snapshots.withdraw(this.#tapId);
+    this.#host.server.pool.feedReaders.delete(this.#makeRoom);
+    this.#taken.length = 0;
     noteGarbage(this.#taps.length * tapBytes);
     this.#taps = [];
     this.#stream = 'none';
@@ -359,6 +392,11 @@ export class ExportJob {
     this.#host.settle();
     this.#run((nowMs) => this.task.trimmed(nowMs));
   }
+}
+
+/** Whether a tap has to be read even though the destination is behind. */
+function isCrowded(tap: EffectLog): boolean {
+  return !isTapEmpty(tap) && tap.freeBytes < (tap.capacityBytes / 8) * 5;
 }
 
 const stateNames: Readonly<Record<ExportState, JobView['state']>> = {
