@@ -38,6 +38,10 @@ export class ChangedKeys {
     return this.first !== 0 || this.#arena.i32[this.#root + RootWord.all] === 1;
   }
 
+  get count(): number {
+    return this.#table.count(this.#root + RootWord.table);
+  }
+
   /** Each record gets the next ticket. They wrap around. */
   get lastTicket(): number {
     return this.#arena.i32[this.#root + RootWord.ticket]!;

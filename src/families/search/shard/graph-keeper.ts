@@ -43,6 +43,10 @@ export class GraphKeeper {
     return this.#fileWork !== undefined;
   }
 
+  get isMostlyRemoved(): boolean {
+    return this.#vectors.isMostlyRemoved;
+  }
+
   /** Does a small piece of work. Returns false if there is none. */
   work(): boolean {
     const vectors = this.#vectors;

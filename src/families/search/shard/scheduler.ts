@@ -66,6 +66,8 @@ export class Scheduler implements ShardIndexes {
   readonly #readings: Reading[] = [];
   /** The searches that have more pages, by their numbers. */
   readonly #results = new Map<number, Results>();
+  /** By how much the indexes have grown while they had garbage, less what has been freed for that. */
+  #owedBytes = 0;
 
   constructor(parts: ShardIndexesParts) {
     this.#parts = parts;
@@ -107,11 +109,13 @@ export class Scheduler implements ShardIndexes {
 
   step(step: Step): boolean {
     const upkeep = this.#upkeep;
+    const bytesBefore = upkeep.levelBytes;
     upkeep.nowMs = this.#parts.clock.now();
     upkeep.follow();
     upkeep.prefer(this.#awaitedIndexes());
     const fromMs = this.#parts.clock.uptimeMs();
     const isBusy = this.#keepUp(step);
+    this.#payDebts(bytesBefore);
     if (isBusy) upkeep.charge(this.#parts.clock.uptimeMs() - fromMs);
     if (this.#waiting.length > 0) this.#waiting = this.#waiting.filter((asked) => !this.#admit(asked));
     const hadReadings = this.#readings.length > 0;
@@ -133,6 +137,15 @@ export class Scheduler implements ShardIndexes {
     }
     this.#duties.reverse();
     return this.#duties.map((piece) => this.#repeat(step, piece)).includes(true);
+  }
+
+  /** Goes on beyond the step where writers outrun the upkeep, which has them wait (docs/internals/background.md). */
+  #payDebts(bytesBefore: number): void {
+    const upkeep = this.#upkeep;
+    while (upkeep.hasTooManyChanges && upkeep.applyChange()) upkeep.hasState = true;
+    const goalBytes = bytesBefore - this.#owedBytes;
+    while (upkeep.levelBytes > goalBytes && upkeep.freeGarbage()) upkeep.hasState = true;
+    this.#owedBytes = upkeep.hasGarbage ? Math.max(0, upkeep.levelBytes - goalBytes) : 0;
   }
 
   #awaitedIndexes(): string[] {

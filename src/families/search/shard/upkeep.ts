@@ -45,6 +45,8 @@ interface Kept {
 const unusedFilesMs = 60_000;
 /** A change waits so long for a search, since beside one it costs more: the old document stays for a while, and its vectors are linked anew. */
 const patienceMs = 10;
+/** So many changed keys may wait beyond one for each key and each document. */
+const spareChanges = 1000;
 
 export class Upkeep {
   /** The time of the step in hand. */
@@ -68,6 +70,8 @@ export class Upkeep {
   #awaited: Kept | undefined;
   readonly #dropped: { readonly index: ShardIndex; readonly freeing: Steps }[] = [];
   #tidyAtMs = Infinity;
+  /** The memory of the records of changed keys that have been applied. */
+  #appliedBytes = 0;
 
   constructor(parts: ShardIndexesParts, source: Source) {
     this.#parts = parts;
@@ -192,7 +196,9 @@ export class Upkeep {
     if (indexes.some((index) => this.#isHeld(index))) return false;
     this.#begin(indexes, key, changedKeys.orderOf(record));
     // The key is noted again if it changes while it is being indexed.
+    const { usedBytes } = arena;
     changedKeys.removeBehind(previous);
+    this.#appliedBytes += usedBytes - arena.usedBytes;
     for (const kept of this.#kept) if (kept.passed === record) kept.passed = previous;
     return true;
   }
@@ -224,12 +230,48 @@ export class Upkeep {
   /** Does work that no search waits for. Returns false if there is none. To link a vector takes as long as to index dozens of keys, so those come first. */
   tidy(hasKeysToIndex: boolean): boolean {
     if (this.isUpdating) return false;
-    const dropped = this.#dropped.findIndex(({ index }) => index.readers.isEmpty);
-    if (dropped >= 0) {
-      if (this.#dropped[dropped]!.freeing.next().done === true) this.#dropped.splice(dropped, 1);
-      return true;
+    if (this.#freeDropped()) return true;
+    if (hasKeysToIndex) return false;
+    return this.#kept.some((kept) => this.#mayWorkOnGraphs(kept) && kept.graphs.some((graph) => graph.work()));
+  }
+
+  /** Within a step this changes as the memory of the indexes does. */
+  get levelBytes(): number {
+    return this.#parts.keyspace.arena.usedBytes + this.#appliedBytes;
+  }
+
+  /** Whether keys come and go faster than they are applied, so that their list would grow without end. */
+  get hasTooManyChanges(): boolean {
+    const { keyspace } = this.#parts;
+    const excess = keyspace.changedKeys.count - keyspace.keyCount(0) - spareChanges;
+    return excess > 0 && excess > this.#kept.reduce((sum, { index }) => sum + index.documentCount, 0);
+  }
+
+  /** Whether there are dropped indexes, or graphs with more removed nodes than others. */
+  get hasGarbage(): boolean {
+    return this.#dropped.length > 0 || this.#kept.some(({ graphs }) => graphs.some((graph) => graph.isMostlyRemoved));
+  }
+
+  /** Frees a piece of that. Returns false if no more can be freed in this step. */
+  freeGarbage(): boolean {
+    if (this.isUpdating) return false;
+    if (this.#freeDropped()) return true;
+    for (const kept of this.#kept) {
+      const graph = kept.graphs.find(({ isMostlyRemoved }) => isMostlyRemoved);
+      // A graph's file has to be finished first, and gets one piece of each step.
+      if (graph !== undefined && this.#mayWorkOnGraphs(kept) && graph.work() && !graph.isAtFile) return true;
     }
-    return !hasKeysToIndex && this.#kept.some(({ index, graphs }) => index.readers.isEmpty && index.scannedShare === 1 && graphs.length > 0 && this.#hasRoom() && graphs.some((graph) => graph.work()));
+    return false;
+  }
+
+  #freeDropped(): boolean {
+    const dropped = this.#dropped.findIndex(({ index }) => index.readers.isEmpty);
+    if (dropped >= 0 && this.#dropped[dropped]!.freeing.next().done === true) this.#dropped.splice(dropped, 1);
+    return dropped >= 0;
+  }
+
+  #mayWorkOnGraphs({ index, graphs }: Kept): boolean {
+    return index.readers.isEmpty && index.scannedShare === 1 && graphs.length > 0 && this.#hasRoom();
   }
 
   #keptNamed(name: string): Kept | undefined {

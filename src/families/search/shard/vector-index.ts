@@ -63,7 +63,9 @@ export class VectorTools {
   }
 }
 
-export type VectorState = readonly [usedBytes: number, restoredCount: number, unsavedCount: number, firstRemoved: number];
+export type VectorState = readonly [
+  usedBytes: number, restoredCount: number, unsavedCount: number, firstRemoved: number, removedCount: number,
+];
 
 export class VectorIndex {
   readonly tools: VectorTools;
@@ -83,6 +85,7 @@ export class VectorIndex {
   readonly #unlinked: number = 0;
   readonly #linked: number = 0;
   #firstRemoved = 0;
+  #removedCount = 0;
 
   /** `root` is the Int32 index of `vectorRootWords` words, which are 0 at first. */
   constructor(tools: VectorTools, indexName: string, field: VectorField, root: number) {
@@ -104,11 +107,11 @@ export class VectorIndex {
 
   /** All that is not in the arena. */
   get state(): VectorState {
-    return [this.usedBytes, this.restoredCount, this.unsavedCount, this.#firstRemoved];
+    return [this.usedBytes, this.restoredCount, this.unsavedCount, this.#firstRemoved, this.#removedCount];
   }
 
   set state(state: VectorState) {
-    [this.usedBytes, this.restoredCount, this.unsavedCount, this.#firstRemoved] = state;
+    [this.usedBytes, this.restoredCount, this.unsavedCount, this.#firstRemoved, this.#removedCount] = state;
   }
 
   get unlinkedCount(): number {
@@ -117,6 +120,11 @@ export class VectorIndex {
 
   get linkedCount(): number {
     return this.#lists.count(this.#linked);
+  }
+
+  /** Whether most nodes are removed ones. */
+  get isMostlyRemoved(): boolean {
+    return this.#removedCount * 2 > this.unlinkedCount + this.linkedCount;
   }
 
   get hasChores(): boolean {
@@ -164,6 +172,7 @@ export class VectorIndex {
     this.setDocument(node, 0);
     this.#arena.i32[node * 2 + OwnWord.nextRemoved] = this.#firstRemoved;
     this.#firstRemoved = node;
+    this.#removedCount++;
   }
 
   /** Takes one removed node out of the graph, or else links one. */
@@ -172,6 +181,7 @@ export class VectorIndex {
     const removed = this.#firstRemoved;
     if (removed !== 0) {
       this.#firstRemoved = i32[removed * 2 + OwnWord.nextRemoved]!;
+      this.#removedCount--;
       if (!this.#lists.of(removed).remove(this.#unlinked)) this.#unlink(removed);
       return this.#freeNode(removed);
     }
