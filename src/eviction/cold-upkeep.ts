@@ -10,6 +10,10 @@ import { scanEnd } from '../structures/scan-end.ts';
 /** No value is stored for so long after the files have had no room, and after the disk has refused a write. */
 const fullRestMs = 100;
 const errorRestMs = 1000;
+/** Files may be so many times as large as their values, and so many bytes more, before a store has to compact them. */
+const [fileFactorMax, spareFileBytes] = [3, 8 * 2 ** 20];
+/** It then compacts a part of a segment, and one more for so many bytes of its value. That frees twice as many. */
+const storedBytesPerPart = 64 * 1024;
 
 const scanned = new AddressList();
 const place: ColdPlace = { segment: 0, offset: 0, length: 0 };
@@ -24,7 +28,11 @@ export class ColdUpkeep implements RecordOwners {
   /** Moves a value to disk. If that fails, either compaction has advanced or the shard takes no values for now. */
   store(db: number, slot: number, entry: number, clock: { now(): number }): boolean {
     const cold = this.#keyspace.cold!;
-    if (goCold(this.#keyspace, db, slot, entry)) return true;
+    const bytesBefore = cold.aliveBytes;
+    if (goCold(this.#keyspace, db, slot, entry)) {
+      this.#payFor(cold.aliveBytes - bytesBefore);
+      return true;
+    }
     if (cold.isFull || this.tidy(true)) return false;
     cold.restUntil(clock.now() + (cold.refusal === 'disk' ? errorRestMs : fullRestMs));
     return false;
@@ -69,5 +77,12 @@ export class ColdUpkeep implements RecordOwners {
       if (place.segment === segment && place.offset === offset) return entry;
     }
     return 0;
+  }
+
+  #payFor(storedBytes: number): void {
+    const cold = this.#keyspace.cold!;
+    for (let left = storedBytes; left > 0; left -= storedBytesPerPart) {
+      if (cold.fileBytes <= cold.aliveBytes * fileFactorMax + spareFileBytes || !this.tidy(true)) return;
+    }
   }
 }

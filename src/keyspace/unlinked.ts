@@ -1,7 +1,8 @@
 /**
  * Values and whole databases that are no longer reachable, and are freed in steps of bounded size, so that nobody waits
- * while a collection of millions of elements goes. Whatever removes or replaces a key unlinks it here; the shard's
- * thread takes a step after each batch. Nothing is allocated to unlink a value: its entry becomes a link of a list.
+ * while a collection of millions of elements goes. Whatever removes or replaces a key unlinks it here. Workers
+ * free it in the background, and so does whoever makes the shard grow meanwhile (shard/debts.ts).
+ * Nothing is allocated to unlink a value: its entry becomes a link of a list.
  * Each database has a list (slot-roots.ts), since it pays for its values until they are freed. One more is for those that nobody pays for.
  *
  * A flushed database that snapshots have pinned (database-view.ts) is retained: it is freed only after its last pin is
@@ -15,6 +16,7 @@
  *        word 19  the granules of databases that are or were retained, and are not freed yet
  *        word 31  the number of values in the lists of all databases
  */
+import { freedBlocksPerStep } from '../base/capacities.ts';
 import type { ColdFiles } from '../cold/cold-files.ts';
 import type { ColdPlace } from '../cold/cold-record.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
@@ -204,6 +206,18 @@ export class Unlinked {
     while (left > 0 && this.hasAnyOf(db)) left -= this.#freeValue(db, left);
     chargeTo(former);
     return left;
+  }
+
+  /** Frees as many bytes as this thread has added to the shard, or all that waits. */
+  freeForGrowth(): void {
+    while (this.#arena.grownBytes > 0 && this.hasAny) this.freeSome(freedBlocksPerStep);
+  }
+
+  /** Pays for the growth by a load or by background work, so that no later command has to. */
+  settleGrowth(): void {
+    if (!this.#arena.hasOutgrown) return;
+    this.freeForGrowth();
+    this.#arena.forgetGrowth();
   }
 
   freeAll(): void {

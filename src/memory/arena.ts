@@ -9,6 +9,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { checkArena } from './arena-check.ts';
+import { growth, unpaidBytesMax } from './growth.ts';
 import {
   ACCOUNT_STRIDE, ACCOUNTS, BUMP, CLASS, CLASS_PAGES, descriptorOf, FREE_LIST, KIND, KIND_BLOCKS, KIND_MORE_BLOCKS, KIND_RUN, LENGTH, LIVE, NEXT,
   OPEN_ENTRY, PAGE_BYTES, PAGE_GRANULES, PREV, ROOT_INDEX, SHAPE, SLAB, slabOf, USED_GRANULES, VALUE_RUN_BITS,
@@ -58,6 +59,7 @@ export class Arena extends SharedPages {
   readonly rootIndex = ROOT_INDEX;
   /** Is told how the open collection grows and shrinks. */
   collections: { grow(db: number, entry: number, granules: number): void } | undefined;
+  #grownGranules = 0;
 
   static create({ initialBytes, maxBytes, firstByte = 0 }: ArenaSize): Arena {
     const headerPages = firstPageOf(Math.ceil(Math.min(MOST_BYTES, maxBytes) / PAGE_BYTES));
@@ -157,6 +159,19 @@ export class Arena extends SharedPages {
     return granules * 8;
   }
 
+  /** The bytes that this thread has added and not paid for (growth.ts). */
+  get grownBytes(): number {
+    return this.#grownGranules * 8;
+  }
+
+  get hasOutgrown(): boolean {
+    return this.#grownGranules > unpaidBytesMax / 8;
+  }
+
+  forgetGrowth(): void {
+    this.#grownGranules = 0;
+  }
+
   usedBytesOf(purpose: Purpose): number {
     return this.i32[USED_GRANULES + purpose]! * 8;
   }
@@ -213,6 +228,8 @@ export class Arena extends SharedPages {
 
   protected count(granules: number, purpose: Purpose): void {
     this.i32[USED_GRANULES + purpose]! += granules;
+    this.#grownGranules = Math.max(0, this.#grownGranules + granules);
+    if (this.hasOutgrown) growth.isDue = true;
     if (purpose !== Purpose.index) this.#charge(granules);
   }
 

@@ -44,6 +44,10 @@ export interface BackgroundShard {
 const retryMs = 0.2;
 /** After so many of those in a row a step is overdue. That leaves jobs about an eighth of a contended shard's time. */
 const lostStepsMax = 8;
+/** Where slow commands follow each other, background work gets this share of their time, so that it keeps up. */
+const shareBetweenCommands = 0.5;
+/** A command that takes longer is slow. It follows the last one if the pause between them is shorter than itself. */
+const slowCommandMs = 1;
 
 export class Background {
   readonly #shard: BackgroundShard;
@@ -57,6 +61,7 @@ export class Background {
   /** A bit for each job whose last step found no more work. It is not asked again until all rest, or `askAll`. */
   #doneBits = 0;
   #lostSteps = 0;
+  #slowCommandEndMs = -Infinity;
 
   constructor(shard: BackgroundShard, jobs: readonly Job[], control: Control, clock: Pick<Clock, 'uptimeMs'>) {
     this.#shard = shard;
@@ -100,6 +105,15 @@ export class Background {
     if (this.#lostSteps === 0) return 0;
     // A lock that is wanted calls for the worker once it is free.
     return this.#locks.isWanted(index) ? Infinity : retryMs;
+  }
+
+  /** Gives the jobs their share behind commands of the worker, which still holds the lock. `fromMs` is an uptime. */
+  afterCommands(fromMs: number, commandsMs: number, hasMore: boolean): void {
+    const isSlow = commandsMs > slowCommandMs;
+    const followsSlow = isSlow && fromMs - this.#slowCommandEndMs < commandsMs;
+    this.askAll();
+    if (hasMore || followsSlow || this.isOverdue) this.stepBetweenCommands(commandsMs * shareBetweenCommands);
+    if (isSlow) this.#slowCommandEndMs = this.#clock.uptimeMs();
   }
 
   /** Does a step of at least `forMs` under a lock that the worker holds for commands. */

@@ -14,12 +14,14 @@ import type { LogControl } from '../effects/log-control.ts';
 import { payer } from '../keyspace/accounts.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
 import { ArenaFullError } from '../memory/arena.ts';
+import { growth } from '../memory/growth.ts';
 import { errnoText } from '../base/errno-text.ts';
 import { defect } from '../protocol/defect-errors.ts';
 import * as errors from '../protocol/errors.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Accounting } from './accounting.ts';
 import { type CommandUse, countsTime, countsTraffic } from './command-use.ts';
+import type { Debts } from './debts.ts';
 import { defectOf, isDataWhole } from './defects.ts';
 import type { EffectReaders } from './effect-readers.ts';
 import type { MemoryGuard } from '../eviction/memory-guard.ts';
@@ -50,6 +52,7 @@ export interface ExecutorParts {
   readonly readers: EffectReaders;
   readonly waiters: Waiters;
   readonly memory: MemoryGuard;
+  readonly debts: Debts;
   readonly handover: { readonly suspended: unknown };
 }
 
@@ -93,7 +96,9 @@ export class Executor {
   execute(): void {
     const call = this.#call;
     if (this.#isLimited) return this.executeWithExtras();
-    return call.presencePolicy !== 0 && redirectMoving(call) ? this.#countRejected() : this.executeAllowed();
+    if (call.presencePolicy !== 0 && redirectMoving(call)) return this.#countRejected();
+    this.executeAllowed();
+    return growth.isDue ? this.#payDebts() : undefined;
   }
 
   /** Executes a command, does what there is to do beside it, and serves those who have waited for it. */
@@ -111,7 +116,8 @@ export class Executor {
     if ((extras & countsTraffic) !== 0) this.#parts.use.countTraffic(this.#stream.written(this.#reply) - before);
     if ((extras & Extra.reads) !== 0) noteReadKeys(this.#call);
     if ((extras & Extra.waits) !== 0) this.#parts.waiters.serve();
-    // This comes last, so that a client which tracks the keys that it has read learns of their eviction.
+    // These come last, so that a client which tracks the keys that it has read learns of their expiry or eviction.
+    if (growth.isDue) this.#payDebts();
     if (!this.#isLimited || this.isMidTransaction || this.#parts.handover.suspended !== undefined) return;
     this.#parts.memory.afterCommand(call, id, db, reservedBytes);
   }
@@ -130,6 +136,7 @@ export class Executor {
     const before = extras === 0 ? 0 : this.#stream.written(this.#reply);
     const hasChanged = changeMark.isSet;
     this.executeAllowed();
+    if (growth.isDue) this.#parts.debts.payAfterInnerCommand();
     if (this.#isLimited) this.#parts.memory.afterInnerCommand(this.#call);
     this.#hasParts = true;
     if (hasChanged) changeMark.isSet = true;
@@ -190,6 +197,12 @@ export class Executor {
     const refusal = this.refusalOf(flags) || (this.#parts.memory.fullDatabase(this.#call) < 0 ? '' : errors.oom);
     if (refusal !== '') this.#call.fail(refusal);
     return refusal === '';
+  }
+
+  /** A suspended script has not ended. */
+  #payDebts(): void {
+    if (this.#parts.handover.suspended === undefined) this.#parts.debts.payAfterCommand();
+    else this.#parts.debts.payAfterInnerCommand();
   }
 
   #countRejected(): void {

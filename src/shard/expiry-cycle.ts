@@ -3,6 +3,7 @@
  * (keyspace/due-times.ts), the earliest first. Keys and fields are exact on access without it; it gives their memory back and sends their events.
  *
  * All state is in shared memory, so any holder of the lock can go on: a door that executes commands anyway (door-upkeep.ts), or else a worker.
+ * A command that makes the shard grow removes some too (debts.ts).
  *
  * On a replica only those keys go whose expiry its own clients have set. The others wait for the primary's word.
  */
@@ -30,6 +31,11 @@ const putOffMs = 500;
 const [sampledBuckets, samplePeriodMs] = [16, 1000];
 /** The weight of the last sample in the share of keys that are over. */
 const newestWeight = 0.4;
+/** A command looks at one entry at most for so many bytes of its growth. The smallest key has four times as many. */
+const grownBytesPerEntry = 8;
+
+type MayExpire = (keyspace: Keyspace, entry: number) => boolean;
+const always: MayExpire = () => true;
 
 export class ExpiryCycle {
   readonly #call: Call;
@@ -41,6 +47,8 @@ export class ExpiryCycle {
   readonly #range = new DueRange();
   /** The earliest time that is left in the range in hand. */
   #earliestMs = Infinity;
+  /** Whether something is due there that this thread must not remove. */
+  #isBlocked = false;
 
   constructor(call: Call, keyspace: Keyspace, control: Control, stats: ShardStats, clock: Clock) {
     this.#call = call;
@@ -86,6 +94,25 @@ export class ExpiryCycle {
     return isDone;
   }
 
+  /** Removes what is due at the call's time, until as many bytes are free as this thread has added to the shard. */
+  removeForGrowth(mayExpire: MayExpire): void {
+    if (this.#isOff()) return;
+    const { arena, databaseCount, unlinked } = this.#keyspace;
+    const { stats } = this.#call;
+    const keysBefore = stats.get(Counter.expiredKeys);
+    const fieldsBefore = stats.get(Counter.expiredFields);
+    let entriesLeft = arena.grownBytes / grownBytesPerEntry;
+    for (let db = 0; db < databaseCount; db++) {
+      this.#isBlocked = false;
+      while (arena.grownBytes > 0 && entriesLeft > 0 && !this.#isBlocked && this.#hasDue(db)) {
+        entriesLeft -= 1 + this.#expireFirst(db, mayExpire);
+        unlinked.freeForGrowth();
+      }
+    }
+    stats.add(Counter.activelyExpiredKeys, stats.get(Counter.expiredKeys) - keysBefore);
+    stats.add(Counter.activelyExpiredFields, stats.get(Counter.expiredFields) - fieldsBefore);
+  }
+
   #isFollowing(): boolean {
     return this.#control.settings[Setting.followsPrimary] === 1;
   }
@@ -100,24 +127,33 @@ export class ExpiryCycle {
     return (this.#isFollowing() ? keyspace.ownExpiringCount(db) : keyspace.volatileCount(db) + keyspace.expiringFieldsCount(db)) > 0;
   }
 
+  #hasDue(db: number): boolean {
+    return this.#hasCandidates(db) && this.#keyspace.dueTimes.earliestMs(db) <= this.#call.nowMs;
+  }
+
   #expireDatabase(db: number, step: Step): boolean {
-    const { dueTimes } = this.#keyspace;
-    const { nowMs } = this.#call;
-    for (let looked = 0; this.#hasCandidates(db) && dueTimes.earliestMs(db) <= nowMs; looked++) {
+    for (let looked = 0; this.#hasDue(db); looked++) {
       if (looked >= entriesPerPiece) {
         if (step.isOver) return false;
         looked = 0;
       }
-      const slot = dueTimes.firstSlot(db);
-      if (this.#keyspace.slotVolatileCount(db, slot) === 0) dueTimes.putOff(db, slot, Infinity);
-      else if (this.#control.isHidden(slot)) dueTimes.putOff(db, slot, nowMs + putOffMs);
-      else looked += this.#expireRange(db, slot);
+      looked += this.#expireFirst(db, always);
     }
     return true;
   }
 
+  /** Sees to the slot that is due first. Returns how much was looked at. */
+  #expireFirst(db: number, mayExpire: MayExpire): number {
+    const { dueTimes } = this.#keyspace;
+    const slot = dueTimes.firstSlot(db);
+    if (this.#keyspace.slotVolatileCount(db, slot) === 0) dueTimes.putOff(db, slot, Infinity);
+    else if (this.#control.isHidden(slot)) dueTimes.putOff(db, slot, this.#call.nowMs + putOffMs);
+    else return this.#expireRange(db, slot, mayExpire);
+    return 0;
+  }
+
   /** Goes through the range of a slot that is due first. Returns how much was looked at. */
-  #expireRange(db: number, slot: number): number {
+  #expireRange(db: number, slot: number, mayExpire: MayExpire): number {
     const keyspace = this.#keyspace;
     const range = this.#range;
     const found = this.#found;
@@ -128,20 +164,22 @@ export class ExpiryCycle {
       found.clear();
       while (position < end && found.length < entriesPerPiece) position = keyspace.scanSlot(db, slot, position, found);
       touchRecords(keyspace.arena.i32, found);
-      for (let i = 0; i < found.length; i++) looked += 1 + this.#expire(found.at(i));
+      for (let i = 0; i < found.length; i++) looked += 1 + this.#expire(found.at(i), mayExpire);
     }
     keyspace.dueTimes.settle(range, this.#earliestMs);
     return looked;
   }
 
   /** Removes an entry whose time is over, or some of its fields, whose number is returned. */
-  #expire(entry: number): number {
+  #expire(entry: number, mayExpire: MayExpire): number {
     const call = this.#call;
     const keyspace = this.#keyspace;
     const range = this.#range;
     let atMs = keyspace.dueTimes.timeOf(entry);
     let fields = 0;
-    if (atMs <= call.nowMs) {
+    if (atMs <= call.nowMs && !mayExpire(keyspace, entry)) {
+      this.#isBlocked = true;
+    } else if (atMs <= call.nowMs) {
       // A pause of clients may have begun during this run.
       const isHeld = this.#isFollowing() || call.isDataHeld;
       if (isHeld ? isOwnExpiryOver(call, keyspace, entry) : call.isExpired(keyspace, entry) && !this.#goesInParts(entry)) {

@@ -29,8 +29,6 @@ export interface DutiesParts {
   readonly post: (message: unknown) => void;
 }
 
-/** Where slow commands follow each other, background work gets this share of their time, so that it keeps up. */
-const shareBetweenCommands = 0.5;
 /** Indexes are kept up for so long before each turn of searches, which may wait for that. */
 const indexingMs = 0.8;
 
@@ -154,10 +152,7 @@ export class ShardDuties {
     if (this.indexes.hasQuestions) {
       this.#stepIndexes(this.#indexingStep.begin(this.index, clock.uptimeMs() + indexingMs, false));
     }
-    this.#background.askAll();
-    if (this.#background.isOverdue || this.#runner.isNextForWorker(this.index)) {
-      this.#background.stepBetweenCommands(commandsMs * shareBetweenCommands);
-    }
+    this.#background.afterCommands(fromMs, commandsMs, this.#runner.isNextForWorker(this.index));
     this.#leave();
     const hasLongCommands = this.#shard.long.goOn();
     this.#runner.release(this.index);
@@ -167,6 +162,7 @@ export class ShardDuties {
   #leave(): void {
     const { memory } = this.#shard;
     memory.makeAllCold(this.#keyspace);
+    this.#keyspace.unlinked.settleGrowth();
     // Those who wait have to know of keys whose time was over, or that were evicted.
     this.#shard.serveWaiters();
     memory.limits.report(this.#keyspace);

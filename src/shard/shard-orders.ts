@@ -99,7 +99,11 @@ export class ShardOrders {
 
   constructor(keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext, 'reply'>, clock: Clock) {
     this.#clock = clock;
-    this.#relieve = loadRelief(keyspace, { ...context, clock });
+    const keepLimits = loadRelief(keyspace, { ...context, clock });
+    this.#relieve = () => {
+      keyspace.unlinked.settleGrowth();
+      keepLimits();
+    };
     this.#keyspace = keyspace;
     this.#log = log;
     this.#taps = taps;

@@ -24,6 +24,7 @@ import { Accounting } from './accounting.ts';
 import { ColdKeys } from './cold-keys.ts';
 import { CommandUse } from './command-use.ts';
 import { Commit, Work } from './commit.ts';
+import { Debts } from './debts.ts';
 import type { DirectCommand } from './direct-command.ts';
 import { EffectReaders } from './effect-readers.ts';
 import type { MemoryGuard } from '../eviction/memory-guard.ts';
@@ -103,7 +104,10 @@ export class Shard {
     const use = new CommandUse(parts, call);
     const accounting = new Accounting(parts, call, use);
     const handover = this.handover = new ScriptHandover(this, parts, accounting);
-    const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, memory, handover });
+    const debts = new Debts(parts, call, memory, this.saveWork);
+    const executor = new Executor(parts, {
+      call, reply, stream, accounting, use, readers, waiters, memory, handover, debts,
+    });
     const cold = this.#keyspace.cold === undefined ? undefined : new ColdKeys(call, parts);
     const scripts = parts.scripts ?? scriptsOf(parts);
     for (const { watches } of keyspaces) watches.broken = control.brokenWatches;

@@ -14,7 +14,8 @@ test.each(['1', '2'])('a short command with long effects arrives, with %s I/O th
   const [source, destination] = cluster.members as [ClusterMember, ClusterMember];
   const { client } = source;
   await client.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
-  await client.call('CLUSTER', 'MEET', '127.0.0.1', destination.port, destination.options.config!['cluster-port']!);
+  const busPort = Number(destination.options.config!['cluster-port']);
+  await client.call('CLUSTER', 'MEET', '127.0.0.1', destination.port, busPort);
   await cluster.converge();
   for (const member of cluster.members) await member.isUp();
 

@@ -176,3 +176,17 @@ describe('the share of background work', () => {
     expect(settle(16, 0, 16, 1).cores).toBe(16);
   });
 });
+
+describe('a client that waits for each of its slow commands', () => {
+  it.each([
+    [0.2, 45],
+    [20, 0],
+  ])('and pauses for %d ms leaves the jobs %d ms behind ten of 10 ms', (pauseMs, expectedMs) => {
+    const { state, background, workedMs } = open();
+    for (let i = 0; i < 10; i++) {
+      state.nowMs += pauseMs + 10;
+      background.afterCommands(state.nowMs - 10, 10, false);
+    }
+    expect(workedMs()).toBeCloseTo(expectedMs, 0);
+  });
+});
