@@ -8,7 +8,7 @@ import { makeTempDir } from './temp-dir.ts';
 export type SystemFault =
   'syncs-hang' | 'syncs-slow' | 'increment-syncs-hang' | 'syncs-beyond-shard-0-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail'
   | 'shard-syncs-meet' | 'rings-fail' | 'aio-fails' | 'syncs-after-checkpoint-hang' | 'main-thread-aborts'
-  | 'event-loops-fail';
+  | 'event-loops-fail' | 'directory-gone';
 
 export const canInjectFaults = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
 
@@ -88,6 +88,12 @@ const source = `
     if (!hasEntered || gettid() == getpid() || access("event-loops-fail", F_OK) != 0) return REAL(epoll_create1)(flags);
     errno = EMFILE;
     return -1;
+  }
+  /* The working directory is deleted between the creation of a thread and its question for the name. */
+  char *getcwd(char *path, size_t size) {
+    if (!hasEntered || gettid() == getpid() || access("directory-gone", F_OK) != 0) return REAL(getcwd)(path, size);
+    errno = ENOENT;
+    return NULL;
   }
   int pthread_create(pthread_t *thread, const pthread_attr_t *traits, void *(*run)(void *), void *argument) {
     return access("threads-fail", F_OK) == 0 ? EAGAIN : REAL(pthread_create)(thread, traits, run, argument);

@@ -12,6 +12,7 @@ test.runIf(canInjectFaults).each([
   ['threads-fail', 'no'],
   ['event-loops-fail', 'no'],
   ['event-loops-fail', 'yes'],
+  ['directory-gone', 'no'],
 ] as const)('%s, rehearsal %s: goes on, says so, and starts more threads once it can', async (fault, rehearsal) => {
   const config = { 'io-threads': '2', 'io-threads-always-active': 'no', rehearsal };
   const server = await startTessera({ shards: 3, config, environment: faultEnvironment() });
@@ -35,18 +36,22 @@ test.runIf(canInjectFaults).each([
 });
 
 test.runIf(canInjectFaults).each([
-  { rehearsal: 'no', appendonly: 'no' },
-  { rehearsal: 'yes', appendonly: 'yes' },
-])('a start without threads ends with a sentence: %o', async (config) => {
+  ['event-loops-fail', { rehearsal: 'no', appendonly: 'no' }],
+  ['event-loops-fail', { rehearsal: 'yes', appendonly: 'yes' }],
+  ['directory-gone', { rehearsal: 'no', appendonly: 'yes' }],
+] as const)('a start without threads ends with a sentence: %s, %o', async (fault, config) => {
   const dir = makeTempDir('refused');
-  inject({ dir }, 'event-loops-fail');
+  inject({ dir }, fault);
   await expect(startTessera({ dir, config: { ...config, 'io-threads': '1' }, environment: faultEnvironment() }))
-    .rejects.toThrow(/ended with 1[^]*A thread that the server needs cannot start: .*EMFILE/);
+    .rejects.toThrow(/ended with 1[^]*A thread that the server needs cannot start: .*(EMFILE|uv_cwd)/);
 });
 
-test.runIf(canInjectFaults)('a server that begins without a worker tries again to start its first', async () => {
+test.runIf(canInjectFaults).each([
+  'event-loops-fail',
+  'directory-gone',
+] as const)('a server that begins without a worker tries again to start its first: %s', async (fault) => {
   const dir = makeTempDir('refused');
-  const repair = inject({ dir }, 'event-loops-fail');
+  const repair = inject({ dir }, fault);
   vi.stubEnv('LD_PRELOAD', faultEnvironment()['LD_PRELOAD']);
   await using server = await startServer({ dir }).finally(() => vi.unstubAllEnvs());
   await server.command('SET', 'a', 'kept');
