@@ -6,6 +6,19 @@
 
 set -u
 
+# With fewer files, this script or Node crashes before the server can say what it needs (descriptor-limit.ts).
+files_least=32
+files=$(ulimit -n)
+if [ "$files" != unlimited ] && [ "$files" -lt $files_least ]; then
+  files=$(ulimit -H -n)
+  if [ "$files" != unlimited ] && [ "$files" -lt $files_least ]; then
+    # The shell may have no descriptor left for a redirection of its own.
+    exec sh -c 'echo "$0" >&2; exit 1' "Your current 'ulimit -n' of $files is not enough for the server to start. \
+Please increase your open file limit to at least 1024. Exiting."
+  fi
+  ulimit -S -n $files_least
+fi
+
 self=$0
 case $self in
   */*) ;;

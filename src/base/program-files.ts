@@ -2,6 +2,7 @@
  * Keeps a running server independent of the files of its package, which an upgrade replaces or removes. build.ts writes all that the
  * program may load into one archive. The process holds it open, and the system keeps an open file until it is closed. So code that loads
  * on first use, threads that start later, source maps and the live page come from the version that was started, and take no memory before.
+ * They also need no free descriptor.
  *
  * The sources and the servers of tests have no archive, and read their files where they are.
  */
@@ -51,13 +52,17 @@ function loadModulesFrom({ descriptor, root, index }: Archive, name: string): vo
   const fs = process.getBuiltinModule('node:fs');
   const threads = process.getBuiltinModule('node:worker_threads');
   const { pathToFileURL } = process.getBuiltinModule('node:url');
-  const placeOf = (url: string) => (url.startsWith(root) ? index[url.slice(root.length)] : undefined);
+  // Modules go by the ending .mjs. For .js, `require` opens a package.json, which fails at the limit of open files.
+  const placeOf = (url: string) =>
+    url.startsWith(root) ? index[url.slice(root.length).replace(/\.mjs$/, '.js')] : undefined;
 
   process.getBuiltinModule('node:module').registerHooks({
     resolve(specifier, context, next) {
       if (!/^(\.|\/|file:)/.test(specifier)) return next(specifier, context);
       const { href: url } = specifier.startsWith('/') ? pathToFileURL(specifier) : new URL(specifier, context.parentURL);
-      return placeOf(url) === undefined ? next(specifier, context) : { url, format: url.endsWith('.cjs') ? 'commonjs' : 'module', shortCircuit: true };
+      if (placeOf(url) === undefined) return next(specifier, context);
+      const format = url.endsWith('.cjs') ? 'commonjs' : 'module';
+      return { url: url.replace(/\.js$/, '.mjs'), format, shortCircuit: true };
     },
     load(url, context, next) {
       const place = placeOf(url);

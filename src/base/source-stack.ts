@@ -4,11 +4,13 @@
  */
 import { readProgramFile } from './program-files.ts';
 
-const place = /(file:\/\/\S+\.js):(\d+):(\d+)/g;
+/** Files of the archive go by .mjs (program-files.ts). */
+const place = /(file:\/\/\S+)\.m?js:(\d+):(\d+)/g;
 
 /** Returns the stack with the places in sources. Those of files without a map stay as they are. */
 export function sourceStack(stack: string): string {
-  return stack.replaceAll(place, (text, url: string, line: string, column: string) => sourcePlace(url, Number(line), Number(column)) ?? text);
+  return stack.replaceAll(place, (text, stem: string, line: string, column: string) =>
+    sourcePlace(`${stem}.js`, Number(line), Number(column)) ?? text);
 }
 
 function sourcePlace(url: string, line: number, column: number): string | undefined {
