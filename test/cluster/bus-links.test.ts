@@ -23,6 +23,7 @@ import { knownIds, packets, startState } from '../fuzz/bus-packets.ts';
 import { spoiltPacket } from '../fuzz/spoil-packet.ts';
 import { seed } from '../unit/base/seed.ts';
 import { idOf, me } from '../unit/cluster/support.ts';
+import { neverSuspects } from './mixed-cluster.ts';
 
 const patienceMs = 30_000;
 const barrageCount = sized(1000, 4000);
@@ -107,7 +108,7 @@ function field(info: Buffer, name: string): number {
 }
 
 test('a large message is taken over a link whose sender has become a member since its last packet', async () => {
-  const [node, sender] = await Promise.all([startNode(startTessera), startNode(startTessera)]);
+  const [node, sender] = await Promise.all([0, 1].map(() => startNode(startTessera, neverSuspects))) as [Started, Started];
   const header = { ...readPacket(ping).header!, sender: String(await sender.client.call('CLUSTER', 'MYID')) };
   const link = (await openDeafLink(node.busPort)).resume();
   link.write(writePacket({ kind: 'ping', gossip: [], extensions: {}, header }));

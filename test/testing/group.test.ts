@@ -5,6 +5,7 @@ import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startGroup } from '../../src/testing/library.ts';
 import type { TestGroup, TestServer } from '../../src/testing/library.ts';
+import { detectsFailures } from '../group/members.ts';
 import { firstFrame } from '../support/live-frames.ts';
 import { isLong } from '../support/long-run.ts';
 import { until } from '../support/until.ts';
@@ -13,7 +14,7 @@ let group: TestGroup;
 let redis: Redis;
 
 beforeAll(async () => {
-  group = await startGroup({ witness: true, requirepass: 'open sesame', appendonly: true });
+  group = await startGroup({ witness: true, requirepass: 'open sesame', appendonly: true, ...detectsFailures });
   redis = new Redis(group.url, { maxRetriesPerRequest: null }).on('error', () => undefined);
 });
 afterAll(async () => {

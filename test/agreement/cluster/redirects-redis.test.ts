@@ -12,6 +12,7 @@ import type { ClusterNode } from '../../../src/cluster/cluster-node.ts';
 import { myself } from '../../../src/cluster/state.ts';
 import { CommandFlag } from '../../../src/commands/table/command.ts';
 import { SlotAnswer, SlotInput, decideSlot, slotErrorText, slotInputOf } from '../../../src/door/slot-decision.ts';
+import { neverSuspects } from '../../cluster/mixed-cluster.ts';
 import { claimPort } from '../../support/free-port.ts';
 import { hasRedis, hasReference } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
@@ -45,7 +46,7 @@ function slotOf(key: string): number {
 async function start(epoch: number): Promise<Member> {
   const busPort = await claimPort();
   const config = {
-    'cluster-enabled': 'yes', 'cluster-port': String(busPort), 'cluster-node-timeout': '2000', 'cluster-require-full-coverage': 'no',
+    'cluster-enabled': 'yes', 'cluster-port': String(busPort), ...neverSuspects, 'cluster-require-full-coverage': 'no',
     'cluster-replica-no-failover': 'yes', 'repl-diskless-sync-delay': '0',
   };
   const server = await startReference({ config });
@@ -287,8 +288,9 @@ describe.runIf(hasRedis())('beside a real cluster', () => {
   });
 
   test('a member that has failed', async () => {
-    const { first, replica } = members;
+    const { first, second, replica } = members;
     await replica.server.kill();
+    for (const { client } of [first, second]) await client.call('CONFIG', 'SET', 'cluster-node-timeout', 2000);
     await until('the replica is marked', () => answers(first.client, 'slave,fail,', 'CLUSTER', 'NODES'), 30_000);
     const ours = await readMember('first', true);
     expect(healthOf(await ours.call('CLUSTER', 'SHARDS'))).toEqual(healthOf(await first.client.callRaw('CLUSTER', 'SHARDS')));
