@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { startCluster } from '../../src/testing/library.ts';
 import type { TestServer } from '../../src/testing/library.ts';
-import { neverSuspects } from '../cluster/mixed-cluster.ts';
 import { isLong } from '../support/long-run.ts';
 import { until } from '../support/until.ts';
 
@@ -53,7 +52,7 @@ test.runIf(isLong)('the others notice when a node dies, hangs, is cut off, and c
 });
 
 test('a replica takes over, slots move with their keys, and a replica that is cut off gets nothing', async () => {
-  await using cluster = await startCluster({ primaries: 2, replicas: 1, requirepass: 'secret', ...neverSuspects });
+  await using cluster = await startCluster({ primaries: 2, replicas: 1, requirepass: 'secret' });
   const [first, second, copy] = cluster.nodes as [TestServer, TestServer, TestServer, TestServer];
   await first.command('SET', '{b}1', 'x');
   await cluster.failOver(copy);

@@ -1,7 +1,6 @@
 /** Samples of requests, and what `tessera doctor` names first. On a busy host that is the lack of CPU time. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
-import { neverSuspects } from '../cluster/mixed-cluster.ts';
 import { causeMsAt, doctor, latencyAt } from '../e2e/server/latency-readings.ts';
 import { longScript } from '../group/incidents.ts';
 import type { RespClient } from '../support/resp-client.ts';
@@ -62,7 +61,7 @@ test('doctor names a script that does not end, and the rights that its user lack
 });
 
 test('doctor examines every node of a cluster', async () => {
-  await using cluster = await TestCluster.start({ primaries: 3, ...neverSuspects, 'latency-target': 0 });
+  await using cluster = await TestCluster.start({ primaries: 3, 'latency-target': 0 });
   const [first, , last] = cluster.startupNodes.map(({ host, port }) => `${host}:${port}`);
   await cluster.nodes[2]!.command('CONFIG', 'SET', 'maxmemory', '1');
   expect(await doctor(first!)).toMatchObject({
