@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import { checkServerIdentity, connect as connectTls } from 'node:tls';
 import { encodeWords } from '../protocol/encode-request.ts';
 import { Connection } from './connection.ts';
+import { expectIdentity, type Identity } from './identity.ts';
 import { Refusal } from './link-errors.ts';
 import { ErrorReply, keepingSink, type Value } from './move/resp-reader.ts';
 import { reasonOf } from './reason.ts';
@@ -30,6 +31,8 @@ export interface Access {
     readonly anyName?: boolean;
   };
   readonly login?: { readonly user: string | undefined; readonly password: string };
+  /** Who has to answer. Every kind of connection checks that after the login. */
+  readonly identity?: Identity | undefined;
   /** How long the node may be silent while a reply is due; 0 for any time. */
   readonly silenceMsMax?: number;
   /** Whether strings in replies come as Buffers, as keys that are no UTF-8 need. */
@@ -57,12 +60,13 @@ export class Client extends Connection {
     this.#returnsBuffers = returnsBuffers;
   }
 
-  /** Resolves with a client that is connected and logged in. Rejects with the reason if that fails. */
+  /** Resolves with a client that is connected to the node meant, and logged in. Rejects with the reason if not. */
   static async connect(address: Address, access: Access = {}): Promise<Client> {
     const client = new Client(openSocket(address, access), access);
     const { login } = access;
     try {
       if (login !== undefined) await client.call(...authWords(login));
+      await expectIdentity(access.identity, (...words) => client.call(...words));
     } catch (error) {
       client.close();
       throw error;
@@ -123,8 +127,9 @@ export function isErrorReply(error: unknown): error is Error {
  * Returns how to get into the members of a cluster that a first node has named. They are known by IP addresses, which certificates
  * rarely name, so a certificate of the given authority is enough, as among the nodes. The system's authorities vouch for names only.
  */
-export function memberAccess(access: Access): Access {
-  return access.tls?.caFile === undefined ? access : { ...access, tls: { ...access.tls, anyName: true } };
+export function memberAccess(access: Access, identity: Identity | undefined): Access {
+  const { tls } = access;
+  return { ...access, identity, ...(tls?.caFile === undefined ? {} : { tls: { ...tls, anyName: true } }) };
 }
 
 export function openSocket(address: Address, { tls }: Access): Socket {

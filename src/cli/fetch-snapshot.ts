@@ -8,6 +8,7 @@ import { encodeRequest } from '../protocol/encode-request.ts';
 import { Payload } from '../protocol/payload.ts';
 import { openSocket } from './connect.ts';
 import type { Access, Address } from './connect.ts';
+import { expectIdentity } from './identity.ts';
 import { reasonOf } from './reason.ts';
 import { writeOutput } from './standard-streams.ts';
 import { CommandError } from './usage.ts';
@@ -17,8 +18,6 @@ export interface SnapshotRequest {
   readonly access: Access;
   readonly path: string;
   readonly signal: AbortSignal;
-  /** The id of the cluster node that has to answer at the address. */
-  readonly nodeId?: string;
   /** Called with the size of each piece that has been written. */
   readonly onBytes?: (count: number) => void;
   /** Called with what a complete snapshot lacks. */
@@ -80,7 +79,7 @@ export async function streamSnapshot(request: Omit<SnapshotRequest, 'path'>): Re
   return { bytes, sha256: hash.digest('hex') };
 }
 
-async function* snapshotPieces({ from, access, signal, nodeId, warn }: Omit<SnapshotRequest, 'path'>): AsyncGenerator<Buffer> {
+async function* snapshotPieces({ from, access, signal, warn }: Omit<SnapshotRequest, 'path'>): AsyncGenerator<Buffer> {
   signal.throwIfAborted();
   const source = new Source(openSocket(from, access));
   const close = (): void => source.close();
@@ -88,10 +87,7 @@ async function* snapshotPieces({ from, access, signal, nodeId, warn }: Omit<Snap
   try {
     const { login } = access;
     if (login !== undefined) await source.ask('AUTH', ...(login.user === undefined ? [] : [login.user]), login.password);
-    if (nodeId !== undefined) {
-      await source.ask('CLUSTER', 'MYID');
-      if (await source.line() !== nodeId) throw new CommandError('another node answers at its address');
-    }
+    await expectIdentity(access.identity, (...words) => source.text(...words));
     for (const words of [['capa', 'eof'], ['rdb-only', '1']]) {
       await source.ask('REPLCONF', ...words).catch((error: unknown) => {
         // Servers that do not know one of these options go on without it.
@@ -133,6 +129,16 @@ export class Source {
       // Empty lines are only signs of life.
       if (line !== '') return line;
     }
+  }
+
+  /** Does the same for a command whose reply is a bulk string, and resolves with that. */
+  async text(...words: readonly string[]): Promise<string> {
+    const length = Number(/^\$(\d+)$/.exec(await this.ask(...words))?.[1]);
+    if (Number.isNaN(length)) throw new CommandError('what answers there is no server of this kind');
+    let bytes = await this.chunk();
+    while (bytes.length < length + 2) bytes = Buffer.concat([bytes, await this.chunk()]);
+    this.#rest = bytes.subarray(length + 2);
+    return bytes.toString('utf8', 0, length);
   }
 
   send(bytes: Buffer): void {

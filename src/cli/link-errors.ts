@@ -6,6 +6,13 @@ export class LinkError extends Error {}
 /** The other end has closed the connection before its first reply, as a port for TLS does, and a server that is just stopping. */
 export class EarlyClose extends LinkError {}
 
+/** The server at an address is not the one that is meant. */
+export class WrongNode extends LinkError {
+  constructor() {
+    super('another node answers at its address');
+  }
+}
+
 /** The server has answered with an error. */
 export class Refusal extends Error {
   override readonly name = 'ReplyError';

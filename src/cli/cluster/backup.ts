@@ -70,7 +70,7 @@ async function fetchAll(fleet: Fleet, primaries: readonly Member[], directory: s
     const file = `${stampOf(createdAt)}-${node.id}.rdb`;
     try {
       const path = join(directory, file);
-      const { bytes, sha256 } = await fetchSnapshot({ ...await fleet.routeTo(node), path, nodeId: node.id, signal, onBytes, warn });
+      const { bytes, sha256 } = await fetchSnapshot({ ...await fleet.routeTo(node), path, signal, onBytes, warn });
       fleet.report.progress(`Received ${formatAmount(bytes)} from ${node.name}`);
       return [{ file, node: node.name, server: node.figures.server, slots: node.slots, bytes, sha256 }];
     } catch (error) {

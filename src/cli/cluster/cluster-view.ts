@@ -80,6 +80,9 @@ export interface ClusterView {
   readonly problems: readonly string[];
 }
 
+/** Why a node with the flag `noaddr` cannot be asked. */
+export const noAddress = 'another node has taken its address';
+
 /** A sentence names at most this many ranges of slots. */
 const rangesToldMax = 3;
 
@@ -111,13 +114,18 @@ export function addressText(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
+/** Returns what people call a node: its address, or the beginning of its id if it has none. */
+export function nameOf({ id, host, port }: Pick<NodeLine, 'id' | 'host' | 'port'>): string {
+  return host === '' ? id.slice(0, 8) : addressText(host, port);
+}
+
 function viewNode(line: NodeLine, answers: Collected['answers']): NodeView {
-  const { id, host, port, primaryId, epoch, slots } = line;
+  const { id, primaryId, epoch, slots } = line;
   const answer = answers.get(id);
   const inSyncIds = inSyncIdsOf(answers.get(primaryId ?? id)) ?? inSyncIdsOf(answer);
   return {
     id,
-    address: addressText(host, port),
+    address: nameOf(line),
     role: line.flags.includes('slave') ? 'replica' : isWitness(line) ? 'witness' : 'primary',
     ...(primaryId === undefined ? {} : { primaryId }),
     state: stateOf(line.flags, answer),
@@ -200,7 +208,7 @@ function nodeProblem({ state, address, failure, figures }: NodeView): string[] {
   if (state === 'failed') return [`${address} has failed${isSilent ? reason : ', say the others; it answers, though'}`];
   if (state === 'suspected') return [`${address} may have failed${isSilent ? reason : ', says a node; it answers, though'}`];
   if (state === 'joining') return [`${address} is just joining`];
-  if (state === 'no address') return [`where ${address} is now is not known`];
+  if (state === 'no address') return [`${address} cannot be reached: ${noAddress}`];
   return [`${address} does not answer${reason}`];
 }
 
@@ -238,10 +246,7 @@ function owners(lines: readonly NodeLine[]): (string | undefined)[] {
 }
 
 function movesOf({ lines, answers }: Collected): Move[] {
-  const nameOf = (id: string): string => {
-    const line = lines.find((one) => one.id === id);
-    return line === undefined ? id.slice(0, 8) : addressText(line.host, line.port);
-  };
+  const named = (id: string): string => nameOf(lines.find((one) => one.id === id) ?? { id, host: '', port: 0 });
   const answered = [...answers.entries()].flatMap(([id, answer]) => ('failure' in answer ? [] : [{ id, ...answer }]));
   const whole = new Map(answered.flatMap(({ migrations }) => migrations).map((job) => [job.name, job]));
   const opened = new Map<string, { readonly from: string; readonly to: string; readonly seen: Map<number, string> }>();
@@ -254,11 +259,11 @@ function movesOf({ lines, answers }: Collected): Move[] {
     }
   }
   return [
-    ...[...whole.values()].map((job) => ({ slots: job.ranges, from: nameOf(job.sourceId), to: nameOf(job.targetId), stage: job.state })),
+    ...[...whole.values()].map((job) => ({ slots: job.ranges, from: named(job.sourceId), to: named(job.targetId), stage: job.state })),
     ...[...opened.values()].flatMap(({ from, to, seen }) => {
       const stages = new Map([['to', 'open at the source only'], ['from', 'open at the target only']]);
       const byStage = Map.groupBy(seen.keys(), (slot) => stages.get(seen.get(slot)!) ?? 'key by key');
-      return [...byStage].map(([stage, slots]) => ({ slots: rangesOf(slots), from: nameOf(from), to: nameOf(to), stage }));
+      return [...byStage].map(([stage, slots]) => ({ slots: rangesOf(slots), from: named(from), to: named(to), stage }));
     }),
   ];
 }

@@ -1,7 +1,7 @@
 /** Asks the nodes of a cluster for what `tessera cluster status` shows. They may be servers of any kind. */
 import { existsSync, readFileSync } from 'node:fs';
 import { healthOf } from '../../health/health.ts';
-import { addressText } from './cluster-view.ts';
+import { addressText, noAddress } from './cluster-view.ts';
 import type { Collected, NodeAnswer } from './cluster-view.ts';
 import { isErrorReply, memberAccess, withClient } from '../connect.ts';
 import type { Access, Address, Client } from '../connect.ts';
@@ -64,12 +64,14 @@ async function askSeed({ address, access }: Seed): Promise<Pick<Collected, 'line
 
 async function askNode(line: NodeLine, base: Seed, seeds: readonly Seed[]): Promise<NodeAnswer> {
   const { host, port, flags } = line;
-  if (flags.includes('noaddr')) return { failure: 'its address is not known' };
+  if (flags.includes('noaddr')) return { failure: noAddress };
   const known = isMyself(line)
     ? base
     : seeds.find(({ id, address }) => id === line.id || (!('socketPath' in address) && address.host === host && address.port === port));
+  const identity = { is: 'node', id: line.id } as const;
+  const access = known === undefined ? memberAccess(base.access, identity) : { ...known.access, identity };
   try {
-    return await withClient(known?.address ?? { host, port }, known?.access ?? memberAccess(base.access), answersOf);
+    return await withClient(known?.address ?? { host, port }, access, answersOf);
   } catch (error) {
     return { failure: reasonOf(error) };
   }

@@ -4,6 +4,7 @@
  */
 import type { Environment } from '../line/command.ts';
 import { interruptible } from '../interrupt.ts';
+import { WrongNode } from '../link-errors.ts';
 import { readLocalMembers } from '../local/local-nodes.ts';
 import type { Terminal } from '../terminal.ts';
 import { type Access, type Address, withClient } from '../connect.ts';
@@ -65,8 +66,12 @@ async function hostPortOf(address: Address, access: Access): Promise<HostPort> {
   const lines = await withClient(address, access, (client) => client.text('CLUSTER', 'NODES')).catch((error: unknown) => {
     throw new CommandError(`${address.socketPath}: ${reasonOf(error)}`, { cause: error });
   });
-  const { host, port } = parseNodeLines(lines).find(isMyself)!;
-  return { host: host || '127.0.0.1', port };
+  const { id, host, port } = parseNodeLines(lines).find(isMyself)!;
+  const own = { host: host || '127.0.0.1', port };
+  await withClient(own, { ...access, identity: { is: 'node', id } }, async () => {}).catch((error: unknown) => {
+    if (error instanceof WrongNode) throw new CommandError(`${address.socketPath}: ${error.message}`);
+  });
+  return own;
 }
 
 async function makePlan(fleet: Fleet, { task, isDryRun }: FleetRequest, setting: RestartSetting): Promise<Plan> {

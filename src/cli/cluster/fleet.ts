@@ -1,5 +1,5 @@
 /**
- * The connections to the members of a cluster, and the waits for them. Every connection proves by CLUSTER MYID whom it has reached, so
+ * The connections to the members of a cluster, and the waits for them. Every connection proves whom it has reached, so
  * no command goes to the wrong node when addresses change, or when a name stands for several nodes.
  */
 import { setTimeout as delay } from 'node:timers/promises';
@@ -7,7 +7,7 @@ import { splitShardsIn } from '../../health/cluster-problems.ts';
 import { healthOf } from '../../health/health.ts';
 import { needsRepair } from '../../health/problem.ts';
 import { plural } from '../amounts.ts';
-import { addressText } from './cluster-view.ts';
+import { addressText, nameOf, noAddress } from './cluster-view.ts';
 import { Client, isErrorReply, memberAccess, withClient } from '../connect.ts';
 import type { Access, Reply, Word } from '../connect.ts';
 import { figuresOf } from './node-figures.ts';
@@ -229,7 +229,9 @@ export class Fleet {
     const place = { host: line.host || (this.#given.get(line.id)?.host ?? ''), port: line.port, busPort: line.busPort, name: this.#nameOf(line) };
     try {
       // A host that is gone would cost each look the whole time for an answer.
-      if (line.flags.includes('fail')) throw new Error('the cluster has declared it failed');
+      if (line.flags.includes('fail')) {
+        throw new Error(line.flags.includes('noaddr') ? noAddress : 'the cluster has declared it failed');
+      }
       const client = await this.#client(line, 'state');
       const [nodes, state, figures] = await Promise.all([client.text('CLUSTER', 'NODES'), client.text('CLUSTER', 'INFO'), client.text('INFO')]);
       const [view, info] = [parseNodeLines(nodes, state), parseInfo(figures)];
@@ -257,14 +259,16 @@ export class Fleet {
     const known = this.#links.get(key)?.client;
     if (known?.isOpen === true) return known;
     const given = this.#given.get(node.id);
+    const identity = { is: 'node', id: node.id } as const;
+    const own = { from: { host: node.host, port: node.port }, access: memberAccess(this.access, identity) };
     const routes: Route[] = [
-      ...(given === undefined ? [] : [{ from: given, access: this.access }]),
-      ...(node.host === '' ? [] : [{ from: { host: node.host, port: node.port }, access: memberAccess(this.access) }]),
+      ...(given === undefined ? [] : [{ from: given, access: { ...this.access, identity } }]),
+      ...(node.host === '' ? [] : [own]),
     ];
-    let failure: unknown = new Error('its address is not known');
+    let failure: unknown = new Error(noAddress);
     for (const route of routes) {
       try {
-        const client = await connectTo(node.id, route, purpose);
+        const client = await connectTo(route, purpose);
         // Another caller may have connected meanwhile.
         if (this.#links.get(key)?.client.isOpen === true) client.close();
         else this.#links.set(key, { client, route });
@@ -277,8 +281,7 @@ export class Fleet {
   }
 
   #nameOf({ id, host, port }: Peer): string {
-    const known = host || this.#given.get(id)?.host;
-    return known === undefined ? id.slice(0, 8) : addressText(known, port);
+    return nameOf({ id, host: host || (port > 0 ? this.#given.get(id)?.host ?? '' : ''), port });
   }
 }
 
@@ -290,15 +293,9 @@ export function ignoring(pattern: RegExp): (error: unknown) => undefined {
   };
 }
 
-async function connectTo(id: string, { from, access }: Route, purpose: Purpose): Promise<Client> {
+async function connectTo({ from, access }: Route, purpose: Purpose): Promise<Client> {
   const client = await Client.connect(from, { ...access, ...purposes[purpose] });
-  try {
-    if (await client.text('CLUSTER', 'MYID') !== id) throw new Error('another node answers at its address');
-    // A node with cluster-forward then answers for itself alone. Servers that do not know this never forward.
-    await client.call('CLIENT', 'CAPA', 'redirect').catch(() => undefined);
-    return client;
-  } catch (error) {
-    client.close();
-    throw error;
-  }
+  // A node with cluster-forward then answers for itself alone. Servers that do not know this never forward.
+  await client.call('CLIENT', 'CAPA', 'redirect').catch(() => undefined);
+  return client;
 }

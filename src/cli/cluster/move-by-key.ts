@@ -32,7 +32,11 @@ export async function moveByKey(fleet: Fleet, pair: Pair, slots: readonly number
     for (let left = batch; left.length > 0;) {
       const keys = await fleet.pipeline(from, left.map((slot) => ['CLUSTER', 'GETKEYSINSLOT', String(slot), String(keysPerMigrate)])) as Buffer[][];
       left = left.filter((_, index) => keys[index]!.length > 0);
-      for (const some of keys) if (some.length > 0) await fleet.call(from, ...migrate, ...some);
+      for (const some of keys.filter(({ length }) => length > 0)) {
+        // MIGRATE gives the keys to whoever has the address. This fails if that is no longer the target.
+        await fleet.call(to, 'CLUSTER', 'MYID');
+        await fleet.call(from, ...migrate, ...some);
+      }
       fleet.report.heartbeat(`  ${at} of ${plural(slots.length, 'slot')} are on ${to.name}`);
     }
     await announceOwner(fleet, pair, batch);

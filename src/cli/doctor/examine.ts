@@ -9,7 +9,8 @@ import { isGrowing, needsSurvey } from '../../health/resources/memory.ts';
 import { hasQueues } from '../../health/resources/queues.ts';
 import type { Watch } from '../../health/watch.ts';
 import { parseAddress } from '../arguments.ts';
-import { type Client, type Endpoint, memberAccess, withClient } from '../connect.ts';
+import { Client, type Endpoint, memberAccess } from '../connect.ts';
+import { inGroup } from '../identity.ts';
 import { LinkError } from '../link-errors.ts';
 import { firstContact, firstContactReason, reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
@@ -76,8 +77,11 @@ function adviceFor(reason: string): string {
   return reason.includes('nothing came') ? '. Look for CLIENT PAUSE ALL, or a process that is stopped.' : '';
 }
 
-function ask<Result>({ address, access }: Server, use: (client: Client) => Promise<Result>): Promise<Result> {
-  return withClient(address, { ...access, silenceMsMax }, use);
+/** A node that is BUSY cannot tell its id, and is the one that most needs to be examined. */
+async function ask<Result>({ address, access }: Server, use: (client: Client) => Promise<Result>): Promise<Result> {
+  const client = await Client.connect(address, { ...access, silenceMsMax }).catch(ignoreBusy)
+    ?? await Client.connect(address, { ...access, silenceMsMax, identity: undefined });
+  return await use(client).finally(() => client.close());
 }
 
 async function otherNodes(client: Client, { access }: Server): Promise<Server[]> {
@@ -85,7 +89,8 @@ async function otherNodes(client: Client, { access }: Server): Promise<Server[]>
   if (!isInCluster(fieldsOf(info))) return [];
   return membersOf(await client.text('CLUSTER', 'NODES'))
     .filter(({ flags }) => !flags.some((flag) => ['myself', 'handshake', 'noaddr', 'fail'].includes(flag)))
-    .map(({ address, ip, hostname, port }) => ({ name: address, address: { host: hostname || ip, port }, access: memberAccess(access) }));
+    .map(({ id, address, ip, hostname, port }) =>
+      ({ name: address, address: { host: hostname || ip, port }, access: memberAccess(access, { is: 'node', id }) }));
 }
 
 async function examineAt(client: Client, server: Server, seconds: number): Promise<Examined> {
@@ -131,7 +136,8 @@ function ignoreBusy(error: Error): undefined {
 function keyHolder(server: Server, group: GroupState | undefined): Server {
   const isWitness = group?.members.some(({ address, role }) => address === group.myself && role === 'witness');
   if (!isWitness || !group?.primary) return server;
-  return { name: group.primary, address: parseAddress(group.primary), access: memberAccess(server.access) };
+  const access = memberAccess(server.access, inGroup(group.members, group.primary));
+  return { name: group.primary, address: parseAddress(group.primary), access };
 }
 
 function isInCluster(info: Watch['info']): boolean {

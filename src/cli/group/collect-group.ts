@@ -4,6 +4,7 @@ import { filesDiffer, needsRepair, type Problem, tlsFilesUnusable } from '../../
 import { parseAddress } from '../arguments.ts';
 import { type Seed, seedName } from '../cluster/collect-cluster.ts';
 import { type Access, type Address, isErrorReply, memberAccess } from '../connect.ts';
+import { inGroup } from '../identity.ts';
 import { readLocalNodes } from '../local/local-nodes.ts';
 import { figuresOf, type NodeFigures } from '../cluster/node-figures.ts';
 import { firstContact, firstContactReason, reasonOf, wrongPassword } from '../reason.ts';
@@ -61,8 +62,12 @@ export async function contact(seeds: readonly Seed[]): Promise<Contact> {
 }
 
 /** Returns how to reach a member. The contact is reached as before, since its name in the list may not be known here. */
-export function wayTo(member: string, { address, access, answer }: Contact): readonly [Address, Access] {
-  return member === answer.group.myself ? [address, access] : [parseAddress(member), memberAccess(access)];
+export function wayTo(
+  member: string, { address, access, answer }: Contact, members = answer.group.members,
+): readonly [Address, Access] {
+  const identity = inGroup(members, member);
+  if (member === answer.group.myself) return [address, { ...access, identity }];
+  return [parseAddress(member), memberAccess(access, identity)];
 }
 
 /** Throws CommandError if the group has no primary. */
@@ -71,10 +76,11 @@ export async function findPrimary(seeds: readonly Seed[]): Promise<Primary> {
 }
 
 export function primaryOf(first: Contact): Primary {
-  const { primary, error } = first.answer.group;
+  const { primary, error, myself, members } = first.answer.group;
   if (primary === null) throw new CommandError(`the group has no primary: ${error}`);
   const [address, access] = wayTo(primary, first);
-  return { name: primary, address, access };
+  // The address that the user has given may be a load balancer's, and lead to another member each time.
+  return { name: primary, address, access: primary === myself ? { ...access, identity: inGroup(members) } : access };
 }
 
 /** Members' own problems with the `ignored` codes are left out. */

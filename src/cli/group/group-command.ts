@@ -47,10 +47,10 @@ async function changeGroup(request: ChangeRequest, terminal: Terminal): Promise<
       throw new CommandError(`${words.join(' ')} on ${primary}: ${reasonOf(failure)}`, { cause: failure });
     },
   );
-  const staying = members
-    .filter((member) => request.action !== 'remove' || member.address !== request.member)
-    .map((member) => wayTo(member.address, first));
-  const seeds = staying.map(([where, how]) => ({ address: where, access: how }));
+  const staying = members.filter((member) => request.action !== 'remove' || member.address !== request.member);
+  const seeds = staying
+    .map((member) => wayTo(member.address, first, staying))
+    .map(([where, how]) => ({ address: where, access: how }));
   const endMs = performance.now() + (members.every(({ isReachable }) => isReachable) ? settlingMsMax : 0);
   let status = await collectGroup(seeds);
   while (request.action === 'failover' && !status.isWell && performance.now() < endMs)

@@ -59,13 +59,17 @@ function planBackup({ path, replaces }: BackupTask, { name, address, access }: P
   };
 }
 
-async function planRestore(task: RestoreTask, { address, access }: Primary, report: Report, signal: AbortSignal): Promise<Plan> {
+async function planRestore(task: RestoreTask, primary: Primary, report: Report, signal: AbortSignal): Promise<Plan> {
+  const { name, address, access } = primary;
   const { path, existingKeys, settings: mode } = task;
   report.progress(`Checking ${path}`);
   const { directory, parts } = await readBackup(path, signal);
   const contents: Contents[] = [];
   for (const part of parts) contents.push(await survey(directory, part, signal, false));
-  const keyCount = figuresOf((await askGroup(address, access)).info).keys;
+  const { info } = await askGroup(address, access).catch((error: unknown) => {
+    throw new CommandError(`${name}: ${reasonOf(error)}`, { cause: error });
+  });
+  const keyCount = figuresOf(info).keys;
   if (keyCount > 0 && existingKeys === 'refuse') {
     throw new CommandError(`the group has ${plural(keyCount, 'key')}: say with --keep or --replace what becomes of those that the backup has too`);
   }

@@ -13,6 +13,7 @@ import { isErrorReply, withClient } from '../connect.ts';
 import type { Plan, Report } from '../cluster/report.ts';
 import { journalPath, type KeptJournal, readJournal, restartedText, stopWithJournal } from '../cluster/restart-journal.ts';
 import { startLocal, startStopped } from '../cluster/restart.ts';
+import { WrongNode } from '../link-errors.ts';
 import { type LocalNode, readLocalNodes } from '../local/local-nodes.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
@@ -83,14 +84,13 @@ async function restartMember(
   const { runId, figures } = before;
   signal.throwIfAborted();
   await withClient(address, { ...access, silenceMsMax: timeoutMs }, async (client) => {
-    if (!(await client.text('INFO', 'group')).includes(`group_myself:${name}\r`)) throw new CommandError(`another member answers in the place of ${name}: name a member, and no load balancer`);
     await stopWithJournal(kept, name, runId ?? '', async () => {
       await client.call('SHUTDOWN').catch((error: unknown) => {
         // A member that stops closes the connection instead of answering.
         if (isErrorReply(error)) throw new CommandError(`${name} does not stop: ${reasonOf(error)}`, { cause: error });
       });
     });
-  });
+  }).catch(failingAt(name));
   report.progress(`Stopped ${name}`);
   if (local !== undefined) await startLocal(local, figures!.processId, timeoutMs);
   const after = await untilWell(restart, [...seeds.values()], ({ members }) => {
@@ -107,7 +107,7 @@ async function checkFiles(report: Report, name: string, { address, access }: See
   const { error } = await withClient(address, access, async (client) => JSON.parse(await client.text('GROUP', 'DIFF')) as FilesReport)
     .catch(() => ({ error: '' }));
   // GROUP DIFF has checked the TLS files anew, also on a member that has its own settings.
-  const info = await withClient(address, access, (client) => client.text('INFO', 'group'));
+  const info = await withClient(address, access, (client) => client.text('INFO', 'group')).catch(failingAt(name));
   const tlsError = /^group_tls_files_error:(.+)/m.exec(info)?.[1];
   if (tlsError !== undefined) {
     throw new CommandError(`${name} cannot use its TLS files, so it would not come back: ${tlsError}`);
@@ -115,6 +115,15 @@ async function checkFiles(report: Report, name: string, { address, access }: See
   if (error === '') return;
   if (!unknownName.test(error)) throw new CommandError(`${name} cannot read its files, so it would not start again: ${error}`);
   report.note(`${name} starts again only if the installed version knows what the running one does not, and the rest of its files is unchecked: ${error}`);
+}
+
+/** Returns a handler that names the member whose connection has failed. */
+function failingAt(name: string): (error: unknown) => never {
+  return (error) => {
+    if (error instanceof CommandError) throw error;
+    const advice = error instanceof WrongNode ? '; name a member, and no load balancer' : '';
+    throw new CommandError(`${name}: ${reasonOf(error)}${advice}`, { cause: error });
+  };
 }
 
 /** Waits until the group is well and `findMore` finds nothing. The time does not count while a member loads data. */

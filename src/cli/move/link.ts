@@ -1,6 +1,7 @@
 /** A connection for copying keys: it carries many commands at a time, and fails when the server cannot serve for now. */
 import { type Access, type Address, authWords, openSocket } from '../connect.ts';
 import { Connection } from '../connection.ts';
+import { expectIdentity } from '../identity.ts';
 import { LinkError, Refusal } from '../link-errors.ts';
 import { bytesOf, commandText, ErrorReply, type Sink, type Value } from './resp-reader.ts';
 
@@ -21,6 +22,7 @@ export class Link extends Connection {
     const link = new Link(openSocket(address, access).setTimeout(connectMsMax), openSink);
     try {
       if (access.login !== undefined) await link.call(...authWords(access.login).map(bytesOf));
+      await expectIdentity(access.identity, (...words) => link.call(...words));
       // Reading every key would otherwise make a cache forget which ones are in use. Servers before Redis 7.2 refuse NO-TOUCH.
       await link.ask([['CLIENT', 'SETNAME', clientName], ['CLIENT', 'NO-TOUCH', 'ON']]);
       if (db !== 0) await link.call('SELECT', String(db));

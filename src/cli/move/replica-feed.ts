@@ -7,6 +7,7 @@ import { Payload } from '../../protocol/payload.ts';
 import { openSocket } from '../connect.ts';
 import { Refusal, Source } from '../fetch-snapshot.ts';
 import { reasonOf } from '../reason.ts';
+import { expectIdentity } from '../identity.ts';
 import { LinkError } from '../link-errors.ts';
 import { RespReader, type Value } from './resp-reader.ts';
 import { type Node, type Side, StartOver } from './side.ts';
@@ -143,6 +144,10 @@ export class ReplicaFeed {
       throw error;
     });
     if (access.login !== undefined) await ask('AUTH', ...(access.login.user === undefined ? [] : [access.login.user]), access.login.password);
+    await expectIdentity(access.identity, (...words) => source.text(...words)).catch((error: unknown) => {
+      // A node that refuses for now, as a busy one does, has proved nothing.
+      throw error instanceof Refusal ? new LinkError(error.message) : error;
+    });
     // Without acknowledgements the source would send no stream, or end the link.
     const capabilities = await ask('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
     if (capabilities instanceof Refusal) return capabilities;

@@ -5,6 +5,7 @@
 import { fromBytes } from '../../base/text-file.ts';
 import { findOption } from '../../config/options.ts';
 import type { SavedSettings } from '../../persistence/rdb/saved-settings.ts';
+import { nameOf, noAddress } from '../cluster/cluster-view.ts';
 import { type Client, isErrorReply, memberAccess, withClient } from '../connect.ts';
 import { reasonOf } from '../reason.ts';
 import { isMyself, parseNodeLines, parsePairs } from '../replies.ts';
@@ -49,11 +50,7 @@ export async function restoreSettings(restore: SettingsRestore): Promise<number>
   };
   await withClient(address, access, async (client) => {
     await restoreAt(client);
-    // Each node of a cluster has users of its own.
-    const nodes = info.get('cluster_enabled') === '1' ? parseNodeLines(await client.text('CLUSTER', 'NODES')) : [];
-    for (const { host, port } of nodes.filter((node) => !isMyself(node))) {
-      await withClient({ host, port }, memberAccess(access), restoreAt).catch((error: unknown) => failures.add(`${host}:${port}: ${reasonOf(error)}`));
-    }
+    for (const failure of await atOtherNodes(restore, client, restoreAt)) failures.add(failure);
   }).catch((error: unknown) => failures.add(reasonOf(error)));
 
   const advice = info.has('group_state') ? '' : '. ACL SAVE or CONFIG REWRITE keeps them beyond a restart';
@@ -66,8 +63,36 @@ export async function restoreSettings(restore: SettingsRestore): Promise<number>
   return restored.size;
 }
 
+/** Throws CommandError if `restoreSettings` would, once the keys are loaded, because a node does not answer. */
+export async function expectAllNodes(restore: SettingsRestore): Promise<void> {
+  if (!needsAllNodes(restore) || restore.info.get('cluster_enabled') !== '1') return;
+  const { address, access } = restore;
+  const [failure] = await withClient(address, access, (first) => atOtherNodes(restore, first, async () => {}))
+    .catch((error: unknown) => [reasonOf(error)]);
+  if (failure !== undefined) throw new CommandError(`--settings replace has to reach every node, but ${failure}`);
+}
+
+export function needsAllNodes(settings: Pick<SettingsRestore, 'saved' | 'mode'>): boolean {
+  return settings.mode === 'replace' && usersIn(settings).size > 0;
+}
+
+/** Each node of a cluster has users of its own. Resolves with the failures. */
+async function atOtherNodes(
+  { access, info }: SettingsRestore, first: Client, use: (client: Client) => Promise<void>,
+): Promise<string[]> {
+  const nodes = info.get('cluster_enabled') === '1' ? parseNodeLines(await first.text('CLUSTER', 'NODES')) : [];
+  const failures: string[] = [];
+  for (const node of nodes.filter((line) => !isMyself(line) && !line.flags.includes('handshake'))) {
+    const { id, host, port } = node;
+    const fail = (error: unknown): void => void failures.push(`${nameOf(node)}: ${reasonOf(error)}`);
+    if (host === '') fail(new Error(noAddress));
+    else await withClient({ host, port }, memberAccess(access, { is: 'node', id }), use).catch(fail);
+  }
+  return failures;
+}
+
 /** Returns the lines by `user NAME` and `role NAME`. */
-function usersIn({ saved }: SettingsRestore): Map<string, string> {
+function usersIn({ saved }: Pick<SettingsRestore, 'saved'>): Map<string, string> {
   const byName = Map.groupBy(saved.flatMap(({ users }) => users), nameIn);
   return new Map([...byName].filter(([name]) => name !== 'user default').map(([name, [line]]) => [name, line!]));
 }

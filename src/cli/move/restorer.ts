@@ -8,6 +8,7 @@ import { slotTag } from '../../base/slot-tags.ts';
 import type { RdbFile, RdbKey } from '../../persistence/rdb/rdb-file.ts';
 import type { SavedSettings } from '../../persistence/rdb/saved-settings.ts';
 import { plural } from '../amounts.ts';
+import { WrongNode } from '../link-errors.ts';
 import { firstContactReason } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import { Evictions } from './evictions.ts';
@@ -15,7 +16,7 @@ import { define, indexesOf, isDictionary, shownName, writeIndex } from './indexe
 import type { Endpoint } from '../connect.ts';
 import { Pace } from './pace.ts';
 import { ErrorReply, pairsIn } from './resp-reader.ts';
-import { restoreSettings } from './restore-settings.ts';
+import { expectAllNodes, restoreSettings } from './restore-settings.ts';
 import type { SettingsMode } from '../arguments.ts';
 import { type Route, Side, StartOver } from './side.ts';
 import { inPieces } from './spool.ts';
@@ -76,6 +77,7 @@ export class Restorer {
       const { info } = target;
       const evictions = await Evictions.fromNow(target);
       await restorer.#prepare();
+      if (request.settings !== undefined) await expectAllNodes({ ...request, ...request.settings, info });
       await fill(restorer);
       await restorer.flush();
       if (request.isDryRun !== true) await restorer.#refuseLoss(evictions);
@@ -209,6 +211,10 @@ async function open({ name, address, access, routes, signal, note }: RestoreTarg
   });
   if (routes !== undefined || !isMember(named)) return named;
   return await Side.open(endpoint, options).catch((error: Error) => {
+    if ((error.cause as Error | undefined)?.cause instanceof WrongNode) {
+      named.close();
+      throw error;
+    }
     const reason = firstContactReason(error.cause ?? error, access.tls !== undefined);
     note(`not all primaries can be reached (${reason}), so the keys go through ${name}, and evictions on other nodes go unnoticed`);
     return named;

@@ -9,12 +9,13 @@ import { keySlot, SLOT_COUNT } from '../../base/crc16.ts';
 import { groupStateOf } from '../../health/group-state.ts';
 import { type Fields, fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import { parseAddress } from '../arguments.ts';
-import { addressText } from '../cluster/cluster-view.ts';
+import { addressText, noAddress } from '../cluster/cluster-view.ts';
 import { type Access, type Address, type Endpoint, memberAccess } from '../connect.ts';
+import { type Identity, inCluster, inGroup, type SlotRow } from '../identity.ts';
 import { firstContact, firstContactReason } from '../reason.ts';
 import { refuseSentinel } from '../refuse-sentinel.ts';
 import { CommandError } from '../usage.ts';
-import { LinkError, Refusal } from '../link-errors.ts';
+import { LinkError, Refusal, WrongNode } from '../link-errors.ts';
 import { Link, redirectOf } from './link.ts';
 import { commandText, type ErrorReply, type Sink, type Value } from './resp-reader.ts';
 
@@ -40,6 +41,8 @@ interface Layout {
   readonly nodes: readonly Node[];
   /** The other addresses at which the side can be asked. */
   readonly members: readonly Address[];
+  /** What any member of the group or cluster can prove. */
+  readonly identity?: Identity | undefined;
 }
 
 export interface SideOptions {
@@ -74,17 +77,19 @@ export class Side {
   readonly #endpoint: Endpoint;
   readonly #options: SideOptions;
   readonly #members: readonly Address[];
+  readonly #identity: Identity | undefined;
   readonly #owners = new Uint16Array(SLOT_COUNT);
   readonly #links = new Map<Node, Map<number, Promise<Link>>>();
   #isClosed = false;
 
-  private constructor(endpoint: Endpoint, options: SideOptions, { kind, nodes, members }: Layout) {
+  private constructor(endpoint: Endpoint, options: SideOptions, { kind, nodes, members, identity }: Layout) {
     this.name = endpoint.name;
     this.kind = kind;
     this.nodes = nodes;
     this.#endpoint = endpoint;
     this.#options = options;
     this.#members = members;
+    this.#identity = identity;
     for (const [index, node] of nodes.entries()) {
       this.#links.set(node, new Map());
       for (const [first, last] of node.slots) this.#owners.fill(index, first, last + 1);
@@ -110,7 +115,8 @@ export class Side {
 
   /** Returns the same side with links of its own, whose long strings go to other sinks. */
   withSink(openSink: (byteLength: number) => Sink): Side {
-    return new Side(this.#endpoint, { ...this.#options, openSink }, { kind: this.kind, nodes: this.nodes, members: this.#members });
+    const layout = { kind: this.kind, nodes: this.nodes, members: this.#members, identity: this.#identity };
+    return new Side(this.#endpoint, { ...this.#options, openSink }, layout);
   }
 
   /** The nodes, and the others to which redirects have led. */
@@ -256,7 +262,7 @@ export class Side {
     const address = parseAddress(name.startsWith(':') && 'host' in first ? addressText(first.host, Number(name.slice(1))) : name);
     const known = this.usedNodes.find((node) => isDeepStrictEqual(node.address, address));
     if (known !== undefined) return known;
-    const node = { address, access: memberAccess(access), info: new Map(), slots: [] };
+    const node = { address, access: memberAccess(access, this.#identity), info: new Map(), slots: [] };
     this.#links.set(node, new Map());
     return node;
   }
@@ -305,8 +311,9 @@ export class Side {
   async #layout(): Promise<Layout> {
     if (this.#options.routes !== undefined) return await layoutOf(this.#options.routes);
     const { address, access } = this.#endpoint;
-    let attempt = layoutAt(address, access);
-    for (const member of this.#members) attempt = attempt.catch(() => layoutAt(member, memberAccess(access)));
+    const identity = this.#identity;
+    let attempt = layoutAt(address, { ...access, identity });
+    for (const member of this.#members) attempt = attempt.catch(() => layoutAt(member, memberAccess(access, identity)));
     return await attempt;
   }
 }
@@ -329,8 +336,12 @@ export function keyCountsOf(infos: readonly Fields[]): Map<number, KeyCounts> {
 }
 
 async function layoutOf(routes: readonly Route[]): Promise<Layout> {
-  const nodes = await Promise.all(routes.map(async (route) => ({ ...route, info: (await lookAt(route.address, route.access, false)).info })));
-  return { kind: routes[0]!.slots.length > 0 ? 'cluster' : 'server', nodes, members: [] };
+  const nodes = await Promise.all(routes.map(nodeAt));
+  const { address, access, info } = nodes[0]!;
+  // Redirects may lead to further nodes of a cluster.
+  const look = info.get('cluster_enabled') === '1' ? await lookAt(address, access).catch(() => undefined) : undefined;
+  const identity = look?.ranges && inCluster(look.ranges);
+  return { kind: routes[0]!.slots.length > 0 ? 'cluster' : 'server', nodes, members: [], identity };
 }
 
 async function firstLayout({ name, address, access }: Endpoint, electionMs: number): Promise<Layout> {
@@ -347,25 +358,47 @@ async function firstLayout({ name, address, access }: Endpoint, electionMs: numb
 
 async function layoutAt(address: Address, access: Access): Promise<Layout> {
   const { info, ranges } = await lookAt(address, access);
-  const nodeAt = async (at: Address, slots: Node['slots']): Promise<Node> =>
-    ({ address: at, access: memberAccess(access), slots, info: (await lookAt(at, memberAccess(access), false)).info });
+  const primaryAt = (name: string, identity: Identity, slots: Node['slots'], Failure = LinkError): Promise<Node> =>
+    nodeAt({ address: parseAddress(name), access: memberAccess(access, identity), slots }).catch((cause: unknown) => {
+      throw cause instanceof LinkError ? new Failure(`its primary ${name}: ${cause.message}`, { cause }) : cause;
+    });
   const group = groupStateOf(info);
   if (group !== undefined) {
     if (group.primary === null) throw new NoPrimary('the group has no primary');
-    const primary = group.primary === group.myself ? { address, access, info, slots: [] } : await nodeAt(parseAddress(group.primary), [])
-      .catch((error: unknown) => Promise.reject(error instanceof LinkError ? new NoPrimary(`its primary ${group.primary}: ${error.message}`) : error));
-    return { kind: 'group', nodes: [primary], members: group.members.map((member) => parseAddress(member.address)) };
+    const primary = group.primary === group.myself
+      ? nodeOf({ address, access, slots: [] }, info)
+      : await primaryAt(group.primary, inGroup(group.members, group.primary), [], NoPrimary);
+    const members = group.members.map((member) => parseAddress(member.address));
+    return { kind: 'group', nodes: [primary], members, identity: inGroup(group.members) };
   }
-  if (ranges === undefined) return { kind: 'server', nodes: [{ address, access, info, slots: [] }], members: [] };
+  if (ranges === undefined) return { kind: 'server', nodes: [nodeOf({ address, access, slots: [] }, info)], members: [] };
   if (ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0) !== SLOT_COUNT) throw new LinkError('some slots of the cluster have no owner');
   // A node that does not know its own address leaves it out.
   const hostOf = (host: string | null): string => host || ('host' in address ? address.host : '127.0.0.1');
-  const byOwner = Map.groupBy(ranges.toSorted(([a], [b]) => a - b), ([, , [host, port]]) => addressText(hostOf(host), port));
-  const nodes = await Promise.all([...byOwner].map(([owner, own]) => nodeAt(parseAddress(owner), own.map(([first, last]) => [first, last]))));
-  return { kind: 'cluster', nodes, members: nodes.map((node) => node.address) };
+  const byOwner = Map.groupBy(ranges.toSorted(([a], [b]) => a - b), ([, , [host, port, id]]) => `${host} ${port} ${id}`);
+  const nodes = await Promise.all([...byOwner.values()].map(async (own) => {
+    const [, , [host, port, id]] = own[0]!;
+    if (port === 0) throw new LinkError(`its primary ${id.slice(0, 8)}: ${noAddress}`, { cause: new WrongNode() });
+    const slots = own.map(([first, last]) => [first, last] as const);
+    return await primaryAt(addressText(hostOf(host), port), { is: 'node', id }, slots);
+  }));
+  return { kind: 'cluster', nodes, members: nodes.map((node) => node.address), identity: inCluster(ranges) };
 }
 
-type SlotRow = readonly [first: number, last: number, owner: readonly [host: string | null, port: number]];
+async function nodeAt(route: Route): Promise<Node> {
+  return nodeOf(route, (await lookAt(route.address, route.access, false)).info);
+}
+
+/**
+ * Later links have to reach the process that has given `info`. An address of a group or of a whole cluster may be a
+ * load balancer's, and any member there passes commands on or redirects them.
+ */
+function nodeOf(route: Route, info: Fields): Node {
+  const [group, runId] = [groupStateOf(info), info.get('run_id')];
+  const isAnyNode = info.get('cluster_enabled') === '1' && route.slots.length === 0;
+  const run = runId === undefined || isAnyNode ? route.access.identity : { is: 'process', runId } as const;
+  return { ...route, info, access: { ...route.access, identity: group ? inGroup(group.members) : run } };
+}
 
 async function lookAt(address: Address, access: Access, asksForSlots = true): Promise<{ info: Fields; ranges: readonly SlotRow[] | undefined }> {
   const link = await Link.open(address, access, 0);
