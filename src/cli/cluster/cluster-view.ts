@@ -259,11 +259,13 @@ function movesOf({ lines, answers }: Collected): Move[] {
     }
   }
   return [
-    ...[...whole.values()].map((job) => ({ slots: job.ranges, from: named(job.sourceId), to: named(job.targetId), stage: job.state })),
+    ...[...whole.values()].map((job) =>
+      ({ slots: job.ranges, from: named(job.sourceId), to: named(job.targetId), stage: job.state })),
     ...[...opened.values()].flatMap(({ from, to, seen }) => {
       const stages = new Map([['to', 'open at the source only'], ['from', 'open at the target only']]);
       const byStage = Map.groupBy(seen.keys(), (slot) => stages.get(seen.get(slot)!) ?? 'key by key');
-      return [...byStage].map(([stage, slots]) => ({ slots: rangesOf(slots), from: named(from), to: named(to), stage }));
+      return [...byStage].map(([stage, slots]) =>
+        ({ slots: rangesOf(slots), from: named(from), to: named(to), stage }));
     }),
   ];
 }

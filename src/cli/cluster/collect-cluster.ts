@@ -6,6 +6,7 @@ import type { Collected, NodeAnswer } from './cluster-view.ts';
 import { isErrorReply, memberAccess, withClient } from '../connect.ts';
 import type { Access, Address, Client } from '../connect.ts';
 import type { LocalNode } from '../local/local-nodes.ts';
+import { isInNoCluster } from './members.ts';
 import { figuresOf } from './node-figures.ts';
 import { firstContact, firstContactReason, reasonOf } from '../reason.ts';
 import { inSyncIdsIn, isMyself, parseInfo, parseMigrations, parseNodeLines } from '../replies.ts';
@@ -21,19 +22,23 @@ export interface Seed {
   readonly id?: string | undefined;
 }
 
-/** Asks the first seed that answers for the list of nodes, and then each node. Throws CommandError if no seed answers. */
+/** Asks the first seed that is a member for the list of nodes, then each node. Throws CommandError if none answers. */
 export async function collectCluster(seeds: readonly Seed[]): Promise<Collected> {
   const reasons: string[] = [];
+  let ofLoneNode: Collected | undefined;
   for (const seed of seeds) {
     try {
       const { lines, state, epoch } = await firstContact(() => askSeed(seed));
       const answers = await Promise.all(lines.map(async (line) => [line.id, await askNode(line, seed, seeds)] as const));
-      return { lines, state, epoch, answers: new Map(answers) };
+      const collected = { lines, state, epoch, answers: new Map(answers) };
+      if (!isInNoCluster(lines)) return collected;
+      ofLoneNode ??= collected;
     } catch (error) {
       const reason = firstContactReason(error, seed.access.tls !== undefined);
       reasons.push(`${isErrorReply(error) ? '' : 'no answer from '}${seedName(seed.address)}: ${reason}`);
     }
   }
+  if (ofLoneNode !== undefined) return ofLoneNode;
   throw new CommandError(reasons.join('\n    '));
 }
 

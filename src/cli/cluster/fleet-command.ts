@@ -74,7 +74,9 @@ async function hostPortOf(address: Address, access: Access): Promise<HostPort> {
   return own;
 }
 
-async function makePlan(fleet: Fleet, { task, isDryRun }: FleetRequest, setting: RestartSetting): Promise<Plan> {
+export async function makePlan(
+  fleet: Fleet, { task, isDryRun }: FleetRequest, setting: RestartSetting,
+): Promise<Plan> {
   // A restart finds its own way in, since it may have stopped the very node that was named.
   if (task.action === 'restart') return await planRestart(fleet, task, setting, isDryRun);
   const failure = await fleet.enter(setting.addresses);

@@ -16,7 +16,10 @@ import { inSyncIdsIn, isMyself, parseInfo, parseNodeLines, parsePairs } from '..
 import type { NodeLine } from '../replies.ts';
 import { CommandError } from '../usage.ts';
 import type { HostPort } from './requests.ts';
-import { answers, findStaleRole, findUnsettled, hasSlots, isCatchingUp, isPrimary, isReplica, silenceText } from './members.ts';
+import {
+  answers, findStaleRole, findUnsettled, isCatchingUp, isInNoCluster, isPrimary, isReplica, refuseSilentOwner,
+  silenceText,
+} from './members.ts';
 import type { Member, Peer } from './members.ts';
 import type { Report } from './report.ts';
 
@@ -75,12 +78,16 @@ export class Fleet {
     this.signal = signal;
   }
 
-  /** Takes the first of the addresses that answers as the way into the cluster. Returns why none does, or undefined. */
+  /** Takes the first of the addresses with a member as the way in. Returns why there is none, or undefined. */
   async enter(addresses: readonly HostPort[]): Promise<string | undefined> {
     const reasons: string[] = [];
     for (const address of addresses) {
       const member = await this.visit(address).catch((error: unknown) => void reasons.push(reasonOf(error)));
       if (member === undefined) continue;
+      if (isInNoCluster(member.view) && member.isForming !== true) {
+        reasons.push(`${member.name} is in no cluster, and has no slots: name a member`);
+        continue;
+      }
       this.#contacts = [member];
       return undefined;
     }
@@ -202,8 +209,7 @@ export class Fleet {
   /** Returns the members once the cluster is settled (see `findUnsettled`). Fails at once if a node with slots is down. */
   async settled(ignored: readonly Peer[] = []): Promise<Member[]> {
     return await this.until((members) => {
-      const silent = members.find((member) => !answers(member) && hasSlots(member));
-      if (silent !== undefined) throw new CommandError(`${silenceText(silent)}. It has slots: start it, or let one of its replicas take over`);
+      refuseSilentOwner(members);
       return findUnsettled(members, ignored);
     });
   }
@@ -242,6 +248,7 @@ export class Fleet {
       const ofShards = { inSyncIds: inSyncIdsIn(state), splitShards: splitShardsIn(parseInfo(state)) };
       return {
         ...own, ...place, failure: undefined, view, info, figures: figuresOf(info), problems, isServing, ...ofShards,
+        isForming: state.includes('cluster_forming_status:'),
       };
     } catch (error) {
       // No wait cures a login that is wrong.

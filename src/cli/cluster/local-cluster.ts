@@ -3,7 +3,9 @@ import type { CreateRequest } from './requests.ts';
 import { addressText } from './cluster-view.ts';
 import { createNodes } from '../local/create-nodes.ts';
 import { formCluster, untilAgreed } from './form-cluster.ts';
-import { type LocalNode, readLocalMembers } from '../local/local-nodes.ts';
+import { keptLines, type LocalNode, readLocalMembers } from '../local/local-nodes.ts';
+import { hasSlots } from './members.ts';
+import { isMyself } from '../replies.ts';
 import { nextSteps } from '../local/next-steps.ts';
 import { evenRanges, rangesText } from '../slot-ranges.ts';
 import { startStopped } from '../local/start-nodes.ts';
@@ -30,11 +32,28 @@ export async function createCluster(request: CreateRequest, terminal: Terminal):
 }
 
 export async function startCluster(dir: string, terminal: Terminal): Promise<void> {
-  await startStopped(readLocalMembers(dir), terminal, async (nodes, signal) => {
+  const all = readLocalMembers(dir);
+  const misfit = findMisfit(all);
+  await startStopped(all, terminal, async (nodes, signal) => {
+    // The nodes would never agree, and have to run for the commands that repair this.
+    if (misfit !== undefined) return [`WARNING: ${misfit}. "tessera cluster status" shows the rest.`];
     terminal.say('Waiting until all nodes agree');
     await untilAgreed(nodes, signal);
     return ['The cluster is ok.', '', ...nextSteps(nodes[0]!, dir, terminal.paint)];
   });
+}
+
+/** Says which node has lost its nodes.conf or was removed, or which member the nodes remember as replaced. */
+function findMisfit(nodes: readonly LocalNode[]): string | undefined {
+  const views = nodes.map(keptLines);
+  const stranger = nodes.find((_, at) => !views[at]!.some(hasSlots));
+  if (stranger !== undefined && views.flat().some(hasSlots)) {
+    const name = addressText(stranger.host, stranger.port);
+    return `${name} is no member of the cluster until "tessera cluster add" joins it`;
+  }
+  const ownIds = new Set(views.flat().filter(isMyself).map(({ id }) => id));
+  const replaced = views.flat().find(({ id, flags }) => flags.includes('noaddr') && !ownIds.has(id));
+  return replaced && `the member ${replaced.id.slice(0, 8)} is gone, and "tessera cluster remove" takes it out`;
 }
 
 function nodeTable(nodes: readonly LocalNode[], { nodeCount, hasWitness }: CreateRequest, pids: readonly number[], { width, paint }: Terminal): string[] {

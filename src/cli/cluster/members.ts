@@ -1,6 +1,6 @@
 /** What the members of a cluster say at one moment, and what keeps the cluster from being settled. All functions are pure. */
 import type { Problem } from '../../health/problem.ts';
-import { addressText, slotsText } from './cluster-view.ts';
+import { addressText, nameOf, slotsText } from './cluster-view.ts';
 import type { NodeFigures } from './node-figures.ts';
 import type { NodeLine } from '../replies.ts';
 import { rangesText, slotsOutside } from '../slot-ranges.ts';
@@ -31,6 +31,8 @@ export interface Member extends NodeLine {
   readonly inSyncIds?: readonly string[] | undefined;
   /** The ids of the primaries of each shard that it sees as split. */
   readonly splitShards?: readonly (readonly string[])[];
+  /** Whether it waits to form a cluster with its seeds, or to join theirs. */
+  readonly isForming?: boolean;
 }
 
 /** The fewest characters of an id that name a node. */
@@ -52,6 +54,22 @@ export function hasSlots({ slots }: NodeLine): boolean {
   return slots.length > 0;
 }
 
+/** Whether the node that has told this line does not reach the node in it. */
+export function isDoubted({ flags }: NodeLine): boolean {
+  return flags.some((flag) => ['fail', 'fail?', 'noaddr'].includes(flag));
+}
+
+/** Whether a node with this CLUSTER NODES is in no cluster, as one that has started with an empty directory. */
+export function isInNoCluster(view: readonly NodeLine[]): boolean {
+  return view.length === 1 && !view.some(hasSlots);
+}
+
+/** Whether a primary refuses writes because it has too few replicas. Redis only tells how many it has. */
+export function lacksReplicas({ problems, info }: Member): boolean {
+  return problems.some(({ code }) => code === 'too-few-replicas' || code === 'too-few-in-sync') ||
+    info.get('min_slaves_good_slaves') === '0';
+}
+
 /** Whether a node is reading its data or receiving it from its primary, which takes the longer the more there is. */
 export function isCatchingUp({ figures, info }: Member): boolean {
   return figures.isLoading || info.get('master_sync_in_progress') === '1';
@@ -68,7 +86,7 @@ export function findNamed<Node extends Peer>(nodes: readonly Node[], name: strin
 /** Returns the member with this id. Throws CommandError if it has left. */
 export function memberOf(members: readonly Member[], peer: Peer): Member {
   const member = members.find(({ id }) => id === peer.id);
-  if (member === undefined) throw new CommandError(`${addressText(peer.host, peer.port)} is no member of the cluster any more`);
+  if (member === undefined) throw new CommandError(`${nameOf(peer)} is no member of the cluster any more`);
   return member;
 }
 
@@ -99,6 +117,17 @@ export function findStaleRole(members: readonly Member[], nodes = members): stri
   return undefined;
 }
 
+/** Throws CommandError, with the way out, if one of `nodes` has slots and does not answer. */
+export function refuseSilentOwner(members: readonly Member[], nodes = members): void {
+  const silent = nodes.find((member) => !answers(member) && hasSlots(member));
+  if (silent === undefined) return;
+  const replica = members.find((member) => member.primaryId === silent.id && answers(member));
+  const advice = replica === undefined
+    ? `start it or a replica, or else remove ${silent.id.slice(0, 8)} with --lose-keys`
+    : `start it, or let one of its replicas take over, if need be with CLUSTER FAILOVER FORCE on ${replica.name}`;
+  throw new CommandError(`${silent.name} has slots and does not answer (${silent.failure}): ${advice}`);
+}
+
 export function silenceText({ name, failure }: Member): string {
   return `${name} does not answer: ${failure}`;
 }
@@ -114,6 +143,6 @@ function ownProblem(member: Member): string | undefined {
 function dissent(member: Member, other: Member): string | undefined {
   const line = member.view.find(({ id }) => id === other.id);
   if (line === undefined) return `does not know ${other.name}`;
-  if (line.flags.some((flag) => ['fail', 'fail?', 'noaddr'].includes(flag))) return `does not reach ${other.name}`;
+  if (isDoubted(line)) return `does not reach ${other.name}`;
   return rangesText(line.slots) === rangesText(other.slots) ? undefined : `does not agree on the slots of ${other.name}`;
 }

@@ -1,6 +1,7 @@
 /**
  * Moves slots key by key with MIGRATE, which all servers know. While a slot is open, its keys are on two nodes and clients follow ASK.
- * The marks are set and removed in the order in which an interruption at any point leaves a state that `closeOpenSlots` can finish.
+ * The marks are set and removed in the order in which an interruption at any point leaves a state that
+ * `planClosing` can finish.
  */
 import { plural } from '../amounts.ts';
 import { CommandError } from '../usage.ts';
@@ -14,6 +15,13 @@ export interface Pair {
   readonly to: Member;
   /** All members; the primaries among them are told the new owner. */
   readonly members: readonly Member[];
+}
+
+interface Mark {
+  readonly slot: number;
+  readonly direction: 'to' | 'from';
+  readonly from: Member | undefined;
+  readonly to: Member | undefined;
 }
 
 /** How many slots are open at a time. Commands with several keys of an open slot may get TRYAGAIN. */
@@ -55,26 +63,40 @@ export function refuseOpenSlots(members: readonly Member[]): void {
   if (open !== undefined) throw new CommandError(`${open}. If nothing is moving it, "tessera cluster rebalance" finishes that`);
 }
 
-/** Finishes the moves that an interrupted run, or redis-cli, has left open. */
-export async function closeOpenSlots(fleet: Fleet, members: readonly Member[]): Promise<void> {
-  const marks = members.filter(isPrimary).flatMap((member) => member.open.map(({ slot, direction, nodeId }) => {
+/** Returns the marks of open slots. Those with the direction `to` are on the source. */
+export function marksOf(members: readonly Member[]): Mark[] {
+  return members.filter(isPrimary).flatMap((member) => member.open.map(({ slot, direction, nodeId }) => {
     const other = leaderOf(members, nodeId, member, slot);
     return { slot, direction, ...(direction === 'to' ? { from: member, to: other } : { from: other, to: member }) };
   }));
-  for (const [slot, ofSlot] of Map.groupBy(marks, (mark) => mark.slot)) {
+}
+
+/**
+ * Returns the steps that finish the moves that an interrupted run, or redis-cli, has left open. Throws CommandError if
+ * one cannot be finished.
+ */
+export async function planClosing(fleet: Fleet, members: readonly Member[]): Promise<(() => Promise<void>)[]> {
+  const steps: (() => Promise<void>)[] = [];
+  for (const [slot, ofSlot] of Map.groupBy(marksOf(members), (mark) => mark.slot)) {
     const { from, to } = ofSlot[0]!;
     const owns = ({ slots }: Member): boolean => slots.some(({ start, end }) => start <= slot && slot <= end);
     const isEmptyOn = async (node: Member): Promise<boolean> => await fleet.call(node, 'CLUSTER', 'COUNTKEYSINSLOT', String(slot)) === 0;
     const unclear = new CommandError(`slot ${slot} is open, and it is not clear where its keys belong: "redis-cli --cluster fix" can close it`);
     if (from === undefined || to === undefined || ofSlot.some((mark) => mark.from !== from || mark.to !== to)) throw unclear;
+    if (!answers(to)) {
+      const advice = `start it, or else remove ${to.id.slice(0, 8)} with --lose-keys`;
+      throw new CommandError(`slot ${slot} was moving to ${to.name}, which does not answer (${to.failure}): ${advice}`);
+    }
+    const pair = { from, to, members };
     if (!ofSlot.some(({ direction }) => direction === 'to')) {
       // The source has not let go of any key, so keys on the target would be stale ones.
       if (!await isEmptyOn(to)) throw unclear;
-      await setSlots(fleet, to, [slot], 'STABLE');
-    } else if (owns(to) && await isEmptyOn(from)) await announceOwner(fleet, { from, to, members }, [slot]);
-    else if (owns(from) && !owns(to)) await moveByKey(fleet, { from, to, members }, [slot]);
+      steps.push(() => setSlots(fleet, to, [slot], 'STABLE'));
+    } else if (owns(to) && await isEmptyOn(from)) steps.push(() => announceOwner(fleet, pair, [slot]));
+    else if (owns(from) && !owns(to)) steps.push(() => moveByKey(fleet, pair, [slot]));
     else throw unclear;
   }
+  return steps;
 }
 
 /** Returns the node that a mark of `marked` stands for. A Redis goes on naming a primary that has been replaced. */

@@ -5,10 +5,10 @@ import { rangesOf } from '../slot-ranges.ts';
 import { CommandError } from '../usage.ts';
 import type { Fleet } from './fleet.ts';
 import { copyFunctions } from './functions.ts';
-import { isPrimary, memberOf } from './members.ts';
+import { answers, isPrimary, lacksReplicas, memberOf, refuseSilentOwner } from './members.ts';
 import type { Member, Peer } from './members.ts';
 import { findMigrating, moveAtomically, movesAtomically } from './move-atomically.ts';
-import { closeOpenSlots, findOpenSlot, moveByKey } from './move-by-key.ts';
+import { findOpenSlot, moveByKey, planClosing } from './move-by-key.ts';
 import { planSlots, weightOf } from './plan-slots.ts';
 import type { Distribution } from './plan-slots.ts';
 import type { Step } from './report.ts';
@@ -27,11 +27,13 @@ const [batchKeysMax, batchBytesMax] = [250_000, 2 ** 30];
 export async function finishEarlierMoves(fleet: Fleet, isDryRun: boolean, ignored: readonly Peer[] = []): Promise<Member[]> {
   await untilNoneMigrates(fleet);
   const members = await fleet.look();
+  refuseSilentOwner(members);
+  const closing = await planClosing(fleet, members);
   const open = findOpenSlot(members);
   if (open !== undefined && isDryRun) fleet.report.note(`${open}, which would be finished first`);
   if (open !== undefined && !isDryRun) {
     fleet.report.progress(`Finishing what was interrupted: ${open}`);
-    await closeOpenSlots(fleet, members);
+    for (const step of closing) await step();
   }
   return await fleet.settled(ignored);
 }
@@ -40,9 +42,9 @@ export async function untilNoneMigrates(fleet: Fleet): Promise<void> {
   await fleet.wait(async (advance) => await findMigrating(fleet, await fleet.look(), advance));
 }
 
-/** Plans the moves that follow those in `first`. Throws CommandError if a node would get more than its maxmemory. */
+/** Plans the moves that follow those in `first`. Throws CommandError if one would fail, or exceed a maxmemory. */
 export function chooseMoves(
-  members: readonly Member[], distribution: Omit<Distribution, 'owners'>, { bytes }: SlotSizes,
+  members: readonly Member[], distribution: Omit<Distribution, 'owners'>, { keys, bytes }: SlotSizes,
   first: readonly Move[] = [],
 ): Move[] {
   const owners = Array.from({ length: SLOT_COUNT }, () => '');
@@ -54,6 +56,7 @@ export function chooseMoves(
   const ordered = moves.toSorted((a, b) => Number(moves.some(({ from }) => from === a.to)) - Number(moves.some(({ from }) => from === b.to)));
   const used = new Map(members.map((member) => [member, member.figures.usedBytes]));
   for (const { from, to, slots } of [...first, ...ordered]) {
+    refuseLackOfReplicas(members, from, to, weightOf(keys, slots));
     used.set(from, used.get(from)! - weightOf(bytes, slots)).set(to, used.get(to)! + weightOf(bytes, slots));
     const { maxBytes } = to.figures;
     if (maxBytes > 0 && used.get(to)! > maxBytes) {
@@ -96,6 +99,20 @@ export function findUnmoved(members: readonly Member[], moves: readonly Move[]):
     return !slots.every((slot) => owned.some(({ start, end }) => start <= slot && slot <= end));
   });
   return failed === undefined ? findOpenSlot(members) : `${failed.to.name} does not have all slots that were moved to it`;
+}
+
+function refuseLackOfReplicas(members: readonly Member[], from: Member, to: Member, keyCount: number): void {
+  if (!movesAtomically(from, to)) {
+    const lacking = keyCount > 0 ? [from, to].find(lacksReplicas) : undefined;
+    if (lacking === undefined) return;
+    throw new CommandError(`${lacking.name} refuses writes, and so to move keys, until it has more replicas`);
+  }
+  // A Tessera waits for every replica that could be elected. With sync-replication yes a dead one could not.
+  const waitsForAll = to.inSyncIds === undefined && [from, to].some(({ info }) => info.has('tessera_version'));
+  const dead = members.find((one) => one.primaryId === to.id && !answers(one) && !one.flags.includes('nofailover'));
+  if (dead === undefined || !(waitsForAll || lacksReplicas(to))) return;
+  const fault = `its replica ${dead.name} does not answer (${dead.failure})`;
+  throw new CommandError(`${to.name} cannot take slots while ${fault}: start that, or remove it`);
 }
 
 function batchesOf(slots: readonly number[], { keys, bytes }: SlotSizes): number[][] {

@@ -4,7 +4,7 @@
  */
 import { plural } from '../amounts.ts';
 import { parseAddress } from '../arguments.ts';
-import { addressText } from './cluster-view.ts';
+import { nameOf } from './cluster-view.ts';
 import { isWitness } from '../replies.ts';
 import { CommandError } from '../usage.ts';
 import { assignmentStep, assignReplicas, chooseAssignments, noteSharedHosts } from './assign-replicas.ts';
@@ -12,10 +12,13 @@ import type { Assignment } from './assign-replicas.ts';
 import type { RemoveTask } from './requests.ts';
 import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
-import { answers, findNamed, hasSlots, isPrimary, isReplica, silenceText } from './members.ts';
+import { planLoss } from './lost-keys.ts';
+import {
+  answers, findNamed, findUnsettled, hasSlots, isInNoCluster, isPrimary, isReplica, refuseSilentOwner, silenceText,
+} from './members.ts';
 import type { Member, Peer } from './members.ts';
 import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } from './move-slots.ts';
-import type { Plan } from './report.ts';
+import type { Plan, Result, Step } from './report.ts';
 import { measureSizes, noiseBytes } from './slot-weights.ts';
 
 /** A node that leaves. One that is down, or that the first node has forgotten, is known by id and address only. */
@@ -25,35 +28,66 @@ type Leaver = Peer & { readonly name: string; readonly isReachable: boolean };
 const primaryCountForMajority = 3;
 const tolerance = 0.02;
 
-export async function planRemove(fleet: Fleet, { names }: RemoveTask, isDryRun: boolean): Promise<Plan> {
+export async function planRemove(fleet: Fleet, { names, losesKeys }: RemoveTask, isDryRun: boolean): Promise<Plan> {
   const leavers = await findLeavers(fleet, names);
   const stays = ({ id }: Peer): boolean => !leavers.some((leaver) => leaver.id === id);
-  const members = await finishEarlierMoves(fleet, isDryRun, await unsettledByRemoval(fleet, leavers));
-  const silent = members.find((member) => stays(member) && !answers(member));
-  if (silent !== undefined) throw new CommandError(`${silenceText(silent)}. It would bring removed nodes back: start it, or remove it too`);
+  const before = await fleet.look();
+  refuseRemainder(before, stays);
+  const loss = losesKeys === true ? planLoss(fleet, before, stays) : undefined;
+  if (loss !== undefined) {
+    const run = async (): Promise<Result> => {
+      await loss.run();
+      await fleet.until((seen) => findUnsettled(seen));
+      return await (await planRemove(fleet, { action: 'remove', names }, false)).run();
+    };
+    return { steps: [...loss.steps, ...leavers.map(forgetStep)], run };
+  }
+  const members = await finishEarlierMoves(fleet, isDryRun, unsettledByRemoval(before, leavers));
+  refuseRemainder(members, stays);
   const primaries = members.filter((member) => stays(member) && isPrimary(member));
-  if (primaries.length === 0) throw new CommandError('no primary would be left');
   const isDraining = members.some((member) => !stays(member) && hasSlots(member));
   const sizes = await measureSizes(fleet, isDraining ? members : [], true);
   const receivers = primaries.map(({ id }) => id);
-  const moves = chooseMoves(members, { weights: sizes.bytes, receivers, tolerance, noise: noiseBytes, isDraining: true }, sizes);
+  // Dead replicas go first, since a primary that has one takes no slots.
+  const present = members.filter((member) => answers(member) || !isReplica(member) || !isDraining);
+  const early = leavers.filter(({ id }) => members.some((member) => member.id === id && !present.includes(member)));
+  const late = leavers.filter((leaver) => !early.includes(leaver));
+  const distribution = { weights: sizes.bytes, receivers, tolerance, noise: noiseBytes, isDraining: true };
+  const moves = chooseMoves(present, distribution, sizes);
   const assignments = placeOrphans(members.filter(stays));
   noteRisks(fleet, members, stays, assignments);
   return {
     steps: [
-      ...moves.map((move) => moveStep(move, sizes)), ...assignments.map(assignmentStep),
-      ...leavers.map(({ id, name, isReachable }) =>
-        ({ step: 'forget', node: name, id, text: `have all nodes forget ${name}${isReachable ? ', and reset it' : ', which does not answer'}` })),
+      ...early.map(forgetStep), ...moves.map((move) => moveStep(move, sizes)), ...assignments.map(assignmentStep),
+      ...late.map(forgetStep),
     ],
     async run() {
+      await forget(fleet, early, members.filter(answers));
       const slotCount = await moveSlots(fleet, members, moves, sizes);
       await assignReplicas(fleet, assignments);
-      await dismiss(fleet, leavers, stays);
+      await dismiss(fleet, late, stays);
       const checked = await fleet.check((seen) => findUnmoved(seen, moves) ?? findRemembering(seen, stays));
       noteSharedHosts(fleet, await fleet.look());
       return { text: `Removed ${plural(leavers.length, 'node')}; moved ${plural(slotCount, 'slot')}. ${checked}`, slots: slotCount };
     },
   };
+}
+
+/** Throws CommandError unless the nodes that stay all answer, and have a primary among them. */
+function refuseRemainder(members: readonly Member[], stays: (node: Peer) => boolean): void {
+  const staying = members.filter(stays);
+  refuseSilentOwner(members, staying);
+  const silent = staying.find((member) => !answers(member));
+  if (silent !== undefined) {
+    const fault = `does not answer (${silent.failure}), and would bring removed nodes back`;
+    throw new CommandError(`${silent.name} ${fault}: start it, or remove it too`);
+  }
+  if (!staying.some(isPrimary)) throw new CommandError('no primary would be left');
+}
+
+function forgetStep({ id, name, isReachable }: Leaver): Step {
+  const text = `have all nodes forget ${name}${isReachable ? ', and reset it' : ', which does not answer'}`;
+  return { step: 'forget', node: name, id, text };
 }
 
 /** Finds the named nodes among those that any member knows, and else at their addresses. */
@@ -67,10 +101,16 @@ async function findLeavers(fleet: Fleet, names: readonly string[]): Promise<Leav
     const address = line ?? (name.includes(':') ? parseAddress(name) : undefined);
     const node = member ?? (address && await fleet.visit({ host: address.host, port: address.port }).catch(() => undefined));
     if (line !== undefined) {
-      leavers.set(line.id, { ...line, name: member?.name ?? addressText(line.host, line.port), isReachable: node?.id === line.id && answers(node) });
+      const isReachable = node?.id === line.id && answers(node);
+      leavers.set(line.id, { ...line, name: member?.name ?? nameOf(line), isReachable });
     } else if (node?.view.some(({ id }) => members.some((other) => other.id === id)) === true) {
       leavers.set(node.id, { ...node, isReachable: true });
-    } else if (node?.view.length === 1 && !hasSlots(node)) {
+    } else if (node !== undefined && isInNoCluster(node.view)) {
+      const replaced = members.filter(({ flags }) => flags.includes('noaddr')).map(({ id }) => id.slice(0, 8));
+      if (replaced.length > 0) {
+        const advice = `name the member that was there by its id (${replaced.join(', ')})`;
+        throw new CommandError(`${name} is in no cluster: ${advice}`);
+      }
       fleet.report.note(`${name} is in no cluster`);
     } else {
       throw new CommandError(`${name} is none of the members: ${members.map((other) => `${other.name} (${other.id.slice(0, 8)})`).join(', ')}`);
@@ -80,9 +120,12 @@ async function findLeavers(fleet: Fleet, names: readonly string[]): Promise<Leav
 }
 
 /** Returns the nodes that need not be well: those that leave without slots, and their replicas. */
-async function unsettledByRemoval(fleet: Fleet, leavers: readonly Leaver[]): Promise<Member[]> {
-  const members = await fleet.look();
+function unsettledByRemoval(members: readonly Member[], leavers: readonly Leaver[]): readonly Member[] {
   const idle = members.filter((member) => !hasSlots(member) && leavers.some(({ id }) => id === member.id));
+  // A single primary may have lost its majority with a witness, and gets it back by forgetting that.
+  const witnessIds = members.flatMap(({ view }) => view.filter(isWitness).map(({ id }) => id));
+  const isVoteLost = idle.some((member) => !answers(member) && witnessIds.includes(member.id));
+  if (isVoteLost && members.filter(hasSlots).length === 1) return members;
   return members.filter((member) => idle.some(({ id }) => id === member.id || id === member.primaryId));
 }
 
@@ -112,11 +155,7 @@ async function dismiss(fleet: Fleet, leavers: readonly Leaver[], stays: (node: P
     const behind = seen.filter(stays).find((member) => !answers(member) || member.view.some((line) => !stays(line) && hasSlots(line)));
     return behind && (answers(behind) ? `${behind.name} has not heard yet that the slots have moved` : silenceText(behind));
   });
-  fleet.distrust(leavers);
-  for (const leaver of leavers) {
-    for (const member of members.filter(stays)) await fleet.call(member, 'CLUSTER', 'FORGET', leaver.id).catch(ignoring(/Unknown node/));
-    fleet.report.progress(`The cluster has forgotten ${leaver.name}`);
-  }
+  await forget(fleet, leavers, members.filter(stays));
   for (const leaver of leavers.filter(({ isReachable }) => isReachable)) {
     // A primary refuses while it is still deleting the keys that have moved.
     await fleet.wait(async () => {
@@ -124,6 +163,14 @@ async function dismiss(fleet: Fleet, leavers: readonly Leaver[], stays: (node: P
       return reply === undefined ? `${leaver.name} cannot be reset while it has keys` : undefined;
     });
     fleet.report.progress(`${leaver.name} is empty and in no cluster; it can be stopped`);
+  }
+}
+
+async function forget(fleet: Fleet, leavers: readonly Leaver[], members: readonly Member[]): Promise<void> {
+  fleet.distrust(leavers);
+  for (const { id, name } of leavers) {
+    for (const member of members) await fleet.call(member, 'CLUSTER', 'FORGET', id).catch(ignoring(/Unknown node/));
+    fleet.report.progress(`The cluster has forgotten ${name}`);
   }
 }
 

@@ -171,6 +171,7 @@ async function restartNode(
   if (local !== undefined) await startLocal(local, node.figures.processId, fleet.timeoutMs);
   const after = await fleet.until((seen) => {
     const now = memberOf(seen, node);
+    if (now.flags.includes('noaddr')) return `${node.name} is not back: ${now.failure}`;
     if (!answers(now)) return `${node.name} is not back yet${local === undefined ? '; its supervisor has to start it also after exit code 0' : ''}`;
     return runIdOf(now) === runIdOf(node) ? `${node.name} is still stopping` : findObstacle(seen, task);
   });

@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto';
 import { formatKeys, plural } from '../amounts.ts';
 import { indexesOf, isDictionary, shownName } from '../move/indexes.ts';
+import { needsAllNodes } from '../move/restore-settings.ts';
 import { Restorer, type RestoreTarget } from '../move/restorer.ts';
 import { restoreMarker, restoreMarkerSlot } from './restore-marker.ts';
 import { CommandError } from '../usage.ts';
@@ -13,7 +14,7 @@ import { eachKey, readBackup, survey } from './backup-files.ts';
 import type { Contents } from './backup-files.ts';
 import type { RestoreTask } from '../arguments.ts';
 import type { Fleet } from './fleet.ts';
-import { answers, hasSlots, isPrimary, isReplica, memberOf } from './members.ts';
+import { answers, hasSlots, isPrimary, isReplica, lacksReplicas, memberOf, silenceText } from './members.ts';
 import type { Member } from './members.ts';
 import { refuseOpenSlots } from './move-by-key.ts';
 import { untilNoneMigrates } from './move-slots.ts';
@@ -33,6 +34,8 @@ export async function planRestore(fleet: Fleet, { path, existingKeys, settings: 
   await untilNoneMigrates(fleet);
   const members = await fleet.settled();
   refuseOpenSlots(members);
+  const settings = { saved: contents.flatMap(({ saved }) => saved ?? []), mode };
+  refuseUnfit(members, needsAllNodes(settings));
   const markerNode = members.find(({ slots }) => slots.some(({ start, end }) => start <= restoreMarkerSlot && restoreMarkerSlot <= end))!;
   const unfinishedId = (await fleet.call(markerNode, 'GET', marker))?.toString();
   const isResumed = unfinishedId === backupId;
@@ -53,7 +56,6 @@ export async function planRestore(fleet: Fleet, { path, existingKeys, settings: 
     ],
     async run() {
       await fleet.call(markerNode, 'SET', marker, backupId);
-      const settings = { saved: contents.flatMap(({ saved }) => saved ?? []), mode };
       const counts = await Restorer.run({ ...await targetOf(fleet, members, existingKeys === 'replace'), settings }, async (restorer) => {
         await restorer.define(contents.flatMap(({ functions }) => functions), definitions);
         for (const part of parts) {
@@ -74,6 +76,15 @@ export async function planRestore(fleet: Fleet, { path, existingKeys, settings: 
       return { text: `Restored ${plural(restored, 'key')}${rest}.${indexed} ${checked}`, restored, kept, expired, indexes: indexCount };
     },
   };
+}
+
+/** Throws CommandError if the restore would stop halfway. */
+function refuseUnfit(members: readonly Member[], needsAll: boolean): void {
+  const lacking = members.find((member) => hasSlots(member) && lacksReplicas(member));
+  if (lacking !== undefined) throw new CommandError(`${lacking.name} refuses writes until it has more replicas`);
+  const silent = needsAll ? members.find((member) => !answers(member)) : undefined;
+  if (silent === undefined) return;
+  throw new CommandError(`--settings replace has to reach every node, but ${silenceText(silent)}`);
 }
 
 /** Primaries without slots come last, and get only functions. */

@@ -204,9 +204,13 @@ export function notedPid({ pidPath }: LocalNode): number | undefined {
 }
 
 /** Returns the line of the node about itself in nodes.conf. */
-export function keptLine({ nodesPath }: LocalNode): NodeLine | undefined {
-  if (!existsSync(nodesPath)) return undefined;
-  return parseNodeLines(readFileSync(nodesPath, 'utf8')).find(isMyself);
+export function keptLine(node: LocalNode): NodeLine | undefined {
+  return keptLines(node).find(isMyself);
+}
+
+/** Returns the members in the node's nodes.conf; none if there is no such file. */
+export function keptLines({ nodesPath }: LocalNode): NodeLine[] {
+  return existsSync(nodesPath) ? parseNodeLines(readFileSync(nodesPath, 'utf8')) : [];
 }
 
 /** Returns an address on which the node can be reached from this machine. */

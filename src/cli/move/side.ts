@@ -362,20 +362,21 @@ async function layoutAt(address: Address, access: Access): Promise<Layout> {
     nodeAt({ address: parseAddress(name), access: memberAccess(access, identity), slots }).catch((cause: unknown) => {
       throw cause instanceof LinkError ? new Failure(`its primary ${name}: ${cause.message}`, { cause }) : cause;
     });
+  const named = nodeOf({ address, access, slots: [] }, info);
   const group = groupStateOf(info);
   if (group !== undefined) {
     if (group.primary === null) throw new NoPrimary('the group has no primary');
     const primary = group.primary === group.myself
-      ? nodeOf({ address, access, slots: [] }, info)
+      ? named
       : await primaryAt(group.primary, inGroup(group.members, group.primary), [], NoPrimary);
     const members = group.members.map((member) => parseAddress(member.address));
     return { kind: 'group', nodes: [primary], members, identity: inGroup(group.members) };
   }
-  if (ranges === undefined) return { kind: 'server', nodes: [nodeOf({ address, access, slots: [] }, info)], members: [] };
+  if (ranges === undefined) return { kind: 'server', nodes: [named], members: [] };
   if (ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0) !== SLOT_COUNT) throw new LinkError('some slots of the cluster have no owner');
   // A node that does not know its own address leaves it out.
   const hostOf = (host: string | null): string => host || ('host' in address ? address.host : '127.0.0.1');
-  const byOwner = Map.groupBy(ranges.toSorted(([a], [b]) => a - b), ([, , [host, port, id]]) => `${host} ${port} ${id}`);
+  const byOwner = Map.groupBy(ranges.toSorted(([a], [b]) => a - b), ([, , owner]) => owner.slice(0, 3).join());
   const nodes = await Promise.all([...byOwner.values()].map(async (own) => {
     const [, , [host, port, id]] = own[0]!;
     if (port === 0) throw new LinkError(`its primary ${id.slice(0, 8)}: ${noAddress}`, { cause: new WrongNode() });

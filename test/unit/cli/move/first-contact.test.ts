@@ -8,8 +8,9 @@ import { Side } from '../../../../src/cli/move/side.ts';
 async function resetting(count: number, info = 'role:master') {
   let left = count;
   const server = createServer((socket) => socket.on('error', () => {}).on('data', (chunk) => {
+    const text = `${info}\r\ngroup_myself:127.0.0.1:${socket.localPort}`;
     if (left-- > 0) socket.resetAndDestroy();
-    else socket.write(`$${info.length}\r\n${info}\r\n`.repeat(String(chunk).match(/^\*/gm)!.length));
+    else socket.write(`$${text.length}\r\n${text}\r\n`.repeat(String(chunk).match(/^\*/gm)!.length));
   })).listen(0, '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => void server.close());
@@ -23,7 +24,8 @@ test('only a port that resets every connection is suspected of TLS', async () =>
 });
 
 test("a group's failing primary is named, or waited for", async () => {
-  const member = await resetting(0, `group_state:following\r\ngroup_primary:${(await resetting(3)).name}`);
+  const primary = await resetting(3, 'group_state:leading');
+  const member = await resetting(0, `group_state:following\r\ngroup_primary:${primary.name}`);
   await expect(Side.open(member, { patienceMs: 0 })).rejects.toThrow(/its primary \S+ Connection reset[^;]*$/);
   expect((await Side.open(member, { patienceMs: 0, electionMs: 60_000 })).kind).toBe('group');
 });

@@ -1,0 +1,72 @@
+/** The commands on real nodes of which some are dead or replaced, and the way back to a healthy cluster. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { viewCluster } from '../../src/cli/cluster/cluster-view.ts';
+import { collectCluster } from '../../src/cli/cluster/collect-cluster.ts';
+import { Side } from '../../src/cli/move/side.ts';
+import { isLong } from '../support/long-run.ts';
+import { commandOf, newestOf } from '../support/redis-binary.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+import { fill, form, missing, Node, refusal, succeeds } from './support.ts';
+
+const others = isLong ? [commandOf('8.6.3'), newestOf('valkey')?.command] : [];
+const programs = ['Tessera', ...others.filter((command) => command !== undefined)];
+
+test.each(programs)('a cluster of %s is repaired after each kind of loss', async (program) => {
+  const config = { 'repl-diskless-sync-delay': '0' };
+  const start = (place?: Node): Promise<Node> =>
+    Node.start({
+      config,
+      ...(program === 'Tessera' ? {} : { program }),
+      ...(place && { port: place.port, busPort: place.busPort }),
+    });
+  const [a, b, c, heir] = await Promise.all([start(), start(), start(), start()]);
+  await form([a, b, c, heir], 3);
+  const [idOfA, idOfC] = [(await a.line()).id.slice(0, 8), (await c.line()).id.slice(0, 8)];
+  const server = { name: b.name, address: { host: b.host, port: b.port }, access: {}, db: undefined };
+  const problems = async (): Promise<string> => viewCluster(await collectCluster([server])).problems.join('\n');
+  const untilReplaced = (id: string): Promise<unknown> =>
+    until('all know that the node is replaced', async () => {
+      const lines = [...(await b.lines()), ...(await heir.lines())].filter((line) => line.id.startsWith(id));
+      return lines.every(({ flags }) => flags.includes('noaddr'));
+    });
+  const keys = await fill(a, 'key', 300);
+  await until('the replica has all keys', async () => (await heir.call('DBSIZE')) === (await a.call('DBSIZE')));
+
+  // A primary dies, its replica takes over, and an empty node gets its address.
+  await a.end();
+  if ((await heir.info('role')) === 'slave') await heir.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+  const newA = await start(a);
+  await untilReplaced(idOfA);
+  expect(await problems()).toMatch(new RegExp(`${idOfA} .*another node has taken its address`));
+  expect(await succeeds('backup', [`${newA.name},${b.name}`, makeTempDir('backup')])).toContain('Saved 300 keys');
+  expect(await refusal('remove', [b.name, newA.name])).toContain(`by its id (${idOfA})`);
+  await succeeds('add', [b.name, '--replica', newA.name, '--of', b.name]);
+  await succeeds('remove', [b.name, idOfA]);
+  expect([await problems(), await missing(b, keys)]).toEqual(['', []]);
+
+  // An empty node gets the address of a primary without a replica.
+  const lostCount = Number(await c.call('DBSIZE'));
+  await c.end();
+  const newC = await start(c);
+  const path = join(makeTempDir('backup'), 'new');
+  for (const isKnown of [false, true]) {
+    if (isKnown) await untilReplaced(idOfC);
+    expect(await problems()).toContain('another node');
+    expect(await refusal('backup', [b.name, path])).toContain(`remove ${idOfC} with --lose-keys`);
+    await expect(Side.open(server, { patienceMs: 0 })).rejects.toThrow('another node');
+  }
+  expect(await refusal('backup', [newC.name, path])).toContain('is in no cluster');
+  expect(existsSync(path)).toBe(false);
+  await succeeds('remove', [b.name, idOfC, '--lose-keys']);
+  await succeeds('add', [b.name, newC.name]);
+  expect([await problems(), (await missing(b, keys)).length]).toEqual(['', lostCount]);
+
+  // A primary leaves together with the dead replica of another, which gets some of its slots.
+  await newA.end();
+  await succeeds('remove', [b.name, heir.name, newA.name, newC.name]);
+  expect([await problems(), await b.call('DBSIZE')]).toEqual(['', 300 - lostCount]);
+  await Promise.all([b, heir, newC].map((node) => node.end()));
+});

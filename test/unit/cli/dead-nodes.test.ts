@@ -1,0 +1,199 @@
+/** Each command that operates a cluster, with each kind of dead node: its plan can be finished, or it refuses. */
+import { join } from 'node:path';
+import { describe, expect, test, vi } from 'vitest';
+import { nameOf, noAddress } from '../../../src/cli/cluster/cluster-view.ts';
+import { makePlan } from '../../../src/cli/cluster/fleet-command.ts';
+import { Fleet } from '../../../src/cli/cluster/fleet.ts';
+import type { Member } from '../../../src/cli/cluster/members.ts';
+import { figuresOf } from '../../../src/cli/cluster/node-figures.ts';
+import type { Report } from '../../../src/cli/cluster/report.ts';
+import type { FleetRequest } from '../../../src/cli/cluster/requests.ts';
+import { parseInfo, parseNodeLines } from '../../../src/cli/replies.ts';
+import { CommandError } from '../../../src/cli/usage.ts';
+import { requestOf } from '../../support/command-line.ts';
+import { makeTempDir } from '../../support/temp-dir.ts';
+import { idOf, type SampleNode } from './cluster-sample.ts';
+
+/** How a node is dead: why it cannot be asked, and the flags that the others give it. */
+const deaths = {
+  'has just died': ['Connection refused', ''],
+  'has failed': ['the cluster has declared it failed', ',fail'],
+  hangs: ['nothing came within 10 s', ',fail?'],
+  'has just been replaced': ['another node answers at its address', ''],
+  'has no address': [noAddress, ',noaddr'],
+  'has no address and has failed': [noAddress, ',fail,noaddr'],
+} as const;
+
+/** The primary 7001 has too few slots, and 7003 has no replica. An empty node runs at 7009. */
+const well: readonly SampleNode[] = [
+  { port: 7001, slots: '0-4999' },
+  { port: 7002, slots: '5000-10921' },
+  { port: 7003, slots: '10922-16383' },
+  { port: 7004, primaryPort: 7001 },
+  { port: 7005, primaryPort: 7002 },
+];
+const directory = makeTempDir('dead-nodes');
+const backup = new URL('../../formats/cluster-backup-1', import.meta.url).pathname;
+
+/** The dead node of each case, and the cluster around it. */
+const roles = {
+  'a primary with a replica': [7001, well],
+  'a primary without a replica': [7003, well],
+  'a former primary': [7006, [...well, { port: 7006 }]],
+  'a replica': [7004, well],
+} as const;
+
+const commands = {
+  add: 'add 127.0.0.1:7009',
+  'add a replica': 'add --replica 127.0.0.1:7009',
+  'add it': 'add ADDRESS',
+  'remove it': 'remove DEAD',
+  'remove it with its keys': 'remove DEAD --lose-keys',
+  'remove another': 'remove 127.0.0.1:7002',
+  'remove it and another': 'remove DEAD 127.0.0.1:7002',
+  rebalance: 'rebalance --by slots',
+  restart: 'restart --allow-downtime',
+  backup: 'backup NEW',
+  restore: `restore ${backup}`,
+};
+
+/** The kinds of the steps of the plan, or the refusal. */
+type Outcome = string | RegExp;
+
+const unreachable = /^127.0.0.1:700\d: Connection refused$/;
+const allHaveToAnswer = /All nodes have to answer before one is stopped/;
+const wouldBringBack = /would bring removed nodes back: start it, or remove it too$/;
+const failOver = /has slots and does not answer .* CLUSTER FAILOVER FORCE on 127.0.0.1:7004$/;
+const loseKeys = /has slots and does not answer .* remove 70037003 with --lose-keys$/;
+
+function refusingAll(refusal: RegExp, own: Outcome): Record<keyof typeof commands, Outcome> {
+  const all = Object.fromEntries(Object.keys(commands).map((name) => [name, refusal]));
+  return { ...all, 'add it': unreachable, 'remove it with its keys': own, restart: allHaveToAnswer } as never;
+}
+
+const withoutSlots = {
+  add: 'join',
+  'add a replica': 'join replicate',
+  'add it': unreachable,
+  'remove it': 'forget',
+  'remove it with its keys': 'forget',
+  'remove another': wouldBringBack,
+  restart: allHaveToAnswer,
+  backup: 'save',
+  restore: 'load',
+};
+
+const outcomes: Record<keyof typeof roles, Record<keyof typeof commands, Outcome>> = {
+  'a primary with a replica': refusingAll(failOver, /has a replica with its keys/),
+  'a primary without a replica': refusingAll(loseKeys, 'claim forget'),
+  'a former primary': { ...withoutSlots, 'remove it and another': 'move replicate forget', rebalance: 'move' },
+  'a replica': {
+    ...withoutSlots,
+    'remove it and another': 'forget move replicate forget',
+    rebalance: /^127.0.0.1:7001 cannot take slots while its replica \S+ does not answer/,
+  },
+};
+
+describe.each(Object.keys(roles) as (keyof typeof roles)[])('%s', (role) => {
+  const [deadPort, nodes] = roles[role];
+  test.each(Object.entries(deaths))('that %s', async (_, [failure, flags]) => {
+    const dead = (node: SampleNode): SampleNode => ({ ...node, failure, flags: roleOf(node) + flags });
+    const cluster = nodes.map((node: SampleNode) => (node.port === deadPort ? dead(node) : node));
+    for (const [name, line] of Object.entries(commands) as [keyof typeof commands, string][]) {
+      const words = line.replace('DEAD', idOf(deadPort)).replace('ADDRESS', `127.0.0.1:${deadPort}`);
+      const isTooEarly = name === 'remove it with its keys' && role.startsWith('a primary') && flags === '';
+      const expected = isTooEarly ? /does not count \S+ as failed yet/ : outcomes[role][name];
+      const outcome = expect.stringMatching(typeof expected === 'string' ? `^${expected}$` : expected);
+      // Of these seeds only the last is a member that answers.
+      expect([name, await outcomeOf(cluster, words, [deadPort, 7009, 7005])]).toEqual([name, outcome]);
+      expect(await outcomeOf(cluster, words, [deadPort])).toMatch(unreachable);
+      expect(await outcomeOf(cluster, words, [7009])).toMatch(/^127.0.0.1:7009 is in no cluster/);
+    }
+  });
+});
+
+describe('an open slot', () => {
+  const failed = { failure: 'the cluster has declared it failed', flags: 'master,fail' };
+  /** Slot 0 could be closed. */
+  const opened: readonly SampleNode[] = [
+    { port: 7001, slots: `0-8191 [0->-${idOf(7002)}] [1->-${idOf(7003)}]` },
+    { port: 7002, slots: `8192-16383 [0-<-${idOf(7001)}]` },
+    { port: 7003, ...failed },
+  ];
+
+  test.each([
+    ['rebalance', /^slot 1 was moving to 127.0.0.1:7003, which does not answer/],
+    ['remove 127.0.0.1:7003', /remove 70037003 with --lose-keys$/],
+    ['remove 127.0.0.1:7002', wouldBringBack],
+    ['remove 127.0.0.1:7003 --lose-keys', /^keep forget$/],
+  ])('whose target is dead: %s', async (words, outcome) => {
+    expect(await outcomeOf(opened, words, [7001])).toMatch(outcome);
+  });
+
+  test('is left open while a primary with slots is dead', async () => {
+    const cluster = [{ port: 7001, slots: `0-8190 [0->-${idOf(7002)}]` }, opened[1]!, { ...opened[2]!, slots: '8191' }];
+    expect(await outcomeOf(cluster, 'rebalance', [7001])).toMatch(loseKeys);
+  });
+});
+
+test.each([
+  ['is not waited for', { flags: 'slave,fail,nofailover' }, [], 'rebalance --by slots', /^move$/],
+  ['is needed for writes', {}, ['min_slaves_good_slaves:0'], `restore ${backup}`, /7001 refuses writes/],
+])('a dead replica that %s', async (_, replica, info, words, outcome) => {
+  const changes: Record<number, object> = { 7001: { info }, 7004: { failure: 'Connection refused', ...replica } };
+  const cluster = well.map((node) => ({ ...node, ...changes[node.port] }));
+  expect(await outcomeOf(cluster, words)).toMatch(outcome);
+});
+
+/** Makes the plan, and checks that this has changed nothing and asked no dead node. */
+async function outcomeOf(nodes: readonly SampleNode[], line: string, seeds = [7005]): Promise<string> {
+  const members = membersOf(nodes);
+  const report = { progress() {}, heartbeat() {}, note() {} } as unknown as Report;
+  const fleet = new Fleet({ access: {}, timeoutMs: 0, report, signal: new AbortController().signal });
+  const misdeeds: string[] = [];
+  vi.spyOn(fleet, 'look').mockResolvedValue(members);
+  vi.spyOn(fleet, 'visit').mockImplementation(async ({ port }) => {
+    const found = [...members, ...membersOf([{ port: 7009 }])].find((one) => one.port === port && !one.failure);
+    return found ?? Promise.reject(new CommandError(`127.0.0.1:${port}: Connection refused`));
+  });
+  fleet.pipeline = async (node, sent) => {
+    const text = sent[0]!.join(' ');
+    const isRead = /^(GET|CONFIG GET|CLUSTER (GETSLOTMIGRATIONS|SLOT-STATS|COUNTKEYSINSLOT))/.test(text);
+    if (!isRead || (node as Member).failure !== undefined) misdeeds.push(`${node.port}: ${text}`);
+    if (text.includes('SLOT-STATS')) return [[[0, []]]];
+    return sent.map(() => (text.startsWith('GET') ? null : text.includes('COUNTKEYS') ? 0 : []));
+  };
+  const [action, ...words] = line.replace('NEW', join(directory, 'backup')).split(' ');
+  const request = requestOf<FleetRequest>(['cluster', action!, '127.0.0.1:1', ...words], {});
+  const addresses = seeds.map((port) => ({ host: '127.0.0.1', port }));
+  const setting = { addresses, localNodes: [], journalPath: join(directory, 'journal') };
+  const outcome = await makePlan(fleet, request, setting).then(
+    ({ steps }) =>
+      steps
+        .map(({ step }) => step)
+        .filter((step, at, all) => step !== all[at - 1])
+        .join(' '),
+    (error: unknown) => (error instanceof CommandError ? error.message : Promise.reject(error)),
+  );
+  expect(misdeeds).toEqual([]);
+  return outcome;
+}
+
+function membersOf(nodes: readonly SampleNode[]): Member[] {
+  const view = nodes.flatMap((node) => {
+    const { port, flags = roleOf(node), primaryPort, slots = '' } = node;
+    const address = flags.includes('noaddr') ? ':0@0' : `127.0.0.1:${port}@1${port}`;
+    const primary = primaryPort === undefined ? '-' : idOf(primaryPort);
+    return parseNodeLines(`${idOf(port)} ${address} ${flags} ${primary} 0 0 1 connected ${slots}`);
+  });
+  return nodes.map(({ failure, primaryPort, info: fields = [] }, at) => {
+    const own = ['tessera_version:1', ...(primaryPort ? ['role:slave', 'master_link_status:up'] : []), ...fields];
+    const info = parseInfo(failure === undefined ? own.join('\n') : '');
+    const state = { failure, view: failure ? [] : view, info, figures: figuresOf(info), isServing: !failure };
+    return { ...view[at]!, name: nameOf(view[at]!), problems: [], ...state };
+  });
+}
+
+function roleOf({ primaryPort }: SampleNode): string {
+  return primaryPort === undefined ? 'master' : 'slave';
+}
