@@ -3,9 +3,10 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { parseCLI } from 'vitest/node';
 import { CostlyFirst } from './support/costly-first.ts';
-import { longOnlyFiles } from './support/file-table.ts';
 import { isLong, sized } from './support/long-run.ts';
 import { withoutServers } from './support/redis-binary.ts';
+import { RunReporter } from './support/run-report.ts';
+import { filesOf, isRunIn, type Tier } from './support/tiers.ts';
 
 const root = new URL('..', import.meta.url).pathname;
 /** Where Node keeps what it has compiled of the sources, as src/launch.sh has it. Processes that load most of them take half the time. */
@@ -29,19 +30,12 @@ const alone = [
   'test/unit/socket/**/*.test.ts', 'test/unit/effects/effect-writer.test.ts',
   'test/unit/door/shards/reply-rings.test.ts', 'test/unit/scripting/scripts.test.ts',
 ];
-/**
- * Beside other files their servers lack CPU time: doctor names that in the place of the planted incident, clients time
- * out, a rehearsal's time is over before it has played every mode, and INFO's cached sections expire between calls.
- */
-const onQuietHost = isLong
-  ? ['doctor/live', 'group/doctor', 'group-clients/ride-through', 'e2e/threads/deoptimizations',
-    'e2e/threads/greetings']
-    .map((name) => `test/${name}.test.ts`)
-  : [];
 /** These are run by test/e2e/clients/own-network.test.ts, in a network where they disturb nobody. */
 const elsewhere = process.env['OWN_NETWORK'] === undefined ? ['test/own-network/**'] : [];
-/** A file or folder that the command line names is run, even if only the long run has it otherwise. */
-const leftOut = isLong || parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0 ? [] : [...longOnlyFiles];
+/** The long run has all tiers. Files and folders that the command line names are run whatever their tier is. */
+const hasFilter = parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0;
+const tier = hasFilter ? undefined : ((process.env['TEST_TIER'] as Tier | undefined) ?? (isLong ? undefined : 'quick'));
+const leftOut = tier === undefined ? [] : filesOf('**/*').filter((path) => !isRunIn(tier, path));
 /** Where nothing waits, each further worker would only load and compile the sources once more. */
 const busyWorkers = Math.min(6, availableParallelism());
 /** Each arena that a test makes would otherwise count as a reason for a full garbage collection, and V8 would optimize code that runs for one file. */
@@ -59,10 +53,12 @@ export default defineConfig({
     hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
     // Many tests wait for servers most of their time. Each further worker has its own pool, and more idle servers.
-    maxWorkers: withoutServers ? busyWorkers : sized(4, 6),
+    maxWorkers: withoutServers ? busyWorkers : sized(3, 6),
     sequence: { sequencer: CostlyFirst, groupOrder: 2 },
     // Node imports the files itself, as it does for the server. In Vite's copies each use of an import is a call, which slowed them by a quarter.
     experimental: { viteModuleRunner: false, nodeLoader: false },
+    reporters: ['default', new RunReporter(tier)],
+    includeTaskLocation: true,
     globalSetup: 'test/support/build-program.ts',
     setupFiles: 'test/support/clean-up.ts',
     // What runs in the processes of the tests. Servers run a bundle, and most of them end by SIGKILL, which leaves no counts.
@@ -74,11 +70,13 @@ export default defineConfig({
         maxWorkers: busyWorkers, sequence: { groupOrder: 1 },
       } },
       { extends: true, test: {
-        name: 'servers', include: ['test/!(unit|agreement)/**/*.test.ts', ...withTraces],
-        exclude: [...alone, ...elsewhere, ...onQuietHost], isolate: false,
+        name: 'servers', include: ['test/!(unit|agreement|timing)/**/*.test.ts', ...withTraces],
+        exclude: [...alone, ...elsewhere], isolate: false,
       } },
       { extends: true, test: { name: 'process', include: alone } },
-      { extends: true, test: { name: 'quiet', include: onQuietHost, maxWorkers: 1, sequence: { groupOrder: 3 } } },
+      { extends: true, test: {
+        name: 'timing', include: ['test/timing/**/*.test.ts'], maxWorkers: 1, sequence: { groupOrder: 3 },
+      } },
     ],
   },
 });

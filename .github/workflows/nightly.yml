@@ -1,6 +1,6 @@
 name: Nightly
 
-# The suite at its full size, its coverage, and the randomized tests for longer and with other seeds each night.
+# The system and timing tests, the coverage, and the randomized tests for longer and with other seeds each night.
 on:
   schedule:
     - cron: '43 2 * * *'
@@ -30,7 +30,9 @@ jobs:
         with: { init-shell: none }
       - run: NO_SKIPS=yes .ci/install /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
       - run: npm ci --no-audit --no-fund
-      - run: TEST_VARY_THREADS=all npm run test:long
+      - run: TEST_VARY_THREADS=all npm run test:system
+      - if: ${{ !cancelled() }}
+        run: npm run test:timing
       - run: TEST_LONG=1 npm run test:late
       - run: npm run fuzz:commands -- --seed "$GITHUB_RUN_NUMBER" --count 100000
   coverage:

@@ -13,7 +13,7 @@ jobs:
   test:
     runs-on: ubuntu-latest
     container: { image: 'node:24-bookworm', options: --privileged }
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
         # .ci/format reads the history.
@@ -21,6 +21,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with: { init-shell: none }
       - run: NO_SKIPS=yes .ci/run
+      - run: PATH=/opt/tessera-test-tools/bin:$PATH npm run test:timing
   chart:
     runs-on: ubuntu-latest
     timeout-minutes: 60

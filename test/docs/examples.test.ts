@@ -1,9 +1,8 @@
-/** The examples of README and of the walk-throughs work as they stand in the pages. Those of docs/testing.md are run by test/packaging. */
+/** The examples of the walk-throughs work as they stand in the pages. test/packaging runs those of docs/testing.md. */
 import { createClient } from '@redis/client';
 import search from '@redis/search';
 import { Redis } from 'ioredis';
-import { execFileSync, spawnSync } from 'node:child_process';
-import { join } from 'node:path';
+import { spawnSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { splitWords } from '../../src/base/words.ts';
 import { isLong } from '../support/long-run.ts';
@@ -22,14 +21,6 @@ class RedisWithPassword extends Redis {
     super({ ...options, password: 'PASSWORD', sentinelPassword: 'PASSWORD' });
   }
 }
-
-test("README's example of startServer() prints what it says", () => {
-  const { text } = blocksOf('README.md').find(({ language }) => language === 'js')!;
-  // A checkout has the same library under its own name.
-  const code = text.replace('tessera-testing', 'tessera-server');
-  const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', code], { cwd: join(import.meta.dirname, '../..'), encoding: 'utf8' });
-  expect(printed.trim()).toBe(/console\.log.*\/\/ (.*)/.exec(text)![1]);
-});
 
 test("README's commands start servers", async () => {
   await using reader = await Reader.withPorts([7000, 1], [8080, 1]);
@@ -146,17 +137,6 @@ test.runIf(hasCurl)('http.md: commands with curl', async () => {
 });
 
 describe.runIf(hasRedis())('with redis-cli', () => {
-  test("README's transcript: a killed primary loses no write, and a FLUSHALL is undone", async () => {
-    await using reader = await Reader.withPorts([7100, 3]);
-    const [failover, flush] = blocksOf('README.md', 'Try it');
-    await reader.follow(failover!);
-    await expect(reader.run('redis-cli -p $PRIMARY PING')).rejects.toThrow('refused');
-    // The page asks for a few seconds here.
-    await reader.waitFor('redis-cli -p 7100 INFO archive || redis-cli -p 7101 INFO archive', 'archive_state:uploading');
-    await reader.waitFor('tessera restore file:///tmp/demo-archive --at "2s ago" --output - --dry-run 2>&1', '1 key');
-    await reader.follow(flush!);
-  });
-
   test('coming-from-redis.md: a trial with a copy, and moving in', async () => {
     await using reader = await Reader.withPorts([7000, 1]);
     const redis = await startRedis({ port: Number(reader.here('6379')) });

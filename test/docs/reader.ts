@@ -9,6 +9,7 @@ import { quickCommand } from '../../src/testing/launch-command.ts';
 import { processesIn } from '../support/cluster-command.ts';
 import { atExit } from '../support/at-exit.ts';
 import { claimPort, claimPortRow } from '../support/free-port.ts';
+import { sized } from '../support/long-run.ts';
 import { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -120,7 +121,9 @@ export class Reader {
 tessera() { case $1 in cluster|group|backup|archive|restore|doctor) sh '${root}/src/launch.sh' "$@";; *) printf '%s\\t' "$@" >> '${noted}'; echo >> '${noted}';; esac; }
 redis_cli() { command redis-cli --no-raw -p ${this.#ports.get(6379)} "$@"; }
 ${this.#exports}${this.here(command).replaceAll(/^redis-cli /gm, 'redis_cli ')}`;
-    const env = { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], HOME: this.#dir, LANG: 'C.UTF-8' };
+    const { PATH, NODE_COMPILE_CACHE } = process.env;
+    const TESSERA_SKIP_REHEARSAL = sized('yes', undefined);
+    const env = { PATH, NODE_COMPILE_CACHE, TESSERA_SKIP_REHEARSAL, HOME: this.#dir, LANG: 'C.UTF-8' };
     const output = await new Promise<string>((resolve, reject) => {
       execFile('sh', ['-c', script], { cwd: this.#dir, env }, (error, stdout, stderr) => (error === null ? resolve(stdout) : reject(new Error(`${command}\n${stdout}${stderr}`))));
     });

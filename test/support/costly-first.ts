@@ -1,14 +1,12 @@
 /** Orders test files, and divides them for `--shard`, by their cost. Vitest would go by their sizes and names. */
 import { relative } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { costOf, differsInLongRun, divide } from './file-table.ts';
-import { isLong } from './long-run.ts';
+import { costOf, divide } from './cpu-times.ts';
 
 export class CostlyFirst extends BaseSequencer {
-  /** The parts of the long run leave out the files that `npm test` runs in the same way. */
   override async shard(files: TestSpecification[]): Promise<TestSpecification[]> {
     const { index, count } = this.ctx.config.shard!;
-    const paths = files.map((file) => this.#pathOf(file)).filter((path) => !isLong || differsInLongRun(path));
+    const paths = files.map((file) => this.#pathOf(file));
     const part = divide(paths, count)[index - 1]!;
     return files.filter((file) => part.includes(this.#pathOf(file)));
   }

@@ -15,6 +15,10 @@ const variants = new Set([
 const elsewhere = /^test\/(deploy\/|timing\/ride-through)/;
 
 export function isIntended({ file, reason }: RunReport['skipped'][number], isLong: boolean): boolean {
-  if (!isLong && /\bisLong\b|\bsized\(/.test(reason)) return true;
+  if (!isLong && dependsOnSize(reason)) return true;
   return elsewhere.test(file) || variants.has(reason);
+}
+
+export function dependsOnSize(reason: string): boolean {
+  return /\bisLong\b|\bsized\(/.test(reason);
 }

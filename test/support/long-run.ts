@@ -1,6 +1,6 @@
 /**
- * The two sizes of the suite. `npm test` has few random rounds, small data and some of the combinations of options. `npm run test:long` sets
- * TEST_LONG, and runs all tests at their full size.
+ * The two sizes of the suite. `npm test` has few random rounds, small data and some of the combinations of options.
+ * The other tiers, and `npm run test:long` with all of them, are long runs: they set TEST_LONG, for the full size.
  */
 
 /** For `test.runIf`: expensive tests that only the long run has. `npm test` needs another test of the same feature. */

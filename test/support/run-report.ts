@@ -1,10 +1,14 @@
 /**
- * A reporter that writes the counts of a run, and the reason for each skipped test, to `--outputFile`. Vitest knows no
- * reason for `runIf`, so its condition is read from the source. That needs `--includeTaskLocation`.
+ * A reporter that ends a run with its CPU time, and with a line that says what was skipped and how to run it. With
+ * `--outputFile` it writes the counts of the run and the reason for each skipped test. Vitest knows no reason for
+ * `runIf`, so its condition is read from the source.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Reporter, TestCase, TestModule, TestSuite, Vitest } from 'vitest/node';
+import { record } from './cpu-times.ts';
+import { dependsOnSize, isIntended } from './intended-skips.ts';
 import { isLong } from './long-run.ts';
+import { filesOf, tierOf, type Tier } from './tiers.ts';
 
 export interface RunReport {
   readonly isLong?: boolean;
@@ -14,11 +18,17 @@ export interface RunReport {
   readonly skipped: { readonly file: string; readonly reason: string }[];
 }
 
-export default class RunReporter implements Reporter {
-  #path = '';
+export class RunReporter implements Reporter {
+  /** Undefined if the run is not that of one tier. */
+  readonly #tier: Tier | undefined;
+  #path: unknown;
+
+  constructor(tier: Tier | undefined) {
+    this.#tier = tier;
+  }
 
   onInit({ config }: Vitest): void {
-    this.#path = String(config.outputFile);
+    this.#path = config.outputFile;
   }
 
   onTestRunEnd(modules: readonly TestModule[], errors: readonly { readonly message: string }[]): void {
@@ -33,8 +43,37 @@ export default class RunReporter implements Reporter {
         else report.failed.push(`${file} > ${test.fullName}: ${result.errors?.[0]?.message.slice(0, 300)}`);
       }
     }
-    writeFileSync(this.#path, JSON.stringify(report));
+    if (typeof this.#path === 'string') writeFileSync(this.#path, JSON.stringify(report));
+    reportCpuTimes(modules);
+    console.log(skippedLine(report, this.#tier));
   }
+}
+
+/** Returns one line about the tests that a run has not had. */
+export function skippedLine(report: RunReport, tier: Tier | undefined): string {
+  const forSize = report.skipped.filter(({ reason }) => report.isLong !== true && dependsOnSize(reason));
+  const forHost = report.skipped.filter((test) => !isIntended(test, report.isLong === true));
+  const fileCount = (other: Tier): number => filesOf('**/*').filter((path) => tierOf(path) === other).length;
+  const parts = [
+    tier === 'quick' && `${fileCount('system')} files with real processes (npm run test:system)`,
+    forSize.length > 0 && `${forSize.length} tests of the full size (npm run test:system)`,
+    tier !== undefined && tier !== 'timing' && `${fileCount('timing')} files with bounds on time (npm run test:timing)`,
+    forHost.length > 0 && `${forHost.length} tests that need root or a program such as redis-server (.ci/run has them)`,
+  ];
+  return `Skipped: ${parts.filter(Boolean).join('; ') || 'nothing that this run could have had'}.`;
+}
+
+/** clean-up.ts has measured them. */
+function reportCpuTimes(modules: readonly TestModule[]): void {
+  const times = modules.flatMap((module) => {
+    const { cpuSeconds } = module.meta() as { cpuSeconds?: number };
+    return cpuSeconds === undefined ? [] : [[module.relativeModuleId, cpuSeconds] as const];
+  });
+  if (process.env['TEST_RECORD_TIMES'] === 'yes') record(Object.fromEntries(times));
+  const total = times.reduce((sum, [, seconds]) => sum + seconds, 0);
+  const costliest = times.toSorted(([, a], [, b]) => b - a).slice(0, 3);
+  const list = costliest.map(([file, seconds]) => `${file} ${seconds.toFixed(0)} s`).join(', ');
+  console.log(`CPU time of the files and their servers: ${total.toFixed(0)} s (${list})`);
 }
 
 /** Returns the condition of the declaration that includes a line, which counts from 1. Undefined if it has none. */

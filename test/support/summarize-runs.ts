@@ -22,7 +22,7 @@ for (const path of process.argv.slice(2)) {
   for (const name of report.failed) console.log(`  FAILED: ${name}`);
   for (const [reason, tests] of Map.groupBy(report.skipped, (test) => test.reason)) {
     const files = [...new Set(tests.map(({ file }) => file))];
-    const text = reason === 'needs isLong' ? 'only the long run has them' : `${reason} (${files.join(', ')})`;
+    const text = reason === 'needs isLong' ? 'only test:system has them' : `${reason} (${files.join(', ')})`;
     console.log(`  ${tests.length} skipped: ${text}`);
   }
   passedCount += report.passedCount;
