@@ -77,10 +77,10 @@ export class LogLengths {
     return { ...this.#start, lengths };
   }
 
-  /** Whether the files have an extent that `now` has returned, in the page cache or on the disk. */
-  has({ generation, lengths }: Extent, stage: 'consumed' | 'durable'): boolean {
-    return generation === this.generation && this.#logs.every(({ consumed, progress }, shard) => {
-      const length = stage === 'durable' ? progress.durableLength : progress.lengthAt(consumed);
+  /** Whether an extent that `now` has returned is published for the files, in the page cache, or on the disk. */
+  has({ generation, lengths }: Extent, stage: 'written' | 'consumed' | 'durable'): boolean {
+    return generation === this.generation && this.#logs.every((log, shard) => {
+      const length = stage === 'durable' ? log.progress.durableLength : log.progress.lengthAt(log[stage]);
       return length + this.#surplus[shard]! >= lengths[shard]!;
     });
   }

@@ -4,7 +4,7 @@
  *
  * A checkpoint is written for each acknowledgement, once the logs have what it names, and one is synced each second. One that is missing only
  * makes the files claim less, so failures to write are passed over. An acknowledgement waits for the write of its
- * checkpoint, unless the disk is stalled.
+ * checkpoint, unless the disk is stalled or has failed, or a long command keeps the logs from being written.
  */
 import { ignoreSystemError } from '../../base/durable-file.ts';
 import type { LogLengths } from '../../persistence/log-lengths.ts';
@@ -18,7 +18,7 @@ import { logDirectory } from './kept-history.ts';
 import { type Checkpoint, ReachFile } from './reach-file.ts';
 
 /** What is needed of the node. */
-export type ReachHost = Pick<Host, 'config' | 'disk' | 'logger' | 'onFault' | 'persistence'> & {
+export type ReachHost = Pick<Host, 'config' | 'disk' | 'logControl' | 'logger' | 'onFault' | 'persistence'> & {
   readonly persistence: {
     readonly found?: LoadedLogs | undefined;
     readonly logLengths?: LogLengths | undefined;
@@ -27,6 +27,10 @@ export type ReachHost = Pick<Host, 'config' | 'disk' | 'logger' | 'onFault' | 'p
 };
 
 const factName = 'repl-reach';
+/** Nothing wakes this thread when the logs have been written, so it looks. */
+const logLookMs = 1;
+/** Effects that are not published after so many looks are those of a long command, for which nobody else waits. */
+const unpublishedLooksMax = 10;
 
 export class ReachKeeper {
   /** These three are as in `Evidence`. */
@@ -49,12 +53,15 @@ export class ReachKeeper {
   #unsynced: Checkpoint | undefined;
   #synced: Checkpoint | undefined;
   #isSyncing = false;
+  /** The looks at the logs since a checkpoint was last written, and whether the next is planned. */
+  #lookCount = 0;
+  #isLookPlanned = false;
   /** The writes that are under way, oldest first, each with the offset of the checkpoint before it. */
   readonly #writes: { readonly work: Promise<void>; readonly formerOffset: number; waiter?: () => void }[] = [];
   #lastWork: Promise<void> | undefined;
   readonly #onRecorded: () => void;
 
-  /** `onRecorded` is called when `recordedOffset` has grown. */
+  /** `onRecorded` is called when `recordedOffset` may have grown. */
   constructor(host: ReachHost, history: History, onRecorded: () => void) {
     this.#onRecorded = onRecorded;
     this.#host = host;
@@ -67,9 +74,12 @@ export class ReachKeeper {
     return this.#host.persistence.damaged?.keptIn !== undefined;
   }
 
-  /** The offset up to which writes may be acknowledged. */
-  get recordedOffset(): number {
-    return this.#writes[0]?.formerOffset ?? Infinity;
+  /** Returns the offset up to which writes may be acknowledged. Called after `advance`. */
+  recordedOffset(): number {
+    const offset = this.#writes[0]?.formerOffset ?? Infinity;
+    if (!this.#awaitsLogs()) return offset;
+    this.#planLook();
+    return Math.min(offset, this.#written?.reach.offset ?? -1);
   }
 
   /** Calls `acknowledge` once the checkpoints so far are written, unless a later call has superseded it. */
@@ -193,6 +203,23 @@ export class ReachKeeper {
     }
   }
 
+  #awaitsLogs(): boolean {
+    const { disk, logControl, persistence: { logLengths } } = this.#host;
+    if (this.#unwritten === undefined || logLengths === undefined) return false;
+    if (disk.isStalled || logControl.error !== 0) return false;
+    return this.#lookCount < unpublishedLooksMax || logLengths.has(this.#unwritten, 'written');
+  }
+
+  #planLook(): void {
+    if (this.#isLookPlanned) return;
+    this.#isLookPlanned = true;
+    setTimeout(() => {
+      this.#isLookPlanned = false;
+      this.#lookCount++;
+      this.#onRecorded();
+    }, logLookMs);
+  }
+
   #checkpoint(): Checkpoint {
     return { ...this.#host.persistence.logLengths!.now(), reach: this.reach!, floor: this.floor, isIntact: this.isIntact };
   }
@@ -202,6 +229,7 @@ export class ReachKeeper {
     const former = this.#written;
     const isFirst = former?.generation !== checkpoint.generation || former.reach.term !== checkpoint.reach.term || former.reach.origin !== checkpoint.reach.origin;
     this.#written = checkpoint;
+    this.#lookCount = 0;
     if (!isFirst && !this.#file.isOpen) return;
     const work = isFirst ? this.#file.rewrite(checkpoint) : this.#file.write(checkpoint);
     if (work === this.#lastWork) return;

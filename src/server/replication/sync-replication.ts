@@ -170,7 +170,7 @@ export class SyncReplication {
     if (primary !== undefined) this.reach.advance();
     if (rounds.awaitedOffset === undefined) return;
     primary?.noteAwaited();
-    if (primary !== undefined) return rounds.release(Math.min(primary.releasedOffset, this.reach.recordedOffset));
+    if (primary !== undefined) return rounds.release(Math.min(primary.releasedOffset, this.reach.recordedOffset()));
     // What is executed without a primary or a link has seen no data.
     rounds.release(replica.isLinked ? replica.commitOffset : Infinity);
     if (rounds.awaitedOffset !== undefined) replica.awaitCommit(rounds.awaitedOffset);
