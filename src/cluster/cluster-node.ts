@@ -360,6 +360,13 @@ export class ClusterNode {
     this.#settle();
   }
 
+  /** Returns whether a member has answered a ping that was sent after `sinceMs`. */
+  pingUnlessAnswered(id: string, sinceMs: number): boolean {
+    const hasAnswered = this.#core.pingUnlessAnswered(this.#host.now(), id, sinceMs);
+    this.#settle();
+    return hasAnswered;
+  }
+
   /** Whether the node at the other end of a link is a member of the cluster. */
   isMemberLink(link: number): boolean {
     const known = this.#core.link(link);

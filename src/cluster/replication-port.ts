@@ -14,6 +14,8 @@ export interface ReplicationPort {
 }
 
 export interface PrimaryPlace {
+  /** The node that is expected there. */
+  readonly nodeId: string;
   readonly ip: string;
   readonly port: number;
   readonly overTls: boolean;
@@ -29,6 +31,8 @@ export interface ReplicationProgress {
   readonly isConnected: boolean;
   /** Whether it has been connected to its present primary, be it only between two ticks. */
   readonly wasConnected?: boolean;
+  /** Whether a replica has given up its data in a full sync, and has not got the new data. */
+  readonly lacksData?: boolean;
   /** When a replica last heard its primary over the link, in milliseconds since 1970; 0 if not since the start. */
   readonly heardMs: number;
 }

@@ -9,6 +9,8 @@ import type { PrimaryPlace, ReplicationPort, ReplicationProgress } from './repli
 import { myself } from './state.ts';
 import type { ClusterState } from './state.ts';
 
+const noLink = { isConnected: false, wasConnected: false, heardMs: 0 };
+
 export class RoleFollower {
   readonly #port: () => ReplicationPort | undefined;
   #place: PrimaryPlace | undefined;
@@ -22,7 +24,7 @@ export class RoleFollower {
   /** Returns how far the replica's data is. A link that still goes to a former primary tells nothing about the present one. */
   progress({ primaryId }: NodeInfo): ReplicationProgress {
     const progress = this.#port()?.progress() ?? noProgress;
-    return primaryId === this.#primaryId ? progress : { ...noProgress, offset: progress.offset };
+    return primaryId === this.#primaryId ? progress : { ...progress, ...noLink };
   }
 
   /** Follows the role in a new state. Called with each state, once the data is loaded. */
@@ -50,9 +52,10 @@ function placeOf({ nodes }: ClusterState, primaryId: string, overTls: boolean): 
   const primary = nodes.get(primaryId);
   if (primary === undefined || primary.ip === '') return undefined;
   const port = overTls ? primary.tlsPort : primary.port;
-  return port === 0 ? undefined : { ip: primary.ip, port, overTls };
+  return port === 0 ? undefined : { nodeId: primaryId, ip: primary.ip, port, overTls };
 }
 
 function isSame(one: PrimaryPlace, other: PrimaryPlace | undefined): boolean {
-  return one.ip === other?.ip && one.port === other.port && one.overTls === other.overTls;
+  if (one.nodeId !== other?.nodeId) return false;
+  return one.ip === other.ip && one.port === other.port && one.overTls === other.overTls;
 }

@@ -48,6 +48,8 @@ export interface Greeting {
   readonly words: readonly (string | Uint8Array)[];
   /** The errors in spite of which the link can be used. */
   readonly tolerates?: RegExp;
+  /** Whether the reply is that of the peer. If not, the peer counts as unreachable. */
+  readonly isMeant?: (reply: Buffer) => boolean;
   readonly onReply?: (reply: Buffer) => void;
 }
 
@@ -277,9 +279,10 @@ export class Link {
   #take(frame: 'reply' | 'message' | 'greeting', bytes: Buffer): void {
     if (frame === 'reply') return this.answer(bytes, 0, bytes.length);
     if (frame === 'message') return this.owner?.onMessage?.(bytes);
-    const { tolerates, onReply } = this.#greetings.shift()!;
+    const { tolerates, isMeant, onReply } = this.#greetings.shift()!;
     const error = errorOf(bytes);
     if (error !== undefined && tolerates?.test(error) !== true) return this.close(error);
+    if (isMeant?.(bytes) === false) return this.close();
     if (error === undefined) onReply?.(bytes);
     return this.#goOnIfGreeted();
   }

@@ -10,6 +10,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Session } from '../door/clients/session.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { Lane } from './command.ts';
+import { identityGreetings } from './identity.ts';
 import { type Greeting, Link, type LinkParts, noPassword } from './link.ts';
 import { valueOf } from './replies.ts';
 import type { Peer } from './router.ts';
@@ -132,7 +133,8 @@ export class Links {
     const { login } = this.#parts.settings();
     const link = new Link(this.#parts, peer, profile);
     this.#all.add(link);
-    link.open(login.length === 0 ? handshake : [{ words: login, tolerates: noPassword }, ...handshake]);
+    const logins = login.length === 0 ? [] : [{ words: login, tolerates: noPassword }];
+    link.open([...logins, ...handshake, ...identityGreetings(peer)]);
     return link;
   }
 

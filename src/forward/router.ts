@@ -11,6 +11,9 @@ export interface Peer {
   readonly port: number;
   /** `host:port`, by which peers are told apart. */
   readonly address: string;
+  /** Who is expected there: a cluster's node by its id, or a group's primary by its run id. */
+  readonly id?: string;
+  readonly runId?: string | undefined;
   /** False while the node is known or suspected to have failed. */
   readonly isUp: boolean;
 }

@@ -144,7 +144,7 @@ export class Member {
 
   /** Takes another member's status. Returns false if that is of another group. */
   hear(status: Status): boolean {
-    if (!this.#belongs(status)) return false;
+    if (!this.belongs(status)) return false;
     const known = this.#peers.get(status.name)?.status;
     if (known?.run === status.run && known.serial > status.serial) return true;
     if (this.kept !== undefined && status.kept !== undefined) this.#learn(this.kept, status, status.kept);
@@ -193,7 +193,8 @@ export class Member {
     if (this.kept !== undefined && !this.#isSaving) this.#keep(this.kept);
   }
 
-  #belongs(status: Status): boolean {
+  /** Whether a status is that of another member of this group. */
+  belongs(status: Status): boolean {
     const { name, list } = this.#parts;
     if (status.name === name) return false;
     if (this.kept === undefined) return fitsList(list, status);
@@ -414,7 +415,7 @@ export class Member {
   #learnDeferred(): void {
     const statuses = [...this.#deferred.values()];
     this.#deferred.clear();
-    for (const status of statuses) if (this.#belongs(status)) this.#learn(this.kept!, status, status.kept!);
+    for (const status of statuses) if (this.belongs(status)) this.#learn(this.kept!, status, status.kept!);
   }
 }
 

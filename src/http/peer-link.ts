@@ -3,6 +3,7 @@
  * node's own rules decide what is executed.
  */
 import type { Socket } from 'node:net';
+import { idQuestion, otherIdText, withholdsId } from '../protocol/node-identity.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import type { Login } from './credentials.ts';
 import type { HttpHost, Words } from './http-host.ts';
@@ -39,8 +40,10 @@ export class PeerLink {
   /** Connects to the member with this id and logs in. Rejects with the reason. */
   static async open(host: HttpHost, id: string, { user, password }: Login): Promise<PeerLink> {
     const link = new PeerLink(host.connectToMember(id));
-    const [answer] = await link.execute([['AUTH', Buffer.from(user, 'latin1'), Buffer.from(password, 'latin1')]], peerTimeoutMs);
-    const rejection = errorOf(answer!);
+    const login = ['AUTH', Buffer.from(user, 'latin1'), Buffer.from(password, 'latin1')];
+    const [answer, identity] = await link.execute([login, idQuestion], peerTimeoutMs);
+    const told = errorOf(identity!) ?? identity!.toString('latin1').split('\r\n')[1] ?? '';
+    const rejection = errorOf(answer!) ?? (told === id || withholdsId(told) ? undefined : otherIdText(told, id));
     if (rejection === undefined) return link;
     link.close();
     throw rejection.startsWith('WRONGPASS') ? new LoginRejected('it does not accept your user and password') : new Error(rejection);

@@ -1,6 +1,6 @@
 /**
- * A member that has gone, with a stranger at its address: nobody knows where it is now, and nobody calls that a failure. All
- * show the same of it, and have it back as soon as it is back.
+ * A member that has gone, with a stranger at its address: nobody knows where it is now, and within the node timeout
+ * that is no failure. All show the same of it, and have it back as soon as it is back.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';

@@ -10,7 +10,8 @@
  *   one owner       see owner-watch.ts
  *   failed          a node takes another one for failed only when most primaries with slots, itself among them, have
  *                   said lately that they cannot reach it, or a member says in a FAIL message that it has failed; and
- *                   says so in a FAIL message only when it has found that itself
+ *                   says so in a FAIL message only when it has found that itself. A node whose address another has
+ *                   taken needs no majority
  *   consistent      owners, primaries and marks name members; flags and roles agree
  *
  * convergence.ts checks that all agree in the end.
@@ -203,6 +204,7 @@ export class Watcher {
   #mayThinkFailed(node: SimNode, state: ClusterState, id: string): boolean {
     const { hearing, reports } = this.#memoryOf(node);
     if (hearing?.kind === 'fail' && hearing.nodeId === id && state.nodes.has(hearing.header.sender)) return true;
+    if (((state.nodes.get(id)?.flags ?? 0) & NodeFlag.noAddress) !== 0) return true;
     const oldestMs = node.now() - this.#world.settings.nodeTimeoutMs * reportValidity;
     const reporters = [...reports.get(id) ?? []].filter(([by, { atMs, asVoterMs }]) =>
       state.nodes.has(by) && (asVoterMs >= oldestMs || (atMs >= oldestMs && isVoter(state, by))));

@@ -98,7 +98,8 @@ function isToBeReplaced(core: CoreContext, primary: NodeInfo, isManual: boolean)
 function hindranceOf({ me, settings, nowMs, progress, copyOf, sync }: CoreContext, primary: NodeInfo): string | undefined {
   if ((me.flags & NodeFlag.noFailover) !== 0) return 'cluster-replica-no-failover keeps this replica from it';
   if (sync !== undefined) return undefined;
-  const { offset, heardMs } = progress();
+  const { offset, heardMs, lacksData } = progress();
+  if (lacksData === true) return 'this replica has given up its data for a full sync that is not complete';
   // Data from before this node's start may be old, or another primary's. It is good enough only for an operator who accepts data
   // of any age.
   const isHeard = copyOf === shardOf(primary);
@@ -173,6 +174,8 @@ export function takeVote(core: CoreContext, voter: NodeInfo, { currentEpoch }: M
   if (core.nowMs > candidacy.askAtMs + votingMs(core)) return;
   candidacy.votes.add(voter.id);
   if (candidacy.votes.size < majority(core)) return;
+  // A full sync may have taken the data since the votes were asked for.
+  if (core.progress().lacksData === true && core.manual?.mayStart !== true) return;
   core.log('notice', "Failover election won: I'm the new master.");
   replacePrimary(core, candidacy.epoch);
 }

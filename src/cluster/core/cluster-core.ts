@@ -30,7 +30,7 @@ import { asSeen } from './peer.ts';
 import { receive } from './receive.ts';
 import { updateServing } from './serving.ts';
 import { obstacleToTaking } from './taking.ts';
-import { begin, greet, lose, tick } from './tick.ts';
+import { begin, greet, lose, pingUnlessAnswered, tick } from './tick.ts';
 
 export class ClusterCore {
   readonly #core: CoreContext;
@@ -90,6 +90,12 @@ export class ClusterCore {
 
   meet(nowMs: number, address: Omit<AnnouncedAddress, 'hostname'>): void {
     this.#step(nowMs, (core) => void beginHandshake(core, address, true));
+  }
+
+  pingUnlessAnswered(nowMs: number, id: string, sinceMs: number): boolean {
+    let hasAnswered = false;
+    this.#step(nowMs, (core) => { hasAnswered = pingUnlessAnswered(core, id, sinceMs); });
+    return hasAnswered;
   }
 
   /** Makes this replica lead, as an operator wants. Returns the text of an error reply, or undefined. */

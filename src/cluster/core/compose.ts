@@ -119,7 +119,7 @@ function forgottenNodes(blacklist: ReadonlyMap<string, number>, nowMs: number): 
  */
 function composeGossip(core: CoreContext, receiver: string): GossipEntry[] {
   const { random, settings, state } = core;
-  const others = core.members().filter(({ id, flags }) => id !== receiver && (flags & NodeFlag.noAddress) === 0);
+  const others = core.members().filter(({ id }) => id !== receiver);
   const [suspects, candidates] = [others.filter(isSuspect), others.filter((node) => !isSuspect(node) && isWorthTelling(core, node))];
   const wanted = Math.min(candidates.length, Math.max(gossipCountMin, Math.floor((state.nodes.size * settings.gossipPercent) / 100)));
   const chosen = new Set<NodeInfo>();
@@ -132,7 +132,8 @@ function isSuspect({ flags }: NodeInfo): boolean {
   return (flags & NodeFlag.maybeFailed) !== 0;
 }
 
-function isWorthTelling(core: CoreContext, { id }: NodeInfo): boolean {
+function isWorthTelling(core: CoreContext, { id, flags }: NodeInfo): boolean {
+  if ((flags & (NodeFlag.noAddress | NodeFlag.failed)) === NodeFlag.noAddress) return false;
   return core.peer(id).outLink !== 0 || core.ownsSlots(id);
 }
 

@@ -43,6 +43,18 @@ export function failIfAgreed(core: CoreContext, id: string): void {
   if (hasVoice) broadcastFail(core, id);
 }
 
+/**
+ * Marks a suspect as failed whose address another node has taken, and of which nobody has told a new one. Redis and
+ * earlier releases never suspect a node without an address, so where they vote no majority would report it.
+ */
+export function failReplaced(core: CoreContext, id: string): void {
+  const node = nodeOf(core.state, id);
+  if ((node.flags & NodeFlag.maybeFailed) === 0 || hasFailed(node)) return;
+  core.log('notice', `Marking node ${id} as failing (another node has its address).`);
+  markFailed(core, node);
+  broadcastFail(core, id);
+}
+
 export function markFailed(core: CoreContext, node: NodeInfo): void {
   core.setFlags(node, NodeFlag.failed, NodeFlag.maybeFailed);
   core.peer(node.id).failedSinceMs = core.nowMs;

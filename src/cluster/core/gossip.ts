@@ -53,7 +53,7 @@ function moveIfUnreachable(core: CoreContext, id: string, entry: GossipEntry): v
   core.log('notice', `Address updated for node ${id}, now ${address.ip}:${address.port || address.tlsPort}`);
 }
 
-/** Whether the entry has an address. A member without one could never be reached, nor suspected. */
+/** Whether the entry has an address. A member without one could never be reached. */
 function hasAddress({ flags, ip, busPort }: GossipEntry): boolean {
   return (flags & NodeFlag.noAddress) === 0 && ip !== '' && busPort !== 0;
 }

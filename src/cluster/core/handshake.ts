@@ -92,9 +92,9 @@ export function dropHandshake(core: CoreContext, id: string): void {
 }
 
 /**
- * Forgets the address of a node, because another node answers there. That proves no failure, which takes a majority. So the node
- * is neither connected to nor suspected until it pings us from its new address, or others tell where they reach it. Redis 7 does
- * the same.
+ * Forgets the address of a node, because another node answers there. It may only have moved, and still hold its lease
+ * (lease.ts). So it fails like any silent node, unless it pings us from its new address, or others tell where they
+ * reach it.
  */
 function loseAddress(core: CoreContext, node: NodeInfo): void {
   core.closeLink(core.peer(node.id).outLink);

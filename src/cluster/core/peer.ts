@@ -9,10 +9,14 @@ export interface Peer {
   /** When the ping was sent that waits for its pong; 0 if none does. */
   pingSentMs: number;
   pongReceivedMs: number;
+  /** When the last ping was sent that the node has answered. */
+  answeredPingMs: number;
   dataReceivedMs: number;
   /** When the node was last heard, by the clock that nobody sets. A new node counts as heard. */
   heardAtUptimeMs: number;
   failedSinceMs: number;
+  /** For how many ticks in a row the node has had no address while most voters were heard. */
+  noAddressTicks: number;
   replicationOffset: bigint;
   /** Whether the node is a primary that has had replicas. Such a primary gets a replica of another one when its own are gone. */
   hasHadReplicas: boolean;
@@ -39,7 +43,7 @@ export interface Peer {
 export function newPeer({ id, pingSentMs, pongReceivedMs, replicationOffset }: NodeInfo, nowMs: number, heardAtUptimeMs: number): Peer {
   return {
     id, knownSinceMs: nowMs, pingSentMs, pongReceivedMs, dataReceivedMs: 0, heardAtUptimeMs, failedSinceMs: 0,
-    replicationOffset: BigInt(replicationOffset),
+    replicationOffset: BigInt(replicationOffset), answeredPingMs: 0, noAddressTicks: 0,
     hasHadReplicas: false, orphanedSinceMs: 0, needsMeet: false, takesExtensions: false, tellsShardId: false, shardIdTrials: 0,
     takesLightHeader: false, pongFlags: undefined, outLink: 0, inLink: 0,
     reports: new Map(),

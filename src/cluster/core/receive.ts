@@ -121,6 +121,7 @@ function takePong(core: CoreContext, id: string, { messageFlags }: MessageHeader
   const peer = core.peer(id);
   peer.pongFlags = messageFlags;
   peer.pongReceivedMs = core.nowMs;
+  peer.answeredPingMs = peer.pingSentMs || peer.answeredPingMs;
   peer.pingSentMs = 0;
   const node = nodeOf(core.state, id);
   if ((node.flags & NodeFlag.maybeFailed) !== 0) core.setFlags(node, 0, NodeFlag.maybeFailed);

@@ -14,7 +14,7 @@ import { dropOld } from './blacklist.ts';
 import { stand } from './candidacy.ts';
 import { sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
-import { failIfAgreed } from './failure.ts';
+import { failIfAgreed, failReplaced } from './failure.ts';
 import { dropHandshake, handshakeTimeoutMs } from './handshake.ts';
 import { hearsMajority } from './lease.ts';
 import { advanceFailover } from './manual-failover.ts';
@@ -31,6 +31,8 @@ const tickMs = 100;
 const lateMs = 100;
 /** A delay is logged if it is longer than this part of the node timeout. */
 const tellingPart = 0.5;
+/** After so many node timeouts without an address, a node has failed even if no majority says so. */
+const replacedTime = 2;
 
 /**
  * Counts times from now on. Nodes to which a ping was unanswered according to nodes.conf are not blamed for the time that the
@@ -52,7 +54,10 @@ export function tick(core: CoreContext): void {
   if (!isLate) dropLateHandshakes(core);
   for (const node of core.state.nodes.values()) openLink(core, node);
   pingByChance(core);
-  for (const { id, flags } of core.members()) if ((flags & NodeFlag.noAddress) === 0) watch(core, id);
+  for (const node of core.members()) {
+    if ((node.flags & NodeFlag.noAddress) === 0) watch(core, node.id);
+    else watchReplaced(core, node.id);
+  }
   if (!core.hearsMajority && !isLate) suspectUnheard(core);
   advanceFailover(core);
   stand(core);
@@ -71,6 +76,15 @@ export function greet(core: CoreContext, linkId: number): void {
   const waitingSinceMs = peer.pingSentMs;
   sendPing(core, linkId, peer.needsMeet ? 'meet' : 'ping');
   if (waitingSinceMs !== 0) peer.pingSentMs = waitingSinceMs;
+}
+
+/** Returns whether a member has answered a ping that was sent after `sinceMs`. If not, one is under way afterwards. */
+export function pingUnlessAnswered(core: CoreContext, id: string, sinceMs: number): boolean {
+  const peer = core.peers.get(id);
+  if (peer === undefined) return false;
+  if (peer.answeredPingMs > sinceMs) return true;
+  if (peer.pingSentMs === 0) sendPing(core, peer.outLink, 'ping');
+  return false;
 }
 
 /** Forgets a link that has ended. A node that cannot even be connected to counts as pinged. */
@@ -113,8 +127,20 @@ function pingByChance(core: CoreContext): void {
   if (oldest !== undefined) sendPing(core, core.peer(oldest.id).outLink, 'ping');
 }
 
+/** A node without an address counts as pinged, like one that cannot be connected to. */
+function watchReplaced(core: CoreContext, id: string): void {
+  const peer = core.peer(id);
+  peer.pingSentMs ||= core.nowMs;
+  // Bug switch replaced-node-never-fails: skip.
+  suspectIfSilent(core, id);
+  // The others can tell a new address only while they are heard.
+  peer.noAddressTicks = core.hearsMajority ? peer.noAddressTicks + 1 : 0;
+  if (peer.noAddressTicks * tickMs > core.settings.nodeTimeoutMs * replacedTime) failReplaced(core, id);
+}
+
 function watch(core: CoreContext, id: string): void {
   const peer = core.peer(id);
+  peer.noAddressTicks = 0;
   const { nodeTimeoutMs } = core.settings;
   const link = core.links.get(peer.outLink);
   const sinceMs = (fromMs: number): number => core.nowMs - fromMs;
@@ -125,9 +151,13 @@ function watch(core: CoreContext, id: string): void {
   const unheardMs = core.voters().has(id) ? core.uptimeMs() - peer.heardAtUptimeMs : 0;
   const isPingDue = Math.max(sinceMs(peer.pongReceivedMs), unheardMs) > nodeTimeoutMs / 2;
   if (peer.outLink !== 0 && peer.pingSentMs === 0 && isPingDue) sendPing(core, peer.outLink, 'ping');
-  if (peer.pingSentMs === 0) return;
-  const silentMs = Math.min(sinceMs(peer.pingSentMs), sinceMs(peer.dataReceivedMs));
-  if (silentMs > nodeTimeoutMs) suspect(core, id);
+  suspectIfSilent(core, id);
+}
+
+function suspectIfSilent(core: CoreContext, id: string): void {
+  const { pingSentMs, dataReceivedMs } = core.peer(id);
+  const silentMs = core.nowMs - Math.max(pingSentMs, dataReceivedMs);
+  if (pingSentMs !== 0 && silentMs > core.settings.nodeTimeoutMs) suspect(core, id);
 }
 
 /**

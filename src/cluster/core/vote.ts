@@ -26,7 +26,10 @@ export function voteIfDue(core: CoreContext, candidate: NodeInfo, request: Messa
   }
   noteVote(core, candidate);
   core.log('notice', `Failover auth granted to ${candidate.id} for epoch ${core.state.currentEpoch}`);
-  core.send(core.peer(candidate.id).outLink, { kind: 'auth-ack', header: composeHeader(core) });
+  const { outLink, inLink } = core.peer(candidate.id);
+  // A vote does not name its candidate, and a link that has not been answered yet may lead to a rival.
+  const link = core.links.get(outLink)?.saidId === candidate.id ? outLink : inLink;
+  core.send(link, { kind: 'auth-ack', header: composeHeader(core) });
 }
 
 /** Gives this replica its own vote if it is a voter, as it is beside a single primary with a witness. Returns whether it has. */

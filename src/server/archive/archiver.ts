@@ -268,7 +268,10 @@ class Archiver implements ArchivePart {
     if (goal === undefined || !isWanted()) return false;
     const lack = age === undefined ? 'no data' : 'files that are older than its archive';
     logger.notice(`This server has ${lack}, and restores ${values['archive-url']} as of ${timeText(goal.point.atMs)}`);
-    if (age === 'older' && this.#claim.hasKeys) await saveAside(this.#host, "The archive's data", this.#claim.keyCount, 'are older');
+    if (age === 'older' && this.#claim.hasKeys) {
+      const risk = { reason: 'are older', isRoutine: false };
+      await saveAside(this.#host, "The archive's data", this.#claim.keyCount, risk);
+    }
     // The settings come first, since a server that has its data does not restore again.
     if (isWanted()) await this.#restoreSettings(goal, true);
     if (!isWanted()) return false;

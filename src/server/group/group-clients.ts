@@ -187,7 +187,9 @@ export class GroupClients implements Handover {
     this.#endScouted?.();
     this.#endScouted = undefined;
     if (primary === undefined || (state !== 'leading' && state !== 'following')) return this.#tell({ kind: state === 'no-majority' ? 'failing' : 'waiting', error: trouble });
-    const peer = { host: primary.host, port: primary.port, address: addressOf(primary), isUp: true };
+    // Only a member of this group accepts its key. Without one, the run id tells the primary from another group's.
+    const runId = this.#group.calls.keyLoginAt(primary.name) ? undefined : this.#group.lastHeard(primary.name).runId;
+    const peer = { host: primary.host, port: primary.port, address: addressOf(primary), isUp: true, runId };
     const standing: Standing = state === 'leading' ? { kind: 'leading' } : { kind: 'following', primary: peer };
     const term = `${epoch} ${primary.name}`;
     const hasScripts = term === this.#prepared || (scouted?.kind === 'following' && scouted.primary.address === peer.address);

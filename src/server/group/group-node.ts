@@ -88,7 +88,7 @@ export class GroupNode implements Group {
   /** What replication has been told to do, and the part of the status that others have been told at once. */
   #duty = '';
   #told = '';
-  /** How this member logs in at the primary. */
+  /** The primary's run id, and how this member logs in there. */
   #login = '';
   /** The stamp of the settings at the last step. */
   #stamp = '';
@@ -333,7 +333,7 @@ export class GroupNode implements Group {
     const hasNewUsers = now.primary === undefined && this.#stamp !== this.#parts.settings.applied;
     this.#stamp = this.#parts.settings.applied;
     this.lastPrimary = now.primary ?? this.lastPrimary;
-    const login = now.primary === undefined ? '' : this.loginAt(now.primary).join(' ');
+    const login = now.primary === undefined ? '' : [this.#member.primary?.run, ...this.loginAt(now.primary)].join(' ');
     const isNew = now.state !== before.state || now.primary !== before.primary || login !== this.#login;
     this.#login = login;
     if (now.primary !== before.primary) {
@@ -381,8 +381,14 @@ export class GroupNode implements Group {
     }
     if (follows || leads) this.#hasBackup = false;
     if (leads) this.#lead(duty).catch(this.#host.onFault);
-    else if (follows) this.#replication.port.follow({ ip: addressOf(primary!).host, port: addressOf(primary!).port, overTls: this.#host.config.values['tls-replication'] });
+    else if (follows) this.#follow(member.primary!);
     else void this.#replication.standBy(addressOf(primary ?? (roster?.primary || this.#seat.name)));
+  }
+
+  #follow({ name, kept }: Status): void {
+    const { host: ip, port } = addressOf(name);
+    const overTls = this.#host.config.values['tls-replication'];
+    this.#replication.port.follow({ ip, port, overTls, groupId: kept!.roster.id });
   }
 
   async #lead(duty: string): Promise<void> {

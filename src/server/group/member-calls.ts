@@ -2,8 +2,9 @@
 import { memberUser } from '../../commands/acl/access.ts';
 import type { Words } from '../../commands/call/group.ts';
 import { Link, type Loss, noPassword } from '../../forward/link.ts';
+import { contentOf } from '../../forward/replies.ts';
 import type { Member } from '../../group/member.ts';
-import { addressOf, addressText, type Status } from '../../group/status.ts';
+import { addressOf, addressText, parseStatus, type Status } from '../../group/status.ts';
 import { encodeWords } from '../../protocol/encode-request.ts';
 import { connectToNode, loginWords } from '../../socket/node-connection.ts';
 import { after } from '../doors/forwarding.ts';
@@ -55,7 +56,12 @@ export class MemberCalls {
       connect: ({ host, port }, onConnected) => connectToNode({ ...values, 'tls-cluster': values['tls-replication'] }, host, port, onConnected),
     }, { ...addressOf(name), address: name, isUp: true }, 0);
     const cancel = after(timeoutMs, () => link.close());
-    link.open([...(login.length > 0 ? [{ words: login, tolerates: noPassword }] : []), { words: ['GROUP', 'TELL'] }]);
+    const isMeant = (reply: Buffer): boolean => {
+      const status = parseStatus(contentOf(reply).toString('latin1'));
+      return status?.name === name && this.#member.belongs(status);
+    };
+    const logins = login.length > 0 ? [{ words: login, tolerates: noPassword }] : [];
+    link.open([...logins, { words: ['GROUP', 'TELL'], isMeant }]);
     const result = await link.call(Buffer.concat(commands.map(encodeWords)), commands.length);
     cancel();
     link.close();

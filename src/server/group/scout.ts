@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { GroupObserver, GroupView, LastHeard } from '../../commands/call/group.ts';
 import type { GroupRoute, Standing } from '../../forward/view.ts';
-import { addressOf, addressText, majorityOf, type Roster, type Status } from '../../group/status.ts';
+import { addressOf, addressText, areStrangers, majorityOf, type Roster, type Status } from '../../group/status.ts';
 import { loading } from '../../protocol/errors.ts';
 import type { Host } from '../host.ts';
 import { lastHeardOf, memberViewOf } from './group-view.ts';
@@ -92,13 +92,14 @@ export class Scout implements GroupObserver {
   }
 
   async #run(): Promise<void> {
-    const { me, members, logins } = this.#scouted;
+    const { me, members, logins, roster } = this.#scouted;
+    const isOfThisGroup = ({ kept }: Status): boolean => !(kept && roster && areStrangers(kept.roster, roster));
     const others = members.filter((name) => name !== me);
     const goesOn = (): boolean => !this.#isOver;
     while (goesOn()) {
       await delay(periodMs, undefined, { ref: false });
       const answers = goesOn() ? await Promise.all(others.map((name) => surveyMember(this.#host, name, logins))) : [];
-      if (goesOn()) this.#take(answers.filter((answer): answer is Status => typeof answer !== 'string'));
+      if (goesOn()) this.#take(answers.filter((answer) => typeof answer !== 'string').filter(isOfThisGroup));
     }
   }
 
@@ -111,12 +112,17 @@ export class Scout implements GroupObserver {
     const before = this.lastPrimary ?? this.storedPrimary;
     this.lastPrimary = primary?.name ?? this.lastPrimary;
     for (const { name } of statuses) this.#heardMs.set(name, this.#host.clock.uptimeMs());
+    const login = keyLogin(primary, key);
+    const runId = login === undefined ? primary?.run : undefined;
     // A member that has missed a change of the settings may have let the wrong clients in.
     const standing: Standing = primary === undefined || (primary.omittedSettings ?? '') !== stamp
       ? { kind: this.lastPrimary === undefined ? 'failing' : 'waiting', error: loading }
-      : { kind: 'following', primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true } };
+      : {
+        kind: 'following',
+        primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true, runId },
+      };
     const findings: Findings = {
-      login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined,
+      login, isPrimaryRecent: primary?.wantsSettings !== undefined,
       reachable: new Set(statuses.map(({ name }) => addressText(name))),
       // A primary of an earlier release tells no revision, and takes none.
       loadingRevision: primary?.appliedRevision === undefined ? undefined : revision,

@@ -11,6 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { streamCopiedBytesMax } from '../../base/capacities.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
+import { idQuestion } from '../../protocol/node-identity.ts';
 import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
 import { streamDatabaseOf } from '../../replication/stream-database.ts';
@@ -18,6 +19,7 @@ import { type Piece, ReceivedStream, TooLongError } from '../../replication/rece
 import { loginWords } from '../../socket/node-connection.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
+import { expectNode } from '../cluster/expect-node.ts';
 import { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
 import { applyPiece, inSlices } from './apply-piece.ts';
 import type { Feed } from './feed.ts';
@@ -25,6 +27,7 @@ import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts'
 import { ReceivedFile } from './received-file.ts';
 import type { Replacement } from './replacement.ts';
 import type { Routing } from './routing.ts';
+import { otherHistory, type Risk, riskOf } from './set-aside.ts';
 import type { TakeOverHost } from './staged-sync.ts';
 import { StreamRouter } from './stream-router.ts';
 import type { SyncReplica } from './sync-replica.ts';
@@ -199,7 +202,7 @@ export class Follower {
   }
 
   async #follow(): Promise<void> {
-    const { host: { config, clock, logger, stats }, primary } = this.#parts;
+    const { host: { config, clock, logger, stats }, primary, sync, replacement: { aside } } = this.#parts;
     // After a crash, nodes.conf must not give the data of another node to this one's former role.
     while (this.#parts.host.cluster?.isSaving === true) await delay(5, undefined, { signal: this.#stopping.signal });
     await this.#awaitDisk();
@@ -214,8 +217,11 @@ export class Follower {
     await connection.connected();
     this.#change('handshake');
     await this.#introduce(connection);
-    if (this.#mayHaveLost) await this.#findLoss(connection);
-    if (!(await this.#isContinued(connection))) await this.#sync(connection);
+    const loss = this.#mayHaveLost ? await this.#findLoss(connection) : undefined;
+    // A lineage tells the risk before PSYNC, which spares the primary a snapshot as long as the data cannot be saved.
+    if (aside.state === 'failed' && sync?.lineage) await aside.save(this.#risk(loss), this.#stopping.signal);
+    if (!(await this.#isContinued(connection))) await this.#sync(connection, this.#risk(loss));
+    aside.state = 'untried';
     const nowMs = clock.now();
     if (this.upSinceMs > 0) this.downMs += nowMs - this.downSinceMs;
     this.upSinceMs = nowMs;
@@ -225,7 +231,7 @@ export class Follower {
   }
 
   async #introduce(connection: PrimaryConnection): Promise<void> {
-    const { host: { config: { values }, group }, sync } = this.#parts;
+    const { host: { config: { values }, cluster, group }, primary: { nodeId, groupId }, sync } = this.#parts;
     // A primary that has no room for clients lets other members in, which begin with their login.
     const pong = group === undefined ? await ask(connection, 'PING') : '+PONG';
     if (!/^(\+|-NOAUTH|-NOPERM|-ERR operation not permitted)/.test(pong)) throw new Error(`it answers PING with '${pong}'`);
@@ -233,6 +239,11 @@ export class Follower {
     if (login.length > 0) {
       const reply = await ask(connection, ...login);
       if (reply.startsWith('-')) throw new Error(`it does not accept masterauth: ${reply}`);
+    }
+    // Bug switch replica-copies-a-stranger: false.
+    if (cluster !== undefined && nodeId !== undefined) {
+      connection.send(...idQuestion);
+      await expectNode(cluster, nodeId, await connection.text(), connection);
     }
     const port = values['replica-announce-port'] || (values['tls-replication'] && values['tls-port']) || values.port || values['tls-port'];
     await ask(connection, 'REPLCONF', 'listening-port', String(port));
@@ -243,15 +254,14 @@ export class Follower {
     await ask(connection, 'REPLCONF', 'capa', 'eof', 'capa', 'psync2', ...uncompressed);
     // Servers other than Valkey refuse this, which does no harm.
     await ask(connection, 'REPLCONF', 'version', valkeyVersion);
-    const { cluster } = this.#parts.host;
     if (cluster !== undefined) await tellNodeId(connection, cluster.state.myId);
     const answer = sync === undefined ? '+OK' : await ask(connection, 'REPLCONF', ...sync.introduction);
     // Any other server at this address would replace the data here with its own.
     if (answer !== '+OK') throw new Error(`it is not the elected primary (${answer.slice(1)})`);
-    await sync?.takeLineage(await ask(connection, 'REPLCONF', 'sync-lineage', '?'));
+    sync?.takeLineage(await ask(connection, 'REPLCONF', 'sync-lineage', '?'), groupId);
   }
 
-  async #findLoss(connection: PrimaryConnection): Promise<void> {
+  async #findLoss(connection: PrimaryConnection): Promise<Loss | undefined> {
     const { host: { logger }, history, feed: { backlog } } = this.#parts;
     connection.send('INFO', 'replication');
     const loss = lossTo(await connection.text(), history, backlog);
@@ -265,6 +275,16 @@ export class Follower {
       const commands = loss.commandCount === undefined ? 'more commands than the backlog holds' : `commands that changed data: ${loss.commandCount}`;
       logger.warning(`The new primary never had the last ${loss.byteCount} bytes of this server's stream, which are lost (${commands})`);
     }
+    return loss;
+  }
+
+  /** Returns why a full sync may lose data. The archive saves what it replaces by its own rule. */
+  #risk(loss: Loss | undefined): Risk | undefined {
+    const { host: { cluster }, primary, history, sync } = this.#parts;
+    if (sync?.lineage !== undefined) return riskOf(sync.reach.reach, sync.lineage, cluster !== undefined);
+    // Without an exact history, clients may have changed the data under this id while the node led.
+    const isShared = history.id === this.#next.id && (history.isExact || this.upSinceMs > 0);
+    return isShared || loss?.commandCount === 0 || primary.source !== undefined ? undefined : otherHistory;
   }
 
   /** Returns whether the primary goes on where this replica is. If not, a data set with the history `#next` follows. */
@@ -299,14 +319,15 @@ export class Follower {
   #next = { id: '', offset: 0 };
   #isSyncUnfinished = false;
 
-  async #sync(connection: PrimaryConnection): Promise<void> {
+  async #sync(connection: PrimaryConnection, risk: Risk | undefined): Promise<void> {
     const { host, history, feed, sync, replacement } = this.#parts;
     const next = this.#next;
     const path = resolve(host.config.values.dir, `temp-${process.pid}.replication.rdb`);
     this.#change('sync');
     this.#isSyncUnfinished = true;
     try {
-      await sync?.beforeFullSync();
+      // Bug switch replica-saves-nothing-aside: skip.
+      await replacement.aside.save(risk, this.#stopping.signal);
       this.payload = new Payload(await connection.line());
       const file = this.#file = new ReceivedFile(path, connection, this.payload);
       const placeAtEnd = await replacement.run(file, {

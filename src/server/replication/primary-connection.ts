@@ -17,6 +17,9 @@ export interface PrimaryAddress {
   readonly port: number;
   /** Whether to connect over TLS. By default tls-replication decides. */
   readonly overTls?: boolean;
+  /** In a cluster the id of the node that is expected there, and in a group the id of the group. */
+  readonly nodeId?: string;
+  readonly groupId?: string | undefined;
   /** Whether the node only stands by, and does not connect. */
   readonly isIdle?: boolean;
   /** What stands in for a server, so that `host` and `port` are only shown. */

@@ -19,6 +19,7 @@ import type { Host } from '../host.ts';
 import { loadInPlace } from '../persistence/load-in-place.ts';
 import { loadOwnLogs } from '../persistence/own-logs.ts';
 import type { ReceivedFile } from './received-file.ts';
+import { SetAside } from './set-aside.ts';
 import { type ComingFile, type Facts, type TakeOverHost, takeOver, takeOverFile } from './staged-sync.ts';
 
 export type ReplacingHost = TakeOverHost & Pick<Host, 'clock' | 'onFault'>;
@@ -42,16 +43,26 @@ class NoRoomError extends Error {}
 export class Replacement {
   /** Whether the node has keys that are only in files at the moment. It must not count as empty in an election. */
   hasUnloadedKeys = false;
+  /** Whether the old data has been given up, and neither the new data nor all of the old is in its place. */
+  lacksData = false;
   /** Resolves when the last load in place is over. */
   ended: Promise<unknown> = Promise.resolve();
+  readonly aside: SetAside;
   readonly #host: ReplacingHost;
 
   constructor(host: ReplacingHost) {
     this.#host = host;
+    this.aside = new SetAside(host);
   }
 
   /** Resolves and rejects as `takeOver` does. */
   async run(file: ReceivedFile, hooks: ReplacementHooks): Promise<Facts | undefined> {
+    const facts = await this.#load(file, hooks);
+    this.lacksData = false;
+    return facts;
+  }
+
+  async #load(file: ReceivedFile, hooks: ReplacementHooks): Promise<Facts | undefined> {
     const { config, logger } = this.#host;
     const mode = config.values['repl-diskless-load'];
     if (mode === 'disabled' || (mode === 'on-empty-db' && this.#hasKeys())) return await this.#loadInPlace(file, hooks);
@@ -70,6 +81,7 @@ export class Replacement {
       expectRoom?.();
     };
     return takeOver(this.#host, comingFile(file, expectGoingOn), () => {
+      this.lacksData = true;
       hooks.beforeOtherData();
       return hooks.giveUpData();
     });
@@ -122,7 +134,9 @@ export class Replacement {
     const setsLoading = !hooks.refusesReads && !door.loading;
     let allowSnapshots: (() => void) | undefined;
     if (setsLoading) door.loading = true;
+    const lackedData = this.lacksData;
     this.hasUnloadedKeys = this.#hasKeys();
+    this.lacksData = true;
     try {
       logger.notice('MASTER <-> REPLICA sync: Flushing old data');
       await loadInPlace(host, async () => void (allowSnapshots = persistence.snapshots.postpone()));
@@ -131,6 +145,8 @@ export class Replacement {
       return await takeOver(host, comingFile(file), hooks.beforeOtherData);
     } catch (error) {
       await this.#loadOwnFiles(hooks);
+      // A dump may be of any age.
+      this.lacksData = lackedData || !persistence.isOn;
       throw error;
     } finally {
       allowSnapshots?.();

@@ -337,15 +337,15 @@ export class Replication implements Commands, StreamSource {
   /** What the cluster node calls, which decides who follows whom. */
   get port() {
     return {
-      follow: ({ ip, port, overTls }: {
-        readonly ip: string; readonly port: number; readonly overTls: boolean;
-      }) => void this.#change({ host: ip, port, overTls }, undefined),
+      follow: ({ ip, ...primary }: Omit<PrimaryAddress, 'host'> & { readonly ip: string }) =>
+        void this.#change({ host: ip, ...primary }, undefined),
       lead: () => void this.#change(undefined, undefined),
       progress: () => ({
         offset: this.isReplica && !this.history.isExact ? 0 : this.history.offset,
         isConnected: this.follower?.isConnected === true,
         wasConnected: (this.follower?.upSinceMs ?? 0) > 0,
         heardMs: this.#lastHeardMs(),
+        lacksData: this.replacement.lacksData && !this.history.isExact,
       }),
       settle: async () => { await this.settle(); },
     };
@@ -361,6 +361,7 @@ export class Replication implements Commands, StreamSource {
       sync: this.sync.isOn && primary.source === undefined ? this.sync.replica : undefined,
       replacement: this.replacement,
     });
+    if (former === undefined || primary?.source !== undefined) this.replacement.aside.state = 'untried';
     this.#hasFollowed ||= former !== undefined && former.upSinceMs > 0 && former.primary.source === undefined;
     if (follower === undefined && this.#hasFollowed) {
       this.#promotions.note();

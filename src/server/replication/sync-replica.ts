@@ -4,9 +4,8 @@ import type { Host } from '../host.ts';
 import type { Copy } from './copy.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
 import type { ReachKeeper } from './reach-keeper.ts';
-import { type AsideHost, setAside } from './set-aside.ts';
 
-type Surroundings = AsideHost & Pick<Host, 'disk'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'disk'>;
 
 const notePattern = /^\*[67]\r\n\$8\r\nREPLCONF\r\n\$6\r\nCOMMIT\r\n\$\d+\r\n(-?\d+)\r\n\$5\r\nLEASE\r\n\$\d+\r\n(\d+)\r\n\$\d+\r\n(\d+)\r\n(?:\$\d+\r\n(.*)\r\n)?$/;
 
@@ -25,6 +24,8 @@ export class SyncReplica {
   executedOffset = 0;
   /** Whether notes are answered. It is cleared at the moment when the node turns away from its primary. */
   isFollowing = false;
+  /** The lineage of the primary that was last asked; undefined if that is of an earlier release. */
+  lineage: Lineage | undefined;
   readonly copy: Copy;
   readonly reach: ReachKeeper;
   readonly #host: Surroundings;
@@ -32,10 +33,6 @@ export class SyncReplica {
   /** The link, from the first note on. */
   #link: PrimaryConnection | undefined;
   #isAwaiting = false;
-  /** The lineage of the primary that was last asked; undefined if that is of an earlier release. */
-  #lineage: Lineage | undefined;
-  /** Whether the present data has been looked after for a full sync, or that has failed. */
-  #aside: 'untried' | 'failed' | 'done' = 'untried';
 
   constructor(host: Surroundings, copy: Copy, reach: ReachKeeper, hooks: ReplicaHooks) {
     this.#host = host;
@@ -53,25 +50,19 @@ export class SyncReplica {
     return [...(this.#host.config.values['sync-eligible'] ? ['capa', 'sync-replica'] : []), 'sync-name', this.copy.name];
   }
 
-  /** Takes the primary's answer to REPLCONF SYNC-LINEAGE. Rejects as long as data that it would replace cannot be kept, which spares it a snapshot. */
-  async takeLineage(answer: string): Promise<void> {
+  /** Takes the primary's answer to REPLCONF SYNC-LINEAGE. Throws if it leads another group than `groupId`. */
+  takeLineage(answer: string, groupId: string | undefined): void {
     const lineage = parseLineage(answer.slice(1));
-    if (lineage?.start.since !== this.#lineage?.start.since) this.#aside = 'untried';
-    this.#lineage = lineage;
-    if (this.#aside === 'failed') await this.beforeFullSync();
-  }
-
-  /** Keeps the data aside if the primary may lack some of it. Rejects if that fails. */
-  async beforeFullSync(): Promise<void> {
-    if (this.#aside === 'done' || this.#lineage === undefined) return;
-    this.#aside = 'failed';
-    await setAside(this.#host, this.reach.reach, this.#lineage);
-    this.#aside = 'done';
+    const origin = lineage?.start.origin;
+    if (origin !== undefined && origin !== (groupId ?? origin)) {
+      throw new Error(`it is the primary of the group ${origin}, not of ${groupId}`);
+    }
+    this.lineage = lineage;
   }
 
   /** Called when the data is the primary's. */
   takeCopy(): void {
-    this.reach.follow(this.#lineage);
+    this.reach.follow(this.lineage);
     this.reach.leave();
   }
 
@@ -105,7 +96,6 @@ export class SyncReplica {
   endLink(): void {
     if (this.#link === undefined) return;
     this.#link = undefined;
-    this.#aside = 'untried';
     this.reach.leave();
     this.#hooks.onLink();
   }

@@ -18,6 +18,7 @@ import { drawThreads, type Topology } from './plan.ts';
 import { cacheThrough } from './quiet-cache.ts';
 import { reshard } from './reshard.ts';
 import type { Task, World } from './world.ts';
+import { restartEmpty, swapAddresses } from './wrong-addresses.ts';
 import { cutFiles, flipBits, losePages, useForeignFiles, useOlderFiles } from './wrong-files.ts';
 
 export interface Scene {
@@ -57,6 +58,8 @@ export const faults: readonly Fault[] = [
   { name: 'flipped bits', weight: 3, topologies: synchronous, needsQuiet: true, play: flipBits },
   { name: 'lost pages', weight: 2, topologies: synchronous, needsQuiet: true, play: losePages },
   { name: 'files of another group', weight: 2, topologies: ['group'], needsQuiet: true, play: useForeignFiles },
+  { name: 'empty restart', weight: 3, topologies: ['pair', ...clusters], needsQuiet: true, play: restartEmpty },
+  { name: 'swapped addresses', weight: 3, topologies: clusters, needsQuiet: true, play: swapAddresses },
   { name: 'SIGTERM', weight: 4, play: terminate },
   { name: 'SHUTDOWN FORCE on a full disk', weight: 2, play: forceStop },
   { name: 'start on a full disk', weight: 1, topologies: ['single'], needsQuiet: true, play: startFull },

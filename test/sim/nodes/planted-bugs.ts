@@ -43,6 +43,11 @@ export const plantedBugs: Record<string, PlantedBug> = {
   // Replicas.
   'replica-read-deletes-field': { topology: 'pair', faults: ['expiry extended late'] },
 
+  // Identity.
+  'replica-copies-a-stranger': { topology: 'cluster', faults: ['empty restart'] },
+  'replaced-node-never-fails': { topology: 'cluster', faults: ['empty restart'] },
+  'replica-saves-nothing-aside': { topology: 'pair', faults: ['empty restart'] },
+
   // Progress.
   'idle-door-refuses-writes': { topology: 'single', faults: ['start on a full disk'] },
   'door-waits-for-itself': {

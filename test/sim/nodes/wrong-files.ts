@@ -147,11 +147,11 @@ function* checkProbe(world: World, nodes: readonly Node[], key: string, value: s
   });
 }
 
-function volumeOf({ machine }: Node): Directory {
+export function volumeOf({ machine }: Node): Directory {
   return machine.disk.find(workingDirectory) as Directory;
 }
 
-function mount({ machine }: Node, volume: Directory): void {
+export function mount({ machine }: Node, volume: Directory): void {
   machine.disk.root.entries.set(workingDirectory.slice(1), volume);
 }
 

@@ -18,6 +18,8 @@ const routes = [['low', 0], ['high', 8192]].map(([host, start]) => ({
   host: String(host), port: 1, address: `${host}:1`, isUp: true, isSelf: false, isPrimary: true, endpoints: [`${host}:1`], ranges: [{ start: Number(start), end: Number(start) + 8191 }],
 }));
 
+const bulk = (text: string): string => `$${text.length}\r\n${text}`;
+
 class FakeSocket {
   hooks!: BusLinkHooks;
   isClosed = false;
@@ -73,7 +75,8 @@ function forwardingDoor() {
     await rig.settle();
     return commands;
   };
-  return { rig, time, links, timers, sockets, socketOf, answer, client: rig.connect(), greet: (host: string) => answer(host, '+OK', '+OK') };
+  const greet = (host: string) => answer(host, '+OK', '+OK', bulk(host));
+  return { rig, time, links, timers, sockets, socketOf, answer, client: rig.connect(), greet };
 }
 
 describe('a forwarder', () => {
@@ -81,8 +84,22 @@ describe('a forwarder', () => {
     const { client, greet, answer } = forwardingDoor();
     client.send('SET a 1');
     client.sendBytes(Buffer.from('*2\r?$3\r?GET??$1\r\na??'));
-    expect(await greet('high')).toEqual(['CLIENT CAPA redirect forwarding', 'CLIENT SETNAME forwarding']);
+    const handshake = ['CLIENT CAPA redirect forwarding', 'CLIENT SETNAME forwarding', 'CLUSTER MYID'];
+    expect(await greet('high')).toEqual(handshake);
     expect([await answer('high', '+OK', ':1'), client.received]).toEqual([['SET a 1', 'GET a'], '+OK\r\n:1\r\n']);
+  });
+
+  it.each([
+    ['has another id', bulk('low'), false],
+    ['is in no cluster', '-ERR This instance has cluster support disabled', false],
+    ['is loading', '-LOADING Redis is loading the dataset in memory', false],
+    ['may not tell its id', '-NOPERM no', true],
+  ])('sends commands only to the node that is meant: one that %s', async (_, identity, isBelieved) => {
+    const { client, answer, socketOf } = forwardingDoor();
+    client.send('SET a 1');
+    await answer('high', '+OK', '+OK', identity);
+    const refusal = '-CLUSTERDOWN The node at high:1 cannot be reached\r\n';
+    expect([socketOf('high').take(), client.received]).toEqual(isBelieved ? [['SET a 1'], ''] : [[], refusal]);
   });
 
   it('does not send a command again behind a later one for its key', async () => {
@@ -111,7 +128,7 @@ describe('a forwarder', () => {
     await answer('high', ':1');
     const shared = socketOf('high');
     worker.send('BLPOP a 0');
-    await answer('high', '+OK', '+OK', ':7');
+    await answer('high', '+OK', '+OK', ':7', bulk('high'));
     const blocked = socketOf('high');
     rig.door.closeNow(rig.door.sessions.clients().at(-1)!);
     await rig.settle();

@@ -11,6 +11,7 @@
  */
 import { isDefect } from '../../../base/assert.ts';
 import { keySlot } from '../../../base/crc16.ts';
+import { idQuestion, otherIdText, withholdsId } from '../../../protocol/node-identity.ts';
 import { HOLDS } from '../../../cluster/slot-table.ts';
 import type { MigrateOutcome, MigrateRequest } from '../../../commands/call/moves.ts';
 import { flagsOf } from '../../../commands/table/table.ts';
@@ -119,7 +120,8 @@ export class KeyMigrations {
     this.#busy.add(target);
     if (this.#isStopped) target.close();
     try {
-      return (await prepare(target, request)) ?? (await this.#send(target, request, dumped));
+      const failed = (await prepare(target, request)) ?? (await this.#checkDestination(target, request));
+      return failed ?? (await this.#send(target, request, dumped));
     } catch (error) {
       // Replies may still come that nobody waits for.
       target.close();
@@ -128,6 +130,24 @@ export class KeyMigrations {
       this.#busy.delete(target);
       if (target.isOpen) this.#pool.give(target, this.#server.clock.now());
     }
+  }
+
+  /** If the keys go to the address of the node to which their slot is migrating, that node has to be the one there. */
+  async #checkDestination(target: Target, { keys: [key], timeoutMs }: MigrateRequest): Promise<Attempt | undefined> {
+    const state = this.#server.cluster?.state;
+    const node = state?.nodes.get(state.migratingTo.get(keySlot(key!, 0, key!.length)) ?? '');
+    if (node === undefined || node.id === target.nodeId) return undefined;
+    if (![node.port, node.tlsPort].some((port) => target.address === addressOf(node.ip, `${port}`))) return undefined;
+    const { replies: [reply], failure, isTimeout } = await target.exchange(encodeRequest(...idQuestion), 1, timeoutMs);
+    const answer = reply instanceof Error ? reply.message : String(reply);
+    if (answer === node.id || withholdsId(answer)) {
+      target.nodeId = node.id;
+      return undefined;
+    }
+    target.close();
+    if (failure !== '') return { accepted: [], error: clusterErrors.migrateReading, mayRetry: !isTimeout };
+    const text = reply instanceof Error ? answer : `ERR ${otherIdText(answer, node.id)}`;
+    return { accepted: [], error: clusterErrors.targetError(text), mayRetry: false };
   }
 
   async #send(target: Target, { replaces, timeoutMs }: MigrateRequest, dumped: readonly DumpedKey[]): Promise<Attempt> {

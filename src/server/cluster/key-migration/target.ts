@@ -30,6 +30,8 @@ export class Target {
   readonly address: string;
   /** The database that is selected, in the words of the request; '' if that is not known. */
   db = '';
+  /** The cluster's node that has been found at the other end; '' if nobody has asked. */
+  nodeId = '';
   lastUsedMs = 0;
   readonly #socket: BusLink;
   readonly #link: Link;

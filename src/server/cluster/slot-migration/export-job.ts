@@ -297,7 +297,7 @@ export class ExportJob {
 
   /** Connects to the destination. `onReady` is called once it can be asked. */
   #connect(onReady: (nowMs: number) => void = (nowMs) => this.task.linked(nowMs)): void {
-    const { server, cluster } = this.#host;
+    const { cluster } = this.#host;
     const peer = cluster.state.nodes.get(destinationOf(cluster.state, this.task.id, this.task.peerId));
     const fail = (reason: string): void => this.#run((nowMs) => this.task.unlinked(nowMs, reason));
     if (peer === undefined) {
@@ -306,7 +306,7 @@ export class ExportJob {
     }
     this.#unappliedBytes = 0;
     try {
-      const link: TaskLink = new (this.#isToValkey ? ValkeyLink : MigrationLink)(server.config.values, peer, this.task.id, {
+      const link: TaskLink = new (this.#isToValkey ? ValkeyLink : MigrationLink)(this.#host, peer, this.task.id, {
         onAnswer: (to, answer) => {
           if (to === 'sync' && this.#isToValkey) this.#awaitValkeyReplicas(peer).catch(this.#fail);
           else if (to !== 'request') this.#run((nowMs) => this.task.answered(nowMs, to, answer));

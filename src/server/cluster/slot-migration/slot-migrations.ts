@@ -378,7 +378,7 @@ export class SlotMigrations implements JobHost {
     };
     try {
       if (source === undefined) throw new Error('the source is not known');
-      const link: MigrationLink = new MigrationLink(this.server.config.values, source, job.id, {
+      const link: MigrationLink = new MigrationLink(this, source, job.id, {
         onAnswer: (_, answer) => {
           if (answer.kind === 'aborted' && answer.reason !== underWay) return end(answer.reason);
           this.#requests.delete(job);

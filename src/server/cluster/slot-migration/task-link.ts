@@ -1,14 +1,16 @@
 /** A link to the client port of another node, over which both talk about a migration: in our way (migration-link.ts), or in Valkey's. */
 import { guarded } from '../../../base/guarded.ts';
+import { idQuestion } from '../../../protocol/node-identity.ts';
 import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
 import type { Range } from '../../../cluster/migration/ranges.ts';
 import type { NodeInfo } from '../../../cluster/node-info.ts';
-import type { ConfigValues } from '../../../config/options.ts';
 import { Link, noPassword } from '../../../forward/link.ts';
-import { errorOf } from '../../../forward/replies.ts';
+import { errorOf, valueOf } from '../../../forward/replies.ts';
 import { encodeWords } from '../../../protocol/encode-request.ts';
 import type { BusLink } from '../../../socket/bus-link.ts';
 import { connectToNode, loginWords } from '../../../socket/node-connection.ts';
+import { expectNode } from '../expect-node.ts';
+import type { JobHost } from './job.ts';
 
 export interface LinkHooks {
   /** Called once the other node can be asked. */
@@ -33,13 +35,18 @@ export abstract class TaskLink {
   #isOver = false;
 
   /** Connects. Throws what is wrong with the certificates. */
-  constructor(values: ConfigValues, { ip, port, tlsPort }: NodeInfo, taskId: string, hooks: LinkHooks) {
+  constructor({ server, cluster }: JobHost, { id, ip, port, tlsPort }: NodeInfo, taskId: string, hooks: LinkHooks) {
+    const { values } = server.config;
     const login = loginWords(values);
     this.taskId = taskId;
     this.hooks = hooks;
     this.socket = connectToNode(values, ip, values['tls-cluster'] ? tlsPort || port : port || tlsPort, this.step(() => {
       if (login.length > 0) this.ask(login, (_, error) => { if (error !== undefined && !noPassword.test(error)) this.link.close(error); });
-      hooks.onReady();
+      // Another node would answer that it has not taken the slots, which the one that is meant may have.
+      this.ask(idQuestion, (reply, error) => {
+        expectNode(cluster, id, error ?? String(valueOf(reply)), this.link)
+          .then(this.step(hooks.onReady), this.step(({ message }: Error) => this.link.close(message)));
+      });
     }));
     this.link = Link.over(this.socket, ip, hooks.onDefect);
     const onLinkEnd = this.step((reason: string | undefined) => {

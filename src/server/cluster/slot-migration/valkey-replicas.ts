@@ -5,6 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { findLaggingReplica, type ReplicaLink } from '../../../cluster/migration/replicas.ts';
 import type { NodeInfo } from '../../../cluster/node-info.ts';
+import { identityGreetings } from '../../../forward/identity.ts';
 import { Link, noPassword } from '../../../forward/link.ts';
 import { errorOf, valueOf } from '../../../forward/replies.ts';
 import { encodeRequest } from '../../../protocol/encode-request.ts';
@@ -46,11 +47,12 @@ function connect({ server }: JobHost, node: NodeInfo, onClose: (reason: string |
       soon: setImmediate,
       onClose: (_, reason) => onClose(reason),
     },
-    { host: node.ip, port, address: `${node.ip}:${port}`, isUp: true },
+    { id: node.id, host: node.ip, port, address: `${node.ip}:${port}`, isUp: true },
     0,
   );
   const login = loginWords(values);
-  link.open([login.length === 0 ? { words: ['PING'] } : { words: login, tolerates: noPassword }]);
+  const first = login.length === 0 ? { words: ['PING'] } : { words: login, tolerates: noPassword };
+  link.open([first, ...identityGreetings(link.peer)]);
   return link;
 }
 

@@ -45,6 +45,21 @@ describe('a replica whose primary has failed', () => {
     expect([play.node('a')!.configEpoch, play.state.owners.at(5), play.state.owners.at(7)]).toEqual([10n, me, idOf('e')]);
   });
 
+  test('neither stands nor wins while a full sync has taken its data', () => {
+    const play = replica();
+    const whole = play.progress;
+    const empty = { ...whole, offset: 0, lacksData: true };
+    play.progress = empty;
+    cFails(play);
+    expect(asksAfter(play)).toBe(0);
+    play.progress = whole;
+    expect(asksAfter(play)).toBeGreaterThan(0);
+    play.progress = empty;
+    play.from('b', 'auth-ack', voters);
+    play.from('e', 'auth-ack', { ...voters, configEpoch: 3n });
+    expect(isPrimary(play.node('a')!)).toBe(false);
+  });
+
   test('counts no vote of who is no voter, and none for an older epoch', () => {
     const play = replica();
     cFails(play);
