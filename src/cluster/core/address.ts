@@ -11,11 +11,13 @@ import type { CoreLink } from './output.ts';
 
 /**
  * Takes the address at which another node has reached us for our own. If that node did not send a meet, we do so only while we
- * know none.
+ * know none, or another member has the one that we know, as after a restart with swapped addresses.
  */
 export function learnMyIp(core: CoreContext, link: CoreLink, isMeet: boolean): void {
   const { me, settings } = core;
-  if (settings.address.ip !== '' || link.localIp === '' || link.localIp === me.ip || (!isMeet && me.ip !== '')) return;
+  if (settings.address.ip !== '' || link.localIp === '' || link.localIp === me.ip) return;
+  const isTaken = core.members().some(({ ip, busPort }) => ip === me.ip && busPort === me.busPort);
+  if (!isMeet && me.ip !== '' && !isTaken) return;
   core.change(me.id, { ip: link.localIp });
   core.log('notice', `IP address for this node updated to ${link.localIp}`);
 }

@@ -62,6 +62,15 @@ test('is suspected if it had no address at the start', () => {
   expect(play.flags('b')).toMatch(/fail/);
 });
 
+test("a node stops naming an address as its own that has become another member's", () => {
+  const play = new Play(stateWith({ id: me, ip: '10.0.0.9', busPort: 17_000 }, peerOf('b'), peerOf('c')));
+  play.from('c', 'ping');
+  expect(play.node('a')!.ip).toBe('10.0.0.9');
+  play.from('b', 'ping', { announcedIp: '10.0.0.9' });
+  play.from('c', 'ping');
+  expect(play.node('a')!.ip).toBe('10.0.0.1');
+});
+
 test('a vote goes to the candidate, and not to whoever has its address', () => {
   const play = cluster();
   play.from('c', 'fail', {}, { nodeId: idOf('b') });
