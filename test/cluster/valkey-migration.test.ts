@@ -93,6 +93,7 @@ describe('in the words of Valkey', () => {
       const said = words.slice(0, 3).join(' ');
       const say = (word: string): void => void socket.write(`*3\r\n$7\r\nCLUSTER\r\n$9\r\nSYNCSLOTS\r\n$${word.length}\r\n${word}\r\n`);
       if (said === 'CLUSTER SYNCSLOTS ESTABLISH') socket.write(words[3] === 'SOURCE' ? '+OK\r\n' : '-ERR syntax error\r\n');
+      else if (said === 'CLUSTER MYID') socket.write(`$40\r\n${ids[1]}\r\n`);
       else if (said === 'CLUSTER SYNCSLOTS ACK') say('ACK');
       else if (said === 'CLUSTER SYNCSLOTS SNAPSHOT-EOF') say('REQUEST-PAUSE');
       else if (said === 'CLUSTER SYNCSLOTS PAUSED') say('REQUEST-FAILOVER');
