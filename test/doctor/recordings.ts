@@ -1,7 +1,7 @@
 /** Stores the readings of a watched server, so that tests can diagnose them without one. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { diagnose } from '../../src/health/diagnose.ts';
+import { diagnose, type NodeDiagnosis } from '../../src/health/diagnose.ts';
 import { Watch } from '../../src/health/watch.ts';
 
 const pathOf = (scene: string) => new URL(`recorded/${scene}.json.gz`, import.meta.url);
@@ -22,7 +22,9 @@ export function loadRecording(scene: string): Watch {
 
 /** Returns each problem as one line, the worst first. */
 export function problemLines(watch: Watch): string[] {
-  return diagnose(watch, 'node').problems.map(
-    ({ code, summary, evidence, detail }) => `${code} ${summary}. ${evidence} ${detail}`,
-  );
+  return linesOf(diagnose(watch, 'node'));
+}
+
+export function linesOf({ problems }: NodeDiagnosis): string[] {
+  return problems.map(({ code, summary, evidence, detail }) => `${code} ${summary}. ${evidence} ${detail}`);
 }

@@ -54,7 +54,8 @@ function readWord(line: string, start: number): [Buffer, number] {
       at += 2;
     } else if (quote === '"') at = readEscape(line, at, bytes);
     else {
-      bytes.push(...Buffer.from(char));
+      if (char < '\x80') bytes.push(char.charCodeAt(0));
+      else bytes.push(...Buffer.from(char));
       at++;
     }
   }

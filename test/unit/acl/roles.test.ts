@@ -8,6 +8,7 @@ import { readUser, readUsers } from '../../../src/acl/user-lines.ts';
 import { lookup } from '../../../src/commands/table/table.ts';
 import { ruleErrors } from '../../../src/protocol/acl-errors.ts';
 import { Request } from '../../../src/protocol/request.ts';
+import { roundsOf } from '../../support/long-run.ts';
 
 let access: AccessControl;
 let shared: readonly string[];
@@ -129,7 +130,7 @@ describe('lines', () => {
       expect([...read.roles.values(), ...read.users.values()].map(({ line }) => line).toSorted()).toEqual(written.toSorted());
       // Shards know no roles: they read a line in which the rights of all roles stand.
       expect(rightsOf(readUser(user.lineWithoutRoles.split(' ').slice(1), false))).toEqual(rightsOf(user));
-    }), { numRuns: 100 });
+    }), { numRuns: roundsOf(100) });
   });
 
   it('tell what is wrong with a role', () => {

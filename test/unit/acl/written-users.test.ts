@@ -5,6 +5,7 @@ import { User } from '../../../src/acl/user.ts';
 import { readUser, readUsers } from '../../../src/acl/user-lines.ts';
 import { byteText, fromBytes } from '../../../src/base/text-file.ts';
 import { quoteReadably, splitWords } from '../../../src/base/words.ts';
+import { roundsOf } from '../../support/long-run.ts';
 
 const text = fc.string({ unit: fc.constantFrom(...'ab~&*%R()#@+-"\'\\|, \n\xc3\xa0\xff\x7f'), maxLength: 7 });
 const plainRule = fc.tuple(fc.constantFrom('~', '%R~', '&', '+select|', '+get', '-@all '), text).map(([head, tail]) => (head.endsWith(' ') ? head.trim() : head + tail));
@@ -22,5 +23,5 @@ it('as lines of an ACL file and of a configuration file', () => {
     for (const read of [readUser(words.map(byteText), false), [...readUsers('', Buffer.from(`${user.line}\n`, 'latin1'), false).users.values()][0]!]) {
       expect([read.line, patterns(read)]).toEqual([user.line, patterns(user)]);
     }
-  }), { numRuns: 2000 });
+  }), { numRuns: roundsOf(2000) });
 });

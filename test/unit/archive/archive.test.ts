@@ -8,6 +8,7 @@ import { seal, unseal } from '../../../src/archive/seal.ts';
 import { type Candidate, decideSuccession } from '../../../src/archive/succession.ts';
 import { parseMoment } from '../../../src/cli/archive/parse-moment.ts';
 import { parseArchiveUrl } from '../../../src/config/archive-url.ts';
+import { isLong } from '../../support/long-run.ts';
 import { Fake } from './fake.ts';
 
 const data = 'abcdefghijklmnopqrst';
@@ -45,7 +46,7 @@ describe('a line', () => {
     const wrong: string[] = [];
     for (const [name, bytes] of [...fake.objects].slice(0, -1)) {
       fake.objects.delete(name);
-      for (const atMs of moments) {
+      for (const atMs of moments.filter((_, i) => isLong || i % 3 === 0)) {
         const found = await fake.at(atMs);
         if (!found.startsWith('!') && found !== data.slice(0, atMs / 10)) wrong.push(`without ${name} at ${atMs}: ${found}`);
       }

@@ -2,6 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseDecimal, parseDouble } from '../../../src/base/parse-double.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from './seed.ts';
 
 const lead = Buffer.from('9.');
@@ -33,13 +34,13 @@ describe('a score', () => {
     fc.assert(fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => {
       expect(parse(String(value)) + 0).toBe(value + 0);
       expect(parse(value.toPrecision(17)) + 0).toBe(value + 0);
-    }), { seed, numRuns: 2000 });
+    }), { seed, numRuns: roundsOf(2000) });
     fc.assert(fc.property(fc.integer({ min: -1e15 + 1, max: 1e15 - 1 }), fc.nat(15), (digits, decimals) => {
       const text = String(Math.abs(digits)).padStart(decimals + 1, '0');
       const split = text.length - decimals;
       const whole = `${digits < 0 ? '-' : ''}${text.slice(0, split)}.${text.slice(split)}`;
       expect(parse(whole)).toBe(Number(whole));
-    }), { seed, numRuns: 2000 });
+    }), { seed, numRuns: roundsOf(2000) });
   });
 });
 

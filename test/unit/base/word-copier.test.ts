@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { WordCopier } from '../../../src/base/word-copier.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from './seed.ts';
 
 function filled(bytes: Uint8Array, random: Random): Uint8Array {
@@ -17,7 +18,7 @@ test(`bytes are copied as they are, from wherever to wherever, and no others are
   for (const target of targets) target.fill(0);
   const models = targets.map((target) => Uint8Array.from(target));
   let [from, to] = [0, 0];
-  for (let step = 0; step < 6000; step++) {
+  for (let step = 0; step < roundsOf(6000); step++) {
     // The source is mostly in the same memory as before, as in a shard.
     if (random.below(8) === 0) from = random.below(sources.length);
     if (random.below(8) === 0) to = random.below(targets.length);

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { HeaviestKeys, nameBytesMax } from '../../../src/channel/heaviest-keys.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { twoViews } from './two-views.ts';
 
@@ -37,7 +38,8 @@ test(`hot keys are found among 100,000 others, and none is said to be hotter tha
   const table = emptyTable();
   const weights = new Map<string, number>();
   const hot = Array.from({ length: 20 }, (_, i) => `hot:${i}`);
-  for (let i = 0; i < 300_000; i++) {
+  const useCount = roundsOf(300_000);
+  for (let i = 0; i < useCount; i++) {
     // Each hot key has between 0.5 and 1.5 % of the traffic.
     const name = random.below(5) === 0 ? hot[Math.floor((random.below(20) + random.below(20)) / 2)]! : `key:${random.below(100_000)}`;
     const weight = 1 + random.below(3);
@@ -46,7 +48,7 @@ test(`hot keys are found among 100,000 others, and none is said to be hotter tha
   }
   const told = listed(table);
   expect(told.filter(([name, weight]) => weight > weights.get(name)!)).toEqual([]);
-  const hottest = [...weights].filter(([, weight]) => weight > 600_000 * 0.005).map(([name]) => name);
+  const hottest = [...weights].filter(([, weight]) => weight > 2 * useCount * 0.005).map(([name]) => name);
   expect(hottest.length).toBeGreaterThan(10);
   expect(hottest.filter((name) => !told.slice(0, 20).some(([each]) => each === name))).toEqual([]);
   for (const name of hottest) expect(told.find(([each]) => each === name)![1]).toBeGreaterThan(weights.get(name)! * 0.8);

@@ -6,7 +6,7 @@ import { NodesConfError, parseNodesConf, printNodesConf } from '../../../src/clu
 import { SlotOwners } from '../../../src/cluster/slot-owners.ts';
 import { maxEpoch, myself, newNode } from '../../../src/cluster/state.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { idOf, me, myShard, other, owning, stateWith, third } from './support.ts';
 
@@ -224,9 +224,9 @@ test(`a file that somebody has spoilt is refused with the reason, or read to a s
       readCount++;
       expect(parseNodesConf(printNodesConf(found), NOW_MS, idOf('f'))).toEqual(found);
     }),
-    { seed, numRuns: roundsOf(1000) },
+    { seed, numRuns: sized(70, 1000) },
   );
-  expect(readCount).toBeGreaterThan(roundsOf(60));
+  expect(readCount).toBeGreaterThan(sized(4, 60));
 });
 
 /** Reads a text and returns the state, or the error if it is a NodesConfError. Any other error fails the test. */

@@ -7,6 +7,7 @@ import {
 } from '../../../src/cluster/nodes-file.ts';
 import type { NodesFileCalls } from '../../../src/cluster/nodes-file.ts';
 import { openClusterNode } from '../../../src/cluster/open-cluster-node.ts';
+import { sized } from '../../support/long-run.ts';
 import { makeTempDir, removeTempDir } from '../../support/temp-dir.ts';
 import { TestHost, address, idOf, me, myShard, settings, stateWith } from './support.ts';
 
@@ -176,7 +177,7 @@ describe('after a power failure', () => {
     const text = printNodesConf(written);
     await save(path, printNodesConf(kept));
     await writeNodesFile(path, text);
-    for (let length = 0; length < text.length; length++) {
+    for (let length = 0; length < text.length; length += length < text.length - 50 ? sized(17, 1) : 1) {
       writeFileSync(path, text.slice(0, length));
       expect(loadNodesFile(path, 0, myShard)?.state, `${length} bytes`).toEqual(length < text.length - 1 ? kept : written);
     }

@@ -3,6 +3,7 @@ import { SLOT_COUNT } from '../../../src/base/crc16.ts';
 import { Random } from '../../../src/base/random.ts';
 import { bitmapOf } from '../../../src/cluster/slot-bitmap.ts';
 import { NO_OWNER, SlotOwners } from '../../../src/cluster/slot-owners.ts';
+import { sized } from '../../support/long-run.ts';
 
 const ids = [NO_OWNER, 'a', 'b', 'c'];
 
@@ -23,7 +24,7 @@ describe('owners of slots', () => {
     const random = new Random(7);
     let owners = SlotOwners.none;
     let model = Array<string>(SLOT_COUNT).fill(NO_OWNER);
-    for (let step = 0; step < 60; step++) {
+    for (let step = 0; step < sized(20, 60); step++) {
       const id = ids[random.below(ids.length)]!;
       const slots = Array.from({ length: random.below(40) }, () => (random.below(3) === 0 ? random.below(20) : random.below(SLOT_COUNT)));
       const ranges = slots.map((start) => ({ start, end: Math.min(SLOT_COUNT - 1, start + random.below(300)) }));

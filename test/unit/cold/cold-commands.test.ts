@@ -14,7 +14,7 @@ import { StrictArena } from '../memory/strict-arena.ts';
 import { makeColdFiles } from './cold-fixture.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 20_261);
-const commandCount = sized(200, 500);
+const commandCount = sized(80, 500);
 /** The words of an effect that do not depend on the order in which a table has its elements. */
 const fixedWords = 2;
 

@@ -7,6 +7,7 @@ import { ColdReadError } from '../../../src/cold/cold-files.ts';
 import type { ColdPlace } from '../../../src/cold/cold-record.ts';
 import { noRun, toClose } from '../../../src/cold/read-queue.ts';
 import type { RecordOwners } from '../../../src/cold/segment-compaction.ts';
+import { sized } from '../../support/long-run.ts';
 import { makeColdFiles, makeColdShards } from './cold-fixture.ts';
 
 interface Stored {
@@ -84,7 +85,7 @@ test(`values of all sizes are read as they were written, and files never take mo
   const limit = 8 * mebibyte;
   const model = new Model(limit);
   const { files } = model.fixture;
-  for (let step = 0; step < 6000; step++) {
+  for (let step = 0; step < sized(2500, 6000); step++) {
     const length = random.below(50) === 0 ? random.below(300_000) : random.below(4000);
     if (!model.put(length)) for (let i = 0; i < 20; i++) model.drop();
     if (random.below(3) === 0) model.drop();
@@ -100,7 +101,7 @@ test('one shard after the other gets all the room, and the files of all stay wit
   const limit = 32 * mebibyte;
   const models = makeColdShards(limit, 8).map((fixture) => new Model(limit, new Random(seed), fixture));
   const sumOf = (figure: 'aliveBytes' | 'fileBytes'): number => models.reduce((sum, { fixture }) => sum + fixture.files[figure], 0);
-  for (const model of models) {
+  for (const model of models.slice(0, sized(3, 8))) {
     while (model.put(20_000));
     expect(sumOf('aliveBytes')).toBeGreaterThan(0.74 * limit);
     expect(sumOf('fileBytes')).toBeLessThanOrEqual(limit);
@@ -116,8 +117,9 @@ test('one shard after the other gets all the room, and the files of all stay wit
 test('disk space comes back when most values have gone, and when all have', () => {
   const model = new Model(Infinity);
   const { files } = model.fixture;
-  for (let i = 0; i < 20_000; i++) model.put(1000);
-  for (let i = 0; i < 16_000; i++) model.drop();
+  const count = sized(4000, 20_000);
+  for (let i = 0; i < count; i++) model.put(20_000_000 / count);
+  for (let i = 0; i < count * 0.8; i++) model.drop();
   expect(files.fileBytes).toBeGreaterThan(15 * mebibyte);
   model.tidy();
   expect(files.fileBytes).toBeLessThan(2.5 * files.aliveBytes);
@@ -148,7 +150,7 @@ test(`a full disk takes values again when others have gone, time after time (TES
   const model = new Model(Infinity);
   const { files } = model.fixture;
   model.limitDisk(8 * mebibyte);
-  for (let round = 0; round < 12; round++) {
+  for (let round = 0; round < sized(4, 12); round++) {
     while (model.put(random.below(30) === 0 ? random.below(100_000) : random.below(8000)));
     expect(files.refusal).toBe('disk');
     expect(files.aliveBytes).toBeGreaterThan(5.5 * mebibyte);

@@ -9,11 +9,12 @@ import { noRun, type ReadRequest, toClose } from '../../../src/cold/read-queue.t
 import { Wait } from '../../../src/door/clients/wait.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
 import { ColdUpkeep } from '../../../src/eviction/cold-upkeep.ts';
+import { sized } from '../../support/long-run.ts';
 import { DoorRig, type RigClient } from '../door/door-rig.ts';
 import { type ColdFixture, makeColdFiles } from './cold-fixture.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 20_261);
-const [scheduleCount, stepCount] = [6, 300];
+const [scheduleCount, stepCount] = [sized(2, 6), 300];
 const clientCount = 4;
 const text = 'x'.repeat(200);
 

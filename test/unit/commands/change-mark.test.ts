@@ -61,7 +61,7 @@ test('the commands about vector sets, of which nobody is told', () => {
 });
 
 test.each(sized([1], [1, 2]))('random commands (seed %i)', (seed) => {
-  const commands = makeEpisode(seed, sized(400, 700)).filter(([name]) => {
+  const commands = makeEpisode(seed, sized(150, 700)).filter(([name]) => {
     const id = lookup(Buffer.from(name!), 0, name!.length);
     return id >= 0 && placeOf[id] !== Place.door && placeOf[id] !== Place.container;
   });

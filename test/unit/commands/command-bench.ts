@@ -75,6 +75,7 @@ export type CommandLine = string | readonly (string | Uint8Array)[];
 /** The offset at which arguments begin in their buffer, so that a handler that forgets an offset is found out. */
 const leadBytes = 7;
 const defaultMaxBytes = 2 ** 28;
+const found = new AddressList();
 
 export class CommandBench {
   nowMs = 1_700_000_000_000;
@@ -156,7 +157,8 @@ export class CommandBench {
       if (words.length === 1 && ['MULTI', 'EXEC'].includes(words[0]!.toString())) continue;
       this.db = effectDb;
       const reply = this.run(words);
-      assert(!reply.startsWith('-'), `an effect is executed without an error: ${effectText({ db: effectDb, words })}: ${reply}`);
+      if (!reply.startsWith('-')) continue;
+      assert(false, `an effect is executed without an error: ${effectText({ db: effectDb, words })}: ${reply}`);
     }
     this.#effects.take();
     this.nowMs = nowMs;
@@ -219,7 +221,12 @@ export class CommandBench {
       return;
     }
     const row = rows[id] as ShardCommand;
-    const { slot, participants } = this.#route(row, Request.of(id, words));
+    const request = new Request(args);
+    request.id = id;
+    request.bytes = bytes;
+    request.next = bytes.length;
+    request.argc = argc;
+    const { slot, participants } = this.#route(row, request);
     const call = this.#calls[participants[0]!]!;
     call.db = payer.db = this.db;
     // A command has to open what it changes, whichever came before.
@@ -274,7 +281,7 @@ function wordsOf(line: CommandLine): Buffer[] {
   return line.map((word) => (typeof word === 'string' ? Buffer.from(word, 'latin1') : Buffer.from(word)));
 }
 
-function argumentIndex(words: readonly Buffer[]): Int32Array {
+function argumentIndex(words: readonly Buffer[]): Int32Array<ArrayBuffer> {
   const args = new Int32Array(words.length * 2);
   let at = leadBytes;
   for (const [i, word] of words.entries()) {
@@ -286,7 +293,6 @@ function argumentIndex(words: readonly Buffer[]): Int32Array {
 }
 
 function* entriesOf(keyspace: Keyspace, db: number): Iterable<{ slot: number; entry: number }> {
-  const found = new AddressList();
   for (let slot = keyspace.nextUsedSlot(db, 0); slot >= 0; slot = keyspace.nextUsedSlot(db, slot + 1)) {
     found.clear();
     for (let position = 0; position < 2 ** 32;) position = keyspace.scanSlot(db, slot, position, found);
@@ -326,7 +332,7 @@ function checkCounts(keyspace: Keyspace, db: number): void {
 
 function datasetEntry(keyspace: Keyspace, db: number, entry: number, describe: (keyspace: Keyspace, entry: number) => string): DatasetEntry {
   const { arena } = keyspace;
-  const text = (offset: number, length: number): string => Buffer.from(arena.u8.slice(offset, offset + length)).toString('latin1');
+  const text = (at: number, length: number): string => Buffer.from(arena.u8.buffer, at, length).toString('latin1');
   const isString = typeOf(arena, entry) === ValueType.string;
   return {
     db,

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Sha1Digest } from '../../../src/base/sha1-digest.ts';
 import { addValue } from '../../../src/commands/server/debug/value-digest.ts';
 import { emitKeyspace } from '../../../src/shard/base-emitter.ts';
+import { isLong } from '../../support/long-run.ts';
 import { CommandBench, type CommandLine } from './command-bench.ts';
 import { type RecordedEffect, RecordedEffects } from './recorded-effects.ts';
 
@@ -53,8 +54,11 @@ function replayed(bench: CommandBench, line: string): RecordedEffect[] {
   return effects;
 }
 
-describe.each(Object.entries(values))('%s', (_, lines) => {
-  test.each([['RENAME old new', 1], ['RENAMENX old other', 3], ['COPY old new REPLACE', 3], ['MOVE old 1', 1]])('is logged by %s on %i shards', (line, shards) => {
+describe.each(Object.entries(values))('%s', (type, lines) => {
+  const ways: [string, number][] = [
+    ['RENAME old new', 1], ['RENAMENX old other', 3], ['COPY old new REPLACE', 3], ['MOVE old 1', 1],
+  ];
+  test.each(isLong || type === 'a list' ? ways : ways.slice(2, 3))('is logged by %s on %i shards', (line, shards) => {
     const bench = benchWith([...lines, `PEXPIREAT old ${later}`, 'BLESS SET old NO-EVICT', 'SET new taken', 'BLESS SET new NO-EVICT'], shards);
     expect(largestOf(replayed(bench, line))).toBeLessThan(effectBytesMax);
   });

@@ -30,7 +30,7 @@ export class RecordedEffects implements Effects {
   change(event: KeyEvent, { db, slot, bytes, offset, length }: ChangedKey): void {
     this.#assertComplete();
     assert(slot === keySlot(bytes, offset, length), 'a change names the slot of its key');
-    this.#changed = { db, key: Buffer.from(bytes.slice(offset, offset + length)) };
+    this.#changed = { db, key: Buffer.from(bytes.subarray(offset, offset + length)) };
     if (event.name !== '') this.#events.push(`${event.letter} ${event.name} ${db === 0 ? '' : `${db}:`}${this.#changed.key.toString('latin1')}`);
   }
 
@@ -53,7 +53,7 @@ export class RecordedEffects implements Effects {
     assert(this.#missing > 0, 'an effect has as many arguments as it announced');
     assert(offset >= 0 && length >= 0 && offset + length <= source.length, 'an argument lies within its bytes');
     this.#missing--;
-    this.#recorded.at(-1)!.words.push(Buffer.from(source.slice(offset, offset + length)));
+    this.#recorded.at(-1)!.words.push(Buffer.from(source.subarray(offset, offset + length)));
   }
 
   integer(n: number): void {

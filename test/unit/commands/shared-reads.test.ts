@@ -3,15 +3,18 @@ import { expect, it } from 'vitest';
 import { sharesLock } from '../../../src/commands/table/command.ts';
 import { flagsOf, fullNames } from '../../../src/commands/table/table.ts';
 import { Arena } from '../../../src/memory/arena.ts';
+import { sized } from '../../support/long-run.ts';
 import { CommandBench } from './command-bench.ts';
 
+/** More elements than any compact encoding takes. */
+const largeSize = sized(600, 3000);
 const ofAnyType = 'exists, expiretime, pexpiretime, pttl, ttl, touch, type';
 const ofFields = (type: string, word: string) =>
   ['expiretime', 'pexpiretime', 'pttl', 'ttl'].map((name) => `${type}${name} ${word} 1 1`).join();
 const ofSets = `scard, sismember 1, smembers, smismember 1 x, srandmember, srandmember 2, srandmember -5,
-  srandmember 2900, ${ofFields('s', 'MEMBERS')}`;
+  srandmember ${largeSize - 100}, ${ofFields('s', 'MEMBERS')}`;
 const ofHashes = `hexists 1, hget 1, hgetall, hkeys, hlen, hmget 1 x, hstrlen 1, hvals, hrandfield, hrandfield 2,
-  hrandfield -5 WITHVALUES, hrandfield 2900, ${ofFields('h', 'FIELDS')}`;
+  hrandfield -5 WITHVALUES, hrandfield ${largeSize - 100}, ${ofFields('h', 'FIELDS')}`;
 
 /** The commands that add element `#`, and the reads. The key is left out of both. */
 const values: Record<string, [string, string]> = {
@@ -19,7 +22,11 @@ const values: Record<string, [string, string]> = {
     'append #',
     'digest, get, getrange 1 5, mget x, strlen, substr 0 2, bitcount, bitfield_ro GET u8 0, bitpos 1, getbit 9',
   ],
-  list: ['rpush element#', 'lindex 1, lindex 1500, llen, lpos element2000, lrange 0 -1, lrange 1700 1710'],
+  list: [
+    'rpush element#',
+    `lindex 1, lindex ${largeSize / 2}, llen, lpos element${(largeSize * 2) / 3}, lrange 0 -1,
+      lrange ${largeSize / 2 + 200} ${largeSize / 2 + 210}`,
+  ],
   'set of integers': ['sadd #', ofSets],
   set: ['sadd # member#', ofSets],
   'set with expiry': ['sadd #, sexpire 100 MEMBERS 1 #', ofSets],
@@ -46,7 +53,7 @@ it('has an example of each', () => {
 const makeArena = () => Arena.create({ initialBytes: 2 ** 20, maxBytes: 2 ** 23 });
 
 it.each(Object.entries(values))('leaves the memory of a small and a large %s as it is', (_, [writes, reads]) => {
-  for (const size of [3, 3000]) {
+  for (const size of [3, largeSize]) {
     const bench = new CommandBench({ makeArena, limits: { listMaxListpackSize: 8, listCompressDepth: 1 } });
     for (let i = 0; i < size; i++) for (const words of commandsOf(writes.replaceAll('#', `${i}`))) bench.run(words);
     const { arena } = bench.keyspaces[0]!;

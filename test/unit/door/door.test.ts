@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { SlotOpen, SlotOwner } from '../../../src/cluster/slot-table.ts';
 import { Wait } from '../../../src/door/clients/wait.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { sized } from '../../support/long-run.ts';
 import { DoorRig, type RigClient } from './door-rig.ts';
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
@@ -93,7 +93,7 @@ describe('half commands', () => {
       }
       for (let i = 0; i < 100; i++) await rig.drain();
       expect(clients.every(({ client, answers }) => client.received === answers)).toBe(true);
-    }), { numRuns: roundsOf(40) });
+    }), { numRuns: sized(4, 40) });
   });
 });
 
@@ -122,7 +122,7 @@ describe('full rings', () => {
     // The senders are kept in the order in which they have sent last, which is the order of the answers.
     const senders = new Set(Array.from({ length: 32 }, () => ({ client: rig.connect(), sent: 0 })));
     const answered = ({ client }: { readonly client: RigClient }): number => client.received.length / '+OK\r\n'.length / lines.length;
-    for (let turn = 0; turn < 25; turn++) {
+    for (let turn = 0; turn < sized(14, 25); turn++) {
       const inOrder = [...senders];
       for (const sender of inOrder) {
         if (answered(sender) < sender.sent) continue;

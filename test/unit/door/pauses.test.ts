@@ -2,6 +2,7 @@
 import { describe, expect, it, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { type PauseReason, pauseReasons, Pauses } from '../../../src/door/pauses.ts';
+import { roundsOf } from '../../support/long-run.ts';
 
 const reasons = Object.keys(pauseReasons) as PauseReason[];
 const writes = { untilMs: 1000, holdsAll: false };
@@ -45,7 +46,7 @@ test.each([1, 2, 3, 4, 5])('hold what a naive model holds, in whatever order the
   const pauses = new Pauses();
   let asked: { reason: PauseReason; untilMs: number; holdsAll: boolean }[] = [];
   let nowMs = 0;
-  for (let step = 0; step < 2000; step++) {
+  for (let step = 0; step < roundsOf(2000); step++) {
     nowMs += random.below(3) === 0 ? random.below(40) : 0;
     const reason = reasons[random.below(reasons.length)]!;
     // What was asked for counts while any pause for the same reason has lasted without a gap.

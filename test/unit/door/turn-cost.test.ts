@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Horizon } from '../../../src/channel/sequence.ts';
 import { doorAsStreamReader, StreamLog } from '../../../src/effects/stream-log.ts';
 import { StreamMerger } from '../../../src/replication/stream-merger.ts';
+import { sized } from '../../support/long-run.ts';
 import { DoorRig } from './door-rig.ts';
 
 const operations = ['add', 'and', 'compareExchange', 'exchange', 'load', 'or', 'store', 'sub', 'xor'] as const;
@@ -46,7 +47,7 @@ async function costOf(rig: DoorRig, line: string) {
 // Other processors need atomic loads where x64 does not (channel/memory-order.ts). The tests' assertions count too.
 describe.runIf(process.arch === 'x64').each([
   [1, 3],
-  [64, 9],
+  [sized(6, 64), sized(4, 9)],
 ])('with %i shards and %i doors', (shardCount, doorCount) => {
   it.each([
     ['GET k', 'nothing', 8, 0],

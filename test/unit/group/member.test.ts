@@ -7,7 +7,7 @@ const firstSeed = Number(process.env['TEST_SEED'] ?? 1);
 const faultTicks = 250;
 
 it('never has two primaries in an epoch, loses no acknowledged write, and has a primary once the faults end', async () => {
-  const seedCount = sized(60, 5000);
+  const seedCount = sized(15, 5000);
   let electionCount = 0;
   for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
     const group = new PlayedGroup(seed);
@@ -21,7 +21,8 @@ it('never has two primaries in an epoch, loses no acknowledged write, and has a 
 }, 1_800_000);
 
 it.each<Flaw>([
-  'keeps its copy id without its data', 'stops waiting before the removal is stored', 'does not save its state', ...longOnly('leads before its election is stored'),
+  'keeps its copy id without its data', 'stops waiting before the removal is stored',
+  ...longOnly('does not save its state', 'leads before its election is stored'),
 ])('is seen to be broken where a member %s', async (flaw) => {
   const playAll = async () => {
     for (let seed = 1; seed <= 10_000; seed++) await new PlayedGroup(seed, flaw).play(faultTicks, true);

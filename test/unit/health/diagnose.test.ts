@@ -2,28 +2,42 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { ClientActivity, HostUse, NodeActivity } from '../../../src/health/activity.ts';
-import { diagnose } from '../../../src/health/diagnose.ts';
+import { diagnose, type NodeDiagnosis } from '../../../src/health/diagnose.ts';
 import { joinProblems } from '../../../src/health/join-problems.ts';
 import { Watch } from '../../../src/health/watch.ts';
-import { loadRecording, problemLines } from '../../doctor/recordings.ts';
+import { isLong, sized } from '../../support/long-run.ts';
+import { linesOf, loadRecording, problemLines } from '../../doctor/recordings.ts';
 import { healthyLoads, incidents } from '../../doctor/scenes.ts';
+
+const diagnoses = new Map<string, NodeDiagnosis>();
+
+function diagnosisOf(scene: string): NodeDiagnosis {
+  if (!diagnoses.has(scene)) diagnoses.set(scene, diagnose(loadRecording(scene), 'node'));
+  return diagnoses.get(scene)!;
+}
 
 test.each(Object.entries(incidents))('%s is named, and no cause ranks above it', (scene, [named]) => {
   const symptoms = /^(slow-requests|cpu-starved) /;
-  expect(problemLines(loadRecording(scene)).find((line) => !symptoms.test(line))).toMatch(named);
+  expect(linesOf(diagnosisOf(scene)).find((line) => !symptoms.test(line))).toMatch(named);
 });
 
 test.each(Object.keys(healthyLoads))('%s gets no finding', (scene) => {
-  expect(problemLines(loadRecording(scene))).toEqual([]);
+  expect(linesOf(diagnosisOf(scene))).toEqual([]);
 });
 
 test.each(Object.keys({ ...incidents, ...healthyLoads }))('all resources are measured in %s', (scene) => {
-  const diagnosis = diagnose(loadRecording(scene), 'node');
+  const diagnosis = diagnosisOf(scene);
   expect(diagnosis.checked.map(({ resource }) => resource).join(' ')).toBe(
     'commands CPU locks memory keys queues disk connections buffers replicas',
   );
   expect(JSON.stringify(diagnosis)).not.toMatch(/NaN|undefined|Infinity/);
 });
+
+/** The cost of a diagnosis grows with INFO, so the small size has a shorter one. A missing field counts as 0. */
+const lightReadings = loadRecording('light-load').readings.map((reading) => ({
+  ...reading,
+  info: isLong ? reading.info! : reading.info!.replaceAll(/^\w+:0\r\n/gm, ''),
+}));
 
 /** Returns lines of INFO, or figures of the host, for the reading with this index. */
 type Change = (i: number) => string | Partial<HostUse>;
@@ -227,7 +241,7 @@ function withClients(change: Change, clientsAt: (i: number) => Partial<ClientAct
 }
 
 function lightLoad(change: Change): NodeActivity[] {
-  return loadRecording('light-load').readings.map((reading, i) => {
+  return lightReadings.map((reading, i) => {
     const changed = change(i);
     if (typeof changed !== 'string') return { ...reading, host: { ...reading.host!, ...changed } };
     return { ...reading, cpu: undefined, info: [reading.info, ...changed.split(' ')].join('\r\n') };
@@ -241,5 +255,6 @@ function codesOf(readings: readonly NodeActivity[]): string[] {
 function diagnosisWith(counter: string): string {
   // A refused partial sync is followed by a full one, and an incident has its age.
   const readings = lightLoad((i) => `${counter}:${i} sync_full:${i} ${counter}_seconds_ago:0`);
-  return JSON.stringify(diagnose(new Watch(readings), 'node', { info: `${counter}:1`, nodes: '' }));
+  const watch = new Watch(readings.slice(sized(-3, 0)));
+  return JSON.stringify(diagnose(watch, 'node', { info: `${counter}:1`, nodes: '' }));
 }

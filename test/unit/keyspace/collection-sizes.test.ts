@@ -8,7 +8,7 @@ import { moveEagerly } from '../../../src/keyspace/key-mover.ts';
 import { samples } from '../../families/samples.ts';
 import { families, grammarOf, randomCommand } from '../../generator/grammar.ts';
 import { Pick } from '../../generator/pick.ts';
-import { isLong } from '../../support/long-run.ts';
+import { sized } from '../../support/long-run.ts';
 import { makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from '../shard/eviction-rig.ts';
 
@@ -35,7 +35,7 @@ const ofSeveralKeys: Record<string, string[]> = {
     'TS.ALTER @ LABELS a %',
   ],
 };
-const rounds = isLong ? 200 : 30;
+const rounds = sized(8, 200);
 
 /** Runs commands while values move, go cold and are evicted. Returns the most bytes that could go to disk. */
 function play(next: (pick: Pick) => readonly string[]): number {

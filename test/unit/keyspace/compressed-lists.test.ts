@@ -62,7 +62,7 @@ describe('list-compress-depth', () => {
     const pick = <T>(...choices: T[]): T => choices[random.below(choices.length)]!;
     const element = (): string => elementOf(random.below(41));
     const index = (): number => random.below(60) - 30;
-    for (let i = 0; i < sized(2000, 40_000); i++) {
+    for (let i = 0; i < sized(500, 40_000); i++) {
       const key = pick('a', 'b');
       const words = pick<(string | number)[]>(
         [pick('LPUSH', 'RPUSH'), key, ...Array.from({ length: 1 + random.below(24) }, element)], [pick('LPOP', 'RPOP'), key, random.below(12)],

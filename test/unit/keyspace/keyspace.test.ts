@@ -11,7 +11,7 @@ import { lookAheadMax } from '../../../src/keyspace/look-ahead.ts';
 import { Arena } from '../../../src/memory/arena.ts';
 import { AddressList } from '../../../src/structures/address-list.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { databaseCount, keys, KeyspaceFixture, shardCount, slotOf, slots } from './keyspace-fixture.ts';
 
@@ -88,7 +88,7 @@ test('keys that were looked up ahead are found as ever, whatever happened since'
     }
     fixture.close();
   });
-  fc.assert(property, { seed, numRuns: roundsOf(60) });
+  fc.assert(property, { seed, numRuns: sized(4, 60) });
 });
 
 describe('slots', () => {

@@ -3,6 +3,7 @@
  * list-max-listpack-size, and again a listpack when it has shrunk to half of that in one node.
  */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { sized } from '../../support/long-run.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 
 let bench: CommandBench;
@@ -92,7 +93,8 @@ test('memory: a small list is one block beside its entry, and a long one has lit
   bench.run('RPUSH l a b c');
   expect(bench.read('MEMORY USAGE l')).toBe(24 + 24);
   const elements = Array.from({ length: 1000 }, (_, i) => `element:${String(i).padStart(6, '0')}`);
-  for (let i = 0; i < 100; i++) bench.run(['RPUSH', 'long', ...elements]);
+  const pushCount = sized(30, 100);
+  for (let i = 0; i < pushCount; i++) bench.run(['RPUSH', 'long', ...elements]);
   // An element of 14 bytes is encoded in 16.
-  expect(Number(bench.read('MEMORY USAGE long')) / 100_000).toBeLessThan(16.1);
+  expect(Number(bench.read('MEMORY USAGE long')) / (pushCount * 1000)).toBeLessThan(16.1);
 });

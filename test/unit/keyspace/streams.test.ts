@@ -4,10 +4,11 @@ import { Random } from '../../../src/base/random.ts';
 import { Purpose } from '../../../src/memory/arena.ts';
 import { StreamId } from '../../../src/structures/stream-id.ts';
 import { NewEntry } from '../../../src/structures/stream-nodes.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { idOf, sourceOf, StreamRig } from './streams-fixture.ts';
 
-const STEPS = 4000;
+const STEPS = sized(1200, 4000);
 
 test.each([[4096, 100], [0, 0], [200, 0], [0, 3], [4096, 1], [0, 200]])(`a stream with nodes of %i bytes and %i entries is as the array (TEST_SEED=${seed})`, (nodeBytes, nodeEntries) => {
   const random = new Random(seed + nodeBytes + nodeEntries);
@@ -40,11 +41,12 @@ test('entries take little more than their bytes', () => {
   const source = sourceOf(['field', 'element:000000012345']);
   const id = new StreamId();
   const entry = new NewEntry();
-  for (let i = 0; i < 100_000; i++) {
+  const count = roundsOf(100_000);
+  for (let i = 0; i < count; i++) {
     id.setMs(1_700_000_000_000 + i);
     rig.streams.add(rig.head, entry.of(id, source, 0, 1), 25);
   }
   // redis-server 7.0.15 has 36.0 bytes for such an entry.
-  expect((rig.arena.usedBytes - rig.baseline) / 100_000).toBeLessThan(33);
+  expect((rig.arena.usedBytes - rig.baseline) / count).toBeLessThan(33);
   rig.close();
 });

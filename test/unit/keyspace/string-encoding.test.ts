@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { encodingOfBytes, encodingOfLength } from '../../../src/keyspace/string-encoding.ts';
 import { StringEncoding } from '../../../src/keyspace/entry.ts';
 import { parseInteger64 } from '../../../src/protocol/ascii.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 
 const { int, embstr, raw } = StringEncoding;
@@ -30,7 +31,7 @@ test('a value is an int exactly if it reads as an int64', () => {
   fc.assert(fc.property(fc.oneof(integer, nearly), (text) => {
     const isInt = parseInteger64(Buffer.from(text), 0, text.length) !== undefined;
     expect(encodingOf(text) === int).toBe(isInt);
-  }), { seed, numRuns: 2000 });
+  }), { seed, numRuns: roundsOf(2000) });
 });
 
 test('text that is not looked at is embedded up to 44 bytes', () => {

@@ -4,19 +4,21 @@ import { sized } from '../../support/long-run.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 import { limitAllocations } from '../commands/scarce-memory.ts';
 
-const elementCount = 6000;
+const elementCount = sized(3000, 6000);
 const budget = 20;
 
 const numbered = (each: (i: number) => string[]): string[] => Array.from({ length: elementCount }, (_, i) => each(i)).flat();
 
 const values: Record<string, string[][]> = {
-  list: [['RPUSH', 'k', ...numbered((i) => [`element:${i}:${'x'.repeat(100 + (i % 60))}`])]],
-  'list of long elements': [['RPUSH', 'k', ...Array.from({ length: 1000 }, () => 'y'.repeat(9000))]],
+  list: [['RPUSH', 'k', ...numbered((i) => [`element:${i}:${'x'.repeat(sized(260, 100) + (i % 60))}`])]],
+  'list of long elements': [['RPUSH', 'k', ...Array.from({ length: sized(300, 1000) }, () => 'y'.repeat(9000))]],
   set: [['SADD', 'k', ...numbered((i) => [`member:${i}`])]],
   hash: [['HSET', 'k', ...numbered((i) => [`field:${i}`, i % 50 === 0 ? 'z'.repeat(3000) : String(i)])]],
   'hash with expiring fields': [
     ['HSET', 'k', ...numbered((i) => [`field:${i}`, 'v'])],
-    ...Array.from({ length: 12 }, (_, n) => ['HPEXPIRE', 'k', '100000', 'FIELDS', '500', ...Array.from({ length: 500 }, (__, i) => `field:${n * 500 + i}`)]),
+    ...Array.from({ length: elementCount / 500 }, (_, n) => [
+      'HPEXPIRE', 'k', '100000', 'FIELDS', '500', ...Array.from({ length: 500 }, (__, i) => `field:${n * 500 + i}`),
+    ]),
   ],
   'sorted set': [['ZADD', 'k', ...numbered((i) => [String(i % 777), `member:${i}`])]],
   stream: Array.from({ length: 3000 }, (_, i) => ['XADD', 'k', `${i + 1}`, 'field', 'x'.repeat(400)]),

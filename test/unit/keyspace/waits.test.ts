@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { Waits, WaitWord } from '../../../src/keyspace/waits.ts';
 import { Arena, ArenaFullError } from '../../../src/memory/arena.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 
 class Bench {
@@ -131,7 +132,7 @@ test('thousands come and go as in a model, and leave no memory behind', () => {
   const random = new Random(seed);
   const model = new Map<string, number[]>();
   const keysOf = new Map<number, string[]>();
-  for (let round = 0; round < 20_000; round++) {
+  for (let round = 0; round < roundsOf(20_000); round++) {
     const client = random.below(400);
     if (keysOf.has(client)) {
       bench.waits.release(client);

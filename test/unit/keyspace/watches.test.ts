@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { WatchedKey, Watches } from '../../../src/keyspace/watches.ts';
 import { Arena, ArenaFullError } from '../../../src/memory/arena.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 
 const watchedKey = new WatchedKey();
@@ -80,7 +81,7 @@ test.each([['hashes', -1], ['hashes that collide', 3]])(`is a set of keys by cli
   const emptyBytes = bench.arena.usedBytes;
   const model = new Map<number, Map<string, boolean>>();
   const wrong: number[] = [];
-  for (let step = 0; step < 20_000; step++) {
+  for (let step = 0; step < roundsOf(20_000); step++) {
     const client = random.below(40);
     const key = 'x'.repeat(random.below(3)) + random.below(60);
     const db = random.below(2);

@@ -13,14 +13,14 @@ import { Setting } from '../../../src/channel/control.ts';
 import { Horizon } from '../../../src/channel/sequence.ts';
 import { KeyEvent } from '../../../src/effects/key-events.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { sized } from '../../support/long-run.ts';
 import type { RigClient } from '../door/door-rig.ts';
 import { type Change, changesIn, History } from './history.ts';
 import { type Operation, Operations, parseAll, type Reply } from './operations.ts';
 import { Schedule } from './schedule.ts';
 
 const firstSeed = Number(process.env['TEST_SEED'] ?? 1);
-const scheduleCount = Number(process.env['TEST_SCHEDULES'] ?? roundsOf(32));
+const scheduleCount = Number(process.env['TEST_SCHEDULES'] ?? sized(3, 32));
 const clientCount = 7;
 const operationCount = 300;
 

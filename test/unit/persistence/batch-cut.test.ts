@@ -10,7 +10,7 @@ import { allKeys, startNode } from './model-node.ts';
 import { addIncrement, adoptBase } from './blocking-jobs.ts';
 
 const seed = Number(process.env['CRASH_SEED'] ?? 20_261_226);
-const runs = Number(process.env['CRASH_RUNS'] ?? sized(10, 30));
+const runs = Number(process.env['CRASH_RUNS'] ?? sized(3, 30));
 const [a, b, c] = [0, 1, 2].map((shard) => keyOf(shard, 3)) as [string, string, string];
 
 let lastSeed = seed;
@@ -140,7 +140,7 @@ describe('a batch that a log lacks', () => {
   });
 
   test('is found among many megabytes, also if that log has had no part for long', () => {
-    const value = 'v'.repeat(1 << 20);
+    const value = 'v'.repeat(1 << sized(18, 20));
     const batches = (key: string, last: string): Buffer => Buffer.concat(Array.from({ length: 14 }, (_, i) =>
       aof(`#B:${i + 1}:${i === 9 ? 7 : 3}`, `SET ${key} ${value}`, `SET ${key} ${last}${i + 1}`, '#E')));
     expect(allKeys(startNode(diskWith(batches(a, 'a'), batches(b, 'b')), 3))).toEqual({ [`0 ${a}`]: 'a9', [`0 ${b}`]: 'b9' });

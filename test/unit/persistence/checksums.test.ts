@@ -5,6 +5,7 @@ import { searchLines } from '../../../src/persistence/increment-check.ts';
 import { checksumBytesBetween, measureLogs } from '../../../src/persistence/log-lengths.ts';
 import { DamageError } from '../../../src/persistence/persistence-error.ts';
 import type { OwnPlan } from '../../../src/persistence/recovery-plan.ts';
+import { sized } from '../../support/long-run.ts';
 import { aof } from './aof-text.ts';
 import { FaultyFiles } from './faulty-files.ts';
 import { incrementPath, LogRig, root } from './log-rig.ts';
@@ -51,14 +52,18 @@ describe('damage', () => {
     const { files } = logged(['1000', 'x'.repeat(12), 'y'.repeat(10)], 'always');
     const outcomes = new Set([outcomeOf(files.copy())]);
     for (const [at, byte] of files.content(target).entries()) {
-      for (let bit = 1; bit < 256; bit *= 2) outcomes.add(outcomeOf(changed(files, put(at, String.fromCharCode(byte ^ bit)), target)));
+      for (const bit of sized([at % 8], [0, 1, 2, 3, 4, 5, 6, 7])) {
+        outcomes.add(outcomeOf(changed(files, put(at, String.fromCharCode(byte ^ (1 << bit))), target)));
+      }
     }
     expect([...outcomes].slice(1)).toEqual(['damaged']);
   });
 
   test.each([0, 1, 3])('by any other length of a value is found, with %i writes behind it', (count) => {
     const { files } = logged(['x'.repeat(100), ...Array<string>(count).fill('y')]);
-    for (let length = 101; length < 400; length++) expect(outcomeOf(changed(files, (text) => text.replace('$100', `$${length}`)))).toBe('damaged');
+    for (let length = 101; length < 400; length += sized(3, 1)) {
+      expect(outcomeOf(changed(files, (text) => text.replace('$100', `$${length}`)))).toBe('damaged');
+    }
   });
 
   test.each([['=1', '=9'], ['$9', '%9'], ['$9', '$8']])('from %s to %s is no torn end for the zeros of a later value', (right, wrong) => {

@@ -5,7 +5,7 @@ import type { Effects } from '../../../src/effects/effects.ts';
 import { JointEffects } from '../../../src/effects/joint-effects.ts';
 import { KeyEvent } from '../../../src/effects/key-events.ts';
 import type { FsyncPolicyName } from '../../../src/effects/log-control.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { sized } from '../../support/long-run.ts';
 import { crashes, FaultyFiles } from './faulty-files.ts';
 import { appendFilename, LogRig, root } from './log-rig.ts';
 import { allKeys, slotOf, startNode } from './model-node.ts';
@@ -24,7 +24,7 @@ interface Numbering {
 }
 
 const shardCount = 3;
-const runs = Number(process.env['CRASH_RUNS'] ?? roundsOf(100));
+const runs = Number(process.env['CRASH_RUNS'] ?? sized(7, 100));
 
 /** A life of a node: what it served from the start, what was written, and what was acknowledged. */
 interface Life {

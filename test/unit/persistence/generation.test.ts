@@ -71,7 +71,7 @@ describe.each(Object.entries(situations))('%s', (_, { disk: makeDisk, shardCount
 
   test('that crashes at any operation, whatever the disk keeps, loses and doubles nothing', () => {
     const operations = operationsOf(disk(), (files) => startNode(files, shardCount));
-    for (let crashAt = 1; crashAt <= operations; crashAt++) {
+    for (let crashAt = 1; crashAt <= operations; crashAt += sized(5, 1)) {
       for (const seed of sized([1 + (crashAt % 4)], [1, 2, 3, 4])) {
         const files = disk();
         files.faults = { crashAt: files.operationCount + crashAt, shortWrites: true };
@@ -89,7 +89,7 @@ describe.each(Object.entries(situations))('%s', (_, { disk: makeDisk, shardCount
 
   test('leaves nothing behind that is not in force, but the files of another server', () => {
     const operations = operationsOf(disk(), (files) => startNode(files, shardCount));
-    for (let crashAt = 1; crashAt <= operations; crashAt++) {
+    for (let crashAt = 1; crashAt <= operations; crashAt += sized(5, 1)) {
       const files = disk();
       files.faults = { crashAt: files.operationCount + crashAt };
       crashes(() => startNode(files, shardCount));

@@ -9,6 +9,7 @@ import { PersistenceError } from '../../../src/persistence/persistence-error.ts'
 import { BadFormatError } from '../../../src/persistence/rdb/bad-format.ts';
 import { RdbFile, type RdbKey } from '../../../src/persistence/rdb/rdb-file.ts';
 import { RdbWriter } from '../../../src/persistence/rdb/rdb-writer.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { FaultyFiles } from './faulty-files.ts';
 
 const path = '/data/dump.rdb';
@@ -95,12 +96,12 @@ test.each([['strings of every form', stringsOnly()], ['a base of redis-server', 
 test('a file that is damaged anywhere is refused both ways, or gives the same keys', () => {
   const content = stringsOnly();
   let refusedCount = 0;
-  for (let at = 9; at < 1400; at++) {
+  for (let at = 9; at < 1400; at += sized(5, 1)) {
     const damaged = Buffer.from(content);
     damaged[at]! ^= 0xc7;
     const outcome = outcomeOf(oneByOne, damaged);
     if (outcome === 'refused') refusedCount++;
     expect(outcomeOf(loaded, damaged)).toEqual(outcome);
   }
-  expect(refusedCount).toBeGreaterThan(30);
+  expect(refusedCount).toBeGreaterThan(roundsOf(30));
 });

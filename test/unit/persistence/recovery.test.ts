@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { roundsOf } from '../../support/long-run.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { aof } from './aof-text.ts';
 import { FaultyFiles } from './faulty-files.ts';
 import { createGeneration, incrementPath } from './log-rig.ts';
@@ -108,9 +108,9 @@ describe('recovery', () => {
       const again = startNode(files, shardCount, false);
       expect(again.cut).toBeUndefined();
       expect(allKeys(again)).toEqual(allKeys(node));
-    }), { numRuns: roundsOf(400) });
-    expect(cutCount).toBeGreaterThan(roundsOf(100));
-    expect(tornCount).toBeGreaterThan(roundsOf(100));
+    }), { numRuns: sized(40, 400) });
+    expect(cutCount).toBeGreaterThan(sized(10, 100));
+    expect(tornCount).toBeGreaterThan(sized(10, 100));
   });
 
   test('with another number of shards finds the same, torn or not', () => {
@@ -138,7 +138,7 @@ describe('recovery', () => {
     ];
     const { logs, ends } = writeLogs(history);
     for (let shard = 0; shard < shardCount; shard++) {
-      for (let cut = shard; cut <= logs[shard]!.length; cut += shardCount) {
+      for (let cut = shard; cut <= logs[shard]!.length; cut += sized(13, shardCount)) {
         const cuts = logs.map((log, other) => (other === shard ? cut : log.length));
         const files = diskWith(logs.map((log, other) => log.subarray(0, cuts[other])));
         const node = startNode(files, shardCount);

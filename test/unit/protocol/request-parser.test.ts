@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { defaultRequestLimits } from '../../../src/protocol/request-limits.ts';
 import { ParseStatus, RequestParser } from '../../../src/protocol/request-parser.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { sized } from '../../support/long-run.ts';
 import { EMPTY, feedParser } from './feed-parser.ts';
 import { frame } from './frame.ts';
 import { inputs } from './generate-requests.ts';
@@ -193,7 +193,7 @@ describe('pieces', () => {
         expect(feedParser(input, cuts)).toEqual(naiveParse(input, limits));
         expect(feedParser(input, cuts, { limits: small })).toEqual(naiveParse(input, small));
       }),
-      { numRuns: roundsOf(3000) },
+      { numRuns: sized(200, 3000) },
     );
   });
 
@@ -239,7 +239,7 @@ describe('work and memory', () => {
   });
 
   test.each(['', '*', '*1\r\n', 'a\0'])('an endless line behind %j is searched once', (before) => {
-    const bytes = Buffer.from(before + 'x'.repeat(60_000));
+    const bytes = Buffer.from(before + 'x'.repeat(sized(6000, 60_000)));
     const reads = countReads(bytes);
     const parser = new RequestParser(limits);
     const statuses = new Set(Array.from(bytes, (_, last) => parser.parseNext(reads.view, 0, last + 1)));

@@ -7,6 +7,7 @@ import { MarkRing } from '../../../src/effects/mark-ring.ts';
 import { StreamLog } from '../../../src/effects/stream-log.ts';
 import { BatchOrder } from '../../../src/replication/batch-order.ts';
 import { StreamMerger } from '../../../src/replication/stream-merger.ts';
+import { longOnly } from '../../support/long-run.ts';
 
 const reader = { published() {}, interrupt() {} };
 
@@ -58,7 +59,7 @@ class Rig {
 }
 
 describe('a merged stream', () => {
-  it.each([1, 2, 3, 4, 5])('has batches in the order of their places and runs, whichever shard comes first (seed %i)', (seed) => {
+  it.each([1, 2, ...longOnly(3, 4, 5)])('has batches in the order of their places and runs, whichever shard comes first (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new Rig(3);
     const runs = Array.from({ length: 600 }, (_, i) => ({ place: 1 + Math.floor(i / 4), run: (2 ** 31 - 302 + i) | 0, shard: random.below(3), db: random.below(3) }));
@@ -97,7 +98,7 @@ describe('a merged stream', () => {
     expect(rig.appendCount).toBe(gap === 2000 ? words.length : 1);
   });
 
-  it.each([1, 2, 3, 4, 5, 6])('is the same whichever batches the door puts in order, in logs that wrap around and get full (seed %i)', (seed) => {
+  it.each([1, 2, ...longOnly(3, 4, 5, 6)])('is the same whichever batches the door puts in order, in logs that wrap around and get full (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new Rig(3, seed % 2 === 0 ? 2048 : 16 * 1024);
     const written: string[] = [];

@@ -8,6 +8,7 @@ import { encodeRequest } from '../../../src/protocol/encode-request.ts';
 import { ReceivedStream } from '../../../src/replication/received-stream.ts';
 import { StreamRouter } from '../../../src/server/replication/stream-router.ts';
 import { indexWord, RoutedParts } from '../../../src/shard/routed-parts.ts';
+import { sized } from '../../support/long-run.ts';
 const command = (line: string): Uint8Array => encodeRequest(...line.split(' '));
 const sets = (count: number): string[] => Array.from({ length: count }, (_, i) => `SET key:${i} value`);
 
@@ -79,7 +80,7 @@ describe('the index of a piece', () => {
       `${names[random.below(names.length)]} key:${random.below(1000)} ${'v'.repeat(1 + random.below(120))}`);
     const lines: string[] = [];
     const expected = Array.from({ length: shardCount }, (): string[] => []);
-    for (let db = 0; lines.length < 8000; db = random.below(16)) {
+    for (let db = 0; lines.length < sized(2500, 8000); db = random.below(16)) {
       const writes = Array.from({ length: random.below(10) === 0 ? 900 : random.below(30) }, write);
       const isTransaction = writes.length < 30 ? random.below(2) === 0 : parts < 7;
       lines.push(`SELECT ${db}`, ...(isTransaction ? ['MULTI', ...writes, 'EXEC'] : writes));

@@ -13,6 +13,7 @@ import { scriptDefect } from '../../../src/protocol/script-errors.ts';
 import { ScriptEngine } from '../../../src/scripting/script-engine.ts';
 import type { ScriptsParts } from '../../../src/scripting/script-executor.ts';
 import { Scripts } from '../../../src/scripting/scripts.ts';
+import { sized } from '../../support/long-run.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 
 afterEach(() => vi.restoreAllMocks());
@@ -52,11 +53,12 @@ test('a script in use is compiled once, however many others are evicted', () => 
   const bench = new CommandBench();
   const { evaluate } = openThread(bench, false);
   const compile = vi.spyOn(ScriptEngine.prototype, 'compile');
-  for (let round = 0; round < 16; round++) {
+  const roundCount = sized(11, 16);
+  for (let round = 0; round < roundCount; round++) {
     expect(evaluate('return "busy"')).toBe('$4\r\nbusy\r\n');
     for (let n = 0; n < 100; n++) evaluate(`return ${round * 100 + n}`);
   }
-  expect(bench.control.scripts.evictedCount).toBe(1000);
+  expect(bench.control.scripts.evictedCount).toBe(sized(500, 1000));
   expect(compile.mock.calls.filter(([, text]) => text === 'return "busy"')).toHaveLength(1);
 });
 

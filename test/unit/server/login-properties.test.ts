@@ -14,13 +14,13 @@ import { hashRuleOf } from '../../../src/acl/second-password.ts';
 import { Random } from '../../../src/base/random.ts';
 import { stateFilePath, writeStateFile } from '../../../src/server/group/state-file.ts';
 import { setDirectives } from '../../../src/server/settings/running-items.ts';
-import { sized } from '../../support/long-run.ts';
+import { isLong, sized } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { acceptedBy, anonymous, layouts, logIn, PlayedHost, type Version } from './played-operator.ts';
 import { PlayedSettings, serverFrom } from './played-settings.ts';
 
 const firstSeed = Number(process.env['TEST_SEED'] ?? 1);
-const [seedCount, stepCount] = [sized(1, 12), sized(25, 50)];
+const [seedCount, stepCount] = [sized(1, 12), sized(12, 50)];
 const members = ['a:1', 'b:1', 'c:1'];
 
 /** Returns `requested` if the operator has asked for whatever the files have. */
@@ -257,7 +257,8 @@ async function playStep(world: World, step: Step, host: PlayedHost): Promise<voi
 
 const cases = ['a server', 'a group']
   .flatMap((kind) => Object.keys(layouts).map((layout) => [kind, layout] as const))
-  .flatMap((each, i) => Array.from({ length: seedCount }, (_, n) => [...each, firstSeed + 100 * i + n] as const));
+  .flatMap((each, i) => Array.from({ length: seedCount }, (_, n) => [...each, firstSeed + 100 * i + n] as const))
+  .filter(([kind], i) => isLong || kind === 'a server' || i % 3 === 0);
 
 test.each(cases)('the properties hold for %s with %s (seed %i)', async (kind, layout, seed) => {
   const world = new World(seed, layout, kind === 'a group');

@@ -3,6 +3,7 @@ import { Setting } from '../../../src/channel/control.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { Purpose } from '../../../src/memory/arena.ts';
 import { Compaction } from '../../../src/shard/compaction.ts';
+import { sized } from '../../support/long-run.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 import { contentOf, mustRun, thinOut } from '../keyspace/fragmented.ts';
 import { stepOf } from './steps.ts';
@@ -86,7 +87,9 @@ test('a pass ends when compaction is turned off, and begins again when that is t
 
 test('values of many sizes that are replaced evenly need no compaction', () => {
   const { bench, compaction } = open();
-  for (let i = 0; i < 10_000; i++) mustRun(bench, [`DEL k${i % 4001}`, `SETRANGE k${i % 4001} ${(i * 7919) % 4000} x`]);
+  for (let i = 0; i < sized(6000, 10_000); i++) {
+    mustRun(bench, [`DEL k${i % 4001}`, `SETRANGE k${i % 4001} ${(i * 7919) % 4000} x`]);
+  }
   expect(compaction.isNeeded).toBe(false);
 });
 

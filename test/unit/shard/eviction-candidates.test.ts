@@ -5,6 +5,7 @@ import { slotOfKey } from '../../../src/base/slot-of-key.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { allDatabases, List } from '../../../src/keyspace/candidates.ts';
 import { moveEagerly } from '../../../src/keyspace/key-mover.ts';
+import { sized } from '../../support/long-run.ts';
 import { makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from './eviction-rig.ts';
 
@@ -29,6 +30,8 @@ const changes = [
   'BLESS CLEAR K NO-EVICT',
   'SWAPDB D D',
 ];
+/** More keys than a shard of 16 has slots, and more than a table of 12,000 bytes takes. */
+const crowdCount = sized(2500, 6000);
 const policies = ['noeviction', 'allkeys-lru', 'volatile-ttl'];
 
 function openTiered(policy: string, shards: number, ways: readonly string[]): EvictionRig {
@@ -57,7 +60,7 @@ it('random commands, settings and evictions keep the lists exact, and leak nothi
     () => bench.run(pick(['FLUSHDB SYNC', 'FLUSHDB ASYNC', 'DBSIZE'])),
     (slot = slotOfKey(key())) => bench.keyspaces[slot % 2]!.swapSlot(0, 1, slot),
   ];
-  for (let round = 0; round < 150; round++) {
+  for (let round = 0; round < sized(40, 150); round++) {
     pick(events)();
     rig.limitBytes = rig.usedBytes - pick([1, 2000, 50_000]);
     if (round % 2 === 0) rig.settle();
@@ -79,7 +82,8 @@ it('random commands, settings and evictions keep the lists exact, and leak nothi
 
 it.each(['disk', 'compression'])('a few large values among many small ones are found for %s', (way) => {
   const rig = openTiered('allkeys-lru', 4, [way]);
-  for (let i = 0; i < 10_000; i++) rig.bench.run(i % 10 === 0 ? `HSET small:${i} f v` : `SET small:${i} v`);
+  const count = sized(3000, 10_000);
+  for (let i = 0; i < count; i++) rig.bench.run(i % 10 === 0 ? `HSET small:${i} f v` : `SET small:${i} v`);
   rig.limitBytes = rig.usedBytes + 500_000;
   for (let i = 0; i < 30; i++) expect(rig.write(`SETRANGE large:${i} 200000 x`)).toBe(true);
   rig.settle();
@@ -103,7 +107,7 @@ it('a collection that was too small for the disk goes there once it has grown', 
 
 it('finds the few keys with an expiry in one slot, beside hashes whose fields expire, with one sample each', () => {
   const rig = new EvictionRig('volatile-random');
-  for (let i = 0; i < 5000; i++) rig.bench.run(`HSETEX {one}${i} EX 100 FIELDS 1 f v`);
+  for (let i = 0; i < sized(1000, 5000); i++) rig.bench.run(`HSETEX {one}${i} EX 100 FIELDS 1 f v`);
   for (let i = 0; i < 10; i++) rig.bench.run(`EXPIRE {one}${i * 100} 100`);
   expect(rig.bench.keyspaces[0]!.candidates.count(allDatabases, List.evict)).toBe(10);
   rig.limitBytes = 1;
@@ -142,7 +146,7 @@ it('writes wait until the keys are listed for a new policy, and the old one evic
 /** Returns a node with so many keys in one shard that it needs no table of candidates. */
 function openCrowded(policy: string): EvictionRig {
   const rig = new EvictionRig(policy, 16);
-  for (let i = 0; i < 6000; i++) rig.bench.run(`SET {one}${i} v EX 100`);
+  for (let i = 0; i < crowdCount; i++) rig.bench.run(`SET {one}${i} v EX 100`);
   return rig;
 }
 
@@ -158,13 +162,13 @@ it.each(['allkeys-lru', 'volatile-lru'])('common candidates take no memory under
   rig.bench.check();
   rig.limitBytes = 1;
   rig.settle();
-  expect(rig.evictedCount).toBe(6000);
+  expect(rig.evictedCount).toBe(crowdCount);
   rig.bench.checkAndFlush();
 });
 
 it.each(['PERSIST K', 'BLESS SET K NO-EVICT'])('candidates that %s has made rare are found at once', (line) => {
   const rig = openCrowded('volatile-lru');
-  for (let i = 0; i < 5995; i++) rig.bench.run(line.replace('K', `{one}${i}`));
+  for (let i = 0; i < crowdCount - 5; i++) rig.bench.run(line.replace('K', `{one}${i}`));
   rig.bench.check();
   rig.limitBytes = 1;
   rig.settle();

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
+import { longOnly, sized } from '../../support/long-run.ts';
 import { webValue } from '../../support/web-values.ts';
 import { makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from './eviction-rig.ts';
@@ -36,7 +37,7 @@ function write(rig: EvictionRig, count: number, size: number, name = ''): { refu
 
 it('large writes do not outrun eviction, which leaves a full disk full', () => {
   const rig = open('allkeys-lru', 1, 'disk', 4 * limitBytes);
-  expect(write(rig, 200, 20).peak).toBeLessThan(peakMax);
+  expect(write(rig, sized(120, 200), 20).peak).toBeLessThan(peakMax);
   rig.settle();
   expect(rig.bench.keyspaces[0]!.keyCount(0) * value.length).toBeGreaterThan(3 * limitBytes);
 });
@@ -85,7 +86,7 @@ it.each([0, 2 ** 30])('eviction without a deadline ends when maxmemory becomes %
   expect(rig.evictedCount).toBe(0);
 });
 
-describe.each([1, 4])('with %i shards', (shards) => {
+describe.each([...longOnly(1), 4])('with %i shards', (shards) => {
   it.each([
     ['compression', 70],
     ['disk', 200],
@@ -102,7 +103,7 @@ describe.each([1, 4])('with %i shards', (shards) => {
   });
 
   it('keys are evicted although each write brings more to compress', () => {
-    const { refused, peak } = write(open('allkeys-lru', shards, 'compression'), 1500, 2);
+    const { refused, peak } = write(open('allkeys-lru', shards, 'compression'), sized(800, 1500), 2);
     expect(peak).toBeLessThan(peakMax);
     expect(refused).toBe(0);
   });

@@ -1,11 +1,12 @@
 /** Caches of few keys before many, whose popularity falls as in Zipf's law: what is kept is nearly the best there is to keep. */
 import { expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
+import { sized } from '../../support/long-run.ts';
 import { zipf } from '../../support/zipf.ts';
 import { EvictionRig } from './eviction-rig.ts';
 
 const keyCount = 10_000;
-const useCount = 50_000;
+const useCount = sized(16_000, 50_000);
 const value = 'x'.repeat(60);
 
 /** Returns the share of hits in the second half, and how many keys are kept at the end. */

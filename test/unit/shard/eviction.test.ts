@@ -4,6 +4,7 @@ import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Setting, SlotMark } from '../../../src/channel/control.ts';
 import { End } from '../../../src/eviction/freeing.ts';
 import { clockOfFrequency, clockOfSecond } from '../../../src/keyspace/access-clock.ts';
+import { sized } from '../../support/long-run.ts';
 import { makeColdFiles, makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from './eviction-rig.ts';
 
@@ -79,14 +80,15 @@ describe('eviction', () => {
   });
 
   it('finds the few keys that may go among thousands of blessed ones', () => {
+    const gap = sized(500, 2000);
     const rig = new EvictionRig('allkeys-lru');
-    for (let i = 0; i < 12_000; i++) {
+    for (let i = 0; i < 6 * gap; i++) {
       rig.bench.run(`SET key:${i} v`);
-      if (i % 2000 !== 0) rig.bench.run(`BLESS SET key:${i} NO-EVICT`);
+      if (i % gap !== 0) rig.bench.run(`BLESS SET key:${i} NO-EVICT`);
     }
     rig.limitBytes = 1;
     rig.settle();
-    expect(rig.takeEvicted().toSorted()).toEqual([0, 2000, 4000, 6000, 8000, 10_000].map((i) => `key:${i}`).toSorted());
+    expect(rig.takeEvicted().toSorted()).toEqual([0, 1, 2, 3, 4, 5].map((i) => `key:${i * gap}`).toSorted());
   });
 
   it('ends as soon as memory is under its limit', () => {
@@ -101,7 +103,7 @@ describe('eviction', () => {
     const [rig, limitBytes] = [new EvictionRig('allkeys-lru', 2), 8 << 20];
     for (let i = 0; rig.usedBytes < limitBytes - 100_000; i++) rig.bench.run(`SETRANGE old:${i} 1000 x`);
     rig.limitBytes = limitBytes;
-    for (let i = 0; i < 3000; i++) {
+    for (let i = 0; i < sized(1000, 3000); i++) {
       rig.bench.run(`SET key:${i} ${'x'.repeat(400)}`);
       rig.free();
       expect(rig.usedBytes).toBeLessThanOrEqual(limitBytes);
@@ -267,7 +269,7 @@ describe('eviction from several shards', () => {
   it('takes no key while another shard has a removed value to free', () => {
     const rig = openUneven('allkeys-random');
     rig.limitBytes = rig.usedBytes + 100_000;
-    rig.bench.run(['SADD', 'large', ...Array.from({ length: 20_000 }, (_, i) => `member:${i}`)]);
+    rig.bench.run(['SADD', 'large', ...Array.from({ length: sized(8000, 20_000) }, (_, i) => `member:${i}`)]);
     rig.bench.run('UNLINK large');
     rig.free();
     expect([rig.evictedCount, rig.limit.isExceeded()]).toEqual([0, false]);

@@ -8,6 +8,7 @@ import { fieldsClass, KeyEvent } from '../../../src/effects/key-events.ts';
 import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { ExpiryCycle } from '../../../src/shard/expiry-cycle.ts';
 import { AddressList } from '../../../src/structures/address-list.ts';
+import { sized } from '../../support/long-run.ts';
 import { ShardRig } from './shard-rig.ts';
 import { stepOf } from './steps.ts';
 
@@ -128,7 +129,7 @@ describe('ExpiryCycle', () => {
       (name = key()) => [`HSET ${name} a 1 b 2`, `HPEXPIREAT ${name} ${time()} FIELDS 1 ${'ab'[random.below(2)]}`], () => [`MOVE ${key()} 1`],
     ];
     clock.ms = far;
-    for (let round = 1; round <= 120; round++) {
+    for (let round = 1; round <= sized(60, 120); round++) {
       rig.request(Array.from({ length: 80 }, () => commands[random.below(round < 30 ? 1 : commands.length)]!()).flat());
       rig.drain();
       rig.take();

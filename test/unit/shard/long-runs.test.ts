@@ -7,7 +7,7 @@ import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { RequestFlag } from '../../../src/channel/records.ts';
 import { lookup } from '../../../src/commands/table/table.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { sized } from '../../support/long-run.ts';
 import { ShardRig } from './shard-rig.ts';
 
 const clientCount = 5;
@@ -144,7 +144,7 @@ class Conversation {
   }
 }
 
-describe.each(Array.from({ length: roundsOf(15) }, (_, i) => i + 1))('with seed %d', (seed) => {
+describe.each(Array.from({ length: sized(1, 15) }, (_, i) => i + 1))('with seed %d', (seed) => {
   test('all are answered in their order, and searches with what was there at one moment', () => {
     const random = new Random(seed);
     const conversation = new Conversation(seed);
@@ -168,7 +168,7 @@ describe.each(Array.from({ length: roundsOf(15) }, (_, i) => i + 1))('with seed 
 });
 
 test('searches were under way in many turns', () => {
-  expect(turnsBetween).toBeGreaterThan(roundsOf(500));
+  expect(turnsBetween).toBeGreaterThan(sized(33, 500));
 });
 
 test('others are answered while a client searches, and its own commands wait for that', () => {

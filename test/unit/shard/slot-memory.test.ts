@@ -7,6 +7,7 @@ import { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { NewString } from '../../../src/keyspace/new-string.ts';
 import { measureSlots, type SlotMeasurement } from '../../../src/shard/slot-memory.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
+import { longOnly, roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { ShardRig } from './shard-rig.ts';
 
@@ -40,7 +41,7 @@ describe('the memory of slots', () => {
   test(`adds up to what is in use, in steps of any size (TEST_SEED=${seed})`, () => {
     const rig = new ShardRig();
     const random = new Random(seed);
-    for (let i = 0; i < 600; i++) {
+    for (let i = 0; i < roundsOf(600); i++) {
       const key = `{${random.below(40)}}${random.below(60)}`;
       const elements = Array.from({ length: 1 + random.below(400) }, (_, n) => `e${n}`).join(' ');
       const line = [`SET ${key} ${'v'.repeat(random.below(3000))}`, `SADD s${key} ${elements}`, `RPUSH l${key} ${elements}`, `DEL s${key} l${key}`, `HSET h${key} f v`][random.below(5)]!;
@@ -52,7 +53,7 @@ describe('the memory of slots', () => {
     const whole = measure(rig.keyspace, allSlots, Infinity);
     expect(whole.steps).toBe(1);
     expect(whole.bytes.reduce((sum, bytes) => sum + bytes, 0)).toBe(usedBySlots(rig.keyspace));
-    for (const budget of [1, 10, 500]) {
+    for (const budget of [...longOnly(1), 10, 500]) {
       const inSteps = measure(rig.keyspace, allSlots, budget);
       expect(inSteps.bytes).toEqual(whole.bytes);
       expect(inSteps.steps).toBeGreaterThan(10);

@@ -55,7 +55,7 @@ function digestOf(keyspace: Keyspace): string {
         found.clear();
         at = keyspace.scanSlot(db, slot, at, found);
         for (let i = 0; i < found.length; i++) {
-          const key = Buffer.from(arena.u8.slice(keyOffset(arena, found.at(i)), keyOffset(arena, found.at(i)) + keyLength(arena, found.at(i))));
+          const key = Buffer.from(arena.u8.buffer, keyOffset(arena, found.at(i)), keyLength(arena, found.at(i)));
           digest.add(db, addValue(new Sha1Digest().mix(key), keyspace, found.at(i)));
         }
       }
@@ -209,13 +209,15 @@ class Writers {
 
 /** Adds a value of each type that is written in parts, two of them to the same slot. Returns a command for each that changes it. */
 function addLargeValues(rig: ShardRig): string[] {
-  for (let n = 0; n < 12; n++) {
+  // A value has parts from 512 KiB or 16,384 blocks on. The small size has fewer elements, which are longer.
+  const padding = sized('.'.repeat(200), '');
+  for (let n = 0; n < sized(3, 12); n++) {
     const items = (each: (i: number) => string): string => Array.from({ length: 1500 }, (_, i) => each(n * 1500 + i)).join(' ');
-    execute(rig, [`RPUSH {large}list ${items((i) => (i % 2 === 0 ? `${i}` : `${i}`.repeat(20)))}`]);
-    execute(rig, [`SADD {large}set ${items((i) => (i % 2 === 0 ? `${i}` : `m${i}`))}`]);
-    execute(rig, [`HSET hash ${items((i) => `f${i} ${i}`)}`]);
-    execute(rig, [`ZADD zset ${items((i) => `${i / 3} m${i}`)}`]);
-    execute(rig, [`APPEND string ${items((i) => (i * 7919).toString(36).repeat(8)).replaceAll(' ', '')}`]);
+    execute(rig, [`RPUSH {large}list ${items((i) => (i % 2 === 0 ? `${i}` : `${i}${padding}`.repeat(sized(2, 20))))}`]);
+    execute(rig, [`SADD {large}set ${items((i) => (i % 2 === 0 ? `${i}` : `m${i}${padding}${padding}`))}`]);
+    execute(rig, [`HSET hash ${items((i) => `f${i} ${i}${padding}`)}`]);
+    execute(rig, [`ZADD zset ${items((i) => `${i / 3} m${i}${padding}`)}`]);
+    execute(rig, [`APPEND string ${items((i) => (i * 7919).toString(36).repeat(sized(32, 8))).replaceAll(' ', '')}`]);
   }
   execute(rig, ['PEXPIREAT string 4102444800000']);
   return ['LPOP {large}list 500', 'SPOP {large}set 500', 'HSET hash f1 new more 1', 'ZPOPMAX zset 500', 'SETRANGE string 600000 new'];
@@ -225,21 +227,21 @@ describe('a snapshot', () => {
   it.each(sized([1], [1, 2, 3]))('is the data set of its moment, with others under way and writes in between (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new ShardRig();
-    const writers = new Writers(rig, random, sized(500, 1500));
-    writers.write(sized(2000, 6000));
+    const writers = new Writers(rig, random, sized(200, 1500));
+    writers.write(sized(800, 6000));
     const readings: Reading[] = [];
     for (let i = 0; i < 3; i++) {
       readings.push(new Reading(rig, `${seed}-${i}`, random.below(2) === 0));
       for (let turns = random.below(20); turns > 0; turns--) {
-        writers.write(random.below(200));
+        writers.write(random.below(sized(60, 200)));
         if (random.below(2) === 0) rig.taps.step(piecesOf(500));
         for (const reading of readings) reading.read(random.below(3));
       }
     }
-    writers.write(sized(1000, 3000));
+    writers.write(sized(300, 3000));
     for (const reading of readings) {
       expect(reading.finish()).toBe(reading.expected);
-      writers.write(500);
+      writers.write(sized(100, 500));
     }
     expect(rig.keyspace.arena.check()).toBeUndefined();
   });
@@ -261,7 +263,7 @@ describe('a snapshot', () => {
     const random = new Random(seed);
     const rig = new ShardRig();
     const writers = new Writers(rig, random, 300);
-    writers.write(1000);
+    writers.write(sized(300, 1000));
     const changes = addLargeValues(rig);
     const reading = new Reading(rig, `parts-${seed}`, seed > 1);
     const mover = new KeyMover(rig.keyspace, new EagerMover(rig.keyspace.arena));
@@ -295,10 +297,10 @@ describe('a snapshot', () => {
   it.each([['a file', undefined], ['memory, where no file can be made', join(dir, 'none', 'spool')]])(
     'keeps what changes while its output takes nothing in %s', (_, spoolPath) => {
       const rig = new ShardRig();
-      execute(rig, Array.from({ length: 40 }, (__, i) => `SETRANGE key:${i} 700000 ${i}`));
+      execute(rig, Array.from({ length: sized(26, 40) }, (__, i) => `SETRANGE key:${i} 700000 ${i}`));
       const reading = new Reading(rig, 'stalled', false, spoolPath);
       reading.hasRoom = false;
-      for (let i = 0; i < 40; i++) {
+      for (let i = 0; i < sized(26, 40); i++) {
         execute(rig, [`DEL key:${i}`]);
         reading.read();
       }
@@ -314,8 +316,8 @@ describe('a snapshot', () => {
     const writers = new Writers(rig, random, 300);
     const changes = ['SWAPDB 0 5', 'SWAPDB 0 7', 'SWAPDB 5 2', 'SWAPDB 7 2', 'FLUSHDB', 'FLUSHDB ASYNC', 'FLUSHALL'];
     const readings: Reading[] = [];
-    for (let turn = 0; turn < 80; turn++) {
-      writers.write(turn % 10 === 0 ? 800 : 40);
+    for (let turn = 0; turn < sized(20, 80); turn++) {
+      writers.write(turn % 10 === 0 ? sized(400, 800) : 40);
       if (turn % 10 === 0) readings.push(new Reading(rig, `flush-${seed}-${turn}`));
       if (random.below(2) === 0) execute(rig, [changes[random.below(changes.length)]!], 5 * random.below(2));
       stepOnce(rig);
@@ -376,7 +378,7 @@ describe('a snapshot', () => {
   it('gives back all memory of the shard', () => {
     const rig = new ShardRig();
     const writers = new Writers(rig, new Random(9), 3000);
-    writers.write(5000);
+    writers.write(sized(1000, 5000));
     const usedBytes = rig.keyspace.arena.usedBytes;
     const reading = new Reading(rig, 'memory');
     execute(rig, Array.from({ length: 500 }, (_, i) => `DEL none:${i}`));

@@ -135,8 +135,8 @@ describe('taps', () => {
   it.each(sized([1], [1, 2, 3, 4]))('give several readers each their own slots whole, with writes in between (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new ShardRig();
-    const writers = new Writers(rig, random, 6000);
-    writers.write(9600);
+    const writers = new Writers(rig, random, sized(2400, 6000));
+    writers.write(sized(3840, 9600));
     const first = new Reader(rig, 'first', { slots: [0, 2] });
     for (let i = 0; i < 2; i++) {
       writers.write(random.below(30));

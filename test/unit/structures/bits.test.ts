@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { Arena, Purpose } from '../../../src/memory/arena.ts';
 import { type BitOperation, type BitSource, combineBits } from '../../../src/structures/bit-operation.ts';
 import { countBits, countBitsBetween, countWord, findBit } from '../../../src/structures/bits.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 
 const arena = Arena.create({ initialBytes: 2 ** 20, maxBytes: 2 ** 26 });
@@ -88,7 +88,8 @@ test.each(Object.keys(modelOf) as BitOperation[])('%s combines strings of differ
 });
 
 test.each(Object.keys(modelOf) as BitOperation[])('%s combines long strings piece by piece', (operation) => {
-  const sources = [40_003, 16_384, 33_000, 0, 7].map((length, i) => Uint8Array.from({ length }, (_, at) => (at * 7 + (at >> 5) * 13 + i * 31) & 0xff));
+  const sources = [sized(20_003, 40_003), 16_384, sized(17_000, 33_000), 0, 7]
+    .map((length, i) => Uint8Array.from({ length }, (_, at) => (at * 7 + (at >> 5) * 13 + i * 31) & 0xff));
   const { placed, length } = place(operation === 'not' ? sources.slice(0, 1) : sources);
   const target = new Uint8Array(length);
   combineBits(operation, placed, target, 0, length);

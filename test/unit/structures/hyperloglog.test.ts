@@ -9,6 +9,7 @@ import { mergeInto, packRegisters, readRegister, Registers, writeRegister } from
 import { testHyperLogLogs } from '../../../src/structures/hyperloglog-self-test.ts';
 import { countSparse, isValueRun, opcodeBytes, runOf, valueOf } from '../../../src/structures/hyperloglog-sparse.ts';
 import { HyperLogLog, Outcome } from '../../../src/structures/hyperloglog.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 
 const sparseBytesMax = 3000;
@@ -50,7 +51,7 @@ test('registers are raised as in an array, sparse or dense', () => {
     expect(hyperLogLog.makeDense()).toBe(true);
     expect(hyperLogLog.length).toBe(DENSE_BYTES);
     expect(Buffer.compare(registersOf(hyperLogLog).bytes, model)).toBe(0);
-  }), { seed, numRuns: 150 });
+  }), { seed, numRuns: roundsOf(150) });
 });
 
 test('raising all registers is raising them one by one', () => {
@@ -62,7 +63,7 @@ test('raising all registers is raising them one by one', () => {
     for (const [at, to] of wanted.bytes.entries()) if (to > 0) oneByOne.raise(at, to, limit);
     together.raiseAll(wanted, limit);
     expect(Buffer.compare(together.bytes.subarray(0, together.length), oneByOne.bytes.subarray(0, oneByOne.length))).toBe(0);
-  }), { seed, numRuns: 150 });
+  }), { seed, numRuns: roundsOf(150) });
 });
 
 test('equal values side by side are joined', () => {
@@ -112,7 +113,7 @@ test('opcodes from anywhere are corrupt or count all registers, and nothing is r
     draft.load(bytes, 0, bytes.length);
     for (const [at, to] of all) draft.raise(at, to, sparseBytesMax);
     expect(draft.length).toBeLessThanOrEqual(DENSE_BYTES);
-  }), { seed, numRuns: 2000 });
+  }), { seed, numRuns: roundsOf(2000) });
 });
 
 test.each([1000, 100_000, 1_000_000])('%i elements are counted within three standard errors', (count) => {

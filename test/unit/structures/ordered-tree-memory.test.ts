@@ -4,6 +4,7 @@ import { Random } from '../../../src/base/random.ts';
 import { Arena, ArenaFullError, Purpose } from '../../../src/memory/arena.ts';
 import { OrderedTree } from '../../../src/structures/ordered-tree.ts';
 import { RefOrder } from '../../../src/structures/tree-search.ts';
+import { sized } from '../../support/long-run.ts';
 import { OrderedTreeFixture } from './ordered-tree-fixture.ts';
 
 /** An arena whose allocations fail from the one on that `failsAfter` counts down to. */
@@ -105,13 +106,13 @@ describe('an arena that is full', () => {
 
 describe('the memory of a tree', () => {
   test('is at most 13 bytes an item after ascending or descending insertions', () => {
-    expect(bytesPerItem(50_000, (index) => index)).toBeLessThan(13);
-    expect(bytesPerItem(50_000, (index) => -index)).toBeLessThan(13);
+    expect(bytesPerItem(sized(10_000, 50_000), (index) => index)).toBeLessThan(13);
+    expect(bytesPerItem(sized(10_000, 50_000), (index) => -index)).toBeLessThan(13);
   });
 
   test('is at most 15 bytes an item after random insertions', () => {
     const random = new Random(9);
-    expect(bytesPerItem(50_000, () => random.float())).toBeLessThan(15);
+    expect(bytesPerItem(sized(10_000, 50_000), () => random.float())).toBeLessThan(15);
   });
 
   test.each([[3, 56], [4, 56], [10, 152], [130, 2_200]])('of %i items is at most %i bytes', (count, bytes) => {

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { longOnly, sized } from '../../support/long-run.ts';
 import { OrderedTreeFixture } from './ordered-tree-fixture.ts';
 
 const chosenKey = fc.oneof(
@@ -36,7 +36,7 @@ describe('an ordered tree agrees with a sorted array', () => {
         fixture.removeRange(0, fixture.model.length);
         expect(fixture.expectNothingLeft()).toBe(0);
       }),
-      { numRuns: roundsOf(60) },
+      { numRuns: sized(6, 60) },
     );
   });
 
@@ -64,7 +64,7 @@ describe('an ordered tree agrees with a sorted array', () => {
   test('with 9,000 items on three levels, through a mix that grows and shrinks them', () => {
     const fixture = new OrderedTreeFixture();
     const random = new Random(11);
-    for (const goal of [9_000, 2_000, 6_000, 10]) {
+    for (const goal of [9_000, ...longOnly(2_000, 6_000), 10]) {
       while (fixture.model.length !== goal) {
         const isGrowing = fixture.model.length < goal;
         if (random.below(4) > 0 === isGrowing) {

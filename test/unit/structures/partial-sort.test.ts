@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sortPart } from '../../../src/structures/partial-sort.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 
 const byValue = (a: number, b: number): number => a - b;
@@ -19,7 +20,7 @@ test('the part that is wanted is sorted, and all items stay', () => {
     sortPart(partly, byValue, first, last);
     expect(partly.slice(first, last + 1)).toEqual(sorted.slice(first, last + 1));
     expect(partly.toSorted(byValue)).toEqual(sorted);
-  }), { seed, numRuns: 1000 });
+  }), { seed, numRuns: roundsOf(1000) });
 });
 
 test('a part that is wanted alone takes few comparisons', () => {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { assert } from '../../../src/base/assert.ts';
 import { Random } from '../../../src/base/random.ts';
 import { ArenaFullError } from '../../../src/memory/arena.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { longOnly, roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { FailingArena } from './failing-arena.ts';
 import { anyListElement, QuicklistFixture } from './quicklist-fixture.ts';
@@ -46,7 +46,7 @@ describe(`a quicklist agrees with an array (seed ${seed})`, () => {
     }), { seed, numRuns: roundsOf(25) });
   });
 
-  test.each([1, -2])('with tens of thousands of elements and fill %i', (fill) => {
+  test.each([...longOnly(1), -2])('with tens of thousands of elements and fill %i', (fill) => {
     const fixture = new QuicklistFixture(fill);
     const random = new Random(seed);
     for (let i = 0; i < 20_000; i++) fixture.push(random.below(3) === 0, String(i));
@@ -103,7 +103,7 @@ test('an arena that is full at any allocation of a change leaves the list as it 
     const fixture = new QuicklistFixture(fill, FailingArena.make());
     const arena = fixture.arena as FailingArena;
     const kinds = ['left', 'right', 'insert', 'insert', 'replace', 'removeRange'] as const;
-    for (let step = 0; step < 700; step++) {
+    for (let step = 0; step < roundsOf(700); step++) {
       const operation: Operation = {
         kind: kinds[random.below(kinds.length)]!, element: elements[random.below(elements.length)]!, place: random.below(10_000),
         count: random.below(3), flag: random.below(2) === 0,
@@ -125,5 +125,5 @@ test('an arena that is full at any allocation of a change leaves the list as it 
     fixture.compare();
     expect(fixture.free()).toBe(0);
   }
-  expect(failures).toBeGreaterThan(1000);
+  expect(failures).toBeGreaterThan(roundsOf(1000));
 });

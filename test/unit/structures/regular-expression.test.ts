@@ -2,6 +2,7 @@
 import { describe, expect, it, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { RegularExpression } from '../../../src/structures/regular-expression.ts';
+import { roundsOf } from '../../support/long-run.ts';
 
 const holds = (pattern: string, text: string, ignoresCase = false): boolean => new RegularExpression(Buffer.from(pattern), ignoresCase).matches(Buffer.from(text));
 
@@ -40,7 +41,7 @@ describe('a regular expression', () => {
       return atom + pick(['', '', '*', '+', '?', '{1,2}']) + (random.below(2) === 0 ? part(depth) : '');
     };
     const differing: string[] = [];
-    for (let i = 0; i < 1500; i++) {
+    for (let i = 0; i < roundsOf(1500); i++) {
       const pattern = pick(['', '^']) + part(2) + pick(['', '$']);
       const text = Array.from({ length: random.below(8) }, () => pick(['a', 'b', 'c'])).join('');
       if (holds(pattern, text) !== new RegExp(pattern).test(text)) differing.push(`${pattern} ${text}`);

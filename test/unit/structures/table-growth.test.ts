@@ -4,7 +4,7 @@ import { Random } from '../../../src/base/random.ts';
 import { ArenaFullError, Purpose } from '../../../src/memory/arena.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
 import { directoryDepthOf } from '../../../src/structures/segments.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { longOnly, sized } from '../../support/long-run.ts';
 import { ChosenHash, keyWithHash, TableFixture } from './table-fixture.ts';
 
 function depthOf(fixture: TableFixture): number {
@@ -35,7 +35,7 @@ describe('a large table', () => {
         }
         expect(fixture.expectNothingLeft()).toBe(0);
       }),
-      { numRuns: roundsOf(25) },
+      { numRuns: sized(3, 25) },
     );
   });
 
@@ -56,11 +56,11 @@ describe('a large table', () => {
 
   test('stays under 10 bytes an entry and gives memory back as it shrinks', () => {
     const fixture = new TableFixture();
-    const keys = Array.from({ length: 100_000 }, (_, index) => Buffer.from(`key:${index}`));
+    const keys = Array.from({ length: sized(40_000, 100_000) }, (_, index) => Buffer.from(`key:${index}`));
     for (const key of keys) fixture.insert(key);
     expect(fixture.table.usedBytes(fixture.root) / keys.length).toBeLessThan(10);
-    for (const key of keys.slice(10_000)) fixture.remove(key);
-    expect(fixture.table.usedBytes(fixture.root) / 10_000).toBeLessThan(25);
+    for (const key of keys.slice(keys.length / 10)) fixture.remove(key);
+    expect(fixture.table.usedBytes(fixture.root) / (keys.length / 10)).toBeLessThan(25);
     fixture.check();
     fixture.drain();
   });
@@ -96,7 +96,7 @@ describe('hashes that do not spread', () => {
     ['only the last bit of the tag', (index: number) => (index % 2) << 16],
   ])('%s work', (_, hashOf) => {
     const fixture = new TableFixture(new ChosenHash());
-    const keys = Array.from({ length: 2000 }, (__, index) => keyWithHash(hashOf(index), index));
+    const keys = Array.from({ length: sized(1200, 2000) }, (__, index) => keyWithHash(hashOf(index), index));
     for (const [index, key] of keys.entries()) {
       fixture.insert(key);
       if (index % 500 === 0) fixture.compare();
@@ -125,7 +125,7 @@ describe('hashes that do not spread', () => {
 
 describe('a full arena', () => {
   test('leaves the table as it was, takes removals, and takes insertions again', () => {
-    for (const recordsBytes of [0, 750_000, 1_400_000]) {
+    for (const recordsBytes of [...longOnly(0, 750_000), 1_400_000]) {
       const fixture = new TableFixture(undefined, 2 * 2 ** 20);
       const ballast = recordsBytes === 0 ? 0 : fixture.arena.alloc(recordsBytes, Purpose.value);
       const keys: Buffer[] = [];
@@ -150,7 +150,7 @@ describe('a full arena', () => {
 
   test('never stops a removal: memory that cannot shrink stays and is given back later', () => {
     const fixture = new TableFixture(undefined, 8 * 2 ** 20);
-    const keys = Array.from({ length: 20_000 }, (_, index) => Buffer.from(`key:${index}`));
+    const keys = Array.from({ length: sized(5000, 20_000) }, (_, index) => Buffer.from(`key:${index}`));
     for (const key of keys) fixture.insert(key);
     const ballast: number[] = [];
     for (const bytes of [60_000, 4096, 512, 64]) {

@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Purpose } from '../../../src/memory/arena.ts';
-import { longOnly } from '../../support/long-run.ts';
+import { isLong, longOnly, sized } from '../../support/long-run.ts';
 import { passedPerEntry, TableFixture } from './table-fixture.ts';
 
 const orders: readonly (readonly [string, (ascending: readonly Buffer[]) => Buffer[]])[] = [
@@ -29,16 +29,17 @@ describe.each(orders)('a table filled in %s order', (_, orderOf) => {
 });
 
 describe('of 300 000 keys in scan order', () => {
-  const keys = inScanOrder(300_000);
+  // The small size takes its first keys from fewer.
+  const keys = inScanOrder(sized(30_000, 300_000));
 
-  test('all, which are more than one bucket array takes, lie near their homes', () => {
+  test.runIf(isLong)('all, which are more than one bucket array takes, lie near their homes', () => {
     const fixture = new TableFixture();
     for (const key of keys) fixture.insert(key);
     expect(fixture.table.count(fixture.root)).toBe(keys.length);
     expect(passedPerEntry(fixture.arena.i32, fixture.root)).toBeLessThan(1);
   });
 
-  test.each([1000, 3000, 30_000])('the first %i make a table of their own', (count) => {
+  test.each([1000, 3000, ...longOnly(30_000)])('the first %i make a table of their own', (count) => {
     const fixture = new TableFixture();
     const { passed, copiedBytes } = fill(fixture, keys.slice(0, count));
     expect(passed).toBeLessThan(20);

@@ -4,7 +4,7 @@ import { assert } from '../../../src/base/assert.ts';
 import { Random } from '../../../src/base/random.ts';
 import { AddressList } from '../../../src/structures/address-list.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { sized } from '../../support/long-run.ts';
 import { ChosenHash, keyWithHash, TableFixture } from './table-fixture.ts';
 
 const END = 2 ** 32;
@@ -39,7 +39,7 @@ describe('a scan', () => {
         expect(stable.filter((addr) => !returned.has(addr))).toEqual([]);
         expect([...returned].filter((addr) => !ever.has(addr))).toEqual([]);
       }),
-      { numRuns: roundsOf(60) },
+      { numRuns: sized(4, 60) },
     );
   });
 
@@ -97,7 +97,7 @@ describe('random', () => {
 
   test('draws evenly from what is left at one end of a table', () => {
     const fixture = new TableFixture();
-    for (let index = 0; index < 50_000; index++) fixture.insert(Buffer.from(`key:${index}`));
+    for (let index = 0; index < sized(10_000, 50_000); index++) fixture.insert(Buffer.from(`key:${index}`));
     for (const addr of fixture.scanAll().slice(0, -300)) fixture.remove(Buffer.from(fixture.keyAt(addr)));
     expect(unevennessOfDraws(fixture)).toBeLessThan(5);
   });
@@ -117,7 +117,7 @@ describe('random', () => {
 
   test('finds the only entry left when memory could not shrink', () => {
     const fixture = new TableFixture();
-    const keys = Array.from({ length: 20_000 }, (_, index) => Buffer.from(`key:${index}`));
+    const keys = Array.from({ length: sized(5000, 20_000) }, (_, index) => Buffer.from(`key:${index}`));
     const addrs = keys.map((key) => fixture.insert(key));
     fixture.arena.tryAlloc = () => 0;
     for (const key of keys.slice(1)) fixture.remove(key);

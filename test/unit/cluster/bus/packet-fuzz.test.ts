@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { PACKETS_PER_CASE, throwPackets } from '../../../fuzz/bus-packets.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 
-const packetCount = roundsOf(20_000);
+const packetCount = sized(1500, 20_000);
 
 test(`${packetCount} spoilt packets are refused or read, and leave a node that holds together (seed ${seed})`, () => {
   let messages = 0;

@@ -14,12 +14,12 @@ import { NodeFlag, isPrimary, isReplica } from '../../../../src/cluster/node-inf
 import { parseNodesConf, printNodesConf } from '../../../../src/cluster/nodes-conf.ts';
 import { SlotOwners } from '../../../../src/cluster/slot-owners.ts';
 import type { ClusterState } from '../../../../src/cluster/state.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { sized } from '../../../support/long-run.ts';
 import { idOf, me, settings, stateWith } from '../support.ts';
 import { peerOf } from './play.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 20_261);
-const coreCount = roundsOf(60);
+const coreCount = sized(4, 60);
 const stepsPerCore = 150;
 const startMs = 1_700_000_000_000;
 const strangers = ['7', '8', '9'];
@@ -187,7 +187,9 @@ function epochFrom(random: Random): bigint {
 function slotsFrom(random: Random): Uint8Array {
   if (random.below(20) === 0) return Uint8Array.from({ length: 2048 }, () => random.below(256));
   const quarters = random.below(16);
-  return Uint8Array.from({ length: 2048 }, (_, at) => ((quarters & (1 << (at >> 9))) === 0 ? 0 : 0xff));
+  const slots = new Uint8Array(2048);
+  for (let i = 0; i < 4; i++) if ((quarters & (1 << i)) !== 0) slots.fill(0xff, i * 512, (i + 1) * 512);
+  return slots;
 }
 
 function ipFrom(random: Random): string {

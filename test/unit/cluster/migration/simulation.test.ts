@@ -1,7 +1,7 @@
 /** Migrations under every kind of trouble, a thousand courses of events of them; and that a broken one would be seen. */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { sized } from '../../../support/long-run.ts';
 import { World } from './world.ts';
 import type { Flaw } from './world.ts';
 
@@ -24,7 +24,7 @@ function play(seed: number, flaw: Flaw): World {
 
 describe('a migration in a world of trouble', () => {
   it('loses no acknowledged write, never has two owners, and ends with one, for many seeds', () => {
-    const seedCount = roundsOf(1000);
+    const seedCount = sized(60, 1000);
     let completed = 0;
     let crashes = 0;
     for (let seed = 1; seed <= seedCount; seed++) {

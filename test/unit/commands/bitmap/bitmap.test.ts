@@ -1,6 +1,7 @@
 /** The commands about bits: their effects, wrong types, several shards, and an arena that is full. */
 import { expect, test } from 'vitest';
 import { ValueType } from '../../../../src/keyspace/entry.ts';
+import { sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
 import { play } from '../play.ts';
@@ -142,8 +143,9 @@ test('a string that grows bit by bit moves seldom', () => {
     allocations++;
     return tryAlloc.call(arena, bytes, purpose);
   };
-  for (let i = 0; i < 20_000; i++) bench.run(['SETBIT', 'k', String(i * 8), '1']);
-  expect(bench.read('BITCOUNT k')).toBe(20_000);
+  const count = sized(5000, 20_000);
+  for (let i = 0; i < count; i++) bench.run(['SETBIT', 'k', String(i * 8), '1']);
+  expect(bench.read('BITCOUNT k')).toBe(count);
   expect(allocations).toBeLessThan(200);
   bench.checkAndFlush();
 });

@@ -18,7 +18,7 @@ describe.each(keys)('a key that is %s', (_, key) => {
   });
   afterEach(() => bench.checkAndFlush());
 
-  test.each(sized(key.length > 100_000 ? [2049] : valueSizes, valueSizes))('goes through every command with a value of %i bytes', (valueBytes) => {
+  test.each(sized(key.length > 1000 ? [3, 2049] : [0, 2048, 70_000], valueSizes))('goes through every command with a value of %i bytes', (valueBytes) => {
     const value = 'v'.repeat(valueBytes);
     const ask = (...words: string[]): unknown => bench.read(words);
     expect(ask('SET', key, value)).toBe('OK');

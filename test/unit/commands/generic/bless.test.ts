@@ -1,5 +1,6 @@
 /** BLESS: replies, errors and what becomes of the mark are those of Redis 8.12. */
 import { afterEach, expect, test } from 'vitest';
+import { sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
 
@@ -76,14 +77,15 @@ test.each([
 });
 
 test.each(benches)('a walk finds each blessed key, and few others are looked at (shards: $keyspaces.length)', (bench) => {
-  const names = Array.from({ length: 3000 }, (_, i) => `key:${i}`);
+  const names = Array.from({ length: sized(1000, 3000) }, (_, i) => `key:${i}`);
   for (const name of names) bench.run(['SET', name, 'v']);
   const blessed = names.filter((_, i) => i % 10 === 0);
   for (const name of blessed) bench.run(['BLESS', 'SET', name, 'NO-EVICT']);
   const found: string[] = [];
+  const count = String(blessed.length / 10);
   let [cursor, calls] = ['0', 0];
   do {
-    const [next, keys] = bench.read(['BLESS', 'SCAN', cursor, 'NO-EVICT', 'COUNT', '30']) as [string, string[]];
+    const [next, keys] = bench.read(['BLESS', 'SCAN', cursor, 'NO-EVICT', 'COUNT', count]) as [string, string[]];
     found.push(...keys);
     cursor = next;
     calls++;

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Setting } from '../../../../src/channel/control.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
 
@@ -108,7 +109,7 @@ describe('RANDOMKEY', () => {
     // Most keys share a slot, and so a shard.
     const keys = [...Array.from({ length: 20 }, (_, i) => `{t}${i}`), ...Array.from({ length: 10 }, (_, i) => `key:${i}`)];
     for (const key of keys) bench.run(['SET', key, 'v']);
-    const perKey = 300;
+    const perKey = roundsOf(300);
     const drawn = new Map<string, number>();
     for (let i = 0; i < keys.length * perKey; i++) {
       const key = bench.read('RANDOMKEY') as string;

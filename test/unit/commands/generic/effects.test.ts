@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import type { Effects } from '../../../../src/effects/effects.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import { StreamEffects } from '../../../../src/shard/stream-effects.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench, type DatasetEntry } from '../command-bench.ts';
 import { type RecordedEffect, RecordedEffects } from '../recorded-effects.ts';
@@ -66,7 +66,7 @@ test('a dataset comes back from its effects', () => {
     expect(withoutEncoding(copy.dataset())).toEqual(withoutEncoding(bench.dataset()));
     bench.checkAndFlush();
     copy.checkAndFlush();
-  }), { seed, numRuns: roundsOf(200) });
+  }), { seed, numRuns: sized(15, 200) });
 });
 
 test('replicas get the same dataset with its marks, and no transaction with a BLESS in it', () => {
@@ -98,7 +98,7 @@ test('replicas get the same dataset with its marks, and no transaction with a BL
       replica.replay(effects);
     }
     expect(withoutEncoding(replica.dataset())).toEqual(withoutEncoding(primary.dataset()));
-  }), { seed, numRuns: roundsOf(100), examples: [[exchanged, 1]] });
+  }), { seed, numRuns: sized(10, 100), examples: [[exchanged, 1]] });
 });
 
 test('the number of shards shows in no reply', () => {
@@ -116,7 +116,7 @@ test('the number of shards shows in no reply', () => {
     expect(three.dataset()).toEqual(one.dataset());
     one.checkAndFlush();
     three.checkAndFlush();
-  }), { seed, numRuns: roundsOf(100) });
+  }), { seed, numRuns: sized(10, 100) });
 });
 
 test('effects are of one key, which is an argument at a known place, or of whole databases', () => {

@@ -4,6 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Setting } from '../../../../src/channel/control.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 
 const names = (prefix: string, count: number) => Array.from({ length: count }, (_, i) => `${prefix}${i}`);
@@ -55,7 +56,7 @@ describe.each([
   test.each(['HRANDFIELD h', 'SRANDMEMBER s'])('%s draws only live elements', (command) => {
     const bench = open(over, kept, true);
     const live = new Set(['later', ...names('kept', kept)]);
-    for (let round = 0; round < 20; round++) {
+    for (let round = 0; round < roundsOf(20); round++) {
       expect(live).toContain(bench.read(command));
       for (const count of [1, 2, kept, -1, -2]) {
         const drawn = bench.read(`${command} ${count}`) as string[];

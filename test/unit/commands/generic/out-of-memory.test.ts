@@ -3,11 +3,12 @@
  * turn, and each time it must answer with OOM and have changed nothing.
  */
 import { describe, expect, test } from 'vitest';
+import { longOnly } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
 
 const oom = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
-const shardCounts = [1, 3];
+const shardCounts = [...longOnly(1), 3];
 
 function prepared(shards: number): CommandBench {
   const bench = new CommandBench({ shards });

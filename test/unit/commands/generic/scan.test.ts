@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { ValueType } from '../../../../src/keyspace/entry.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -43,7 +43,7 @@ function fill(on: CommandBench, count: number, prefix = 'key:'): string[] {
 describe('SCAN', () => {
   test.each([1, 3])('finds every key once on %i shards when nothing changes, whatever the count', (shards) => {
     const own = new CommandBench({ shards });
-    const keys = [...fill(own, 700), ...fill(own, 2000, '{one}')].toSorted();
+    const keys = [...fill(own, sized(200, 700)), ...fill(own, sized(700, 2000), '{one}')].toSorted();
     for (const count of ['1', '2', '10', '99', '5000', '9223372036854775807']) expect(walk(own, ['COUNT', count]).toSorted()).toEqual(keys);
     expect(walk(own).toSorted()).toEqual(keys);
     own.checkAndFlush();
@@ -154,7 +154,7 @@ describe('SCAN', () => {
       expect(stable.filter((key) => !found.has(key))).toEqual([]);
       expect([...found].filter((key) => !/stays:|passes:/.test(key))).toEqual([]);
       own.checkAndFlush();
-    }), { seed, numRuns: roundsOf(25) });
+    }), { seed, numRuns: sized(3, 25) });
   });
 });
 

@@ -159,7 +159,7 @@ test('a search that cannot be stored changes nothing', () => {
 test.each(sized(['g'], ['d', 'fresh', 'g']))('each allocation that storing under %s makes is refused in turn, and nothing has changed', (destination) => {
   const untouched = state(prepared());
   let reply = '-OOM';
-  for (let allowed = 0; reply.startsWith('-OOM'); allowed += allowed < 20 ? 1 : sized(11, 1)) {
+  for (let allowed = 0; reply.startsWith('-OOM'); allowed += allowed < sized(8, 20) ? 1 : sized(37, 1)) {
     const bench = prepared();
     let left = allowed;
     for (const { arena } of bench.keyspaces) {

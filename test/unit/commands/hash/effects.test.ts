@@ -4,7 +4,7 @@
  */
 import { array, assert, constant, constantFrom, oneof, property, record, tuple, type Arbitrary } from 'fast-check';
 import { expect, test } from 'vitest';
-import { roundsOf } from '../../../support/long-run.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { describeHash } from './describe-hash.ts';
@@ -59,7 +59,7 @@ test('a dataset comes back from its effects', () => {
     expect(contents(copy)).toEqual(contents(bench));
     bench.checkAndFlush();
     copy.checkAndFlush();
-  }), { seed, numRuns: roundsOf(40) });
+  }), { seed, numRuns: sized(4, 40) });
 });
 
 test('effects are few, absolute, and of one key each', () => {

@@ -1,6 +1,7 @@
 /** The guarantees of HSCAN: what is there throughout is returned, whatever comes and goes meanwhile. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
+import { sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { scanAll as walk } from '../scan-walk.ts';
@@ -21,13 +22,13 @@ function add(prefix: string, count: number): string[] {
 }
 
 test.each([1, 10, 1000])('a hash that stays as it is is returned once with its values, COUNT %d', (count) => {
-  const names = add('f', 3000);
+  const names = add('f', sized(1200, 3000));
   expect(scanAll(`COUNT ${count}`).toSorted()).toEqual(names.flatMap((name) => [name, `${name}!`]).toSorted());
   expect(scanAll(`COUNT ${count} NOVALUES`).toSorted()).toEqual(names.toSorted());
 });
 
 test('a page has about as many fields as COUNT says', () => {
-  add('f', 3000);
+  add('f', sized(1200, 3000));
   const [, page] = bench.read('HSCAN h 0 COUNT 100 NOVALUES') as [string, string[]];
   expect(page.length).toBeGreaterThanOrEqual(100);
   expect(page.length).toBeLessThan(130);

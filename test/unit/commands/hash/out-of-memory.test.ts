@@ -10,7 +10,7 @@ import { describeHash } from './describe-hash.ts';
 
 const oom = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 const long = 'x'.repeat(200);
-const many = Array.from({ length: 600 }, (_, i) => [`field:${i}`, String(i)]).flat();
+const many = Array.from({ length: sized(520, 600) }, (_, i) => [`field:${i}`, String(i)]).flat();
 const fortyMore = Array.from({ length: 40 }, (_, i) => [`x${i}`, 'y'.repeat(i * 9)]).flat();
 const maxBytes = 2 ** 24;
 
@@ -55,7 +55,7 @@ test.each<[string, string[]]>([
   const untouched = contents(bench);
   bench.checkAndFlush();
   let isDone = false;
-  for (const pagesLeft of sized([0, 2, 20, 256], [0, 1, 2, 4, 8, 20, 40, 70, 256])) {
+  for (const pagesLeft of sized([0, 2, 256], [0, 1, 2, 4, 8, 20, 40, 70, 256])) {
     prepared(bench);
     const giveBack = fillUp(bench, pagesLeft);
     isDone = isCarriedOut(bench, command, untouched);
@@ -103,6 +103,6 @@ test('fields that are over go without an allocation', () => {
   expect(bench.read('HLEN timed')).toBe(2);
   bench.nowMs += 60_000;
   expect(bench.read('EXISTS timed')).toBe(0);
-  expect(bench.read('HLEN large')).toBe(599);
+  expect(bench.read('HLEN large')).toBe(many.length / 2 - 1);
   bench.checkAndFlush();
 });

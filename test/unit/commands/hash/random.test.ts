@@ -1,5 +1,6 @@
 /** HRANDFIELD is fair, whichever way it takes: by draws, by a walk, with and without repetition. */
 import { describe, expect, test } from 'vitest';
+import { sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 
 /** Returns how often each field came in so many calls. */
@@ -24,7 +25,9 @@ describe.each([['small', 20], ['large', 700]])('a %s hash', (_, size) => {
 
   test.each([['HRANDFIELD h', 200], ['HRANDFIELD h -50', 8], ['HRANDFIELD h 3', 80], [`HRANDFIELD h ${Math.floor(size * 0.3)}`, 12], [`HRANDFIELD h ${size - 2}`, 12]])(
     'shows each field equally often by %s', (command, callsEach) => {
-      const times = tally(bench, command, Math.ceil(callsEach * size / 10));
+      // A call that returns hundreds of fields needs fewer repetitions.
+      const share = size > 100 && callsEach === 12 ? sized(100, 10) : 10;
+      const times = tally(bench, command, Math.ceil(callsEach * size / share));
       expect(times.length).toBe(size);
       expect(chiSquared(times)).toBeLessThan(size + 5 * Math.sqrt(2 * size));
     });

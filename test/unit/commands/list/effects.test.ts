@@ -2,7 +2,7 @@
 import { array, assert as check, constantFrom, integer, property, record } from 'fast-check';
 import { expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -27,7 +27,7 @@ test.each([1, 3, -1, -2])('a dataset comes back from its effects with list-max-l
     expect(actual).toEqual(expected);
     bench.checkAndFlush();
     copy.checkAndFlush();
-  }), { seed, numRuns: roundsOf(60) });
+  }), { seed, numRuns: sized(5, 60) });
 });
 
 test('commands leave the effects that make the same change again, and none without a change', () => {

@@ -3,7 +3,7 @@
  * turn, and each time it must answer with OOM and have changed nothing.
  */
 import { expect, test } from 'vitest';
-import { sized } from '../../../support/long-run.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
 import { describeList } from './describe-list.ts';
@@ -37,7 +37,7 @@ test.each([
   const untouched = bench.dataset(describeList);
   bench.checkAndFlush();
   let reply = oom;
-  for (let allowed = 0; reply === oom; allowed += allowed < sized(10, 30) ? 1 : sized(13, 7)) {
+  for (let allowed = 0; reply === oom; allowed += allowed < sized(6, 30) ? 1 : sized(29, 7)) {
     prepared(bench);
     limitAllocations(bench, allowed);
     reply = bench.run(command);
@@ -65,7 +65,7 @@ test('a small arena that is full refuses pushes, lets lists be turned within the
   expect(bench.read('LLEN l')).toBe(pushed - 1);
   expect(bench.run(`LINSERT l BEFORE 0:${'x'.repeat(1000)} y`)).toMatch(/^-OOM/);
   expect(bench.read('LPOP l 500')).toHaveLength(500);
-  for (let i = 0; i < 2000; i++) expect(bench.run('LMOVE l l LEFT RIGHT')).toMatch(/^\$/);
+  for (let i = 0; i < roundsOf(2000); i++) expect(bench.run('LMOVE l l LEFT RIGHT')).toMatch(/^\$/);
   expect(bench.read('LLEN l')).toBe(pushed - 501);
   expect(bench.run('RPUSH l z')).toMatch(/^:/);
   bench.checkAndFlush();

@@ -1,7 +1,7 @@
 /** Replayed effects give the same sets, on whatever number of shards. */
 import { array, assert as check, constantFrom, oneof, property, record, tuple, type Arbitrary } from 'fast-check';
 import { expect, test } from 'vitest';
-import { roundsOf } from '../../../support/long-run.ts';
+import { sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { describeSet } from './describe-set.ts';
@@ -44,5 +44,5 @@ test('a dataset comes back from its effects', () => {
     expect(actual).toEqual(expected);
     bench.checkAndFlush();
     copy.checkAndFlush();
-  }), { seed, numRuns: roundsOf(200) });
+  }), { seed, numRuns: sized(15, 200) });
 });

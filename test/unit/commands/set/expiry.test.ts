@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { RdbType } from '../../../../src/persistence/rdb/rdb-types.ts';
+import { sized } from '../../../support/long-run.ts';
 import { naiveListpack } from '../../structures/listpack-fixture.ts';
 import { redisVersion } from '../../persistence/rdb/newer-values.ts';
 import { bodyOf, sealed, text } from '../../persistence/rdb/payloads.ts';
@@ -160,7 +161,7 @@ it('random changes agree with a plain model', () => {
   const random = new Random(35);
   const model = new Map<string, number>();
   const differences: number[] = [];
-  for (let step = 0; step < 3000; step++) {
+  for (let step = 0; step < sized(1000, 3000); step++) {
     const member = String(random.below(300));
     const atMs = bench.nowMs + 1 + random.below(400);
     const kind = random.below(6);

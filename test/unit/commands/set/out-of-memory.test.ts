@@ -3,6 +3,7 @@
  * turn, and each time it must answer with OOM and have changed nothing.
  */
 import { expect, test } from 'vitest';
+import { sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
 import { describeSet } from './describe-set.ts';
@@ -12,9 +13,9 @@ const many = Array.from({ length: 130 }, (_, i) => `member:${i}`);
 const fortyMore = Array.from({ length: 40 }, (_, i) => `x${i}`).join(' ');
 const oom = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 
-/** Returns how many more allocations the next try allows. The first ones are refused one by one, and then every fifth. */
+/** Returns how many more allocations the next try allows. The first ones are refused one by one, and then only some. */
 function nextStep(allowed: number): number {
-  return allowed < 25 ? 1 : 5;
+  return allowed < sized(8, 25) ? 1 : sized(41, 5);
 }
 
 /** Makes the data set. An emptied bench takes a third of the time of a new one. */

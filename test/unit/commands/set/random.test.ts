@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -42,15 +43,16 @@ describe.each(forms)(`from a set that is a $form (seed ${seed})`, ({ form, membe
 
   test.each(['SRANDMEMBER s -1', 'SRANDMEMBER s 1', 'SRANDMEMBER s', 'SRANDMEMBER s 3', 'SRANDMEMBER s 30'])('%s is fair', (line) => {
     const drawn: string[] = [];
-    while (drawn.length < members.length * 100) drawn.push(...[bench.read(line)].flat() as string[]);
+    while (drawn.length < members.length * sized(25, 100)) drawn.push(...[bench.read(line)].flat() as string[]);
     expect(unfairness(countAll(drawn), members)).toBeLessThan(5);
   });
 
   test.each(['SPOP s', 'SPOP s 5'])('%s is fair', (line) => {
     const drawn: string[] = [];
-    while (drawn.length < members.length * 30) {
-      drawn.push(...[bench.read(line)].flat() as string[]);
-      bench.run(['SADD', 's', ...members]);
+    while (drawn.length < members.length * sized(10, 30)) {
+      const popped = [bench.read(line)].flat() as string[];
+      drawn.push(...popped);
+      bench.run(['SADD', 's', ...sized(popped, members)]);
     }
     expect(unfairness(countAll(drawn), members)).toBeLessThan(5);
   });

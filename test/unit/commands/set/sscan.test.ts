@@ -1,6 +1,7 @@
 /** The guarantees of SSCAN: what is there throughout is returned, whatever comes and goes meanwhile. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
+import { sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { scanAll as walk } from '../scan-walk.ts';
@@ -20,7 +21,7 @@ function add(prefix: string, count: number): string[] {
 }
 
 test.each([1, 10, 1000])('a set that stays as it is is returned once, COUNT %d', (count) => {
-  const names = add('m', 3000);
+  const names = add('m', sized(1200, 3000));
   expect(scanAll(count).toSorted()).toEqual(names.toSorted());
 });
 

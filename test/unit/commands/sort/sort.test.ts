@@ -4,7 +4,7 @@ import { Random } from '../../../../src/base/random.ts';
 import { Setting } from '../../../../src/channel/control.ts';
 import { sort } from '../../../generator/grammar-sort.ts';
 import { Pick } from '../../../generator/pick.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -70,7 +70,7 @@ test('the number of shards shows in no reply', () => {
   const one = new CommandBench({ shards: 1 });
   const three = new CommandBench({ shards: 3 });
   const pick = new Pick(new Random(seed));
-  for (let i = 0; i < 3000; i++) {
+  for (let i = 0; i < roundsOf(3000); i++) {
     const words = sort[pick.below(sort.length - 1)]!.produce(pick);
     // Sets without an order have that of their tables, which have seeds of their own.
     if (words.includes('nosort') && words[1]!.includes('ss')) continue;
@@ -116,7 +116,7 @@ describe('in a cluster', () => {
 test.each(['d', 'fresh', 'l'])('each allocation that storing under %s makes is refused in turn, and nothing has changed', (destination) => {
   const untouched = state(prepared());
   let reply = '-OOM';
-  for (let allowed = 0; reply.startsWith('-OOM'); allowed++) {
+  for (let allowed = 0; reply.startsWith('-OOM'); allowed += allowed < sized(6, Infinity) ? 1 : 11) {
     const bench = prepared();
     let left = allowed;
     for (const { arena } of bench.keyspaces) {

@@ -5,7 +5,7 @@ export function describeSortedSet({ sortedSets }: Keyspace, entry: number): stri
   const { cursor } = sortedSets;
   const members: string[] = [];
   for (let on = cursor.moveTo(entry, 0); on; on = cursor.next()) {
-    const name = Buffer.from(cursor.bytes.slice(cursor.offset, cursor.offset + cursor.length)).toString('latin1');
+    const name = Buffer.from(cursor.bytes.subarray(cursor.offset, cursor.offset + cursor.length)).toString('latin1');
     members.push(`${Object.is(cursor.score, -0) ? '-0' : cursor.score} ${name}`);
   }
   return JSON.stringify(members);

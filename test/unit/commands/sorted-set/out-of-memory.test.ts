@@ -4,7 +4,7 @@
  * come through.
  */
 import { expect, test } from 'vitest';
-import { sized } from '../../../support/long-run.ts';
+import { longOnly, sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { fillUp, limitAllocations } from '../scarce-memory.ts';
 import { describeSortedSet } from './describe-sorted-set.ts';
@@ -48,7 +48,7 @@ function isCarriedOut(bench: CommandBench, command: string, untouched: object[])
 
 /** Returns how many more allocations the next try allows. The first ones are refused one by one, and then only some. */
 function nextStep(allowed: number): number {
-  return allowed < sized(10, 25) ? 1 : sized(23, 7);
+  return allowed < sized(6, 25) ? 1 : sized(67, 7);
 }
 
 const single = [
@@ -82,12 +82,13 @@ test.each([...single, ...stores])('%s is carried out or refused as a whole, whic
   expect(isDone).toBe(true);
 });
 
-test.each([...several, ...stores])('with little left, %s is carried out or refused as a whole', (command) => {
+const growing = [...several, ...longOnly(...stores)];
+test.each(growing)('with little left, %s is carried out or refused as a whole', (command) => {
   const bench = prepared(1);
   const untouched = contents(bench);
   bench.checkAndFlush();
   let isDone = false;
-  for (const pagesLeft of sized([0, 2, 6, 256], [0, 1, 2, 3, 4, 6, 8, 20, 40, 256])) {
+  for (const pagesLeft of sized([0, 2, 256], [0, 1, 2, 3, 4, 6, 8, 20, 40, 256])) {
     prepared(1, bench);
     const giveBack = fillUp(bench, pagesLeft);
     isDone = isCarriedOut(bench, command, untouched);

@@ -1,6 +1,7 @@
 /** The guarantees of ZSCAN: what is there throughout is returned, whatever comes and goes meanwhile. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
+import { longOnly, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { scanAll as walk } from '../scan-walk.ts';
@@ -20,7 +21,7 @@ function add(prefix: string, count: number, score = 1): string[] {
 }
 
 test.each([1, 10, 1000])('a sorted set that stays as it is is returned once, COUNT %d', (count) => {
-  const names = add('m', 3000);
+  const names = add('m', sized(1200, 3000));
   expect(scanAll(count).toSorted()).toEqual(names.toSorted());
 });
 
@@ -30,7 +31,7 @@ test('a compact sorted set is returned at once, in order', () => {
   expect(bench.read('ZSCAN z 77 COUNT 1')).toEqual(['0', ['a', '1', 'b', '2.5', 'c', '3']]);
 });
 
-test.each([0, 1, 2, 3])('members that stay are returned while others come, go and change their scores (round %d)', (round) => {
+test.each([0, ...longOnly(1, 2, 3)])('members that stay are returned while others come, go and change their scores (round %d)', (round) => {
   const random = new Random(seed + round);
   const staying = add('stay', 400);
   let passing = add('pass', 1500);

@@ -2,6 +2,7 @@
 import { expect, test, vi } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { TreeCursor } from '../../../../src/structures/tree-cursor.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 
 function open(count: number): CommandBench {
@@ -14,7 +15,7 @@ function open(count: number): CommandBench {
 test('the entries that have been idle longest are claimed first, whatever has changed their times', () => {
   const bench = open(300);
   const random = new Random(1);
-  for (let step = 0; step < 400; step++) {
+  for (let step = 0; step < roundsOf(400); step++) {
     const [id, consumer] = [1 + random.below(300), `c${1 + random.below(40)}`];
     const changes = [
       `XACK s g ${id}`, `XCLAIM s g ${consumer} 0 ${id} IDLE ${random.below(900)} FORCE`, `XAUTOCLAIM s g ${consumer} 0 ${id} COUNT 2`,
@@ -32,7 +33,7 @@ test('the entries that have been idle longest are claimed first, whatever has ch
 });
 
 test('a claim does not walk all pending entries', () => {
-  const bench = open(3000);
+  const bench = open(sized(600, 3000));
   using steps = vi.spyOn(TreeCursor.prototype, 'next');
   for (const minIdleMs of [0, 0, 1000]) bench.run(`XREADGROUP GROUP g c1 CLAIM ${minIdleMs} COUNT 1 STREAMS s >`);
   expect(steps.mock.calls.length).toBeLessThan(20);

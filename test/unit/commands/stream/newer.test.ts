@@ -4,6 +4,7 @@
  * Redis's pull requests 14797 and 15282.
  */
 import { describe, expect, test } from 'vitest';
+import { sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
 import { effectText } from '../recorded-effects.ts';
@@ -258,7 +259,7 @@ test('a stream keeps the settings that its first producer found, wherever it is 
 
 test('producers that send nothing any more are forgotten', () => {
   const bench = new CommandBench();
-  for (let i = 0; i < 3000; i++) {
+  for (let i = 0; i < sized(1500, 3000); i++) {
     bench.nowMs += 1000;
     bench.run(`XADD s IDMP producer-${i} 1 MAXLEN 5 * f v`);
   }

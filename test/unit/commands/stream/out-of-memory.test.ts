@@ -6,13 +6,15 @@ import { expect, test } from 'vitest';
 import { typeOf, ValueType } from '../../../../src/keyspace/entry.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import { dumpValue } from '../../../../src/persistence/rdb/value-codec.ts';
+import { sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { fillUp, limitAllocations } from '../scarce-memory.ts';
 
 const oom = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 const maxBytes = 2 ** 24;
 const long = 'x'.repeat(3000);
-const entries = 900;
+const entries = sized(120, 900);
+const third = entries / 3;
 
 /** Makes the data set. An emptied bench takes a third of the time of a new one. */
 function prepared(bench = new CommandBench({ maxBytes })): CommandBench {
@@ -20,7 +22,7 @@ function prepared(bench = new CommandBench({ maxBytes })): CommandBench {
   for (let i = 1; i <= entries; i++) bench.run(`XADD s ${i} field ${i}`);
   bench.run('XGROUP CREATE s g 0');
   bench.run('XGROUP CREATE s read 0');
-  bench.run('XREADGROUP GROUP read c COUNT 300 STREAMS s >');
+  bench.run(`XREADGROUP GROUP read c COUNT ${third} STREAMS s >`);
   bench.run('XADD s IDMP p 1 * f v');
   bench.takeEffects();
   return bench;
@@ -48,8 +50,10 @@ test.each(titled([
   `XADD s * field ${long}`, `XADD s * other ${long} more ${long}`, `XADD fresh * f ${long}`, `XADD s IDMP p ${long} * f v`, `XADD fresh IDMP p 1 * f v`,
   'XADD s MAXLEN 3 * f v', 'XREADGROUP GROUP g c STREAMS s >', 'XREADGROUP GROUP g c COUNT 500 STREAMS s >', 'XREADGROUP GROUP read d CLAIM 0 STREAMS s >',
   `XGROUP CREATE s ${long} 0`, `XGROUP CREATE fresh ${long} 0 MKSTREAM`, `XGROUP CREATECONSUMER s g ${long}`,
-  `XCLAIM s g c 0 ${Array.from({ length: 300 }, (_, i) => i + 1).join(' ')} FORCE JUSTID`, 'XAUTOCLAIM s read d 0 0 COUNT 500 JUSTID',
-  'XNACK s g FAIL IDS 5 501 502 503 504 505 FORCE', 'XCFGSET s IDMP-MAXSIZE 5', 'XIDMPRECORD s q 1 7', 'COPY s t',
+  `XCLAIM s g c 0 ${Array.from({ length: third }, (_, i) => i + 1).join(' ')} FORCE JUSTID`,
+  'XAUTOCLAIM s read d 0 0 COUNT 500 JUSTID',
+  `XNACK s g FAIL IDS 5 ${sized('101 102 103 104 105', '501 502 503 504 505')} FORCE`,
+  'XCFGSET s IDMP-MAXSIZE 5', 'XIDMPRECORD s q 1 7', 'COPY s t',
 ]))('with little left, %s is carried out or refused as a whole', (_, command) => {
   let done = false;
   const bench = new CommandBench({ maxBytes });

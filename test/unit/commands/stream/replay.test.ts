@@ -7,6 +7,7 @@ import { Random } from '../../../../src/base/random.ts';
 import { typeOf, ValueType } from '../../../../src/keyspace/entry.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import { dumpValue } from '../../../../src/persistence/rdb/value-codec.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { stream } from '../../../generator/grammar-stream.ts';
 import { type Grammar, randomCommand } from '../../../generator/grammar.ts';
 import { Pick } from '../../../generator/pick.ts';
@@ -15,7 +16,7 @@ import { CommandBench } from '../command-bench.ts';
 import { seed } from '../../base/seed.ts';
 import { newer } from './newer-grammar.ts';
 
-const ROUNDS = 30;
+const ROUNDS = roundsOf(30);
 const grammars = {
   'of redis-server 7.0': grammarOf(stream),
   'with newer ones': grammarOf([...stream, ...newer]),

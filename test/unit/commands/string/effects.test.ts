@@ -5,7 +5,7 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { roundsOf } from '../../../support/long-run.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench, type DatasetEntry } from '../command-bench.ts';
 
@@ -64,7 +64,7 @@ test('a dataset comes back from its effects', () => {
     expect(withoutEncoding(copy.dataset())).toEqual(withoutEncoding(bench.dataset()));
     bench.checkAndFlush();
     copy.checkAndFlush();
-  }), { seed, numRuns: roundsOf(200) });
+  }), { seed, numRuns: sized(15, 200) });
 });
 
 test('effects take no other keys than their first argument', () => {

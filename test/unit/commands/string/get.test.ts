@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Counter } from '../../../../src/channel/shard-stats.ts';
 import { ValueType } from '../../../../src/keyspace/entry.ts';
+import { sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
 
@@ -73,7 +74,8 @@ test('reads count hits and misses', () => {
 });
 
 test('a value of many megabytes is kept and returned', () => {
-  const value = Buffer.alloc(20_000_000, 'abcdefghij');
+  const value = Buffer.alloc(sized(4_000_000, 20_000_000), 'abcdefghij');
   bench.run(['SET', 'big', value]);
-  expect(bench.runBytes('GET big').equals(Buffer.concat([Buffer.from('$20000000\r\n'), value, Buffer.from('\r\n')]))).toBe(true);
+  const reply = Buffer.concat([Buffer.from(`$${value.length}\r\n`), value, Buffer.from('\r\n')]);
+  expect(bench.runBytes('GET big').equals(reply)).toBe(true);
 });

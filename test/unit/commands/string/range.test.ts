@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Setting } from '../../../../src/channel/control.ts';
 import { StringEncoding, ValueType } from '../../../../src/keyspace/entry.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench, type CommandLine } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -194,5 +195,5 @@ test('pieces written and read anywhere agree with a plain buffer', () => {
       expect(bench.read(`GETRANGE k ${start} ${start + 9}`)).toBe(model.toString('latin1', start, start + 10));
     }
     expect(bench.read('GET k')).toBe(model.toString('latin1'));
-  }), { seed, numRuns: 150 });
+  }), { seed, numRuns: roundsOf(150) });
 });

@@ -3,6 +3,8 @@ import { describe, expect, it, vi } from 'vitest';
 import { Interest } from '../../../../src/channel/audience.ts';
 import { Setting } from '../../../../src/channel/control.ts';
 import { KeyEvent } from '../../../../src/effects/key-events.ts';
+import { sized } from '../../../support/long-run.ts';
+import { replyRingBytes } from '../../shard/rig-node.ts';
 import { DoorRig } from '../door-rig.ts';
 
 /** `told` has the key of each SET that subscribers would be told of. */
@@ -130,9 +132,10 @@ describe('messages', () => {
   });
 
   it('that are larger than a ring come whole', async () => {
+    const keyBytes = sized(replyRingBytes + 100_000, 3_000_000);
     const { rig, told, a } = open();
-    rig.connect().send(`EVAL "redis.call('SET', KEYS[1] .. string.rep('x', 3000000), 1)" 1 {${a}}`);
+    rig.connect().send(`EVAL "redis.call('SET', KEYS[1] .. string.rep('x', ${keyBytes}), 1)" 1 {${a}}`);
     await rig.drain();
-    expect(told.map((key) => key === `{${a}}${'x'.repeat(3_000_000)}`)).toEqual([true]);
+    expect(told.map((key) => key === `{${a}}${'x'.repeat(keyBytes)}`)).toEqual([true]);
   });
 });

@@ -4,14 +4,14 @@ import { expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { encodeRequest } from '../../../../src/protocol/encode-request.ts';
 import { firstShortCalls } from '../../../../src/scripting/placement.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { sized } from '../../../support/long-run.ts';
 import { takePublished } from '../../effects/effect-bytes.ts';
 import { DoorRig, type RigClient } from '../door-rig.ts';
 
 const seed = 20_261;
 /** The calls from which on the door knows a script. */
-const oftenCalled = 1000;
-const turns = roundsOf(1000);
+const oftenCalled = sized(100, 1000);
+const turns = sized(120, 1000);
 
 const quick = [
   "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end",

@@ -1,6 +1,7 @@
 /** Arrays: replies and error texts are those of Redis 8.8. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
+import { sized } from '../../../support/long-run.ts';
 import { arrayPayload } from '../../persistence/rdb/newer-values.ts';
 import { bodyOf } from '../../persistence/rdb/payloads.ts';
 import { CommandBench } from '../../commands/command-bench.ts';
@@ -155,7 +156,7 @@ it('random changes agree with a plain model', () => {
   const model = new Map<number, string>();
   const anyIndex = (): number => (random.below(3) === 0 ? random.below(2 ** 31) * 2 ** random.below(20) : random.below(700));
   const differences: number[] = [];
-  for (let step = 0; step < 4000; step++) {
+  for (let step = 0; step < sized(1200, 4000); step++) {
     const index = anyIndex();
     const kind = random.below(10);
     if (kind < 6) {

@@ -2,7 +2,7 @@
 import { array, assert as check, boolean, constantFrom, oneof, property, record, constant } from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { FailingArena } from '../../structures/failing-arena.ts';
 import { HashesFixture, textOf } from '../hashes-fixture.ts';
@@ -93,7 +93,7 @@ describe('hashes', () => {
 
   it('take at most 45 bytes a field of ten bytes with a value of ten, and 30 more for an expiry', () => {
     const fixture = new HashesFixture(512, 64);
-    const count = 20_000;
+    const count = sized(5000, 20_000);
     for (let i = 0; i < count; i++) fixture.set(`field:${1000 + i}`.slice(-10), `value:${1000 + i}`.slice(-10), false);
     expect(fixture.usedBytes / count).toBeLessThan(45);
     for (const [i, name] of [...fixture.model.keys()].entries()) fixture.setExpiry(name, 1_700_000_000_000 + i * 7);
@@ -105,7 +105,7 @@ describe('hashes', () => {
     for (const count of [7, 600]) {
       const fixture = new HashesFixture(512, 64);
       for (let i = 0; i < count; i++) fixture.set(`f${i}`, '', false);
-      const draws = count * 300;
+      const draws = count * roundsOf(300);
       const times = new Map<string, number>();
       const random = new Random(seed);
       for (let i = 0; i < draws; i++) {

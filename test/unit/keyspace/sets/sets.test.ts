@@ -151,9 +151,9 @@ test.each([
 
 test('a large set comes and goes without a leak', () => {
   const fixture = new Fixture();
-  for (let i = 0; i < 20_000; i++) fixture.add(`member:${i}`);
+  for (let i = 0; i < roundsOf(20_000); i++) fixture.add(`member:${i}`);
   fixture.compare();
-  for (let i = 0; i < 15_000; i++) fixture.takeOne();
+  for (let i = 0; i < roundsOf(15_000); i++) fixture.takeOne();
   fixture.compare();
   expect(fixture.drain()).toBe(0);
 });

@@ -6,7 +6,7 @@ import { Random } from '../../../../src/base/random.ts';
 import { PutFlag } from '../../../../src/keyspace/sorted-sets/sorted-sets.ts';
 import { ArenaFullError } from '../../../../src/memory/arena.ts';
 import { AddressList } from '../../../../src/structures/address-list.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { FailingArena } from '../../structures/failing-arena.ts';
 import { limits, SortedSetsFixture } from '../sorted-sets-fixture.ts';
@@ -88,9 +88,12 @@ describe('a sorted set', () => {
   test('of many members is exact, and gives its memory back as they go', () => {
     const fixture = new SortedSetsFixture();
     const random = new Random(7);
-    for (let i = 0; i < 5000; i++) expect(fixture.put(`member:${random.below(3000)}`, random.below(500), random.below(4) === 0 ? PutFlag.increment : 0)).toBe(true);
+    for (let i = 0; i < roundsOf(5000); i++) {
+      const [member, value] = [`member:${random.below(roundsOf(3000))}`, random.below(500)];
+      expect(fixture.put(member, value, random.below(4) === 0 ? PutFlag.increment : 0)).toBe(true);
+    }
     expect(fixture.forward()).toEqual(fixture.model);
-    fixture.removeRange(100, 2000);
+    fixture.removeRange(100, sized(300, 2000));
     expect(fixture.forward()).toEqual(fixture.model);
     fixture.keyspace.arena.check();
     while (fixture.model.length > 0) expect(fixture.remove(fixture.model[random.below(fixture.model.length)]!.name)).toBe(true);
@@ -129,7 +132,8 @@ describe('a sorted set', () => {
     const found = new AddressList();
     const seen = new Set<string>();
     const random = new Random(9);
-    for (let i = 0; i < 1000; i++) fixture.put(`stays:${i}`, i);
+    const staying = Array.from({ length: sized(300, 1000) }, (_, i) => `stays:${i}`);
+    for (const [i, member] of staying.entries()) fixture.put(member, i);
     for (let position = 0; position < 2 ** 32;) {
       found.clear();
       position = sets.scan(entry, position, found);
@@ -143,7 +147,7 @@ describe('a sorted set', () => {
         else fixture.put(`comes:${random.below(2000)}`, i);
       }
     }
-    expect(Array.from({ length: 1000 }, (_, i) => `stays:${i}`).filter((member) => !seen.has(member))).toEqual([]);
+    expect(staying.filter((member) => !seen.has(member))).toEqual([]);
     fixture.close();
   });
 });

@@ -86,7 +86,7 @@ test(`a payload with bytes changed is refused or makes a stream that can be used
   const good = samplePayloads();
   const bench = new CommandBench();
   let accepted = 0;
-  for (let round = 0; round < sized(500, 1500); round++) {
+  for (let round = 0; round < sized(200, 1500); round++) {
     const bytes = sealed(mutated(random, good[random.below(good.length)]!));
     const reply = bench.run(['RESTORE', 's', '0', bytes, 'REPLACE']);
     expect([badFormat, '+OK\r\n']).toContain(reply);

@@ -3,12 +3,12 @@ import { describe, expect, test } from 'vitest';
 import type { SetSearch } from '../../../../../src/families/vector-set/store/set-search.ts';
 import { VectorForm } from '../../../../../src/families/vector-set/graph/vector-form.ts';
 import type { NodeFilter } from '../../../../../src/families/vector-set/graph/vector-graph.ts';
-import { roundsOf } from '../../../../support/long-run.ts';
+import { sized } from '../../../../support/long-run.ts';
 import { checkGraph } from './check-graph.ts';
 import { VectorSetFixture } from './vector-set-fixture.ts';
 
-const elementCount = 700;
-const seeds = Array.from({ length: roundsOf(12) }, (_, i) => i + 1);
+const elementCount = sized(400, 700);
+const seeds = Array.from({ length: sized(2, 12) }, (_, i) => i + 1);
 
 function filled(seed: number, form: number = VectorForm.bytes): VectorSetFixture {
   const fixture = new VectorSetFixture(seed, form);

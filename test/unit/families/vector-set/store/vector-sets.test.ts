@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ArenaFullError } from '../../../../../src/memory/arena.ts';
 import { VectorForm } from '../../../../../src/families/vector-set/graph/vector-form.ts';
+import { sized } from '../../../../support/long-run.ts';
 import { checkGraph } from './check-graph.ts';
 import { VectorSetFixture } from './vector-set-fixture.ts';
 
@@ -22,7 +23,7 @@ function putsWith(fixture: VectorSetFixture, allowed: number, name: string): boo
 describe.each(Object.entries(VectorForm).filter(([name]) => name !== 'points'))('a vector set of %s', (_, form) => {
   test('has what random changes have left, and gives all memory back', () => {
     const fixture = new VectorSetFixture(form + 1, form);
-    for (let step = 0; step < 900; step++) {
+    for (let step = 0; step < sized(300, 900); step++) {
       const name = `element:${fixture.random.below(150)}`;
       if (fixture.model.has(name) && fixture.random.below(3) > 0) fixture.remove(name);
       else fixture.put(name, undefined, fixture.random.below(2) === 0 ? undefined : '{"a":1}');
@@ -37,9 +38,9 @@ describe.each(Object.entries(VectorForm).filter(([name]) => name !== 'points'))(
 
 test('searches find the nearest elements, also after half of them were removed', () => {
   const fixture = new VectorSetFixture(5, VectorForm.bytes, 16);
-  for (let i = 0; i < 1200; i++) fixture.put(`element:${i}`);
+  for (let i = 0; i < sized(500, 1200); i++) fixture.put(`element:${i}`);
   expect(fixture.recall(100)).toBeGreaterThan(0.98);
-  for (let i = 0; i < 1200; i += 2) fixture.remove(`element:${i}`);
+  for (let i = 0; i < sized(500, 1200); i += 2) fixture.remove(`element:${i}`);
   checkGraph(fixture.sets, fixture.entry);
   expect(fixture.recall(100)).toBeGreaterThan(0.98);
   fixture.free();
