@@ -1,6 +1,6 @@
 /** An invariant of the simulation that does not hold. */
 export type Invariant = 'vote once' | 'vote on disk' | 'majority' | 'epochs' | 'one owner' | 'failed' | 'consistent' | 'convergence' | 'best copy' | 'acknowledged'
-  | 'serial order' | 'atomic' | 'replies' | 'messages' | 'answered' | 'equal copies' | 'left over' | 'no bugs'
+  | 'threads' | 'serial order' | 'atomic' | 'replies' | 'messages' | 'answered' | 'equal copies' | 'left over' | 'no bugs'
   | 'passwords' | 'progress' | 'refusals' | 'memory' | 'one time';
 
 export class Violation extends Error {

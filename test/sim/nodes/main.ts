@@ -5,11 +5,12 @@
  *   npm run sim -- --seed 17 --runs 1 --trace prints all that happens in one
  *   --topology NAME                           single, pair, cluster, sync-cluster or group, instead of the one that each seed draws
  *   --topology steady                         one node with 4 doors and 16 shards that stays up, under the commands of applications
- *   --rounds 30                               the length of a steady seed; a round has up to 4,000 operations
+ *   --topology surges                         one node whose second door is started by load, and parked again
+ *   --rounds 30                               the length of a steady seed; a round has up to 4,000 operations, or one surge
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts), without the routine phase
  *   --faults none                             the routine phase alone (routine.ts)
  *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors,
- *                                             queues, eviction, forwarding,
+ *                                             queues, eviction, forwarding, small (cheap to play),
  *                                             or a feature, uneven data or a policy (configuration.ts)
  *   --jobs 2                                  plays in so many processes at a time
  *   --memory 3000                             replaces a process that has more MB after a seed; not with --bug or --coverage
@@ -27,8 +28,6 @@
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { Random } from '../../../src/base/random.ts';
 import { toolOptions } from '../../support/tool-options.ts';
 import { Scheduler } from '../platform/scheduler.ts';
@@ -36,33 +35,19 @@ import { Violation } from '../violation.ts';
 import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
 import { isPart, leaveSeeds, pairPrefix, playInParts, Totals } from './parts.ts';
-import { drawPlan, features, topologies, type Topology } from './plan.ts';
+import { drawPlan, features, steadyModes, topologies, type Topology } from './plan.ts';
 import { type PlantedBug, plantedBugs } from './planted-bugs.ts';
 import type { Outcome } from './play.ts';
 import { Simulator } from './simulator.ts';
 import { steadyFaults } from './steady.ts';
+import { tuneV8 } from './tune-v8.ts';
 
 const traceLinesMax = 40;
 const progressSeeds = 50;
 const searchedSeedsMax = 100_000;
 const [collectionSeeds, steadyCollectionSeeds] = [10, 5];
 
-// `npm run sim` sets MALLOC_MMAP_THRESHOLD_. Otherwise glibc soon takes the nodes' rings from used memory and clears them, so that they are
-// resident although hardly used, and scratch objects in the realms keep those of many earlier seeds.
-// Between two seeds most functions and shapes of objects are unused, and V8 would drop them.
-setFlagsFromString('--no-flush-bytecode');
-setFlagsFromString('--retain-maps-for-n-gc=1000');
-// The nodes' buffers would have V8 collect its whole heap about every second seed, which takes a fifth of the time. `run` does so less often.
-setFlagsFromString('--external-memory-accounted-in-global-limit');
-setFlagsFromString('--external-memory-max-growing-factor=3');
-setFlagsFromString('--heap-growing-percent=200');
-// Each realm has its own copy of a function, which gets only a share of the calls.
-setFlagsFromString('--invocation-count-for-maglev=200');
-setFlagsFromString('--minimum-invocations-after-ic-update=100');
-setFlagsFromString('--expose-gc');
-const collectGarbage = runInNewContext('gc') as () => void;
-// The nodes would call it too, if their realms had it.
-setFlagsFromString('--no-expose-gc');
+const collectGarbage = tuneV8();
 
 const { values } = toolOptions(import.meta.filename, {
   options: {
@@ -90,15 +75,16 @@ const [jobCount, roundCount] = [wholeNumber('jobs', 1), wholeNumber('rounds', 1)
 const megabytesMax = values.memory === undefined ? 3000 : wholeNumber('memory', 1);
 const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.minutes);
 if (!(endMs > 0)) refuse(`--minutes ${values.minutes} is not a number above 0`);
-const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, [...topologies, 'steady'] as const);
+const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, [...topologies, ...steadyModes]);
 const faultNames = values.faults === 'none' ? [] : values.faults?.split(',');
 const wantedFaults = faultNames?.map((fault) => oneOf('faults', fault, faults.map(({ name }) => name)));
 const wantedFeatures = values.with?.split(',').map((name) => features[oneOf('with', name, Object.keys(features) as (keyof typeof features)[])]) ?? [];
 const possible = topologies.filter((each) => faults.every((fault) => wantedFaults?.includes(fault.name) !== true || (fault.topologies?.includes(each) ?? true)));
 if (possible.length === 0) refuse('no topology has all these faults');
 if (topology === 'steady') wantedFaults?.forEach((fault) => oneOf('faults', fault, steadyFaults));
+else if (topology === 'surges') wantedFaults?.forEach(() => refuse('--topology surges has no faults'));
 else if (topology !== undefined && !possible.includes(topology)) refuse(`these faults need --topology ${possible.join(' or ')}`);
-if (wantedFeatures.includes(features.forwarding) && ['single', 'pair', 'steady'].includes(topology!)) refuse('forwarding needs a cluster or a group');
+if (wantedFeatures.includes(features.forwarding) && ['single', 'pair', ...steadyModes].includes(topology!)) refuse('forwarding needs a cluster or a group');
 if (values.bug === 'all') findBugs(Object.keys(plantedBugs));
 else if (values.bug !== undefined || values.coverage || runCount === 1 || isPart) await run();
 else if (!await playInParts({ seeds: seedsFor(undefined), runCount, jobCount, endMs, keepsGoing: values['keep-going'] })) process.exitCode = 1;
@@ -193,7 +179,7 @@ function explain(seed: number, outcome: Outcome): void {
   if (!values.trace && !values['keep-going']) console.log(outcome.trace.filter((line) => !/^ *[\d.]+ ([cms]\d[\d.]*|last) /.test(line)).slice(-traceLinesMax).join('\n'));
   console.log(`seed ${seed} (${outcome.topology}): ${textOf(outcome.failure)}`);
   const options = (['topology', 'faults', 'bug'] as const).map((name) => (values[name] === undefined ? '' : ` --${name} '${values[name]}'`)).join('');
-  const length = outcome.topology === 'steady' ? ` --rounds ${roundCount}` : restMs > 0 ? ` --rest ${values.rest}` : '';
+  const length = steadyModes.some((mode) => mode === outcome.topology) ? ` --rounds ${roundCount}` : restMs > 0 ? ` --rest ${values.rest}` : '';
   const words = `--seed ${seed} --runs 1 --trace${options}${values.anywhere ? ' --anywhere' : ''}${length}`;
   if (!values['keep-going']) console.log(`the whole trace: npm run sim -- ${words}`);
 }

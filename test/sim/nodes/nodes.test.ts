@@ -1,7 +1,8 @@
 /** A few seeds of whole nodes, and that the simulator finds bugs. It runs in processes of its own, since it watches for unhandled rejections. */
-import { execFile } from 'node:child_process';
-import { expect, test } from 'vitest';
+import { type ChildProcess, execFile, fork } from 'node:child_process';
+import { afterAll, expect, test } from 'vitest';
 import { isLong, longOnly } from '../../support/long-run.ts';
+import type { Played, Wanted } from './seed-player.ts';
 
 const root = new URL('../../../', import.meta.url);
 
@@ -21,9 +22,57 @@ function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: str
   });
 }
 
+let player: ChildProcess | undefined;
+afterAll(() => void player?.kill('SIGKILL'));
+
+/** Plays a seed, in which all has to hold. */
+async function play(wanted: Wanted): Promise<Played> {
+  if (player?.connected !== true) player = fork(new URL('seed-player.ts', import.meta.url), { execArgv: nodeOptions });
+  const { promise, resolve, reject } = Promise.withResolvers<Played>();
+  const onExit = (code: number | null): void => reject(new Error(`the simulator has ended with ${code}`));
+  player.once('message', resolve).once('exit', onExit).send(wanted);
+  const played = await promise;
+  player.off('exit', onExit);
+  if (played.failure !== undefined) throw new Error(played.failure);
+  return played;
+}
+
+test('features meet at the memory limit', patience, async () => {
+  const features = ['users', 'functions', 'snapshots', 'allkeys-lru'];
+  const { checkedCount } = await play({ topology: 'single', faults: [], rest: 3, with: features });
+  expect(checkedCount).toBeGreaterThanOrEqual(10);
+});
+
+/** Whichever of the faults a seed draws, the nodes' logs show the effect. */
+type FaultCase = [title: string, wanted: Wanted, effect: RegExp];
+const crashes = ['kill -9', 'power loss'];
+const restart = /(n\d) has ended: (kill -9|power loss)[^]*\1 Ready to accept/;
+
+test.for<FaultCase>([
+  ['a single node with an AOF is killed, or loses power',
+    { topology: 'single', faults: crashes, with: ['small', 'aof'] }, restart],
+  ['the primary of a group is killed while a replica is cut off',
+    { topology: 'group', faults: ['primary killed while a replica is cut off'], with: ['small'] },
+    /has ended: [^]*Elected as the primary/],
+  ['nodes of a synchronous cluster of three are killed, or lose power',
+    { topology: 'sync-cluster', faults: crashes, with: ['small'] }, restart],
+  ...longOnly<FaultCase>(['nodes of a cluster of six are killed, or lose power',
+    { topology: 'cluster', faults: crashes, with: ['small'] }, restart]),
+])('%s', patience, async ([, wanted, effect]) => {
+  const { checkedCount, counts, log } = await play(wanted);
+  expect(checkedCount).toBeGreaterThanOrEqual(10);
+  expect(wanted.faults!.filter((name) => counts[name]! > 0)).not.toEqual([]);
+  expect(log).toMatch(effect);
+});
+
+test('load starts a second door, clients move to it, and quiet parks it', patience, async () => {
+  const { checkedCount, counts } = await play({ topology: 'surges', with: ['subscribers'] });
+  expect(checkedCount).toBeGreaterThanOrEqual(100);
+  expect(counts).toMatchObject({ 'door that load has started': 1, 'door that quiet has parked': 1 });
+  expect(counts['client that has moved to another door']).toBeGreaterThan(0);
+});
+
 test.each<Case>([
-  ['features meet at the memory limit', ['--topology', 'single', '--runs', '1', '--faults', 'none', '--rest', '3',
-    '--with', 'users,functions,snapshots,allkeys-lru']],
   ...longOnly<Case>(
     ['a node with 4 doors and 16 shards serves applications',
       ['--topology', 'steady', '--runs', '1', '--rounds', '4', '--with', 'subscribers']],
@@ -36,6 +85,7 @@ test.each<Case>([
     ['a job queue is served while keys are evicted and the node is killed',
       ['--topology', 'single', '--runs', '1', '--faults', 'kill -9', '--with', 'queues,eviction,aof']],
     ['two starts each read their snapshot on a new thread', ['--seed', '8700159', '--runs', '1']],
+    ['doors follow surges of load', ['--topology', 'surges', '--runs', '3', '--rounds', '2']],
     ['seeds draw their own nodes and faults', ['--seed', '2', '--runs', '4']],
   ),
 ])('%s', patience, async (_, words) => {

@@ -9,8 +9,9 @@ import { userDirectives } from './passwords.ts';
 export const topologies = ['single', 'pair', 'cluster', 'sync-cluster', 'group'] as const;
 export type Topology = (typeof topologies)[number];
 
-/** `steady` is a single node with many threads that stays up (steady.ts). */
-export type Mode = Topology | 'steady';
+/** These have a single node that stays up: with many threads (steady.ts), or with threads on demand (surges.ts). */
+export const steadyModes = ['steady', 'surges'] as const;
+export type Mode = Topology | (typeof steadyModes)[number];
 
 export type Directives = Record<string, string | number>;
 
@@ -82,6 +83,9 @@ const sizesOf: Record<Topology, readonly (readonly [number, number])[]> = {
 
 /** What a search can ask its seeds to have. */
 export const features = {
+  small: (plan) => plan.valueBytesMax <= 500 && plan.ballastCount <= 60 && plan.episodeCount === 1 && !plan.hasQueue
+    && (plan.topology === 'cluster' || plan.nodeCount <= 3) && plan.timeoutMs <= 1000 && plan.doorChance === 0
+    && plan.features.length <= 4,
   doors: (plan) => plan.doorChance > 0,
   subscribers: (plan) => plan.subscriberCount > 0,
   caches: (plan) => plan.cachingCount > 0,
@@ -99,7 +103,7 @@ const onDisk = { 'cold-directory': 'cold' };
 const compressed = { 'value-compression': 'yes', 'value-compression-idle': 0, 'list-compress-depth': 1 };
 
 export function drawPlan(scheduler: Scheduler, seed: number, wanted: Mode | undefined): Plan {
-  if (wanted === 'steady') return drawSteadyPlan(scheduler);
+  if (wanted === 'steady' || wanted === 'surges') return drawSteadyPlan(scheduler, wanted);
   return drawDetails(scheduler, drawConfiguration(scheduler, seed, wanted));
 }
 
@@ -187,7 +191,7 @@ function drawDetails(scheduler: Scheduler, configuration: Configuration): Plan {
 }
 
 /** The listeners of this plan are the most that a round has. */
-function drawSteadyPlan(scheduler: Scheduler): Plan {
+function drawSteadyPlan(scheduler: Scheduler, mode: Mode): Plan {
   const drawn = (['aof', 'compression', 'field-expiry'] as const)
     .filter((name) => scheduler.chance(name === 'aof' ? 1 / 3 : 0.15));
   const plan = drawDetails(scheduler, { topology: 'single', features: drawn, limitPolicy: undefined });
@@ -199,8 +203,8 @@ function drawSteadyPlan(scheduler: Scheduler): Plan {
     ...plan,
     isSteady: true,
     directives: { ...plan.directives, 'auto-aof-rewrite-min-size': '64mb', maxmemory: 0, databases: 3 },
-    // Simulated threads have no load, so the doors would end.
-    capacities: drawCapacities(scheduler, { ...large, calmSamples: 10_000 }),
+    // The threads of a steady seed have no load, so its doors would end.
+    capacities: drawCapacities(scheduler, { ...large, calmSamples: mode === 'steady' ? 10_000 : 20 }),
     episodePolicy: undefined,
     hasQueue: false,
     isCold: false,

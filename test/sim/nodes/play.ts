@@ -22,6 +22,7 @@ import { noteEffects, Routine } from './routine.ts';
 import { steadyStory } from './steady.ts';
 import { StreamWatcher } from './stream-watcher.ts';
 import { Subscriber } from './subscriber.ts';
+import { surgesStory } from './surges.ts';
 import { changeThreads } from './thread-changes.ts';
 import { patienceMs, type Task, World } from './world.ts';
 
@@ -47,7 +48,7 @@ export interface PlayOptions {
   readonly faults?: readonly string[] | undefined;
   /** How long the clients go on at their ease in the end. */
   readonly restMs?: number;
-  /** The number of rounds of a steady seed. */
+  /** The number of rounds of a steady seed, or of surges. */
   readonly roundCount?: number;
 }
 
@@ -66,7 +67,8 @@ export function play(seed: number, realms: Realms, options: PlayOptions = {}): O
   world.note('--', JSON.stringify(plan));
   world.spawn((function* () {
     const hasRoutine = wanted === undefined || wanted.length === 0;
-    yield* plan.isSteady ? steadyStory(world, roundCount, wanted) : story(world, lots, restMs, hasRoutine);
+    if (topology === 'surges') yield* surgesStory(world, roundCount);
+    else yield* plan.isSteady ? steadyStory(world, roundCount, wanted) : story(world, lots, restMs, hasRoutine);
     scheduler.end();
   })());
   scheduler.after(seedMsMax + (plan.isSteady ? roundCount * patienceMs : restMs), () => fail('answered', 'the seed does not come to its end'));

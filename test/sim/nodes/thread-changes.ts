@@ -1,4 +1,4 @@
-/** Has doors and workers start and end, and clients move between doors, whatever those are doing. Simulated threads have no load that would. */
+/** Has doors and workers start and end, and clients move between doors, whatever those are doing. Only surges.ts has load do that. */
 import type { Node } from './node.ts';
 import type { Task, World } from './world.ts';
 

@@ -196,7 +196,8 @@ function readdirSync(path: string, options: { recursive?: boolean; withFileTypes
 }
 
 function readFileSync(path: string, encoding?: BufferEncoding): Buffer | string {
-  const bytes = Buffer.from(systemFiles[path] ?? (existing(path, 'open') as File).content);
+  const systemText = path === '/proc/stat' ? running().process.machine.cpu.readStat() : systemFiles[path];
+  const bytes = Buffer.from(systemText ?? (existing(path, 'open') as File).content);
   return encoding === undefined ? bytes : bytes.toString(encoding);
 }
 

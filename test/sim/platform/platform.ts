@@ -8,6 +8,7 @@ import * as path from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import * as realCapacities from '../../../src/base/capacities.ts';
 import { dateNow, promise, timerPromises, timers, uptimeMs } from './clock.ts';
+import { coreCount, usageOf } from './cpu.ts';
 import { workingDirectory } from './disk.ts';
 import { filePromises, files, fillRandom, LockedFile } from './files.ts';
 import type { Platform } from './realm.ts';
@@ -23,10 +24,9 @@ export const absentModules = ['child_process', 'dns', 'dns/promises', 'ffi', 'ht
 
 const memoryBytes = 16 * 2 ** 30;
 const usedBytes = 2 ** 25;
-const noUsage = () => ({ user: 0, system: 0 });
 const ignore = (): undefined => undefined;
 
-const performance = { now: uptimeMs, nodeTiming: { uvMetricsInfo: { loopCount: 0 } } };
+const performance = { now: uptimeMs, nodeTiming: { uvMetricsInfo: { get loopCount() { return running().turnCount; } } } };
 
 /** The variables of all simulated processes. */
 export const environment: Record<string, string> = {
@@ -47,8 +47,8 @@ const simulatedProcess = {
   on: (event: string, listener: () => void) => running().process.signals.on(event, listener),
   exit: (code: number) => running().process.end(`exit code ${code}`),
   getBuiltinModule: (name: string) => modules[name.replace(/^node:/, '')],
-  cpuUsage: noUsage,
-  threadCpuUsage: noUsage,
+  cpuUsage: (before?: NodeJS.CpuUsage) => usageOf(running().process, before),
+  threadCpuUsage: (before?: NodeJS.CpuUsage) => usageOf(running(), before),
   memoryUsage: { rss: () => usedBytes },
 };
 
@@ -96,7 +96,7 @@ const modules: Record<string, unknown> = {
   tty: { isatty: () => false },
   pino: { pino, destination: () => ({ on: ignore, write: ignore }), stdSerializers: {} },
   os: {
-    constants, availableParallelism: () => 4, totalmem: () => memoryBytes, machine: () => 'x86_64', platform: () => 'simulated', release: () => '1', type: () => 'Simulated',
+    constants, availableParallelism: () => coreCount, totalmem: () => memoryBytes, machine: () => 'x86_64', platform: () => 'simulated', release: () => '1', type: () => 'Simulated',
     hostname: () => running().process.machine.ip,
   },
   v8: {

@@ -1,5 +1,6 @@
 /** Simulated machines, the process that runs on each, and its threads. */
 import { EventEmitter } from 'node:events';
+import { Cpu, taskCalls } from './cpu.ts';
 import { Disk } from './disk.ts';
 import type { OpenFile } from './files.ts';
 import type { Network } from './network.ts';
@@ -24,6 +25,7 @@ export class Machine {
   readonly site: Site;
   readonly ip: string;
   readonly disk: Disk;
+  readonly cpu: Cpu;
   /** How fast its clocks run, and how far its time of day is off. */
   clockRate = 1;
   clockOffsetMs = 0;
@@ -33,6 +35,7 @@ export class Machine {
     this.site = site;
     this.ip = ip;
     this.disk = new Disk(site.scheduler);
+    this.cpu = new Cpu(site.scheduler);
   }
 
   takePid(): number {
@@ -54,6 +57,7 @@ export class Process {
   readonly waiters = new Set<Waiter>();
   /** Has the listeners of all its threads, so Node's limit for one thread does not apply. */
   readonly signals = new EventEmitter().setMaxListeners(0);
+  cpuMs = 0;
   /** Why it has ended; undefined while it runs. */
   ending: string | undefined;
   onLog: (line: LogLine) => void = () => undefined;
@@ -97,6 +101,9 @@ export class Thread {
   state: 'idle' | 'ready' | 'running' = 'idle';
   isAlive = true;
   stalledUntilMs = 0;
+  cpuMs = 0;
+  /** The turns of its event loop. A turn has the tasks that were waiting when it began. */
+  turnCount = 0;
   /** The number of locks of channel/shared-lock.ts that it holds. */
   lockCount = 0;
   /** When it has first blocked in this task. */
@@ -107,6 +114,9 @@ export class Thread {
   readonly connections: { abandon(isSilent: boolean): void }[] = [];
   #tasks: (() => void)[] = [];
   readonly #calls: { left: number };
+  /** What `#calls.left` would be if this task had made no calls. */
+  #callsGranted = 0;
+  #turnTasksLeft = 0;
 
   constructor(process: Process, role: string) {
     this.process = process;
@@ -143,6 +153,9 @@ export class Thread {
   runTask(): void {
     this.state = 'running';
     this.blockedSinceMs = Infinity;
+    this.#callsGranted = this.#calls.left;
+    if (this.#turnTasksLeft === 0) [this.turnCount, this.#turnTasksLeft] = [this.turnCount + 1, this.#tasks.length];
+    this.#turnTasksLeft--;
     try {
       this.#tasks.shift()!();
     } finally {
@@ -153,6 +166,7 @@ export class Thread {
   endTask(): void {
     this.state = 'idle';
     if (!this.isAlive) this.realm.release();
+    else this.#useCpu((taskCalls + this.#callsGranted - this.#calls.left) * this.scheduler.timing.callCpuMs);
   }
 
   /** Called before each atomic operation and system call, where the thread may lose the processor. A rare call has a greater `weight`. */
@@ -162,7 +176,9 @@ export class Thread {
     const { scheduler } = this;
     const { preemptEvery, avoidsInversions } = scheduler.timing;
     if (avoidsInversions && this.lockCount > 0) return;
-    this.#calls.left = preemptEvery === Infinity ? 1000 : 1 + scheduler.random.below(2 * preemptEvery);
+    const left = preemptEvery === Infinity ? 1000 : 1 + scheduler.random.below(2 * preemptEvery);
+    this.#callsGranted += left - this.#calls.left;
+    this.#calls.left = left;
     if (preemptEvery === Infinity) return;
     scheduler.count('preempted thread');
     scheduler.preempt(scheduler.spread(0.01, 3));
@@ -184,5 +200,12 @@ export class Thread {
     if (this.process.ending === undefined) for (const connection of this.connections) connection.abandon(false);
     this.connections.length = 0;
     if (this.state !== 'running') this.realm.release();
+  }
+
+  #useCpu(ms: number): void {
+    this.cpuMs += ms;
+    this.process.cpuMs += ms;
+    this.process.machine.cpu.use(ms);
+    this.stall(ms);
   }
 }

@@ -22,6 +22,8 @@ export interface Timing {
   lateSignalChance: number;
   /** The time that a task takes. Slow threads find more to do when their turn comes, and so make larger batches. */
   taskMs: number;
+  /** The CPU time of an atomic operation or a system call (cpu.ts). With 0, threads have no load. */
+  callCpuMs: number;
   /** The chance that a thread goes on with its next task before any other does. That keeps its code in the processor's cache. */
   streakChance: number;
   /** Whether inversions are kept rare: no thread is preempted while it holds a lock that others sleep on, and a preempted one waits longer. */
@@ -73,6 +75,7 @@ export class Scheduler {
   readonly random: Random;
   readonly timing: Timing = {
     readingMs: 0.001, preemptEvery: Infinity, lateChance: 0, lateSignalChance: 0, taskMs, streakChance: 0, avoidsInversions: false, holdsMainBack: false,
+    callCpuMs: 0,
   };
   /** How often each kind of fault has happened. */
   readonly faults = new Map<string, number>();
