@@ -118,7 +118,7 @@ describe('slots', () => {
   test('change hands with thousands of keys', () => {
     const fixture = new KeyspaceFixture();
     const tag = /^\{\d+\}/.exec(keys[0]!)![0];
-    for (let i = 0; i < 4000; i++) fixture.put(0, `${tag}${i}`, 'v', false);
+    for (let i = 0; i < sized(1500, 4000); i++) fixture.put(0, `${tag}${i}`, 'v', false);
     for (let i = 0; i < 300; i++) fixture.put(1, `${tag}${i}`, 'w', false);
     for (let i = 0; i < 100; i++) fixture.setExpiry(0, `${tag}${i}`, 5n);
     fixture.swapSlot(0, 1, slotOf(tag));
@@ -135,7 +135,7 @@ test('a random key is any of them, equally often', () => {
   const fixture = new KeyspaceFixture();
   for (const each of keys) fixture.put(0, each, 'v', false);
   const random = new Random(7);
-  const perKey = 400;
+  const perKey = roundsOf(400);
   const drawn = new Map<number, number>();
   for (let i = 0; i < keys.length * perKey; i++) {
     const entry = fixture.keyspace.random(0, random);

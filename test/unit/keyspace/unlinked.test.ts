@@ -21,7 +21,9 @@ const values: Record<string, string[][]> = {
     ]),
   ],
   'sorted set': [['ZADD', 'k', ...numbered((i) => [String(i % 777), `member:${i}`])]],
-  stream: Array.from({ length: 3000 }, (_, i) => ['XADD', 'k', `${i + 1}`, 'field', 'x'.repeat(400)]),
+  stream: Array.from({ length: sized(1000, 3000) }, (_, i) => [
+    'XADD', 'k', `${i + 1}`, 'field', 'x'.repeat(sized(1200, 400)),
+  ]),
   'stream with groups': [
     ...Array.from({ length: 2000 }, (_, i) => ['XADD', 'k', `${i + 1}`, 'field', String(i)]),
     ...Array.from({ length: 3 }, (_, group) => [

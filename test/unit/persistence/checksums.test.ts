@@ -111,7 +111,7 @@ describe('a file that ends at any byte', () => {
   test('loads, also with values that look like a log', () => {
     const values = ['a', `${logged(['b', 'c']).content(0)}.`, 'd'];
     const { files } = logged(values);
-    for (let length = 0; length <= files.content(path).length; length++) {
+    for (let length = 0; length <= files.content(path).length; length += sized(3, 1)) {
       const found = valuesIn(changed(files, (text) => text.slice(0, length))).slice(1);
       expect(found).toEqual(values.slice(0, found.length));
     }

@@ -138,7 +138,7 @@ describe('recovery', () => {
     ];
     const { logs, ends } = writeLogs(history);
     for (let shard = 0; shard < shardCount; shard++) {
-      for (let cut = shard; cut <= logs[shard]!.length; cut += sized(13, shardCount)) {
+      for (let cut = shard; cut <= logs[shard]!.length; cut += sized(29, shardCount)) {
         const cuts = logs.map((log, other) => (other === shard ? cut : log.length));
         const files = diskWith(logs.map((log, other) => log.subarray(0, cuts[other])));
         const node = startNode(files, shardCount);

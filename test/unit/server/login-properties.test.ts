@@ -20,7 +20,7 @@ import { acceptedBy, anonymous, layouts, logIn, PlayedHost, type Version } from 
 import { PlayedSettings, serverFrom } from './played-settings.ts';
 
 const firstSeed = Number(process.env['TEST_SEED'] ?? 1);
-const [seedCount, stepCount] = [sized(1, 12), sized(12, 50)];
+const [seedCount, stepCount] = [sized(1, 12), sized(8, 50)];
 const members = ['a:1', 'b:1', 'c:1'];
 
 /** Returns `requested` if the operator has asked for whatever the files have. */

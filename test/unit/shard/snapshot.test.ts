@@ -227,13 +227,13 @@ describe('a snapshot', () => {
   it.each(sized([1], [1, 2, 3]))('is the data set of its moment, with others under way and writes in between (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new ShardRig();
-    const writers = new Writers(rig, random, sized(200, 1500));
-    writers.write(sized(800, 6000));
+    const writers = new Writers(rig, random, sized(100, 1500));
+    writers.write(sized(500, 6000));
     const readings: Reading[] = [];
     for (let i = 0; i < 3; i++) {
       readings.push(new Reading(rig, `${seed}-${i}`, random.below(2) === 0));
       for (let turns = random.below(20); turns > 0; turns--) {
-        writers.write(random.below(sized(60, 200)));
+        writers.write(random.below(sized(30, 200)));
         if (random.below(2) === 0) rig.taps.step(piecesOf(500));
         for (const reading of readings) reading.read(random.below(3));
       }
@@ -272,7 +272,7 @@ describe('a snapshot', () => {
       rig.taps.step(onePiece);
       writers.write(random.below(10));
       if (reading.log.words[PartWord.isWithin] !== 0 && ++turnsWithinKeys % 5 === 0) execute(rig, [changes[random.below(changes.length)]!]);
-      if (turnsWithinKeys % 10 === 1 && reading.log.words[PartWord.isWithin] !== 0) while (mover.step());
+      if (turnsWithinKeys % sized(100, 10) === 1 && reading.log.words[PartWord.isWithin] !== 0) while (mover.step());
       reading.read();
     }
     expect(turnsWithinKeys).toBeGreaterThan(10);

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { longOnly, sized } from '../../support/long-run.ts';
+import { isLong, longOnly, sized } from '../../support/long-run.ts';
 import { OrderedTreeFixture } from './ordered-tree-fixture.ts';
 
 const chosenKey = fc.oneof(
@@ -40,8 +40,10 @@ describe('an ordered tree agrees with a sorted array', () => {
     );
   });
 
-  test.each(['ascending', 'descending', 'random', 'all keys equal'])('at every step of growing to 700 items, %s, and in each order of shrinking', (way) => {
-    for (const shrinking of ['from the front', 'from the back', 'at random', 'from the middle']) {
+  const ways = ['ascending', 'descending', 'random', 'all keys equal'];
+  test.each(ways)('at every step of growing to 700 items, %s, and in each order of shrinking', (way) => {
+    const shrinkings = ['from the front', 'from the back', 'at random', 'from the middle'];
+    for (const shrinking of sized([shrinkings[ways.indexOf(way)]!], shrinkings)) {
       const fixture = new OrderedTreeFixture();
       const random = new Random(7);
       for (let step = 0; step < 700; step++) {
@@ -84,7 +86,7 @@ describe('an ordered tree agrees with a sorted array', () => {
 
 describe('a range', () => {
   test.each([0, 1, 83, 84, 85, 1_000, 9_999, 10_000])('of %i items is removed from the beginning, the middle and the end', (count) => {
-    for (const start of [0, (10_000 - count) >> 1, 10_000 - count]) {
+    for (const start of [0, (10_000 - count) >> 1, 10_000 - count].filter((_, i) => isLong || i === count % 3)) {
       const fixture = new OrderedTreeFixture();
       fixture.build(Array.from({ length: 10_000 }, (_, index) => [index >> 2, index] as const));
       fixture.removeRange(start, count);

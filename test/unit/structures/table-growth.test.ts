@@ -35,7 +35,7 @@ describe('a large table', () => {
         }
         expect(fixture.expectNothingLeft()).toBe(0);
       }),
-      { numRuns: sized(3, 25) },
+      { numRuns: sized(2, 25) },
     );
   });
 

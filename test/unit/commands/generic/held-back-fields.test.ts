@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Setting } from '../../../../src/channel/control.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 
 const names = (prefix: string, count: number) => Array.from({ length: count }, (_, i) => `${prefix}${i}`);
@@ -40,8 +40,8 @@ const reads =
 
 describe.each([
   [3, 5],
-  [900, 2],
-  [400, 400],
+  [sized(600, 900), 2],
+  [sized(300, 400), sized(300, 400)],
 ])('with %i elements that are over, and %i that stay', (over, kept) => {
   test('reads answer as if they were removed, and the primary can still extend their time', () => {
     const [held, primary] = [open(over, kept, true), open(over, kept, false)];

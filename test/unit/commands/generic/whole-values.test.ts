@@ -7,7 +7,7 @@ import { passedPerEntry } from '../../structures/table-fixture.ts';
 import { CommandBench, type CommandLine } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
 
-const memberCount = sized(2500, 20_000);
+const memberCount = sized(1500, 20_000);
 const names = Array.from({ length: memberCount }, (_, index) => `m${index}`);
 let bench: CommandBench;
 

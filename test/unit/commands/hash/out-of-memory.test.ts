@@ -10,7 +10,7 @@ import { describeHash } from './describe-hash.ts';
 
 const oom = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 const long = 'x'.repeat(200);
-const many = Array.from({ length: sized(520, 600) }, (_, i) => [`field:${i}`, String(i)]).flat();
+const many = Array.from({ length: sized(200, 600) }, (_, i) => [`field:${i}`, String(i)]).flat();
 const fortyMore = Array.from({ length: 40 }, (_, i) => [`x${i}`, 'y'.repeat(i * 9)]).flat();
 const maxBytes = 2 ** 24;
 

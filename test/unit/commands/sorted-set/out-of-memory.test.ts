@@ -48,7 +48,7 @@ function isCarriedOut(bench: CommandBench, command: string, untouched: object[])
 
 /** Returns how many more allocations the next try allows. The first ones are refused one by one, and then only some. */
 function nextStep(allowed: number): number {
-  return allowed < sized(6, 25) ? 1 : sized(67, 7);
+  return allowed < sized(5, 25) ? 1 : sized(67, 7);
 }
 
 const single = [

@@ -57,7 +57,7 @@ test.each(titled([
 ]))('with little left, %s is carried out or refused as a whole', (_, command) => {
   let done = false;
   const bench = new CommandBench({ maxBytes });
-  for (let pagesLeft = 0; !done; pagesLeft += pagesLeft < 12 ? 3 : 12) {
+  for (let pagesLeft = 0; !done; pagesLeft += pagesLeft < sized(3, 12) ? 3 : 12) {
     prepared(bench);
     const untouched = contents(bench);
     const giveBack = fillUp(bench, pagesLeft);

@@ -10,7 +10,7 @@ import { DoorRig, type RigClient } from '../door-rig.ts';
 
 const seed = 20_261;
 /** The calls from which on the door knows a script. */
-const oftenCalled = sized(100, 1000);
+const oftenCalled = sized(70, 1000);
 const turns = sized(120, 1000);
 
 const quick = [
