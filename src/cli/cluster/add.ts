@@ -87,7 +87,9 @@ async function join(fleet: Fleet, nodes: readonly Member[]): Promise<void> {
     const members = (await fleet.look()).filter(answers);
     for (const node of nodes) {
       const { view } = members.find(({ id }) => id === node.id) ?? node;
-      const strangers = members.filter((member) => !view.some(({ id }) => id === member.id));
+      // Two Redis nodes that have swapped their addresses do not find each other again by themselves.
+      const known = view.filter(({ flags }) => !flags.includes('noaddr'));
+      const strangers = members.filter((member) => !known.some(({ id }) => id === member.id));
       for (const { id, host, port, busPort } of strangers) {
         if (performance.now() - (metMs.get(node.id + id) ?? -Infinity) < meetAgainMs) continue;
         metMs.set(node.id + id, performance.now());

@@ -143,6 +143,9 @@ function ownProblem(member: Member): string | undefined {
 function dissent(member: Member, other: Member): string | undefined {
   const line = member.view.find(({ id }) => id === other.id);
   if (line === undefined) return `does not know ${other.name}`;
+  if (line.flags.includes('noaddr')) {
+    return `has lost the address of ${other.name}: add ${member.name} again`;
+  }
   if (isDoubted(line)) return `does not reach ${other.name}`;
   return rangesText(line.slots) === rangesText(other.slots) ? undefined : `does not agree on the slots of ${other.name}`;
 }

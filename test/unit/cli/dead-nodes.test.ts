@@ -1,10 +1,11 @@
 /** Each command that operates a cluster, with each kind of dead node: its plan can be finished, or it refuses. */
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
+import { planAdd } from '../../../src/cli/cluster/add.ts';
 import { nameOf, noAddress } from '../../../src/cli/cluster/cluster-view.ts';
 import { makePlan } from '../../../src/cli/cluster/fleet-command.ts';
 import { Fleet } from '../../../src/cli/cluster/fleet.ts';
-import type { Member } from '../../../src/cli/cluster/members.ts';
+import { findUnsettled, type Member } from '../../../src/cli/cluster/members.ts';
 import { figuresOf } from '../../../src/cli/cluster/node-figures.ts';
 import type { Report } from '../../../src/cli/cluster/report.ts';
 import type { FleetRequest } from '../../../src/cli/cluster/requests.ts';
@@ -145,11 +146,30 @@ test.each([
   expect(await outcomeOf(cluster, words)).toMatch(outcome);
 });
 
+test('add tells a member the address that it has lost', async () => {
+  const [lost, found] = [membersOf([...well.slice(0, 4), { ...well[4]!, flags: 'slave,noaddr' }]), membersOf(well)];
+  const fleet = fleetOf(60_000);
+  let members = found.with(0, lost[0]!);
+  vi.spyOn(fleet, 'look').mockImplementation(async () => members);
+  vi.spyOn(fleet, 'visit').mockResolvedValue(members[0]!);
+  fleet.pipeline = async ({ port }, [words]) => {
+    if (port === 7001 && words!.join(' ') === 'CLUSTER MEET 127.0.0.1 7005 17005') members = found;
+    return [[]];
+  };
+  expect(findUnsettled(members)).toContain('add 127.0.0.1:7001 again');
+  const plan = await planAdd(fleet, { action: 'add', primaries: [found[0]!], replicas: [], primaryName: undefined });
+  expect((await plan.run()).text).toContain('3 primaries and 2 replicas agree');
+});
+
+function fleetOf(timeoutMs: number): Fleet {
+  const report = { progress() {}, heartbeat() {}, note() {} } as unknown as Report;
+  return new Fleet({ access: {}, timeoutMs, report, signal: new AbortController().signal });
+}
+
 /** Makes the plan, and checks that this has changed nothing and asked no dead node. */
 async function outcomeOf(nodes: readonly SampleNode[], line: string, seeds = [7005]): Promise<string> {
   const members = membersOf(nodes);
-  const report = { progress() {}, heartbeat() {}, note() {} } as unknown as Report;
-  const fleet = new Fleet({ access: {}, timeoutMs: 0, report, signal: new AbortController().signal });
+  const fleet = fleetOf(0);
   const misdeeds: string[] = [];
   vi.spyOn(fleet, 'look').mockResolvedValue(members);
   vi.spyOn(fleet, 'visit').mockImplementation(async ({ port }) => {
