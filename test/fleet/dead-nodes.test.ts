@@ -1,10 +1,12 @@
 /** The commands on real nodes of which some are dead or replaced, and the way back to a healthy cluster. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { viewCluster } from '../../src/cli/cluster/cluster-view.ts';
 import { collectCluster } from '../../src/cli/cluster/collect-cluster.ts';
 import { Side } from '../../src/cli/move/side.ts';
+import { newRoot, tessera } from '../support/cluster-command.ts';
+import { claimPortRow } from '../support/free-port.ts';
 import { isLong } from '../support/long-run.ts';
 import { commandOf, newestOf } from '../support/redis-binary.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -69,4 +71,22 @@ test.each(programs)('a cluster of %s is repaired after each kind of loss', async
   await succeeds('remove', [b.name, heir.name, newA.name, newC.name]);
   expect([await problems(), await b.call('DBSIZE')]).toEqual(['', 300 - lostCount]);
   await Promise.all([b, heir, newC].map((node) => node.end()));
+});
+
+test('a synchronous cluster of a directory starts although a node has lost its files, and is repaired', async () => {
+  const [dir, port] = [newRoot(), await claimPortRow(2)];
+  const create = ['create', '--dir', dir, '--nodes', '2', '--shards', '1', '--base-port', String(port)];
+  expect(await tessera([...create, '--', '--sync-replication', 'yes'])).toMatchObject({ code: 0 });
+  const [lost, kept] = [port, port + 1].map((each) => ({ address: { host: '127.0.0.1', port: each }, access: {} }));
+  const { id } = viewCluster(await collectCluster([lost!])).nodes[0]!;
+  await tessera(['stop', '--dir', dir]);
+  const own = join(dir, String(port));
+  for (const name of readdirSync(own)) if (name !== 'node.conf') rmSync(join(own, name), { recursive: true });
+  expect(await tessera(['start', '--dir', dir])).toMatchObject({ code: 0, output: expect.stringContaining('WARNING') });
+  await until('the node counts as replaced', async () =>
+    (await collectCluster([kept!])).lines.some(({ flags }) => flags.includes('noaddr')),
+  );
+  await succeeds('remove', ['--dir', dir, id, '--lose-keys']);
+  await succeeds('add', ['--dir', dir, `127.0.0.1:${port}`]);
+  expect(await tessera(['status', '--dir', dir])).toMatchObject({ code: 0 });
 });

@@ -14,7 +14,7 @@ import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
 import { planLoss } from './lost-keys.ts';
 import {
-  answers, findNamed, findUnsettled, hasSlots, isInNoCluster, isPrimary, isReplica, refuseSilentOwner, silenceText,
+  answers, findNamed, hasSlots, isInNoCluster, isPrimary, isReplica, refuseSilentOwner, silenceText,
 } from './members.ts';
 import type { Member, Peer } from './members.ts';
 import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } from './move-slots.ts';
@@ -37,8 +37,9 @@ export async function planRemove(fleet: Fleet, { names, losesKeys }: RemoveTask,
   if (loss !== undefined) {
     const run = async (): Promise<Result> => {
       await loss.run();
-      await fleet.until((seen) => findUnsettled(seen));
-      return await (await planRemove(fleet, { action: 'remove', names }, false)).run();
+      await forget(fleet, leavers, before.filter(stays));
+      const checked = await fleet.check((seen) => findRemembering(seen, stays));
+      return { text: `Removed ${plural(leavers.length, 'node')}, and gave up the keys there. ${checked}`, slots: 0 };
     };
     return { steps: [...loss.steps, ...leavers.map(forgetStep)], run };
   }
@@ -120,13 +121,12 @@ async function findLeavers(fleet: Fleet, names: readonly string[]): Promise<Leav
 }
 
 /** Returns the nodes that need not be well: those that leave without slots, and their replicas. */
-function unsettledByRemoval(members: readonly Member[], leavers: readonly Leaver[]): readonly Member[] {
+function unsettledByRemoval(members: readonly Member[], leavers: readonly Leaver[]): Member[] {
   const idle = members.filter((member) => !hasSlots(member) && leavers.some(({ id }) => id === member.id));
-  // A single primary may have lost its majority with a witness, and gets it back by forgetting that.
-  const witnessIds = members.flatMap(({ view }) => view.filter(isWitness).map(({ id }) => id));
-  const isVoteLost = idle.some((member) => !answers(member) && witnessIds.includes(member.id));
-  if (isVoteLost && members.filter(hasSlots).length === 1) return members;
-  return members.filter((member) => idle.some(({ id }) => id === member.id || id === member.primaryId));
+  // The others may be down for lack of a dead node's vote, as of a witness, until they have forgotten it.
+  const onlyForgets = idle.length > 0 && idle.filter((member) => !answers(member)).length === leavers.length;
+  return members.filter((member) =>
+    (onlyForgets && !member.isServing) || idle.some(({ id }) => id === member.id || id === member.primaryId));
 }
 
 /** Chooses primaries for the replicas whose own are not among the nodes. */

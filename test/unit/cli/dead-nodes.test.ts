@@ -146,6 +146,15 @@ test.each([
   expect(await outcomeOf(cluster, words)).toMatch(outcome);
 });
 
+test('a dead voter is removed from a cluster that is down without it', async () => {
+  const cluster = [
+    { port: 7001, slots: '0-16383', info: ['cluster_state:fail'] },
+    { port: 7002, flags: 'master,witness,fail?', failure: 'Connection refused' },
+  ];
+  expect(await outcomeOf(cluster, 'remove 127.0.0.1:7002', [7001])).toBe('forget');
+  expect(await outcomeOf(cluster, 'rebalance', [7001])).toContain('says that the cluster is down');
+});
+
 test('add tells a member the address that it has lost', async () => {
   const [lost, found] = [membersOf([...well.slice(0, 4), { ...well[4]!, flags: 'slave,noaddr' }]), membersOf(well)];
   const fleet = fleetOf(60_000);
@@ -209,7 +218,8 @@ function membersOf(nodes: readonly SampleNode[]): Member[] {
   return nodes.map(({ failure, primaryPort, info: fields = [] }, at) => {
     const own = ['tessera_version:1', ...(primaryPort ? ['role:slave', 'master_link_status:up'] : []), ...fields];
     const info = parseInfo(failure === undefined ? own.join('\n') : '');
-    const state = { failure, view: failure ? [] : view, info, figures: figuresOf(info), isServing: !failure };
+    const isServing = !failure && info.get('cluster_state') !== 'fail';
+    const state = { failure, view: failure ? [] : view, info, figures: figuresOf(info), isServing };
     return { ...view[at]!, name: nameOf(view[at]!), problems: [], ...state };
   });
 }
