@@ -127,7 +127,7 @@ describe('unlinked values', () => {
       'JSON document': ['JSON.SET k $ {}', ...times(200, (i) => `JSON.SET k $.f${i} '["${padding.repeat(5)}"]'`)],
       'vector set': times(50, (i) => `VADD k VALUES 2 ${i} 1 e${i} EF 4 M 4 SETATTR '{"a":"${padding.repeat(20)}"}'`),
       'time series': [
-        'TS.CREATE k CHUNK_SIZE 1024 ENCODING UNCOMPRESSED',
+        'TS.CREATE k CHUNK_SIZE 128 ENCODING UNCOMPRESSED',
         ...times(5, (part) => `TS.MADD ${words(1000, (i) => `k ${part * 1000 + i + 1} 1`)}`),
       ],
       array: inParts('ARMSET k', (i) => `${i} ${padding}`),
@@ -159,8 +159,9 @@ describe('unlinked values', () => {
       const before = rig.usedBytes;
       await rig.send(lines);
       expect(before - rig.usedBytes).toBeLessThan(1000);
-      await rig.send(times(100, (i) => `SET {a}new${i} ${padding.repeat(10)}`));
-      expect(Math.abs(before - rig.usedBytes)).toBeLessThan(2 * unpaidBytesMax);
+      await rig.send(times(200, (i) => `SET {a}new${i} ${padding.repeat(10)}`));
+      expect(rig.usedBytes - before).toBeLessThan(2 * unpaidBytesMax);
+      expect(rig.keyspaces[1]!.unlinked.pendingCount).toBeGreaterThan(1);
     },
   );
 });
