@@ -22,12 +22,14 @@ function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: str
   });
 }
 
+/** The heap of a few seeds fits, so V8 need not collect it whole. */
+const playerOptions = [...nodeOptions, '--initial-old-space-size=1024'];
 let player: ChildProcess | undefined;
 afterAll(() => void player?.kill('SIGKILL'));
 
 /** Plays a seed, in which all has to hold. */
 async function play(wanted: Wanted): Promise<Played> {
-  if (player?.connected !== true) player = fork(new URL('seed-player.ts', import.meta.url), { execArgv: nodeOptions });
+  if (player?.connected !== true) player = fork(`${import.meta.dirname}/seed-player.ts`, { execArgv: playerOptions });
   const { promise, resolve, reject } = Promise.withResolvers<Played>();
   const onExit = (code: number | null): void => reject(new Error(`the simulator has ended with ${code}`));
   player.once('message', resolve).once('exit', onExit).send(wanted);

@@ -85,7 +85,7 @@ const sizesOf: Record<Topology, readonly (readonly [number, number])[]> = {
 export const features = {
   small: (plan) => plan.valueBytesMax <= 500 && plan.ballastCount <= 60 && plan.episodeCount === 1 && !plan.hasQueue
     && (plan.topology === 'cluster' || plan.nodeCount <= 3) && plan.timeoutMs <= 1000 && plan.doorChance === 0
-    && plan.features.length <= 4,
+    && plan.features.length <= 5,
   doors: (plan) => plan.doorChance > 0,
   subscribers: (plan) => plan.subscriberCount > 0,
   caches: (plan) => plan.cachingCount > 0,
