@@ -58,6 +58,10 @@ test.for<FaultCase>([
     /has ended: [^]*Elected as the primary/],
   ['nodes of a synchronous cluster of three are killed, or lose power',
     { topology: 'sync-cluster', faults: crashes, with: ['small'] }, restart],
+  ['a replica takes over from a primary that comes back empty',
+    { topology: 'sync-cluster', faults: ['empty restart'], with: ['small'] }, /mismatching sender ID[^]*election won/],
+  ...longOnly<FaultCase>(['nodes find each other at swapped addresses',
+    { topology: 'cluster', faults: ['swapped addresses'], with: ['small'] }, /Address updated for node/]),
   ...longOnly<FaultCase>(['nodes of a cluster of six are killed, or lose power',
     { topology: 'cluster', faults: crashes, with: ['small'] }, restart]),
 ])('%s', patience, async ([, wanted, effect]) => {
