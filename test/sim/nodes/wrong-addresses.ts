@@ -19,11 +19,13 @@ interface Probe {
 export function* restartEmpty({ world, pairs }: Scene): Task {
   if (world.archive !== undefined) return;
   const probe = yield* writeProbe(world, pairs, world.scheduler.pick(world.plan.groups));
-  const { primary } = probe.pair;
+  const { primary, replica } = probe.pair;
   kill(world, primary);
   primary.machine.disk.erase();
   if (!world.plan.isCluster) return yield* expectSavedAside(world, probe);
-  yield* expectTakeOver(world, probe);
+  // As with cluster-seeds, the empty node may join at once. Otherwise a replica waits for that before it asks for data.
+  const meeting = world.scheduler.chance(0.7) ? [primary.insist(['CLUSTER', 'MEET', replica!.machine.ip, port])] : [];
+  yield* world.all([expectTakeOver(world, probe), ...meeting]);
   return yield* takeIn(world, probe.pair);
 }
 
