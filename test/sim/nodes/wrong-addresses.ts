@@ -4,7 +4,7 @@ import { File } from '../platform/disk.ts';
 import { fail } from '../violation.ts';
 import { port } from './connection.ts';
 import type { Scene } from './faults.ts';
-import type { Node } from './node.ts';
+import { fieldsOf, type Node } from './node.ts';
 import { ownerOf, type Pair, slotOf } from './operator.ts';
 import type { Task, World } from './world.ts';
 import { mount, volumeOf } from './wrong-files.ts';
@@ -18,6 +18,7 @@ interface Probe {
 /** A primary comes back with an empty directory. With an archive it would fill itself. */
 export function* restartEmpty({ world, pairs }: Scene): Task {
   if (world.archive !== undefined) return;
+  if (world.plan.isCluster) yield* awaitVoters(world);
   const probe = yield* writeProbe(world, pairs, world.scheduler.pick(world.plan.groups));
   const { primary, replica } = probe.pair;
   kill(world, primary);
@@ -50,6 +51,16 @@ export function* swapAddresses({ world, pairs }: Scene): Task {
     ] as const) {
       if (yield* has(pair.replica!, key)) fail('equal copies', `${pair.replica!.name} has copied another replica set`);
     }
+  }
+}
+
+/** A new witness does not vote at once, and nobody is elected without it. */
+function* awaitVoters(world: World): Task {
+  for (const node of world.plan.witnessCount > 0 ? world.nodes : []) {
+    yield* world.until('convergence', function* () {
+      const count = Number(fieldsOf(yield* node.ask(['CLUSTER', 'INFO']))['cluster_voters']);
+      return count >= 3 ? undefined : `${node.name} counts ${count} voters`;
+    });
   }
 }
 
