@@ -13,6 +13,8 @@ export interface NodeLine {
   readonly flags: readonly string[];
   readonly primaryId: string | undefined;
   readonly epoch: number;
+  /** Whether the node that answers has a link to it on the bus. */
+  readonly isLinked: boolean;
   readonly slots: readonly SlotRange[];
   /** Slots that are being moved to or from the node. Only the line of the node that answers has them. */
   readonly open: readonly { readonly slot: number; readonly direction: 'to' | 'from'; readonly nodeId: string }[];
@@ -38,9 +40,9 @@ export function isMyself({ flags }: NodeLine): boolean {
   return flags.includes('myself');
 }
 
-function nodeLineOf({ id, ip, port, busPort, flags, primaryId, epoch, ranges, openSlots }: Member): NodeLine {
+function nodeLineOf({ id, ip, port, busPort, flags, primaryId, epoch, isLinked, ranges, openSlots }: Member): NodeLine {
   return {
-    id, host: ip, port, busPort, flags, primaryId: primaryId || undefined, epoch: Number(epoch),
+    id, host: ip, port, busPort, flags, primaryId: primaryId || undefined, epoch: Number(epoch), isLinked,
     slots: ranges.map(([start, end]) => ({ start, end })),
     open: openSlots.map(({ slot, sourceId, targetId }) =>
       sourceId === id ? { slot, direction: 'to', nodeId: targetId } : { slot, direction: 'from', nodeId: sourceId }),

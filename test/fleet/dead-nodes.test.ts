@@ -11,7 +11,7 @@ import { isLong } from '../support/long-run.ts';
 import { commandOf, newestOf } from '../support/redis-binary.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { fill, form, missing, Node, refusal, succeeds } from './support.ts';
+import { fill, form, missing, Node, operate, refusal, succeeds } from './support.ts';
 
 const others = isLong ? [commandOf('8.6.3'), newestOf('valkey')?.command] : [];
 const programs = ['Tessera', ...others.filter((command) => command !== undefined)];
@@ -29,11 +29,6 @@ test.each(programs)('a cluster of %s is repaired after each kind of loss', async
   const [idOfA, idOfC] = [(await a.line()).id.slice(0, 8), (await c.line()).id.slice(0, 8)];
   const server = { name: b.name, address: { host: b.host, port: b.port }, access: {}, db: undefined };
   const problems = async (): Promise<string> => viewCluster(await collectCluster([server])).problems.join('\n');
-  const untilReplaced = (id: string): Promise<unknown> =>
-    until('all know that the node is replaced', async () => {
-      const lines = [...(await b.lines()), ...(await heir.lines())].filter((line) => line.id.startsWith(id));
-      return lines.every(({ flags }) => flags.includes('noaddr'));
-    });
   const keys = await fill(a, 'key', 300);
   await until('the replica has all keys', async () => (await heir.call('DBSIZE')) === (await a.call('DBSIZE')));
 
@@ -41,12 +36,10 @@ test.each(programs)('a cluster of %s is repaired after each kind of loss', async
   await a.end();
   if ((await heir.info('role')) === 'slave') await heir.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
   const newA = await start(a);
-  await untilReplaced(idOfA);
-  expect(await problems()).toMatch(new RegExp(`${idOfA} .*another node has taken its address`));
+  expect(await problems()).toContain('another node');
   expect(await succeeds('backup', [`${newA.name},${b.name}`, makeTempDir('backup')])).toContain('Saved 300 keys');
-  expect(await refusal('remove', [b.name, newA.name])).toContain(`by its id (${idOfA})`);
-  await succeeds('add', [b.name, '--replica', newA.name, '--of', b.name]);
   await succeeds('remove', [b.name, idOfA]);
+  await succeeds('add', [b.name, '--replica', newA.name, '--of', b.name]);
   expect([await problems(), await missing(b, keys)]).toEqual(['', []]);
 
   // An empty node gets the address of a primary without a replica.
@@ -54,15 +47,12 @@ test.each(programs)('a cluster of %s is repaired after each kind of loss', async
   await c.end();
   const newC = await start(c);
   const path = join(makeTempDir('backup'), 'new');
-  for (const isKnown of [false, true]) {
-    if (isKnown) await untilReplaced(idOfC);
-    expect(await problems()).toContain('another node');
-    expect(await refusal('backup', [b.name, path])).toContain(`remove ${idOfC} with --lose-keys`);
-    await expect(Side.open(server, { patienceMs: 0 })).rejects.toThrow('another node');
-  }
+  expect(await problems()).toContain('another node');
+  expect(await refusal('backup', [b.name, path])).toContain(`remove ${idOfC} with --lose-keys`);
+  await expect(Side.open(server, { patienceMs: 0 })).rejects.toThrow('another node');
   expect(await refusal('backup', [newC.name, path])).toContain('is in no cluster');
   expect(existsSync(path)).toBe(false);
-  await succeeds('remove', [b.name, idOfC, '--lose-keys']);
+  await giveUp([b.name, idOfC]);
   await succeeds('add', [b.name, newC.name]);
   expect([await problems(), (await missing(b, keys)).length]).toEqual(['', lostCount]);
 
@@ -77,16 +67,22 @@ test('a synchronous cluster of a directory starts although a node has lost its f
   const [dir, port] = [newRoot(), await claimPortRow(2)];
   const create = ['create', '--dir', dir, '--nodes', '2', '--shards', '1', '--base-port', String(port)];
   expect(await tessera([...create, '--', '--sync-replication', 'yes'])).toMatchObject({ code: 0 });
-  const [lost, kept] = [port, port + 1].map((each) => ({ address: { host: '127.0.0.1', port: each }, access: {} }));
-  const { id } = viewCluster(await collectCluster([lost!])).nodes[0]!;
+  const lost = { address: { host: '127.0.0.1', port }, access: {} };
+  const { id } = viewCluster(await collectCluster([lost])).nodes[0]!;
   await tessera(['stop', '--dir', dir]);
   const own = join(dir, String(port));
   for (const name of readdirSync(own)) if (name !== 'node.conf') rmSync(join(own, name), { recursive: true });
   expect(await tessera(['start', '--dir', dir])).toMatchObject({ code: 0, output: expect.stringContaining('WARNING') });
-  await until('the node counts as replaced', async () =>
-    (await collectCluster([kept!])).lines.some(({ flags }) => flags.includes('noaddr')),
-  );
-  await succeeds('remove', ['--dir', dir, id, '--lose-keys']);
+  await giveUp(['--dir', dir, id]);
   await succeeds('add', ['--dir', dir, `127.0.0.1:${port}`]);
   expect(await tessera(['status', '--dir', dir])).toMatchObject({ code: 0 });
 });
+
+/** Removes a node with its keys, once the others have noticed that it is gone. */
+async function giveUp(words: readonly string[]): Promise<void> {
+  const run = await until('no node reaches it', async () => {
+    const attempt = await operate('remove', [...words, '--lose-keys']);
+    return !attempt.errors.includes('still reaches') && attempt;
+  });
+  expect(run).toMatchObject({ isOk: true, errors: '' });
+}

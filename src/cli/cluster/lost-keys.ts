@@ -55,10 +55,11 @@ export function planLoss(fleet: Fleet, members: readonly Member[], stays: (node:
 
 /** A node may be out of this machine's reach only, or have a replica with its keys. */
 function refuseNeedlessLoss(others: readonly Member[], { id, name }: Member): void {
-  const isReached = (line: NodeLine): boolean => line.id === id && !isDoubted(line);
+  // Valkey nodes may keep telling each other the address of a replaced node, which then gets no flag.
+  const isReached = (line: NodeLine): boolean => line.id === id && line.isLinked && !isDoubted(line);
   const dissenter = others.find(({ view }) => view.some(isReached));
   if (dissenter !== undefined) {
-    throw new CommandError(`${dissenter.name} does not count ${name} as failed yet: try again when it does`);
+    throw new CommandError(`${dissenter.name} still reaches ${name}, whose keys may not be lost`);
   }
   const replica = others.find(({ primaryId }) => primaryId === id);
   if (replica !== undefined) {

@@ -103,7 +103,7 @@ describe.each(Object.keys(roles) as (keyof typeof roles)[])('%s', (role) => {
     for (const [name, line] of Object.entries(commands) as [keyof typeof commands, string][]) {
       const words = line.replace('DEAD', idOf(deadPort)).replace('ADDRESS', `127.0.0.1:${deadPort}`);
       const isTooEarly = name === 'remove it with its keys' && role.startsWith('a primary') && flags === '';
-      const expected = isTooEarly ? /does not count \S+ as failed yet/ : outcomes[role][name];
+      const expected = isTooEarly ? /still reaches/ : outcomes[role][name];
       const outcome = expect.stringMatching(typeof expected === 'string' ? `^${expected}$` : expected);
       // Of these seeds only the last is a member that answers.
       expect([name, await outcomeOf(cluster, words, [deadPort, 7009, 7005])]).toEqual([name, outcome]);
@@ -144,6 +144,11 @@ test.each([
   const changes: Record<number, object> = { 7001: { info }, 7004: { failure: 'Connection refused', ...replica } };
   const cluster = well.map((node) => ({ ...node, ...changes[node.port] }));
   expect(await outcomeOf(cluster, words)).toMatch(outcome);
+});
+
+test('remove asks for the id of a member whose address an empty node has', async () => {
+  const cluster = [...well, { port: 7006, flags: 'master,noaddr', failure: noAddress }];
+  expect(await outcomeOf(cluster, 'remove 127.0.0.1:7009')).toContain('by its id (70067006)');
 });
 
 test('a dead voter is removed from a cluster that is down without it', async () => {

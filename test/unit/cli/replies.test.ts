@@ -16,9 +16,12 @@ describe('CLUSTER NODES', () => {
       {
         id: a, host: '127.0.0.1', port: 7000, busPort: 17_000, flags: ['myself', 'master'], primaryId: undefined, epoch: 3, slots: [{ start: 0, end: 5460 }, { start: 7000, end: 7000 }],
         open: [{ slot: 100, direction: 'to', nodeId: b }, { slot: 101, direction: 'from', nodeId: b }],
+        isLinked: true,
       },
-      { id: b, host: '::1', port: 7001, busPort: 17_001, flags: ['slave', 'fail'], primaryId: a, epoch: 3, slots: [], open: [] },
-      { id: b, host: '', port: 0, busPort: 0, flags: ['handshake'], primaryId: undefined, epoch: 0, slots: [], open: [] },
+      { id: b, host: '::1', port: 7001, busPort: 17_001, flags: ['slave', 'fail'], primaryId: a, epoch: 3, slots: [], open: [],
+        isLinked: false },
+      { id: b, host: '', port: 0, busPort: 0, flags: ['handshake'], primaryId: undefined, epoch: 0, slots: [], open: [],
+        isLinked: false },
     ]);
   });
 });
