@@ -124,13 +124,8 @@ export const clusterCommands: readonly Command[] = [
       while it is down.`,
     arguments: {
       NODE: text('NODE', 'a node to remove, as HOST:PORT or the beginning of its id').repeated().required(),
-      'lose-keys': flag('also remove a primary that has failed and has no replica: another one gets its slots, empty'),
     },
-    task: ({ NODE, 'lose-keys': losesKeys }, nameOf) => ({
-      action: 'remove',
-      names: NODE.map(nameOf),
-      ...(losesKeys ? { losesKeys } : {}),
-    }),
+    task: ({ NODE }, nameOf) => ({ action: 'remove', names: NODE.map(nameOf) }),
   }),
   fleetCommand('rebalance', {
     summary: 'moves slots until the primaries are even',

@@ -61,7 +61,7 @@ describe('REPLICATE and FAILOVER', () => {
     expect(await client.call('CLUSTER', 'REPLICATE', other)).toBe('+OK\r\n');
     expect(client.node!.myself.primaryId).toBe(other);
     expect(await client.call('CLUSTER', 'FAILOVER', 'TAKEOVER')).toBe('+OK\r\n');
-    expect(followed).toEqual([{ ip: '10.0.0.2', port: 7002, overTls: false }, 'nobody']);
+    expect(followed).toEqual([{ nodeId: other, ip: '10.0.0.2', port: 7002, overTls: false }, 'nobody']);
   });
 
   test("a primary's request for a successor that is refused is logged, and is no error in the stream", async () => {

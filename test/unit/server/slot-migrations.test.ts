@@ -15,7 +15,7 @@ afterEach(() => { vi.useRealTimers(); });
 
 /** A server that keeps no record of migrations that are over. */
 const server = {
-  pool: { control: { slotMarks: new Uint8Array(16384) } },
+  pool: { control: { slotMarks: new Uint8Array(16384) }, feedReaders: new Set() },
   clock: { now: () => Date.now() },
   config: { values: { ...defaultValues(), 'cluster-slot-migration-log-max-len': 0 } },
   persistence: { snapshots: { withdraw: () => undefined } },
@@ -50,10 +50,11 @@ it('sets no timer any more once they are stopped', () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-/** Starts a node that says OK to everything. Calls `onRequest` for what it is sent. */
+/** Starts a node that tells its id, and says OK to everything else. Calls `onRequest` for what it is sent. */
 async function agreeableNode(onRequest: (text: string) => void): Promise<{ port: number; close: () => void }> {
   const node = createServer((socket) => {
     socket.on('data', (bytes) => {
+      if (bytes.includes('MYID')) return void socket.write(`$40\r\n${other}\r\n`);
       onRequest(String(bytes));
       socket.write('+OK\r\n');
     });
