@@ -5,13 +5,15 @@ import { expect, test } from 'vitest';
 import { viewCluster } from '../../src/cli/cluster/cluster-view.ts';
 import { collectCluster } from '../../src/cli/cluster/collect-cluster.ts';
 import { Side } from '../../src/cli/move/side.ts';
+import { parseNodeLines } from '../../src/cli/replies.ts';
 import { newRoot, tessera } from '../support/cluster-command.ts';
 import { claimPortRow } from '../support/free-port.ts';
 import { isLong } from '../support/long-run.ts';
 import { commandOf, newestOf } from '../support/redis-binary.ts';
+import { RespClient } from '../support/resp-client.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { fill, form, missing, Node, operate, refusal, succeeds } from './support.ts';
+import { fill, form, missing, Node, refusal, succeeds } from './support.ts';
 
 const others = isLong ? [commandOf('8.6.3'), newestOf('valkey')?.command] : [];
 const programs = ['Tessera', ...others.filter((command) => command !== undefined)];
@@ -26,7 +28,7 @@ test.each(programs)('a cluster of %s is repaired after each kind of loss', async
     });
   const [a, b, c, heir] = await Promise.all([start(), start(), start(), start()]);
   await form([a, b, c, heir], 3);
-  const [idOfA, idOfC] = [(await a.line()).id.slice(0, 8), (await c.line()).id.slice(0, 8)];
+  const [idOfA, idOfC] = [(await a.line()).id.slice(0, 8), (await c.line()).id];
   const server = { name: b.name, address: { host: b.host, port: b.port }, access: {}, db: undefined };
   const problems = async (): Promise<string> => viewCluster(await collectCluster([server])).problems.join('\n');
   const keys = await fill(a, 'key', 300);
@@ -48,11 +50,11 @@ test.each(programs)('a cluster of %s is repaired after each kind of loss', async
   const newC = await start(c);
   const path = join(makeTempDir('backup'), 'new');
   expect(await problems()).toContain('another node');
-  expect(await refusal('backup', [b.name, path])).toContain(`remove ${idOfC} with --lose-keys`);
+  expect(await refusal('backup', [b.name, path])).toContain(`CLUSTER FORGET ${idOfC}`);
   await expect(Side.open(server, { patienceMs: 0 })).rejects.toThrow('another node');
   expect(await refusal('backup', [newC.name, path])).toContain('is in no cluster');
   expect(existsSync(path)).toBe(false);
-  await giveUp([b.name, idOfC]);
+  await giveUp(idOfC, [b.port, heir.port, newA.port]);
   await succeeds('add', [b.name, newC.name]);
   expect([await problems(), (await missing(b, keys)).length]).toEqual(['', lostCount]);
 
@@ -73,16 +75,22 @@ test('a synchronous cluster of a directory starts although a node has lost its f
   const own = join(dir, String(port));
   for (const name of readdirSync(own)) if (name !== 'node.conf') rmSync(join(own, name), { recursive: true });
   expect(await tessera(['start', '--dir', dir])).toMatchObject({ code: 0, output: expect.stringContaining('WARNING') });
-  await giveUp(['--dir', dir, id]);
+  await giveUp(id, [port + 1]);
   await succeeds('add', ['--dir', dir, `127.0.0.1:${port}`]);
   expect(await tessera(['status', '--dir', dir])).toMatchObject({ code: 0 });
 });
 
-/** Removes a node with its keys, once the others have noticed that it is gone. */
-async function giveUp(words: readonly string[]): Promise<void> {
-  const run = await until('no node reaches it', async () => {
-    const attempt = await operate('remove', [...words, '--lose-keys']);
-    return !attempt.errors.includes('still reaches') && attempt;
-  });
-  expect(run).toMatchObject({ isOk: true, errors: '' });
+/** Gives up the keys of a primary as the refusals advise. The node on the first port gets its slots. */
+async function giveUp(id: string, ports: readonly number[]): Promise<void> {
+  const clients = await Promise.all(ports.map((port) => RespClient.connect({ host: '127.0.0.1', port })));
+  const { slots } = parseNodeLines(String(await clients[0]!.call('CLUSTER', 'NODES'))).find((line) => line.id === id)!;
+  for (const client of clients) expect(await client.call('CLUSTER', 'FORGET', id)).toBe('OK');
+  const bounds = slots.flatMap(({ start, end }) => [start, end]);
+  expect(await clients[0]!.call('CLUSTER', 'ADDSLOTSRANGE', ...bounds)).toBe('OK');
+  for (const client of clients) {
+    await until('all slots are served', async () =>
+      String(await client.call('CLUSTER', 'INFO')).includes('slots_ok:16384'),
+    );
+    client.close();
+  }
 }

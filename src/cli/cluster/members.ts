@@ -123,7 +123,8 @@ export function refuseSilentOwner(members: readonly Member[], nodes = members): 
   if (silent === undefined) return;
   const replica = members.find((member) => member.primaryId === silent.id && answers(member));
   const advice = replica === undefined
-    ? `start it or a replica, or else remove ${silent.id.slice(0, 8)} with --lose-keys`
+    ? `start it or a replica, or else give its keys up: send CLUSTER FORGET ${silent.id} to all other nodes, ` +
+      'and then CLUSTER ADDSLOTSRANGE with its slots to a primary'
     : `start it, or let one of its replicas take over, if need be with CLUSTER FAILOVER FORCE on ${replica.name}`;
   throw new CommandError(`${silent.name} has slots and does not answer (${silent.failure}): ${advice}`);
 }

@@ -64,7 +64,7 @@ export function refuseOpenSlots(members: readonly Member[]): void {
 }
 
 /** Returns the marks of open slots. Those with the direction `to` are on the source. */
-export function marksOf(members: readonly Member[]): Mark[] {
+function marksOf(members: readonly Member[]): Mark[] {
   return members.filter(isPrimary).flatMap((member) => member.open.map(({ slot, direction, nodeId }) => {
     const other = leaderOf(members, nodeId, member, slot);
     return { slot, direction, ...(direction === 'to' ? { from: member, to: other } : { from: other, to: member }) };
@@ -84,7 +84,8 @@ export async function planClosing(fleet: Fleet, members: readonly Member[]): Pro
     const unclear = new CommandError(`slot ${slot} is open, and it is not clear where its keys belong: "redis-cli --cluster fix" can close it`);
     if (from === undefined || to === undefined || ofSlot.some((mark) => mark.from !== from || mark.to !== to)) throw unclear;
     if (!answers(to)) {
-      const advice = `start it, or else remove ${to.id.slice(0, 8)} with --lose-keys`;
+      const command = `CLUSTER SETSLOT ${slot} STABLE`;
+      const advice = `start it, or else give up the keys that have moved: send ${command} to ${from.name}`;
       throw new CommandError(`slot ${slot} was moving to ${to.name}, which does not answer (${to.failure}): ${advice}`);
     }
     const pair = { from, to, members };

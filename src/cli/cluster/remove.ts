@@ -12,13 +12,12 @@ import type { Assignment } from './assign-replicas.ts';
 import type { RemoveTask } from './requests.ts';
 import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
-import { planLoss } from './lost-keys.ts';
 import {
   answers, findNamed, hasSlots, isInNoCluster, isPrimary, isReplica, refuseSilentOwner, silenceText,
 } from './members.ts';
 import type { Member, Peer } from './members.ts';
 import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } from './move-slots.ts';
-import type { Plan, Result, Step } from './report.ts';
+import type { Plan, Step } from './report.ts';
 import { measureSizes, noiseBytes } from './slot-weights.ts';
 
 /** A node that leaves. One that is down, or that the first node has forgotten, is known by id and address only. */
@@ -28,21 +27,11 @@ type Leaver = Peer & { readonly name: string; readonly isReachable: boolean };
 const primaryCountForMajority = 3;
 const tolerance = 0.02;
 
-export async function planRemove(fleet: Fleet, { names, losesKeys }: RemoveTask, isDryRun: boolean): Promise<Plan> {
+export async function planRemove(fleet: Fleet, { names }: RemoveTask, isDryRun: boolean): Promise<Plan> {
   const leavers = await findLeavers(fleet, names);
   const stays = ({ id }: Peer): boolean => !leavers.some((leaver) => leaver.id === id);
   const before = await fleet.look();
   refuseRemainder(before, stays);
-  const loss = losesKeys === true ? planLoss(fleet, before, stays) : undefined;
-  if (loss !== undefined) {
-    const run = async (): Promise<Result> => {
-      await loss.run();
-      await forget(fleet, leavers, before.filter(stays));
-      const checked = await fleet.check((seen) => findRemembering(seen, stays));
-      return { text: `Removed ${plural(leavers.length, 'node')}, and gave up the keys there. ${checked}`, slots: 0 };
-    };
-    return { steps: [...loss.steps, ...leavers.map(forgetStep)], run };
-  }
   const members = await finishEarlierMoves(fleet, isDryRun, unsettledByRemoval(before, leavers));
   refuseRemainder(members, stays);
   const primaries = members.filter((member) => stays(member) && isPrimary(member));

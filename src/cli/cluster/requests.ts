@@ -40,7 +40,7 @@ export type AddTask = {
   replicas: readonly HostPort[];
   primaryName: string | undefined;
 };
-export type RemoveTask = { action: 'remove'; names: readonly string[]; losesKeys?: boolean };
+export type RemoveTask = { action: 'remove'; names: readonly string[] };
 export type RebalanceTask = { action: 'rebalance'; measure: Measure; tolerance: number; sampleMs: number };
 export type RestartTask = {
   action: 'restart';

@@ -49,7 +49,6 @@ const commands = {
   'add a replica': 'add --replica 127.0.0.1:7009',
   'add it': 'add ADDRESS',
   'remove it': 'remove DEAD',
-  'remove it with its keys': 'remove DEAD --lose-keys',
   'remove another': 'remove 127.0.0.1:7002',
   'remove it and another': 'remove DEAD 127.0.0.1:7002',
   rebalance: 'rebalance --by slots',
@@ -65,11 +64,11 @@ const unreachable = /^127.0.0.1:700\d: Connection refused$/;
 const allHaveToAnswer = /All nodes have to answer before one is stopped/;
 const wouldBringBack = /would bring removed nodes back: start it, or remove it too$/;
 const failOver = /has slots and does not answer .* CLUSTER FAILOVER FORCE on 127.0.0.1:7004$/;
-const loseKeys = /has slots and does not answer .* remove 70037003 with --lose-keys$/;
+const giveUp = /has slots and does not answer .* send CLUSTER FORGET (7003){10} to all other nodes/;
 
-function refusingAll(refusal: RegExp, own: Outcome): Record<keyof typeof commands, Outcome> {
+function refusingAll(refusal: RegExp): Record<keyof typeof commands, Outcome> {
   const all = Object.fromEntries(Object.keys(commands).map((name) => [name, refusal]));
-  return { ...all, 'add it': unreachable, 'remove it with its keys': own, restart: allHaveToAnswer } as never;
+  return { ...all, 'add it': unreachable, restart: allHaveToAnswer } as never;
 }
 
 const withoutSlots = {
@@ -77,7 +76,6 @@ const withoutSlots = {
   'add a replica': 'join replicate',
   'add it': unreachable,
   'remove it': 'forget',
-  'remove it with its keys': 'forget',
   'remove another': wouldBringBack,
   restart: allHaveToAnswer,
   backup: 'save',
@@ -85,8 +83,8 @@ const withoutSlots = {
 };
 
 const outcomes: Record<keyof typeof roles, Record<keyof typeof commands, Outcome>> = {
-  'a primary with a replica': refusingAll(failOver, /has a replica with its keys/),
-  'a primary without a replica': refusingAll(loseKeys, 'claim forget'),
+  'a primary with a replica': refusingAll(failOver),
+  'a primary without a replica': refusingAll(giveUp),
   'a former primary': { ...withoutSlots, 'remove it and another': 'move replicate forget', rebalance: 'move' },
   'a replica': {
     ...withoutSlots,
@@ -102,8 +100,7 @@ describe.each(Object.keys(roles) as (keyof typeof roles)[])('%s', (role) => {
     const cluster = nodes.map((node: SampleNode) => (node.port === deadPort ? dead(node) : node));
     for (const [name, line] of Object.entries(commands) as [keyof typeof commands, string][]) {
       const words = line.replace('DEAD', idOf(deadPort)).replace('ADDRESS', `127.0.0.1:${deadPort}`);
-      const isTooEarly = name === 'remove it with its keys' && role.startsWith('a primary') && flags === '';
-      const expected = isTooEarly ? /still reaches/ : outcomes[role][name];
+      const expected = outcomes[role][name];
       const outcome = expect.stringMatching(typeof expected === 'string' ? `^${expected}$` : expected);
       // Of these seeds only the last is a member that answers.
       expect([name, await outcomeOf(cluster, words, [deadPort, 7009, 7005])]).toEqual([name, outcome]);
@@ -124,16 +121,15 @@ describe('an open slot', () => {
 
   test.each([
     ['rebalance', /^slot 1 was moving to 127.0.0.1:7003, which does not answer/],
-    ['remove 127.0.0.1:7003', /remove 70037003 with --lose-keys$/],
+    ['remove 127.0.0.1:7003', /send CLUSTER SETSLOT 1 STABLE to 127.0.0.1:7001$/],
     ['remove 127.0.0.1:7002', wouldBringBack],
-    ['remove 127.0.0.1:7003 --lose-keys', /^keep forget$/],
   ])('whose target is dead: %s', async (words, outcome) => {
     expect(await outcomeOf(opened, words, [7001])).toMatch(outcome);
   });
 
   test('is left open while a primary with slots is dead', async () => {
     const cluster = [{ port: 7001, slots: `0-8190 [0->-${idOf(7002)}]` }, opened[1]!, { ...opened[2]!, slots: '8191' }];
-    expect(await outcomeOf(cluster, 'rebalance', [7001])).toMatch(loseKeys);
+    expect(await outcomeOf(cluster, 'rebalance', [7001])).toMatch(giveUp);
   });
 });
 
