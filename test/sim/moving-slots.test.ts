@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ImportTask } from '../../src/cluster/migration/import-task.ts';
 import { maxEpoch } from '../../src/cluster/state.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { MovingNode } from './moving-node.ts';
 import { playMoves } from './moving-slots.ts';
 import type { NodeClass } from './world.ts';
@@ -26,7 +26,7 @@ class IgnoresAbsentReplicas extends MovingNode {
 }
 
 describe('slots that move while replicas take places, nodes crash and networks break', () => {
-  const playedCount = sized(10, seedCount);
+  const playedCount = sized(4, seedCount);
 
   test(`have one owner with their keys afterwards, for ${playedCount} seeds`, () => {
     let movedCount = 0;
@@ -40,7 +40,7 @@ describe('slots that move while replicas take places, nodes crash and networks b
     }).toThrow('one owner');
   }, 300_000);
 
-  test('would be seen to lose their keys if a node did not wait for a replica that is cut off', () => {
+  test.runIf(isLong)('would be seen to lose their keys if a node did not wait for a replica that is cut off', () => {
     expect(() => {
       for (let seed = 1; seed <= seedCount; seed++) played(seed, IgnoresAbsentReplicas);
     }).toThrow('does not have their keys');

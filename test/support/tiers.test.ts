@@ -3,7 +3,7 @@ import { divide, merge } from './cpu-times.ts';
 import { filesOf, hasTwoSizes, isRunIn, mainPaths, quickPatterns } from './tiers.ts';
 
 test('the tiers name only files that exist', () => {
-  expect([...quickPatterns, ...Object.values(mainPaths)].filter((name) => filesOf(name).length === 0)).toEqual([]);
+  expect([...quickPatterns, ...mainPaths].filter((name) => filesOf(name).length === 0)).toEqual([]);
 });
 
 test.each([

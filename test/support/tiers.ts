@@ -10,23 +10,14 @@ import { dirname, join } from 'node:path';
 
 export type Tier = 'quick' | 'system' | 'timing';
 
-/** One file for each feature's main path on a real server. */
-export const mainPaths: Readonly<Record<string, string>> = {
-  "README's transcript: a group, its failover, the archive": 'docs/readme',
-  'users and ACL': 'e2e/access/access',
-  'blocking commands': 'e2e/blocking/waiting-clients',
-  'commands over several shards': 'e2e/order/several-keys',
-  'messages, with ioredis': 'e2e/messages/ioredis-messages',
-  'client-side caching': 'e2e/messages/tracking',
-  'the AOF': 'e2e/persistence/effects-once',
-  scripts: 'e2e/scripts/script-flags',
-  'INFO and CONFIG': 'e2e/server/server-node',
-  'HTTP and metrics': 'e2e/http/requests',
-  'the tessera command': 'e2e/cli/status',
-  replication: 'replication/writable-replica',
-  clusters: 'cluster/cluster-scan',
-  'the testing library': 'application/sessions',
-};
+/** The files with each feature's main path on a real server. */
+export const mainPaths: readonly string[] = [
+  'docs/readme',
+  'e2e/main-paths',
+  'e2e/messages/ioredis-messages',
+  'e2e/cli/status',
+  'application/sessions',
+];
 
 /** Unit tests, the simulators, stored formats and recorded answers are quick, though some of them start a process. */
 export const quickPatterns: readonly string[] = [
@@ -39,7 +30,7 @@ export const quickPatterns: readonly string[] = [
 
 const root = join(import.meta.dirname, '../..');
 export const filesOf = (pattern: string): string[] => globSync(`test/${pattern}.test.ts`, { cwd: root });
-const named = new Set([...quickPatterns, ...Object.values(mainPaths)].flatMap(filesOf));
+const named = new Set([...quickPatterns, ...mainPaths].flatMap(filesOf));
 const startsProcesses = /^(node:child_process|test\/support\/server\.ts|src\/testing\/.*)$/;
 /** These only ask for a program's version, or have OpenSSL make certificates. */
 const harmless = /^test\/support\/(redis-binary|certificates)\.ts$/;

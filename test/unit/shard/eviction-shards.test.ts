@@ -46,15 +46,11 @@ function hitRate([policy, spread, limit]: Case, shards: number): number {
   return hits / useCount;
 }
 
-const usual: Case[] = [
-  ['allkeys-lru', 'a hot hash tag', 'maxmemory'],
-  ['volatile-lfu', 'a few large keys', 'database-maxmemory'],
-  ['allkeys-random', 'a cold hash tag', 'maxmemory'],
-];
+const usual: Case = ['allkeys-lru', 'a hot hash tag', 'maxmemory'];
 const all = evictionPolicies.slice(1).flatMap(({ name }, i) =>
   Object.keys(spreads).map((spread, j) => [name, spread, (i + j) % 2 === 0 ? 'maxmemory' : 'database-maxmemory'] as Case));
 
-it.each(isLong ? all : usual)('%s with %s under %s has the hit rate of one shard', (...each) => {
+it.each(isLong ? all : [usual])('%s with %s under %s has the hit rate of one shard', (...each) => {
   const [many, one] = [hitRate(each, 16), hitRate(each, 1)];
   expect(many).toBeGreaterThan(one - 0.01);
 });
