@@ -120,8 +120,9 @@ describe('a server with files', () => {
 
   test('writes an audit log', async () => {
     await client.call('DEL', 'audited');
-    const lines = () => readFileSync(join(server.dir, 'audit.log'), 'utf8').split('\n');
-    expect(await until('it has the line', () => lines().find((line) => line.includes('audited')))).toMatch(/\bdel\b/i);
+    const path = join(server.dir, 'audit.log');
+    const [line] = await until('it has the line', () => /.*audited.*/.exec(readFileSync(path, 'utf8')));
+    expect(line).toMatch(/\bdel\b/i);
   });
 
   test('gives a replica all keys', async () => {
