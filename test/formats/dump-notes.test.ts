@@ -1,0 +1,49 @@
+/** `tessera.snapshot` and `tessera.written` are read as they were meant, whatever the times of the files are. */
+import { appendFileSync, cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { Logger } from '../../src/base/logger.ts';
+import { notedVerdict, notedWrittenMs } from '../../src/server/persistence/dump-age.ts';
+import { reportIgnoredDump } from '../../src/server/persistence/ignored-dump.ts';
+import { reportIgnoredLogs } from '../../src/server/persistence/unloaded-files.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+
+function copyOf(folder: string) {
+  const dir = makeTempDir('notes');
+  cpSync(join(import.meta.dirname, 'dump-notes'), dir, { recursive: true });
+  const [root, dumpPath] = [join(dir, folder), join(dir, 'dump.rdb')];
+  const logPath = join(root, 'appendonly.aof.1.incr.aof');
+  const warnings: string[] = [];
+  const logger = { notice() {}, warning: (text: string) => warnings.push(text) } as unknown as Logger;
+  const warningsOf = async (report: () => Promise<unknown>): Promise<string> => {
+    await report();
+    return warnings.splice(0).join('\n');
+  };
+  return {
+    root,
+    dumpPath,
+    logPath,
+    startWithAof: () => warningsOf(() => reportIgnoredDump(logger, dumpPath, root, [logPath])),
+    startWithoutAof: () =>
+      warningsOf(() => reportIgnoredLogs(logger, { root, dumpPath, appendFilename: 'appendonly.aof' })),
+  };
+}
+
+test.each([
+  ['covered', /^$/],
+  ['newer', /dump\.rdb is newer than the append only files/],
+])('the notes of a snapshot that is %s', async (verdict, warning) => {
+  const { root, dumpPath, logPath, startWithAof, startWithoutAof } = copyOf(verdict);
+  for (const path of [logPath, join(root, 'tessera.layout')]) writeFileSync(path, 'not read');
+  expect([notedVerdict(root, dumpPath), notedWrittenMs(root)]).toEqual([verdict, 1_700_086_400_000]);
+  expect(await startWithAof()).toMatch(warning);
+  expect(await startWithoutAof()).toContain('were in use at 2023-11-15T22:13:20.000Z');
+});
+
+test('the note beside the files of Redis holds until they grow', async () => {
+  const { root, logPath, startWithoutAof } = copyOf('redis');
+  expect(await startWithoutAof()).toBe('');
+  expect(notedWrittenMs(root, 'redis/appendonly.aof.1.incr.aof 27\n')).toBe(1_699_913_600_000);
+  appendFileSync(logPath, '*1\r\n$8\r\nFLUSHALL\r\n');
+  expect(await startWithoutAof()).toContain('are NOT loaded');
+});
