@@ -64,14 +64,14 @@ async function imitate(statusOf: (name: string) => Status | string): Promise<{ n
   return { name, executed };
 }
 
-describe('a call to another member', () => {
-  async function callOf(statusOf: (name: string) => Status | string) {
-    const { name, executed } = await imitate(statusOf);
-    const parts: Partial<MemberParts> = { name: me, run: 'own', list: [me, name], kept: keptOf(name) };
-    const calls = new MemberCalls({ config } as Host, me, new Member(parts as MemberParts));
-    return { result: await calls.call(name, ['SCRIPT', 'FLUSH'], hourMs), executed };
-  }
+async function callOf(statusOf: (name: string) => Status | string) {
+  const { name, executed } = await imitate(statusOf);
+  const parts: Partial<MemberParts> = { name: me, run: 'own', list: [me, name], kept: keptOf(name) };
+  const calls = new MemberCalls({ config } as Host, me, new Member(parts as MemberParts));
+  return { result: await calls.call(name, ['SCRIPT', 'FLUSH'], hourMs), executed };
+}
 
+describe('a call to another member', () => {
   test('is executed by the member that is meant', async () => {
     expect(await callOf(primaryStatus)).toEqual({ result: Buffer.from(':1\r\n'), executed: ['SCRIPT FLUSH'] });
   });
@@ -90,19 +90,19 @@ describe('a call to another member', () => {
   });
 });
 
-describe('a member that loads its data', () => {
-  /** Resolves with the route that the doors get after the first round of questions. */
-  function firstRoute(primary: string, others: readonly string[]): Promise<GroupRoute> {
-    return new Promise((resolve, onFault) => {
-      const doors = { each: (_: string, route: GroupRoute) => resolve(route) };
-      const host = { config, doors, onFault, clock: { now: () => 0, uptimeMs: () => 0 } } as unknown as Host;
-      const { roster } = keptOf(primary);
-      const settings = { key: undefined, logins: () => [[]], stamp: '', revision: undefined };
-      const scout = new Scout(host, { me, members: [me, primary, ...others], roster, ...settings });
-      onTestFinished(() => scout.end());
-    });
-  }
+/** Resolves with the route that the doors get after the first round of questions. */
+function firstRoute(primary: string, others: readonly string[]): Promise<GroupRoute> {
+  return new Promise((resolve, onFault) => {
+    const doors = { each: (_: string, route: GroupRoute) => resolve(route) };
+    const host = { config, doors, onFault, clock: { now: () => 0, uptimeMs: () => 0 } } as unknown as Host;
+    const { roster } = keptOf(primary);
+    const settings = { key: undefined, logins: () => [[]], stamp: '', revision: undefined };
+    const scout = new Scout(host, { me, members: [me, primary, ...others], roster, ...settings });
+    onTestFinished(() => scout.end());
+  });
+}
 
+describe('a member that loads its data', () => {
   test.each(strangers)('follows its own primary, and not the later one of %s', async (_, changes) => {
     const own = await imitate(primaryStatus);
     const stranger = await imitate((name) => primaryStatus(name, { ...changes, epoch: 9 }));

@@ -20,6 +20,8 @@ const times = <Item>(count: number, each: (i: number) => Item): Item[] =>
   Array.from({ length: count }, (_, i) => each(i));
 const words = (count: number, each: (i: number) => string): string => times(count, each).join(' ');
 const padding = 'x'.repeat(100);
+const addSet = (key: string): string => `SADD {k}${key} ${words(200, (i) => `${padding.repeat(5)}${i}`)}`;
+const addVector = (i: number, rest = ''): string => `VADD k VALUES 2 ${i} 1 e${i} EF 4 M 4${rest}`;
 
 function execute(rig: ShardRig, commands: readonly string[], db = 0): void {
   rig.request(commands, { db });
@@ -83,17 +85,16 @@ describe('unlinked values', () => {
   it.each(['allkeys-lru', 'allkeys-random'])('do not pile up when %s evicts them', (policy) => {
     const rig = new ShardRig();
     const { control, keyspaces, keyspace } = rig;
-    const add = (key: string): string => `SADD {k}${key} ${words(200, (i) => `${padding.repeat(5)}${i}`)}`;
     execute(rig, ['SET k v']);
     const emptyBytes = keyspace.arena.usedBytes;
-    execute(rig, [add('first')]);
+    execute(rig, [addSet('first')]);
     const valueBytes = keyspace.arena.usedBytes - emptyBytes;
     const limitBytes = emptyBytes + 4 * valueBytes;
     control.settings[Setting.maxmemory] = limitBytes;
     control.settings[Setting.evictionPolicy] = evictionPolicies.findIndex(({ name }) => name === policy);
     control.settings[Setting.evictionSamples] = 5;
     applyLimits({ control, keyspaces, clock: Date });
-    const peakBytes = peakOver(rig, (round) => execute(rig, [add(`a${round}`), add(`b${round}`)]));
+    const peakBytes = peakOver(rig, (round) => execute(rig, [addSet(`a${round}`), addSet(`b${round}`)]));
     expect(rig.stats.get(Counter.evictedKeys)).toBeGreaterThan(roundCount);
     expect(keyspace.unlinked.freedCount).toBeGreaterThan(roundCount);
     expect(peakBytes - limitBytes).toBeLessThan(2 * valueBytes + unpaidBytesMax);
@@ -141,12 +142,11 @@ it('elements that are removed from a vector set stay only until the search ends,
   clock.now = () => (nowMs += 10);
   const rig = new ShardRig(false, undefined, clock);
   const { arena } = rig.keyspace;
-  const add = (i: number, rest = ''): string => `VADD k VALUES 2 ${i} 1 e${i} EF 4 M 4${rest}`;
   const elementBytes = 20_000;
-  const addLarge = add(-1, ` SETATTR {"a":"${'x'.repeat(elementBytes)}"}`);
+  const addLarge = addVector(-1, ` SETATTR {"a":"${'x'.repeat(elementBytes)}"}`);
   execute(
     rig,
-    times(500, (i) => add(i)),
+    times(500, (i) => addVector(i)),
   );
   const filledBytes = arena.usedBytes;
   for (let run = 0; run < roundCount; run++) {
@@ -185,7 +185,7 @@ it('the walk of an AOF rewrite ends, though a client adds keys and the lock is n
   const shard = { index: 0, enter() {}, leave() {}, release: () => control.locks.unlock(0) };
   const walk: Job = { restMs: () => 0, run: (step) => rig.taps.step(step) };
   const background = new Background(shard, [walk], control, { uptimeMs: () => (nowMs += 0.001) });
-  while (!isWalkOver(log) && written < 4 * keyCount) {
+  for (let added = 0; added < 3 * keyCount && !isWalkOver(log); added += 10) {
     write(10);
     nowMs += background.step();
   }
