@@ -251,7 +251,8 @@ describe.each<[string, number]>([['replica', 1], ...longOnly<[string, number]>([
     const id = String(await direct.call('SENTINEL', 'MYID'));
     expect(String(await direct.call('INFO', 'server'))).toContain(`run_id:${id}\r`);
     expect(await client.call('SENTINEL', 'CKQUORUM', 'mymaster')).toMatch(/^OK 3 usable Sentinels/);
-    const link = 'link-pending-commands,0,link-refcount,1,last-ping-sent,0,last-ok-ping-reply,\\d+,last-ping-reply,\\d+,down-after-milliseconds,600000';
+    const link = 'link-pending-commands,0,link-refcount,1,last-ping-sent,0,last-ok-ping-reply,\\d+,' +
+      `last-ping-reply,\\d+,down-after-milliseconds,${never['group-timeout']}`;
     const starts = { MASTER: `${id},flags,master`, SENTINELS: `${id},flags,sentinel`, SLAVES: '\\w{40},flags,slave' };
     for (const [word, start] of Object.entries(starts)) {
       expect(String(await client.call('SENTINEL', word, 'mymaster'))).toMatch(new RegExp(`,runid,${start},${link},`));
