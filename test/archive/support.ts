@@ -54,9 +54,14 @@ export async function inState(server: Server, state: string): Promise<ReadonlyMa
 /** Waits until the archive has all writes. What may be left are a few pings. */
 export async function uploaded(server: Server): Promise<void> {
   const pingBytes = 14;
+  const startMs = performance.now();
   await until('all is uploaded', async () => {
-    const waitingBytes = Number((await inState(server, 'uploading')).get('archive_waiting_bytes'));
-    return waitingBytes === 0 || waitingBytes === pingBytes;
+    // Pings alone are not uploaded, and pile up on a slow host. By then a write would show as a lag.
+    const isLate = performance.now() - startMs > 3000;
+    const info = await inState(server, 'uploading');
+    const pingCount = Number(info.get('archive_waiting_bytes')) / pingBytes;
+    if (pingCount === 0 || pingCount === 1) return true;
+    return isLate && Number.isInteger(pingCount) && Number(info.get('archive_lag_seconds')) === 0;
   });
 }
 

@@ -21,7 +21,8 @@ export async function runLine(line: string): Promise<{ code: number | undefined;
     width: 100,
     paint: (_, text) => text,
     say: (text) => void (output += `${text}\n`),
-    complain: (text) => void (errors += `${text}\n`),
+    // Whether a line of progress comes depends on the host's speed.
+    complain: (text) => void (errors += text.endsWith('% scanned') ? '' : `${text}\n`),
   });
   return { code, output, errors };
 }
