@@ -4,7 +4,7 @@
  *
  * News are entries, one behind the other, each from a multiple of four bytes on:
  *
- *   int32   kind | for caches only << 6 | made by a script << 7 | event << 8 | database << 16
+ *   int32   kind | by no client << 5 | for caches only << 6 | made by a script << 7 | event << 8 | database << 16
  *   int32   bytes of the first text          int32   bytes of the second          int32   the doors that it is for (audience.ts)
  *   the texts
  */
@@ -32,6 +32,7 @@ export const NewsKind = {
   scriptCall: 7,
 } as const;
 
+const byNoClient = 1 << 5;
 const forCaches = 1 << 6;
 const byScript = 1 << 7;
 const headBytes = 16;
@@ -57,6 +58,8 @@ export class NewsWriter {
   takesFields = false;
   /** Whether what happens to keys is the work of a script. */
   isByScript = false;
+  /** Whether it is background work behind a command, with which the command's client has nothing to do. */
+  isByNoClient = false;
   /** The doors that some entry is for, and those that all are for. */
   someDoors = 0;
   commonDoors = -1;
@@ -75,7 +78,8 @@ export class NewsWriter {
   }
 
   keyEvent(event: number, db: number, key: Uint8Array, offset: number, length: number): void {
-    const at = this.#open(NewsKind.keyEvent | (this.isByScript ? byScript : 0) | (event << 8) | (db << 16), length, 0);
+    const cause = (this.isByScript ? byScript : 0) | (this.isByNoClient ? byNoClient : 0);
+    const at = this.#open(NewsKind.keyEvent | cause | (event << 8) | (db << 16), length, 0);
     copyBytes(this.#bytes, at, key, offset, length);
   }
 
@@ -194,6 +198,7 @@ export class NewsReader {
   /** Whether an event is only for clients that cache its key, and not for subscribers. */
   isForCaches = false;
   isByScript = false;
+  isByNoClient = false;
   event = 0;
   db = 0;
   /** The first text begins at `offset`, and the second behind it. */
@@ -222,7 +227,8 @@ export class NewsReader {
     const at = this.#next;
     if (at >= this.#end) return false;
     const head = this.#words[at >> 2]!;
-    this.kind = head & (forCaches - 1);
+    this.kind = head & (byNoClient - 1);
+    this.isByNoClient = (head & byNoClient) !== 0;
     this.isForCaches = (head & forCaches) !== 0;
     this.isByScript = (head & byScript) !== 0;
     this.event = (head >> 8) & 0xff;

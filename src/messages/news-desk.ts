@@ -92,7 +92,7 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
     const event = keyEvents[news.event]!;
     if (!event.isChange || !this.tracking.isInUse) return;
     const isCommanded = !news.isByScript && event !== KeyEvent.expired && event !== KeyEvent.evicted;
-    this.tracking.noteChange(firstText(news), news.connection, isCommanded);
+    this.tracking.noteChange(firstText(news), news.isByNoClient ? -1 : news.connection, isCommanded);
   }
 }
 

@@ -43,11 +43,19 @@ export class Debts {
   #payIn(keyspace: Keyspace): void {
     const { control, deferred } = this.#parts;
     keyspace.unlinked.freeForGrowth();
-    if (keyspace.arena.grownBytes > 0) this.#cycleOf(keyspace).removeForGrowth(this.#mayExpire);
+    if (keyspace.arena.grownBytes > 0) this.#expireIn(keyspace);
     keyspace.arena.forgetGrowth();
     if (control.memory.isLimited) this.#memory.limits.report(keyspace);
     // The worker answers clients that are blocked on a stream that has expired.
     if (keyspace.waits.hasReady) deferred.wakeShard(keyspace.shard);
+  }
+
+  /** A caching client with NOLOOP has to be told of these keys too, since its command has not named them. */
+  #expireIn(keyspace: Keyspace): void {
+    const news = this.#call.news!;
+    news.isByNoClient = true;
+    this.#cycleOf(keyspace).removeForGrowth(this.#mayExpire);
+    news.isByNoClient = false;
   }
 
   /** A snapshot saves a key before it goes, which for a large one is a worker's job. */

@@ -16,7 +16,9 @@ function clientOf(id: number): Client {
 }
 
 /** Returns what subscribers, caches and monitors are told of the news that `write` makes, and a message behind them. */
-function tell(write: (writer: NewsWriter, trackedKeys: Control['trackedKeys']) => void, isVoid = false) {
+function tell(
+  write: (writer: NewsWriter, trackedKeys: Control['trackedKeys']) => void, isVoid = false, isNoLoop = false,
+) {
   const [told, defects]: string[][] = [[], []];
   const note = (client: Client, bytes: Uint8Array): void => { told!.push(`${client.id} ${Buffer.from(bytes).toString().split('\r\n').filter((word) => /^[a-z_]/.test(word)).join(' ')}`); };
   const { audience, trackedKeys } = Control.create(1);
@@ -33,7 +35,7 @@ function tell(write: (writer: NewsWriter, trackedKeys: Control['trackedKeys']) =
   desk.tracking.begin(cache, { door: 0, redirect: undefined, redirectId: 0, isBroadcast: true, prefixes: [''], option: 'none', isNoLoop: false, isBroken: false });
   desk.notifications.configure('EA');
   desk.broker.subscribe(clientOf(3), SubscriptionKind.channel, '__keyevent@0__:del');
-  desk.tracking.begin(clientOf(4), { ...cache.modes.tracking!, isBroadcast: false, prefixes: [] });
+  desk.tracking.begin(clientOf(4), { ...cache.modes.tracking!, isBroadcast: false, prefixes: [], isNoLoop });
 
   const writer = new NewsWriter();
   write(writer, trackedKeys);
@@ -49,6 +51,17 @@ function tell(write: (writer: NewsWriter, trackedKeys: Control['trackedKeys']) =
 
 it('hands on the rest after a defect, and has caches forget what they may not have heard of', () => {
   expect(tell((writer) => writer.scriptCall(0, 'get a'))).toEqual({ told: ['2 invalidate _', '4 invalidate _', '1 message news hello'], defects: ['broken'] });
+});
+
+it.each([false, true])('tells a client with NOLOOP of expiry behind its command (unrelated: %s)', (isByNoClient) => {
+  const key = Buffer.from('key');
+  const { told } = tell((writer, trackedKeys) => {
+    trackedKeys.add(0, key, 0, 3);
+    writer.read(0, key, 0, 3);
+    writer.isByNoClient = isByNoClient;
+    writer.keyEvent(KeyEvent.expired.index, 0, key, 0, 3);
+  }, false, true);
+  expect(told!.includes('4 invalidate key')).toBe(isByNoClient);
 });
 
 describe('news of commands that may be lost, and may also stay,', () => {

@@ -2,8 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { assert } from '../../../src/base/assert.ts';
 import { keySlot } from '../../../src/base/crc16.ts';
+import { Interest } from '../../../src/channel/audience.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { RequestFlag } from '../../../src/channel/records.ts';
+import { classesOf, keyEvents } from '../../../src/effects/key-events.ts';
 import { ColdUpkeep } from '../../../src/eviction/cold-upkeep.ts';
 import { unpaidBytesMax } from '../../../src/memory/growth.ts';
 import { makeColdFiles } from '../cold/cold-fixture.ts';
@@ -205,6 +207,20 @@ describe('what expires and is never read', () => {
     rig.doors.control.settings[setting] = value;
     await rig.send([...members('{a}all'), ...members('{b}all')]);
     expect(rig.keyspaces[0]!.keyCount(0) + rig.keyspaces[1]!.keyCount(0)).toBe(102);
+  });
+
+  it('does not count as the work of the client that pays, which NOLOOP would keep from hearing of it', async () => {
+    const rig = new Rig();
+    const events = new Set<string>();
+    await rig.send(['SET {a}old v PX 1']);
+    rig.doors.nowMs += 2;
+    rig.doors.control.settings[Setting.eventClasses] = classesOf('A');
+    rig.doors.control.audience.setInterest(Interest.keyEvents, 0, true);
+    rig.doors.onNews = (news) => {
+      while (news.next()) events.add(`${keyEvents[news.event]!.name} ${news.isByNoClient}`);
+    };
+    await rig.send([...members('{a}all'), 'DEL {a}all']);
+    expect([...events]).toEqual(['sadd false', 'expired true', 'del false']);
   });
 
   it('leaves its DEL in the log, behind the effect of the command that pays', () => {
