@@ -75,6 +75,9 @@ function ofReplication(info: Fields, rejections: readonly string[]): Finding[] {
     info.get('master_link_status') === 'down' && needsLink && problem('primary-link-down', isClosed ? 'down' : 'error', 'the link to the primary is down',
       `${state} ${isClosed ? 'Clients get MASTERDOWN (replica-serve-stale-data).' : 'Its data may be old.'}`
       + (info.get('master_sync_in_progress') === '1' ? '' : ` ${linkAdvice}`)),
+    info.has('sync_waits_for_save') && problem('replaced-data-unsaved', 'error',
+      'a full sync waits, since the data that it would replace cannot be saved',
+      'The primary may lack this data. Make room for a snapshot in dir; the log has the error.'),
     rejections.includes('NOREPLICAS') && problem('too-few-replicas', 'error', 'too few replicas are connected', 'Writes get NOREPLICAS (min-replicas-to-write).'),
     rejections.includes('NOSYNCREPLICAS') && problem('too-few-in-sync', 'error', 'too few replicas are in sync', 'Writes get NOSYNCREPLICAS (min-sync-replicas).'),
     ...rowsNamed(info, /^slave\d+$/).map((row) => row.get('state') === 'online' && Number(row.get('lag')) > lagSecondsMax

@@ -15,6 +15,7 @@ export function reasonToStay({ info, cluster }: HealthFacts): string {
   if (stuckProblems(fields).length > 0) return '';
   const loss = fields.get('data_files_lost');
   if (loss !== undefined) return followsPrimary(fields) ? '' : `the data is only in memory: ${loss}`;
+  if (fields.has('sync_waits_for_save')) return 'the primary may lack the data here, which cannot be saved aside';
   const group = groupStateOf(fields);
   if (group !== undefined) {
     const hasCopy = group.members.some(({ address, isInSync }) => address === group.myself && isInSync);

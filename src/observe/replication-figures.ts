@@ -4,6 +4,8 @@ import type { ConfigValues } from '../config/options.ts';
 import type { ArchiveFigures } from './info/archive-section.ts';
 
 export interface ReplicationFigures {
+  /** Whether a full sync waits, since the data that it would replace could not be saved aside. */
+  readonly holdsUnsavedData?: boolean;
   /** Undefined without archive-url. */
   readonly archive?: { figures(): ArchiveFigures } | undefined;
   readonly history: { readonly id: string; readonly offset: number; readonly formerId: string; readonly formerEnd: number };

@@ -10,6 +10,7 @@ export const writeRefusals: readonly string[] = ['', readOnlyReplica, tooFewRepl
 export const primaryDown = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
 export const noPrimary = 'MASTERDOWN This node is not the primary, and has no link to one.';
 export const notInTerm = 'NOMASTERLINK This node is not an elected primary';
+export const notThatPrimary = 'NOMASTERLINK This node has no slots, and is not known as the primary of that replica';
 export const failingOver = "NOMASTERLINK Can't SYNC while failing over";
 export const notInSync = "NOMASTERLINK Can't SYNC while not connected with my master";
 

@@ -53,6 +53,14 @@ test('a replica does not copy a server that has taken the address of its primary
   expect(await replica.client.call('DBSIZE')).toBe(1);
 });
 
+test('an empty node refuses a replica that does not ask who it is, and serves one of its own', async () => {
+  const [replica, empty] = await twoNodes('tessera');
+  await empty.client.call('REPLCONF', 'SET-CLUSTER-NODE-ID', 'a'.repeat(40));
+  expect(String(await empty.client.callRaw('PSYNC', '?', -1))).toMatch(/^-NOMASTERLINK This node has no slots/);
+  expect(await replica.client.call('CLUSTER', 'REPLICATE', await empty.id())).toBe('OK');
+  await replica.when('it is connected', async () => (await replica.client.callRaw('ROLE')).includes('connected'));
+});
+
 test.runIf(hasRedis())('a replica whose masteruser may not ask for the id goes by the bus', async () => {
   const [replica, primary] = await twoNodes('redis');
   await primary.client.call('ACL', 'SETUSER', ...copier);

@@ -84,7 +84,9 @@ test('a synchronous cluster of a directory starts although a node has lost its f
 async function giveUp(id: string, ports: readonly number[]): Promise<void> {
   const clients = await Promise.all(ports.map((port) => RespClient.connect({ host: '127.0.0.1', port })));
   const { slots } = parseNodeLines(String(await clients[0]!.call('CLUSTER', 'NODES'))).find((line) => line.id === id)!;
-  for (const client of clients) expect(await client.call('CLUSTER', 'FORGET', id)).toBe('OK');
+  // Gossip may tell a node first.
+  for (const client of clients)
+    expect(String(await client.callRaw('CLUSTER', 'FORGET', id))).toMatch(/OK|Unknown node/);
   const bounds = slots.flatMap(({ start, end }) => [start, end]);
   expect(await clients[0]!.call('CLUSTER', 'ADDSLOTSRANGE', ...bounds)).toBe('OK');
   for (const client of clients) {

@@ -2,6 +2,8 @@
 import { mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
+import { healthOf } from '../../src/health/health.ts';
+import { reasonToStay } from '../../src/health/reason-to-stay.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -66,8 +68,12 @@ test('a primary that comes back empty is copied only once the data is saved', as
   await restartEmpty();
   await until('the file cannot be written', () => replica.log.includes('cannot be kept in'));
   expect(await reader.call('DBSIZE')).toBe(1);
+  const facts = async () => ({ info: String(await reader.call('INFO', 'everything')) });
+  expect(healthOf(await facts()).problems.map(({ code }) => code)).toContain('replaced-data-unsaved');
+  expect(reasonToStay(await facts())).toContain('cannot be saved aside');
   await synced(async () => rmdirSync(obstacle));
   expect([await reader.call('DBSIZE'), savedValues()]).toEqual([0, ['C']]);
+  expect(reasonToStay(await facts())).toBe('');
 });
 
 test('later files take the place of earlier ones, but not of one with much more data', async () => {

@@ -24,6 +24,7 @@ export function replicationFields(context: ReplicationContext): readonly Field[]
       ['slave_read_only', values['replica-read-only'] ? 1 : 0],
       ['replica_announced', values['replica-announced'] ? 1 : 0],
     ] as const),
+    ...(following !== undefined && replication.holdsUnsavedData === true ? [['sync_waits_for_save', 1] as const] : []),
     ['connected_slaves', replicas.length],
     ...(goodCount === undefined ? [] : [['min_slaves_good_slaves', goodCount] as const]),
     ...replicas.map((replica, i) =>

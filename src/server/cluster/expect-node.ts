@@ -1,6 +1,7 @@
 /** Checks who is at the other end of a connection to a member's client port, before data moves over it. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterNode } from '../../cluster/cluster-node.ts';
+import { type ClusterState, myself } from '../../cluster/state.ts';
 import { otherIdText, withholdsId } from '../../protocol/node-identity.ts';
 
 const lookMs = 20;
@@ -24,4 +25,15 @@ export async function expectNode(
     await delay(lookMs);
   }
   throw new Error(`${otherIdText(answer, id)}, and the node ${id} does not answer on the cluster bus`);
+}
+
+/**
+ * Whether the replica `replicaId` probably means a node that had this address before. Valkey and earlier releases tell
+ * their ids but do not ask for ours, and would copy an empty node. A new replica only has to wait for the handshake.
+ */
+export function isMeantForAnother(state: ClusterState | undefined, replicaId: string): boolean {
+  if (state === undefined || replicaId === '') return false;
+  if (myself(state).primaryId !== '' || state.owners.owns(state.myId)) return false;
+  const primaryId = state.nodes.get(replicaId)?.primaryId;
+  return primaryId !== '' && primaryId !== state.myId;
 }

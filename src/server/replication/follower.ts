@@ -172,7 +172,8 @@ export class Follower {
         this.#parts.host.noteDefect('the link to the primary', error);
       }
       const pauseMs = this.#parts.sync === undefined ? retryMs : Math.min(retryMs, firstSyncRetryMs * 2 ** this.attempts.current);
-      if (!this.#isStopped) await delay(pauseMs, undefined, { signal: this.#stopping.signal }).catch(() => {});
+      const waitMs = Math.max(pauseMs, this.#parts.replacement.aside.retryMs);
+      if (!this.#isStopped) await delay(waitMs, undefined, { signal: this.#stopping.signal }).catch(() => {});
     }
   }
 

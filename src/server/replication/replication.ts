@@ -22,6 +22,7 @@ import { OpenSlots } from './open-slots.ts';
 import type { PrimaryAddress } from './primary-connection.ts';
 import { Replica } from './replica.ts';
 import { type IntakeHost, ReplicaIntake } from './replica-intake.ts';
+import { isMeantForAnother } from '../cluster/expect-node.ts';
 import { Replacement } from './replacement.ts';
 import { logDirectory, takeHistory } from './kept-history.ts';
 import { Role } from './role.ts';
@@ -194,6 +195,7 @@ export class Replication implements Commands, StreamSource {
     const { backlog } = this.#feed;
     const sizeBytes = this.#feed.backlogBytes;
     return {
+      holdsUnsavedData: this.replacement.aside.holdsSyncUp,
       history: this.history, following: this.follower, replicas: this.#feed.figures(), failover: this.#failover.state, stopsAtMs: this.end.untilMs, syncs: this.#intake.counts, archive: this.archive,
       promotions: this.#promotions,
       backlog: backlog === undefined ? undefined : {
@@ -247,6 +249,7 @@ export class Replication implements Commands, StreamSource {
     if (this.#failover.state !== 'no-failover') return errors.failingOver;
     const replica = this.#replicaFor(client);
     if (replica.syncName !== '' && this.sync.primary === undefined) return errors.notInTerm;
+    if (isMeantForAnother(this.#host.cluster?.state, replica.nodeId)) return errors.notThatPrimary;
     replica.mayListUsers = mayListUsers;
     // An earlier link of the same replica may not have been found dead yet.
     for (const { syncName, session } of this.#feed.replicas) if (syncName !== '' && syncName === replica.syncName) this.#dropReplica(session);

@@ -25,15 +25,27 @@ export interface Risk {
 export const otherHistory: Risk = { reason: 'are of a history that the primary may not share', isRoutine: true };
 
 const syncEveryBytes = 4 * 2 ** 20;
+const retryMsMax = 30_000;
 const routineName = /^replaced-\d{8}T\d{9}Z-replica\.rdb$/;
 
 export class SetAside {
   /** Whether the present data has been saved, or that has failed. */
   state: 'untried' | 'failed' | 'saved' = 'untried';
   readonly #host: AsideHost;
+  #failureCount = 0;
 
   constructor(host: AsideHost) {
     this.#host = host;
+  }
+
+  /** Whether a full sync waits because the data could not be saved. */
+  get holdsSyncUp(): boolean {
+    return this.state === 'failed' && this.#failureCount > 0;
+  }
+
+  /** The pause before the next attempt, which may cost the primary a snapshot. */
+  get retryMs(): number {
+    return this.holdsSyncUp ? Math.min(retryMsMax, 500 * 2 ** this.#failureCount) : 0;
   }
 
   /** Rejects if the data is at risk and cannot be saved; it must not be replaced then. */
@@ -42,8 +54,12 @@ export class SetAside {
     const keyCount = Array.from({ length: pool.keyspaces[0]!.databaseCount }, (_, db) => pool.keyCount(db))
       .reduce((sum, count) => sum + count);
     if (risk === undefined || keyCount === 0 || this.state === 'saved') return;
+    if (this.state === 'untried') this.#failureCount = 0;
     this.state = 'failed';
-    await saveAside(this.#host, "The primary's data", keyCount, risk, signal);
+    await saveAside(this.#host, "The primary's data", keyCount, risk, signal).catch((error: unknown) => {
+      if (!signal.aborted) this.#failureCount++;
+      throw error;
+    });
     this.state = 'saved';
   }
 }

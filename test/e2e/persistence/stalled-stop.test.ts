@@ -9,34 +9,30 @@ import { canInjectFaults, faultEnvironment, inject } from '../../support/system-
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
 
-test.runIf(process.platform === 'linux')(
-  'a stuck node sends no keep-alives, and SIGTERM ends it',
-  async () => {
-    const socket = join(makeTempDir('notify'), 'socket');
-    const notices = await listenForNotices(socket);
-    const server = await startTessera({
-      shards: 1,
-      config: { save: '3600 1', supervised: 'systemd' },
-      environment: { NOTIFY_SOCKET: socket, WATCHDOG_USEC: '200000' },
-    });
-    await until('a keep-alive has come', () => notices().includes('WATCHDOG=1'));
-    await until('the shard is held', async () => (await ask(server, 'DEBUG', 'HOLD-SHARD', 0, 1)) === 1);
-    const write = ask(server, 'INCR', 'a').catch(String);
-    await until('the node is stuck', () => server.log.includes('this node is stuck'));
-    let count = -1;
-    await until('the keep-alives have ended', async () => {
-      for (let i = 0; i < 10; i++) await ask(server, 'PING').then(() => new Promise((done) => setTimeout(done, 30)));
-      return count === (count = notices().length);
-    });
-    expect(notices().join()).not.toContain('EXTEND');
-    process.kill(server.pid, 'SIGTERM');
-    expect(await server.exited).toBe(1);
-    await write;
-    expect(server.log).toMatch(/failed to save the DB on disk: no progress for \d+ ms, since the node is stuck/);
-    expect(notices()).toContain('EXTEND_TIMEOUT_USEC=200000');
-  },
-  90_000,
-);
+test.runIf(process.platform === 'linux')('a stuck node sends no keep-alives, and SIGTERM ends it', async () => {
+  const socket = join(makeTempDir('notify'), 'socket');
+  const notices = await listenForNotices(socket);
+  const server = await startTessera({
+    shards: 1,
+    config: { save: '3600 1', supervised: 'systemd' },
+    environment: { NOTIFY_SOCKET: socket, WATCHDOG_USEC: '200000' },
+  });
+  await until('a keep-alive has come', () => notices().includes('WATCHDOG=1'));
+  await until('the shard is held', async () => (await ask(server, 'DEBUG', 'HOLD-SHARD', 0, 1)) === 1);
+  const write = ask(server, 'INCR', 'a').catch(String);
+  await until('the node is stuck', () => server.log.includes('this node is stuck'));
+  let count = -1;
+  await until('the keep-alives have ended', async () => {
+    for (let i = 0; i < 10; i++) await ask(server, 'PING').then(() => new Promise((done) => setTimeout(done, 30)));
+    return count === (count = notices().length);
+  });
+  expect(notices().join()).not.toContain('EXTEND');
+  process.kill(server.pid, 'SIGTERM');
+  expect(await server.exited).toBe(1);
+  await write;
+  expect(server.log).toMatch(/failed to save the DB on disk: no progress for \d+ ms, since the node is stuck/);
+  expect(notices()).toContain('EXTEND_TIMEOUT_USEC=200000');
+});
 
 test.runIf(isLong && canInjectFaults).concurrent.for([
   ['no', 'save the DB on disk'],

@@ -59,4 +59,4 @@ test.runIf(isLong)('vector sets are the same after restarts and on replicas', as
     other.close();
     await again.stop();
   }
-}, 4 * patienceMs);
+});
