@@ -327,10 +327,11 @@ export class Follower {
     this.#change('sync');
     this.#isSyncUnfinished = true;
     try {
-      // Bug switch replica-saves-nothing-aside: skip.
-      await replacement.aside.save(risk, this.#stopping.signal);
       this.payload = new Payload(await connection.line());
       const file = this.#file = new ReceivedFile(path, connection, this.payload);
+      // The data set arrives meanwhile, or the primary would drop a replica that saves for longer than repl-timeout.
+      // Bug switch replica-saves-nothing-aside: skip.
+      await replacement.aside.save(risk, this.#stopping.signal);
       const placeAtEnd = await replacement.run(file, {
         refusesReads: sync !== undefined,
         expectGoingOn: () => this.#expectGoingOn(connection),
