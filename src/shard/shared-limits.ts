@@ -5,9 +5,14 @@ import { sharePlainBytes } from '../structures/node-fill.ts';
 
 export function sharedLimits({ settings }: Control): ValueLimits {
   const limits = {};
-  sharePlainBytes(settings.subarray(Setting.listPlainBytes, Setting.listPlainBytes + 1));
+  followPlainBytes(settings);
   for (const [i, name] of Object.keys(valueLimits).entries()) {
     Object.defineProperty(limits, name, { get: () => settings[Setting.valueLimits + i]! });
   }
   return limits as ValueLimits;
+}
+
+/** This one limit is the thread's, and not a keyspace's. */
+export function followPlainBytes(settings: Control['settings']): void {
+  sharePlainBytes(settings.subarray(Setting.listPlainBytes, Setting.listPlainBytes + 1));
 }

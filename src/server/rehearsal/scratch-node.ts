@@ -20,6 +20,7 @@ import { Mailbox, mailboxEnds } from '../../door/threads/mailbox.ts';
 import { EffectLog } from '../../effects/effect-log.ts';
 import { LogControl } from '../../effects/log-control.ts';
 import type { TapHandle } from '../../effects/tap.ts';
+import { followPlainBytes } from '../../shard/shared-limits.ts';
 import type { ShardOrder } from '../../shard/shard-orders.ts';
 import { ShardThread } from '../../shard/shard-thread.ts';
 import type { ToWorker } from '../../shard/worker-mail.ts';
@@ -103,6 +104,8 @@ export class ScratchNode {
     this.#workers = logs.slice(0, 2).map((_, index) => this.#openWorker(index));
     locks.owners.count = this.#workers.length;
     this.#doors = doorNumbers.map((door) => this.#openDoor(door));
+    // Attaching to the scratch shards has turned the thread away from the real node's setting.
+    followPlainBytes(real.settings);
     this.configure({});
   }
 
