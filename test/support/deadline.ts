@@ -14,6 +14,15 @@ const busyShare = 0.25;
 /** After so many timeouts, processes that still work are taken to be in an endless loop. */
 const timeoutCountMax = 5;
 
+let recent = { atMs: -Infinity, busyMs: 0 };
+
+/** A test may have thousands of waits at once, which share a reading. */
+function recentBusyMs(): number {
+  if (Math.abs(performance.now() - recent.atMs) > 500)
+    recent = { busyMs: descendantsBusyMs(), atMs: performance.now() };
+  return recent.busyMs;
+}
+
 export class Deadline {
   readonly #timeoutMs: number;
   readonly #now: () => number;
@@ -24,7 +33,7 @@ export class Deadline {
   /** Most waits end before the first sample, which takes some milliseconds. */
   #busyMs: number | undefined;
 
-  constructor(timeoutMs: number, now = () => performance.now(), readBusyMs = descendantsBusyMs) {
+  constructor(timeoutMs: number, now = () => performance.now(), readBusyMs = recentBusyMs) {
     this.#timeoutMs = timeoutMs;
     this.#now = now;
     this.#readBusyMs = readBusyMs;

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { conditionAt, type RunReport } from './run-report.ts';
+import { conditionAt, type RunReport, skippedLine } from './run-report.ts';
 import { makeTempDir } from './temp-dir.ts';
 
 test.each([
@@ -32,4 +32,18 @@ test('a release fails for tests that its host could not run, and for no other sk
   const { status, stdout } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8', env: { NO_SKIPS: 'yes' } });
   expect(stdout.match(/(?<=FAILED: .*: ).*/g)).toEqual(['needs hasS3', 'needs hasS3', 'needs isLong && hasS3']);
   expect(status).toBe(1);
+});
+
+test('the last line of npm test says how to run what was skipped', () => {
+  const skipped = ['needs isLong', 'needs isLong && hasS3', 'needs hasRedis()'].map((reason) => ({
+    file: 'a',
+    reason,
+  }));
+  const [files, ...parts] = skippedLine({ passedCount: 1, failed: [], skipped }, 'quick').split('; ');
+  expect(files).toMatch(/^Skipped: \d+ files with real processes \(npm run test:system\)$/);
+  expect(parts).toEqual([
+    '2 tests of the full size (npm run test:system)',
+    expect.stringMatching(/^\d+ files with bounds on time \(npm run test:timing\)$/),
+    '1 tests that need root or a program such as redis-server (.ci/run has them).',
+  ]);
 });

@@ -22,6 +22,7 @@ export class RunReporter implements Reporter {
   /** Undefined if the run is not that of one tier. */
   readonly #tier: Tier | undefined;
   #path: unknown;
+  #hasNamePattern = false;
 
   constructor(tier: Tier | undefined) {
     this.#tier = tier;
@@ -29,6 +30,7 @@ export class RunReporter implements Reporter {
 
   onInit({ config }: Vitest): void {
     this.#path = config.outputFile;
+    this.#hasNamePattern = config.testNamePattern !== undefined;
   }
 
   onTestRunEnd(modules: readonly TestModule[], errors: readonly { readonly message: string }[]): void {
@@ -45,7 +47,7 @@ export class RunReporter implements Reporter {
     }
     if (typeof this.#path === 'string') writeFileSync(this.#path, JSON.stringify(report));
     reportCpuTimes(modules);
-    console.log(skippedLine(report, this.#tier));
+    if (!this.#hasNamePattern) console.log(skippedLine(report, this.#tier));
   }
 }
 
@@ -53,7 +55,6 @@ export class RunReporter implements Reporter {
 export function skippedLine(report: RunReport, tier: Tier | undefined): string {
   const forSize = report.skipped.filter(({ reason }) => report.isLong !== true && dependsOnSize(reason));
   const forHost = report.skipped.filter((test) => !isIntended(test, report.isLong === true));
-  const fileCount = (other: Tier): number => filesOf('**/*').filter((path) => tierOf(path) === other).length;
   const parts = [
     tier === 'quick' && `${fileCount('system')} files with real processes (npm run test:system)`,
     forSize.length > 0 && `${forSize.length} tests of the full size (npm run test:system)`,
@@ -61,6 +62,10 @@ export function skippedLine(report: RunReport, tier: Tier | undefined): string {
     forHost.length > 0 && `${forHost.length} tests that need root or a program such as redis-server (.ci/run has them)`,
   ];
   return `Skipped: ${parts.filter(Boolean).join('; ') || 'nothing that this run could have had'}.`;
+}
+
+function fileCount(tier: Tier): number {
+  return filesOf('**/*').filter((path) => tierOf(path) === tier).length;
 }
 
 /** clean-up.ts has measured them. */
