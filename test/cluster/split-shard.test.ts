@@ -8,7 +8,8 @@ import { migrate } from './migration-support.ts';
 import { startTwoShards, swapRoles } from './two-shards.ts';
 
 test('status and doctor name a shard with two primaries, and rebalance reunites it', async () => {
-  const config = { 'enable-debug-command': 'yes' };
+  // A ping that was dropped is sent again only after half of the node timeout.
+  const config = { 'enable-debug-command': 'yes', 'cluster-node-timeout': '15000' };
   const shards = await startTwoShards({ source: ['tessera'], destination: ['tessera', 'tessera'] }, config);
   const { cluster, source } = shards;
   let { destination, destinationReplica: replica } = shards;
