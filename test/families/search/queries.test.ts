@@ -225,7 +225,7 @@ describe('a cluster', () => {
     .then((reply) => first.client.call('CLUSTER', 'MEET', '127.0.0.1', member.port, (reply as string[])[1]!));
 
   beforeAll(async () => {
-    cluster = await MixedCluster.start(['tessera', 'tessera', 'tessera'], { 'cluster-allow-replica-migration': 'no', 'repl-diskless-sync-delay': '0' }, { shards: 2 });
+    cluster = await MixedCluster.start(['tessera', 'tessera', 'tessera'], { 'cluster-node-timeout': '15000', 'cluster-allow-replica-migration': 'no', 'repl-diskless-sync-delay': '0' }, { shards: 2 });
     [first, second, late] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     await run(first.client, 'CLUSTER ADDSLOTSRANGE 0 8191');
     await run(second.client, 'CLUSTER ADDSLOTSRANGE 8192 16383');
