@@ -5,8 +5,8 @@ import { isWitness } from '../replies.ts';
 import { CommandError } from '../usage.ts';
 import { assignmentStep, assignReplicas, chooseAssignments, noteSharedHosts } from './assign-replicas.ts';
 import type { Assignment } from './assign-replicas.ts';
-import type { AddTask } from './requests.ts';
-import type { Fleet } from './fleet.ts';
+import type { AddTask, HostPort } from './requests.ts';
+import { type Fleet, ignoring } from './fleet.ts';
 import { copyFunctions } from './functions.ts';
 import { answers, findNamed, findUnsettled, hasSlots, isPrimary, isReplica } from './members.ts';
 import type { Member } from './members.ts';
@@ -16,7 +16,7 @@ import type { Plan } from './report.ts';
 const meetAgainMs = 5000;
 
 export async function planAdd(fleet: Fleet, task: AddTask): Promise<Plan> {
-  const nodes = await Promise.all([...task.primaries, ...task.replicas].map((address) => fleet.visit(address)));
+  const nodes = await visitLoaded(fleet, [...task.primaries, ...task.replicas]);
   const twice = nodes.find((node) => nodes.find(({ id }) => id === node.id) !== node);
   if (twice !== undefined) throw new CommandError(`${twice.name} is named twice`);
   const members = await fleet.settled(nodes);
@@ -32,8 +32,11 @@ export async function planAdd(fleet: Fleet, task: AddTask): Promise<Plan> {
     steps: [...strangers.map(({ name }) => ({ step: 'join', node: name, text: `join ${name} to the cluster` })), ...assignments.map(assignmentStep)],
     async run() {
       await join(fleet, nodes);
-      for (const node of primaries) await copyFunctions(fleet, members.find(hasSlots)!, node);
       await assignReplicas(fleet, assignments);
+      // A primary that refuses writes for lack of replicas gets the functions with its first slots.
+      for (const node of primaries) {
+        await copyFunctions(fleet, members.find(hasSlots)!, node).catch(ignoring(/^NO(SYNC)?REPLICAS/));
+      }
       const checked = await fleet.check();
       noteSharedHosts(fleet, await fleet.look());
       if (!primaries.every(hasSlots)) fleet.report.note('a new primary has no slots until "tessera cluster rebalance" gives it some');
@@ -41,6 +44,17 @@ export async function planAdd(fleet: Fleet, task: AddTask): Promise<Plan> {
       return { text: `${done}. ${checked}`, nodes: nodes.map(({ id, name }) => ({ id, address: name })) };
     },
   };
+}
+
+/** Asks the nodes until none is loading its files, since only then it shows whether it has keys. */
+async function visitLoaded(fleet: Fleet, addresses: readonly HostPort[]): Promise<Member[]> {
+  let nodes: Member[] = [];
+  await fleet.wait(async () => {
+    nodes = await Promise.all(addresses.map((address) => fleet.visit(address)));
+    const loading = nodes.find((node) => isPrimary(node) && node.figures.isLoading);
+    return loading && `${loading.name} is loading its data`;
+  });
+  return nodes;
 }
 
 /** Throws CommandError if the node cannot join: that would merge two clusters or lose its keys. */

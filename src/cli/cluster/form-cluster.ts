@@ -7,8 +7,9 @@ import { addressText } from './cluster-view.ts';
 import { Client } from '../connect.ts';
 import type { LocalNode } from '../local/local-nodes.ts';
 import { nodeFailure } from '../local/node-failure.ts';
+import { awaitsTerm, hasSlots } from './members.ts';
 import { reasonOf } from '../reason.ts';
-import { inSyncIdsIn, parseInfo, parseNodeLines } from '../replies.ts';
+import { inSyncIdsIn, isMyself, parseInfo, parseNodeLines } from '../replies.ts';
 import { evenRanges, rangesText } from '../slot-ranges.ts';
 
 const askAgainMs = 20;
@@ -140,6 +141,8 @@ async function findDissent(members: readonly Member[]): Promise<Dissent | undefi
     const bad = lines.find(({ flags }) => flags.some((flag) => ['handshake', 'fail', 'fail?'].includes(flag)));
     if (bad !== undefined) return { node, opinion: `says that ${addressText(bad.host, bad.port)} is ${bad.flags.join(',')}` };
     if (maps[index] !== maps[0]) return { node, opinion: 'sees other owners of slots than the first node' };
+    const own = { ...lines.find(isMyself)!, info: parseInfo(await order(members[index]!, 'INFO', 'clients')) };
+    if (hasSlots(own) && awaitsTerm(own)) return { node, opinion: 'does not serve as a primary yet' };
   }
   return undefined;
 }

@@ -70,6 +70,11 @@ export function lacksReplicas({ problems, info }: Member): boolean {
     info.get('min_slaves_good_slaves') === '0';
 }
 
+/** Whether a primary with `sync-replication yes` refuses commands, as it does after a start until its term begins. */
+export function awaitsTerm(member: NodeLine & Pick<Member, 'info'>): boolean {
+  return isPrimary(member) && member.info.get('rejecting_commands')?.includes('MASTERDOWN') === true;
+}
+
 /** Whether a node is reading its data or receiving it from its primary, which takes the longer the more there is. */
 export function isCatchingUp({ figures, info }: Member): boolean {
   return figures.isLoading || info.get('master_sync_in_progress') === '1';
@@ -136,6 +141,7 @@ export function silenceText({ name, failure }: Member): string {
 function ownProblem(member: Member): string | undefined {
   if (isCatchingUp(member)) return 'is loading its data';
   if (!member.isServing) return 'says that the cluster is down';
+  if (awaitsTerm(member)) return 'does not serve as a primary yet (MASTERDOWN); its log says what it waits for';
   if (isReplica(member) && member.figures.isLinked !== true) return 'is not connected to its primary';
   return undefined;
 }

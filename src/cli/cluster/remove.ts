@@ -13,7 +13,7 @@ import type { RemoveTask } from './requests.ts';
 import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
 import {
-  answers, findNamed, hasSlots, isInNoCluster, isPrimary, isReplica, refuseSilentOwner, silenceText,
+  answers, awaitsTerm, findNamed, hasSlots, isInNoCluster, isPrimary, isReplica, refuseSilentOwner, silenceText,
 } from './members.ts';
 import type { Member, Peer } from './members.ts';
 import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } from './move-slots.ts';
@@ -115,7 +115,8 @@ function unsettledByRemoval(members: readonly Member[], leavers: readonly Leaver
   // The others may be down for lack of a dead node's vote, as of a witness, until they have forgotten it.
   const onlyForgets = idle.length > 0 && idle.filter((member) => !answers(member)).length === leavers.length;
   return members.filter((member) =>
-    (onlyForgets && !member.isServing) || idle.some(({ id }) => id === member.id || id === member.primaryId));
+    (onlyForgets && (!member.isServing || awaitsTerm(member))) ||
+    idle.some(({ id }) => id === member.id || id === member.primaryId));
 }
 
 /** Chooses primaries for the replicas whose own are not among the nodes. */

@@ -156,6 +156,38 @@ test('a dead voter is removed from a cluster that is down without it', async () 
   expect(await outcomeOf(cluster, 'rebalance', [7001])).toContain('says that the cluster is down');
 });
 
+test('only the removal of a dead voter begins before a synchronous primary serves', async () => {
+  const waiting = well.with(0, { ...well[0]!, info: ['rejecting_commands:MASTERDOWN'] });
+  for (const line of Object.values(commands).filter((words) => !/DEAD|ADDRESS/.test(words))) {
+    expect(await outcomeOf(waiting, line)).toContain('7001 does not serve as a primary yet');
+  }
+  const dead = { port: 7006, flags: 'master,witness,fail?', failure: 'Connection refused' };
+  expect(await outcomeOf([...waiting, dead], 'remove 127.0.0.1:7006')).toBe('forget');
+});
+
+test('add waits until a new node has loaded its files, and then sees its keys', async () => {
+  const fleet = fleetOf(60_000);
+  const [loading, loaded] = ['loading:1', 'db0:keys=1'].map((field) => membersOf([{ port: 7009, info: [field] }])[0]!);
+  vi.spyOn(fleet, 'look').mockResolvedValue(membersOf(well));
+  vi.spyOn(fleet, 'visit').mockResolvedValueOnce(loading!).mockResolvedValue(loaded!);
+  const task = { action: 'add', primaries: [loaded!], replicas: [], primaryName: undefined } as const;
+  await expect(planAdd(fleet, task)).rejects.toThrow('only an empty node can join');
+});
+
+test('add finishes although the new primary refuses the functions until it has a replica', async () => {
+  const fleet = fleetOf(60_000);
+  const members = membersOf([...well, { port: 7009 }]);
+  vi.spyOn(fleet, 'look').mockResolvedValue(members);
+  vi.spyOn(fleet, 'visit').mockResolvedValue(members.at(-1)!);
+  fleet.pipeline = async (_, [words]) => {
+    if (words![1] === 'LIST') return [[['library_code', 'code']]];
+    const cause = Object.assign(new Error('NOREPLICAS Not enough good replicas to write.'), { name: 'ReplyError' });
+    throw new CommandError('FUNCTION LOAD failed', { cause });
+  };
+  const task = { action: 'add', primaries: [members.at(-1)!], replicas: [], primaryName: undefined } as const;
+  expect((await (await planAdd(fleet, task)).run()).text).toContain('4 primaries and 2 replicas agree');
+});
+
 test('add tells a member the address that it has lost', async () => {
   const [lost, found] = [membersOf([...well.slice(0, 4), { ...well[4]!, flags: 'slave,noaddr' }]), membersOf(well)];
   const fleet = fleetOf(60_000);
