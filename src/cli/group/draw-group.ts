@@ -22,7 +22,9 @@ export function drawGroup(status: GroupStatus, { width, paint }: Pick<Terminal, 
 function headLine({ name, isWell, primary, members, epoch }: GroupStatus): Part[] {
   const [style, words] = isWell ? ['green', 'ok'] as const : primary === null ? ['red', 'down'] as const : ['yellow', 'degraded'] as const;
   const copies = members.filter(({ role }) => role !== 'witness');
-  const facts = [name, plural(members.length, 'member'), `${copies.filter(({ isReachable, isInSync }) => isReachable && isInSync).length} of ${copies.length} copies in sync`, `epoch ${epoch}`];
+  const count = copies.filter(({ isReachable, isInSync, canWrite }) => isReachable && isInSync && canWrite).length;
+  const inSync = `${count} of ${copies.length} copies in sync`;
+  const facts = [name, plural(members.length, 'member'), inSync, `epoch ${epoch}`];
   return [[style, '●'], ' Group ', [style, words], ['dim', ` · ${facts.join(' · ')}`]];
 }
 

@@ -92,6 +92,12 @@ test('a member that has died in sync is not counted as a copy', () => {
   expect(drawGroup(status, { width: 100, paint: (_, text) => text })[0]).toBe('● Group degraded · shop · 3 members · 1 of 2 copies in sync · epoch 2');
 });
 
+test('a member that has lost its files is not counted as a copy', () => {
+  const lost = 'member1:address=a:1,role=primary,reachable=1,in_sync=1,can_write=0';
+  const [head] = drawGroup(statusWith({ 'a:1': answerOf('a:1', lost) }), { width: 100, paint: (_, text) => text });
+  expect(head).toContain('1 of 2 copies in sync');
+});
+
 test('the state of a member that cannot be asked is drawn as doubtful', () => {
   const lines = drawGroup(statusWith({ 'a:1': 'Connection refused' }), { width: 100, paint: (_, text) => text });
   expect(lines[3]).toBe('  a:1     primary  leads?');
