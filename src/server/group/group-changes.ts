@@ -25,10 +25,14 @@ export interface ChangesParts {
   readonly logins: Logins;
   /** Returns why another member does not answer; '' if it does. */
   readonly failureOf: (name: string) => string;
+  /** Asks the other members for their statuses, without waiting for the next tick. */
+  readonly askAll: () => void;
 }
 
 /** The number of timeouts for which an election is waited. */
 const electionTimeouts = 3;
+/** How often a member that is about to stop asks whether the others still run, whatever group-timeout is. */
+const askAgainMs = 100;
 
 export class GroupChanges {
   /** Whether this member is about to stop, so that it is not to be elected. */
@@ -117,7 +121,8 @@ export class GroupChanges {
     if (!isOver()) this.#host.logger.notice('Waiting for a replica to be in sync before shutting down');
     await this.#until(isOver, (values['shutdown-timeout'] * 1000) / values['group-timeout']);
     this.isLeaving = true;
-    const refusal = await this.handOver(undefined);
+    const timer = setInterval(this.#parts.askAll, askAgainMs);
+    const refusal = await this.handOver(undefined).finally(() => clearInterval(timer));
     this.isLeaving = false;
     if (refusal !== undefined) this.#host.logger.warning(`The group has no primary while this member is stopped: ${refusal.replace(/^\w+ /, '')}`);
   }
@@ -183,7 +188,9 @@ export class GroupChanges {
     } finally {
       door.pause.end('failover');
     }
-    await this.#until(() => group.view().primary !== undefined || (this.isLeaving && this.#isGone(successor)), electionTimeouts);
+    const isInVain = (): boolean =>
+      this.#isGone(successor) || !canElect(group.view().members, (name) => this.#isGone(name));
+    await this.#until(() => group.view().primary !== undefined || (this.isLeaving && isInVain()), electionTimeouts);
     return group.view().primary?.name === successor ? undefined : errors.handOverFailed;
   }
 
@@ -205,6 +212,7 @@ function hasGoodDisk({ canVote, canWrite }: MemberView): boolean {
   return canVote !== false && canWrite !== false;
 }
 
-function canElect(members: readonly MemberView[]): boolean {
-  return members.filter(({ isReachable, canVote }) => isReachable && canVote !== false).length >= majorityOf(members.map(({ name }) => name));
+function canElect(members: readonly MemberView[], isGone = (_name: string): boolean => false): boolean {
+  const voters = members.filter(({ name, isReachable, canVote }) => isReachable && canVote !== false && !isGone(name));
+  return voters.length >= majorityOf(members.map(({ name }) => name));
 }

@@ -125,7 +125,10 @@ export class GroupNode implements Group {
     });
     this.#member = member;
     this.#viewed = { member, me: seat.name, failureOf: (name) => this.#links.get(name)?.failure ?? '' };
-    this.changes = new GroupChanges(host, { member, replication, logins, group: this, failureOf: this.#viewed.failureOf });
+    this.changes = new GroupChanges(host, {
+      member, replication, logins, group: this, failureOf: this.#viewed.failureOf,
+      askAll: () => this.#links.forEach((link) => link.tell()),
+    });
     this.calls = new MemberCalls(host, seat.name, member);
     this.transient = new TransientMember(host, member, this.calls);
     this.peers = new PeerFiles(member);

@@ -27,7 +27,7 @@ test('a group is made by one command, fails over, and has its data after a stop 
   const call = (...words: string[]): Promise<unknown> => withClient({ host: '127.0.0.1', port }, access, (client) => client.call(...words));
   const passwordFile = join(makeTempDir(), 'password');
   writeFileSync(passwordFile, 'open sesame\n');
-  // With an hour, a primary that stops together with its successor may wait for that one's election.
+  // After a start, members wait for this timeout before they stand for election.
   const created = await group('create', dir, '--witness', '-p', String(port), '--', '--requirepass-file', relative('', passwordFile),
     '--group-timeout', '8000', '--repl-diskless-sync-delay', '0');
   expect(created).toMatchObject({ code: 0, errors: '' });

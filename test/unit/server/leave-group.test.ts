@@ -1,4 +1,4 @@
-/** A primary that stops before its own link to a restarted replica works again. */
+/** A primary that stops while other members start or stop. */
 import { expect, test, vi } from 'vitest';
 import { GroupChanges } from '../../../src/server/group/group-changes.ts';
 import { SyncPrimary } from '../../../src/server/replication/sync-primary.ts';
@@ -19,10 +19,37 @@ test.each([true, false])('waits for a replica that has asked for the data: %s', 
     member: { role: 'leading' },
     replication: { sync: { primary } },
     failureOf: () => 'Connection refused',
+    askAll() {},
   } as never);
   const inSyncAtHandover: boolean[] = [];
   vi.spyOn(changes, 'handOver').mockImplementation(async () => void inSyncAtHandover.push(replica.isInSync));
   setImmediate(() => (replica.isInSync = true));
   await changes.leave();
   expect(inSyncAtHandover).toEqual([hasAsked]);
+});
+
+test.each([[['b']], [['c', 'd', 'e']]])('does not wait for an election once %j have stopped too', async (stopped) => {
+  const host = {
+    clock: { uptimeMs: () => 0 },
+    config: { values: { 'shutdown-timeout': 10, 'group-timeout': 3_600_000 } },
+    disk: { unlessHeld() {} },
+    door: { pause: { begin() {}, end() {} } },
+    doors: { each: () => [] },
+    logger: { notice() {}, warning() {} },
+  } as never;
+  const members = ['a', 'b', 'c', 'd', 'e'].map((name) => {
+    return { name, role: name === 'a' ? 'primary' : 'replica', isInSync: true, isReachable: true };
+  });
+  const resign = vi.fn<(name: string) => void>();
+  // A link learns that its member has stopped only when it asks.
+  let failed: string[] = [];
+  const changes = new GroupChanges(host, {
+    group: { view: () => ({ me: 'a', state: 'leading', members }), handover: { announce() {}, noteStreamEnds() {} } },
+    member: { role: 'leading', resign },
+    replication: { sync: {} },
+    failureOf: (name: string) => (failed.includes(name) ? 'Connection refused' : ''),
+    askAll: () => (failed = stopped),
+  } as never);
+  await changes.leave();
+  expect([resign.mock.calls, failed]).toEqual([[['b']], stopped]);
 });
