@@ -131,9 +131,8 @@ describe('among Tesseras', () => {
     for (const member of cluster.members) if (member !== replica) await member.sees(port, /fail$/);
     const address = `127.0.0.1:${source.port}`;
     const third = `127.0.0.1:${cluster.members[0]!.port}`;
-    expect(await refusal('remove', [address, address, third, `127.0.0.1:${port}`])).toContain(
-      `replica 127.0.0.1:${port} is not connected`,
-    );
+    expect((await tryToMove(source, destination))['message']).toContain(`replica 127.0.0.1:${port} is not connected`);
+    expect(await refusal('remove', [address, address, third])).toContain(`127.0.0.1:${port} does not answer`);
     await destination.client.call('CONFIG', 'SET', 'cluster-replica-validity-factor', 1, 'repl-ping-replica-period', 1);
     await source.when('the slot moves', async () => (await tryToMove(source, destination))['state'] === 'success');
   });
