@@ -160,6 +160,8 @@ export const packedBatchBytes = 512 * 1024;
 export const bytesPerPackingThread = 32 * 2 ** 20;
 /** The file does not go on while more bytes than this are still to be handed on. */
 export const snapshotPausingBytes = 2 * 2 ** 20;
+/** A snapshot's receiver is judged by so many bytes, which is more than the buffers of a connection take at once. */
+export const receiverJudgedBytes = 16 * 2 ** 20;
 /** With no more data, shards write the first bases of an AOF at once, while clients wait. */
 export const lockedBaseBytesMax = 4 * 1024 * 1024;
 /** The log through which the keys of an AOF's base are written as commands. */
@@ -242,8 +244,10 @@ export const routedStretch = 256;
 export const tapBytes = 8 * 1024 * 1024;
 /** The bytes that are taken from such a log at a time. */
 export const migrationPieceBytes = 128 * 1024;
-/** When more bytes than this are sent and not applied yet, the walk through the keys waits. */
-export const migrationWindowBytes = 128 * 1024;
+/** When more bytes than this are sent and not applied yet, the walk waits. They fill 100 MB a second over 160 ms. */
+export const migrationWindowBytes = 16 * 1024 * 1024;
+/** The destination answers at once while fewer bytes wait to be executed, or for its replicas to confirm them. */
+export const importWaitingBytesMax = 2 * 1024 * 1024;
 /** The keys of a slot that has left are deleted so many at a time. */
 export const droppedKeysAtOnce = 100;
 /** The bytes that MIGRATE sends at a time. */

@@ -116,10 +116,11 @@ describe('replicas that need all of the data', () => {
     expect(other).toEqual(one);
   }, timeoutMs);
 
-  it('get it uncompressed only if all of them take that', async () => {
+  it('get its beginning compressed, even if they take it uncompressed', async () => {
     await wait('repl-diskless-sync-max-replicas', '2', 'rdbcompression', 'yes');
-    expect([await hasPlainValue('uncompressed'), await hasPlainValue('psync2')]).toEqual([true, false]);
+    expect([await hasPlainValue('uncompressed'), await hasPlainValue('psync2')]).toEqual([false, false]);
     await wait('rdbcompression', 'no');
+    expect(await hasPlainValue('psync2')).toBe(true);
   }, timeoutMs);
 
   it('wait for so many seconds at most', async () => {

@@ -16,11 +16,13 @@ export class PortOutput implements SnapshotOutput {
   pendingBytes = 0;
   readonly #port: MessagePort;
   readonly #ring = new Uint8Array(new SharedArrayBuffer(2 * snapshotPausingBytes + 2 ** 20));
+  readonly #onPending: (pendingBytes: number) => void;
   #sentBytes = 0;
 
-  constructor(port: MessagePort) {
+  constructor(port: MessagePort, onPending: (pendingBytes: number) => void = () => {}) {
     this.#port = port;
-    port.on('message', (takenBytes: number) => { this.pendingBytes -= takenBytes; });
+    this.#onPending = onPending;
+    port.on('message', (takenBytes: number) => onPending((this.pendingBytes -= takenBytes)));
   }
 
   put(block: Buffer): Buffer {
@@ -28,6 +30,7 @@ export class PortOutput implements SnapshotOutput {
     const at = this.#sentBytes % ring.length;
     this.#sentBytes += block.length;
     this.pendingBytes += block.length;
+    this.#onPending(this.pendingBytes);
     const fits = this.pendingBytes <= ring.length && at + block.length <= ring.length;
     if (fits) copyBytes(ring, at, block, 0, block.length);
     this.#port.postMessage(fits ? ring.subarray(at, at + block.length) : block);

@@ -1,21 +1,34 @@
-/** Tells a receiver behind a slow link or disk, for which compression saves time, from one that pauses now and then. */
-import { snapshotPausingBytes } from '../../base/capacities.ts';
+/**
+ * Tells a receiver behind a slow link or disk, for which compression saves time, from one that pauses now and then. It
+ * counts as slow until it has shown otherwise, since each uncompressed byte is dear on a slow link.
+ */
+import { receiverJudgedBytes, snapshotPausingBytes } from '../../base/capacities.ts';
+import type { Clock } from '../../base/clock.ts';
 
-/** The verdict changes when so many batches in a row contradict it. */
-const batchesToChange = 32;
+/** A receiver is slow if it holds the snapshot up for longer within `receiverJudgedBytes`. Compressing them would take about that time. */
+const heldMsMax = 150;
 
 export class ReceiverPace {
-  #isSlow = false;
-  #contraryCount = 0;
+  isSlow = true;
+  readonly #clock: Pick<Clock, 'uptimeMs'>;
+  #pendingBytes = 0;
+  #notedMs = 0;
+  #takenBytes = 0;
+  #heldMs = 0;
 
-  /** Has to be asked once for each batch, with the bytes that wait for the receiver. */
-  isSlow(pendingBytes: number): boolean {
-    const isBehind = pendingBytes > snapshotPausingBytes / 2;
-    this.#contraryCount = isBehind === this.#isSlow ? 0 : this.#contraryCount + 1;
-    if (this.#contraryCount === batchesToChange) {
-      this.#isSlow = isBehind;
-      this.#contraryCount = 0;
-    }
-    return this.#isSlow;
+  constructor(clock: Pick<Clock, 'uptimeMs'>) {
+    this.#clock = clock;
+  }
+
+  /** Has to be told each change of the bytes that wait for the receiver. */
+  note(pendingBytes: number): void {
+    const nowMs = this.#clock.uptimeMs();
+    if (this.#pendingBytes > snapshotPausingBytes) this.#heldMs += nowMs - this.#notedMs;
+    this.#takenBytes += Math.max(0, this.#pendingBytes - pendingBytes);
+    this.#pendingBytes = pendingBytes;
+    this.#notedMs = nowMs;
+    if (this.#heldMs <= heldMsMax && this.#takenBytes < receiverJudgedBytes) return;
+    this.isSlow = this.#heldMs > heldMsMax;
+    this.#takenBytes = this.#heldMs = 0;
   }
 }

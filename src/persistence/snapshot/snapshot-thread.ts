@@ -4,6 +4,7 @@
  */
 import type { MessagePort } from 'node:worker_threads';
 import { snapshotPausingBytes } from '../../base/capacities.ts';
+import { Clock } from '../../base/clock.ts';
 import { Control } from '../../channel/control.ts';
 import { EffectLog, type EffectLogHandle } from '../../effects/effect-log.ts';
 import { loseSnapshot, SnapshotLoss, SnapshotReader, SnapshotWord } from '../../effects/snapshot-logs.ts';
@@ -62,12 +63,11 @@ const shortSleepMs = 2;
 export async function runSnapshotThread(task: SnapshotTask, threads: PackingThreads): Promise<SnapshotResult> {
   const { logs, overflowLogs, form, compression, lateFacts, to, spoolPath } = task;
   const [control, reader] = [Control.attach(task.control, logs.length), new SnapshotReader(task.reader)];
-  const output: SnapshotOutput = 'path' in to ? new FileOutput(to) : new PortOutput(to);
+  const pace = new ReceiverPace(new Clock());
+  const output: SnapshotOutput = 'path' in to ? new FileOutput(to) : new PortOutput(to, (bytes) => pace.note(bytes));
   const intake = new Intake(control, [...logs, ...overflowLogs], reader);
-  const pace = new ReceiverPace();
   const packing = new PackingQueue(threads, {
-    compresses: () =>
-      compression === 'if-behind' ? pace.isSlow(output.pendingBytes) : compression === 'always',
+    compresses: () => (compression === 'if-behind' ? pace.isSlow : compression === 'always'),
     cores: () => control.backgroundBudget.cores,
     onRoom: () => reader.interrupt(),
   });

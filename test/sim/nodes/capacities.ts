@@ -111,6 +111,7 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   packedBatchBytes: [256, 4 * kb],
   bytesPerPackingThread: [4 * kb],
   snapshotPausingBytes: [0, 16 * kb],
+  receiverJudgedBytes: [kb],
   baseRingBytes: [256, 4 * kb],
   fileWindowBytes: [256, 4 * kb],
   landmarkBytes: [64, 4 * kb],
@@ -151,6 +152,7 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   tapBytes: [16 * kb, 256 * kb],
   migrationPieceBytes: [256, 4 * kb],
   migrationWindowBytes: [4 * kb],
+  importWaitingBytesMax: [0, 4 * kb],
   droppedKeysAtOnce: [2, 10],
   migratedKeyPieceBytes: [256, 4 * kb],
 

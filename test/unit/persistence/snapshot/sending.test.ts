@@ -14,10 +14,28 @@ it('no block is overwritten before its receiver has answered it', async () => {
   await output.abandon();
 });
 
-it('a receiver is slow while it stays behind, and not for a pause', () => {
-  const pace = new ReceiverPace();
-  const after = (count: number, bytes: number) => Array.from({ length: count }, () => pace.isSlow(bytes)).at(-1);
-  const full = snapshotPausingBytes;
-  expect([after(20, full), after(1, 0), after(20, full)]).toEqual([false, false, false]);
-  expect([after(20, full), after(20, 0), after(20, 0)]).toEqual([true, true, false]);
+/** Returns the verdict after each of some megabytes, each of which the receiver holds up for a time. */
+function verdicts(...heldMs: number[]): string {
+  let nowMs = 0;
+  const pace = new ReceiverPace({ uptimeMs: () => nowMs });
+  return heldMs
+    .map((ms) => {
+      pace.note(snapshotPausingBytes + 2 ** 20);
+      nowMs += ms;
+      pace.note(snapshotPausingBytes);
+      nowMs += 1000;
+      return pace.isSlow ? 's' : '-';
+    })
+    .join('');
+}
+
+const times = (count: number, ms: number): number[] => Array<number>(count).fill(ms);
+
+it('a receiver counts as slow until it has taken more than buffers do, and a short pause changes nothing', () => {
+  expect(verdicts(...times(16, 0), 100, ...times(20, 1))).toBe('s'.repeat(15) + '-'.repeat(22));
+  expect(verdicts(...times(16, 0), 100, 100, 0)).toBe(`${'s'.repeat(15)}--ss`);
+});
+
+it('a receiver that takes its bytes in lumps stays slow', () => {
+  expect(verdicts(...times(10, 0).flatMap(() => [...times(7, 0), 2000]))).toBe('s'.repeat(80));
 });
