@@ -120,7 +120,7 @@ describe('among Tesseras', () => {
     await whenIdle(source, destination);
     expect((await jobs(source))[0]).toMatchObject({ state: 'success' });
     await replica.client.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'no');
-    await destination.sees(replica.port, /^slave$/);
+    for (const member of shards.cluster.members) if (member !== replica) await member.sees(replica.port, /^slave$/);
     await reconnect(replica);
   });
 

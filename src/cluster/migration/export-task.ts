@@ -207,7 +207,7 @@ export class ExportTask {
     this.progress(nowMs, this.#lagBytes);
   }
 
-  /** Notes how many bytes of keys and changes the destination has not applied yet. */
+  /** Notes how many bytes of keys and changes the destination is behind, beyond those of one round trip. */
   progress(nowMs: number, lagBytes: number): void {
     this.#lagBytes = lagBytes;
     if (this.state === 'catching-up' && lagBytes <= Math.max(this.#limits.lagBytes, quietBytes)) {

@@ -12,6 +12,7 @@ import {
 } from '../../../effects/tap.ts';
 import { ExportTask } from '../../../cluster/migration/export-task.ts';
 import type { ExportOutput, ExportParts, ExportState } from '../../../cluster/migration/export-task.ts';
+import { Flight } from '../../../cluster/migration/flight.ts';
 import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
 import type { MoveChange } from '../../../cluster/migration/moves.ts';
 import { slotsOfRanges } from '../../../cluster/migration/ranges.ts';
@@ -43,6 +44,7 @@ export class ExportJob {
   #shown: ExportState;
   /** The number of bytes that were sent and are not applied yet. */
   #unappliedBytes = 0;
+  #flight = new Flight();
   /** How many of these make large keys that a shard had to write at once. They do not count against the limit for changes. */
   #keyBytes = 0;
   /** The tap's log of each shard; empty while there is no tap. */
@@ -135,6 +137,7 @@ export class ExportJob {
       if (!isWalkOver(tap) && hasRoomToWalk(tap)) control.wakeShard(shard);
     }
     for (let next = this.#taken.shift(); next !== undefined; next = this.#taken.shift()) {
+      this.#flight.noteSent(this.#host.now(), next.piece.length);
       this.#link?.sendData(next.shard, next.piece);
     }
     if (!this.#isRunning) this.#look();
@@ -166,7 +169,11 @@ export class ExportJob {
   }
 
   #mayTake(tap: EffectLog): boolean {
-    return !isTapEmpty(tap) && (this.#unappliedBytes < migrationWindowBytes || isCrowded(tap));
+    // The window counts against the output limit.
+    const { hardBytes } = this.#host.server.config.values['client-output-buffer-limit'].replica;
+    // Bug switch migration-window-suits-no-distance: 131072.
+    const windowBytes = Math.min(migrationWindowBytes, (hardBytes || Infinity) / 8);
+    return !isTapEmpty(tap) && (this.#unappliedBytes < windowBytes || isCrowded(tap));
   }
 
   /** Returns false if the tap is lost. */
@@ -204,7 +211,7 @@ export class ExportJob {
     this.#run((nowMs) => {
       if (hardBytes > 0 && lagBytes - this.#keyBytes > hardBytes) this.task.broken(nowMs, 'the other node does not keep up with the changes');
       if (this.#taps.every(isWalkOver)) this.task.copied(nowMs);
-      this.task.progress(nowMs, lagBytes);
+      this.task.progress(nowMs, lagBytes - this.#flight.travellingBytes(nowMs));
       if (this.#isBarrierPassed && lagBytes === 0 && !this.#isTapLost) this.task.drained(nowMs, maxEpoch(cluster.state));
     });
   }
@@ -305,6 +312,7 @@ export class ExportJob {
       return;
     }
     this.#unappliedBytes = 0;
+    this.#flight = new Flight();
     try {
       const link: TaskLink = new (this.#isToValkey ? ValkeyLink : MigrationLink)(this.#host, peer, this.task.id, {
         onAnswer: (to, answer) => {
@@ -313,6 +321,7 @@ export class ExportJob {
         },
         onApplied: (byteCount) => {
           this.#unappliedBytes -= byteCount;
+          if (byteCount > 0) this.#flight.noteAnswered(this.#host.now());
           this.task.heard(this.#host.now());
           this.pump();
         },

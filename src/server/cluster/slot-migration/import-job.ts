@@ -13,9 +13,8 @@ import { finishSync, watchImport } from '../../../cluster/migration/watch.ts';
 import { isReplica } from '../../../cluster/node-info.ts';
 import type { JobView } from '../../../commands/call/moves.ts';
 import type { Session } from '../../../door/clients/session.ts';
-import { lackOfRoom } from './disk-room.ts';
+import { ImportIntake } from './import-intake.ts';
 import type { JobHost } from './job.ts';
-import { ReplayClient } from './replay-client.ts';
 import { internalError, takeStep } from './task-steps.ts';
 
 interface Waiting {
@@ -44,7 +43,7 @@ export class ImportJob {
   requestAtMs = Infinity;
   retries = -1;
   readonly #host: JobHost;
-  readonly #clients = new Map<number, ReplayClient>();
+  #intake: ImportIntake | undefined;
   readonly #waiting: Waiting[] = [];
   /** The session of the source. An attempt that has failed may have left commands on an earlier one, under the same id. */
   #session: Session | undefined;
@@ -99,6 +98,8 @@ export class ImportJob {
 
   /** Takes a message of the source. Resolves with the answer to it. */
   receive(session: Session, message: SourceMessage): Promise<Answer> {
+    const executing = message.kind === 'sync' || message.kind === 'take' ? this.#intake?.executing : undefined;
+    if (executing !== undefined) return executing.then(() => this.receive(session, message));
     if (linkOpeners.includes(message.kind)) this.#session = session;
     else if (session !== this.#session) return Promise.resolve(outdated);
     const answer = new Promise<Answer>((resolve) => { this.#waiting.push({ to: message.kind, session, resolve }); });
@@ -129,22 +130,21 @@ export class ImportJob {
     }
   }
 
-  /** Executes a piece of the source's stream. */
+  /** Has a piece of the source's stream executed. If that fails after the answer, the task fails. */
   async apply(session: Session, shard: number, bytes: Uint8Array): Promise<Answer> {
     if (session !== this.#session) return outdated;
     const { task } = this;
     if (task?.isReceiving !== true) return this.#aborted();
-    let client = this.#clients.get(shard);
-    if (client === undefined) this.#clients.set(shard, client = new ReplayClient(this.#host.server.door));
     task.heard(this.#host.now());
-    try {
-      const lack = lackOfRoom(this.#host.server.config.values);
-      if (lack !== undefined) throw new Error(lack);
-      await client.feed(bytes);
-    } catch (error) {
-      if (this.task === task) this.giveUp((error as Error).message);
-    }
+    this.#intake ??= new ImportIntake(this.#host, (reason) => (this.task === task ? this.giveUp(reason) : undefined));
+    await this.#intake.take(shard, bytes);
     return task.isReceiving ? { kind: 'ok' } : this.#aborted();
+  }
+
+  /** Resolves when the pieces so far are executed, or the task has failed. */
+  async executed(): Promise<Answer> {
+    await this.#intake?.executing;
+    return this.task?.isReceiving === true ? { kind: 'ok' } : this.#aborted();
   }
 
   /** Notes that the source is there. */
@@ -206,6 +206,8 @@ export class ImportJob {
     this.#run((nowMs, task) => {
       watchImport(task, cluster.state);
       if (task.isReceiving && this.#flushCount !== this.#flushes) task.broken('a database was flushed');
+      // The source may be waiting for this node.
+      if (this.#intake?.executing !== undefined) task.heard(nowMs);
       task.tick(nowMs);
     });
     // A defect may have kept the keys from being deleted, or the task from hearing of it.
@@ -329,8 +331,8 @@ export class ImportJob {
   }
 
   #closeClients(): void {
-    for (const client of this.#clients.values()) client.close();
-    this.#clients.clear();
+    this.#intake?.close();
+    this.#intake = undefined;
   }
 
   #answer(to: SourceMessage['kind'], answer: Answer): void {

@@ -298,6 +298,19 @@ export class SlotMigrations implements JobHost {
     if (lagging !== undefined) throw new Error(lagging.reason);
   }
 
+  async keepPace(lackedBytes: number): Promise<void> {
+    const { replication } = this.server;
+    if (replication.replicaLinks().length === 0) return;
+    const offset = await new Promise<number>((resolve) => replication.findEnd(resolve)) - lackedBytes;
+    const endMs = this.now() + this.replicaWaitMs;
+    // Replicas that are absent or in a full sync are left to `replicate`.
+    const isAnyBehind = (): boolean => replication.replicaLinks().some((link) => link.offset >= 0 && link.offset < offset);
+    const findSlow = (): LaggingReplica | undefined => (isAnyBehind() ? this.#laggingReplica(offset) : undefined);
+    await awaitReplicas(replication, () => findSlow()?.isConnected !== true || this.#isStopped || this.now() >= endMs);
+    const slow = findSlow();
+    if (slow?.isConnected === true) throw new Error(slow.reason);
+  }
+
   /** Under synchronous replication only in-sync replicas are elected, and a commit has waited for those. */
   #laggingReplica(offset: number): LaggingReplica | undefined {
     const { cluster, server } = this;

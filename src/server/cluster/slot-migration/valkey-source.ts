@@ -67,6 +67,7 @@ export class ValkeySource {
         this.#say('REQUEST-PAUSE');
         break;
       case 'PAUSED':
+        await this.#expectOk(this.#job.executed());
         this.#say('REQUEST-FAILOVER');
         break;
       case 'FAILOVER-GRANTED':
