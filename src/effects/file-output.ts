@@ -1,11 +1,13 @@
 /**
  * The reader of a log that goes into a file. The thread that has published effects writes them straight from the ring,
  * and needs no lock of the shard for that. If another thread is writing the file, that one writes them too.
- * The log thread takes over during a sync or a switch of files, and after an error.
+ * The log thread takes over during a sync or a switch of files, after an error, and while writes are slow.
  */
 import { writeSync } from 'node:fs';
+import { Clock } from '../base/clock.ts';
 import type { EffectLog, LogReader } from './effect-log.ts';
 import type { LogControl } from './log-control.ts';
+import { WriteTimer } from './write-timer.ts';
 
 /** Returns how many bytes were written; throws what the file system throws. */
 export type WriteToFile = (
@@ -19,12 +21,14 @@ export type WriteToFile = (
 export class FileOutput implements LogReader {
   readonly #control: LogControl;
   readonly #write: WriteToFile;
+  readonly #timer: WriteTimer;
   /** Called after a write on behalf of another thread, whose replies may be waiting for it. */
   onWrittenForOthers: () => void = () => undefined;
 
-  constructor(control: LogControl, write: WriteToFile = writeSync) {
+  constructor(control: LogControl, write: WriteToFile = writeSync, clock: Pick<Clock, 'uptimeMs'> = new Clock()) {
     this.#control = control;
     this.#write = write;
+    this.#timer = new WriteTimer(control, clock);
   }
 
   published(log: EffectLog): void {
@@ -41,10 +45,12 @@ export class FileOutput implements LogReader {
     const { keeper } = this.#control;
     const { file } = log;
     if (keeper.enter(file)) {
-      const isWritten = this.#isWritten(log);
-      if (!isWritten) keeper.handBack();
+      const { consumed } = log;
+      this.#timer.begin();
+      const goesOn = this.#isWritten(log) && !this.#timer.end((log.consumed - consumed) | 0);
+      if (!goesOn) keeper.handBack();
       keeper.leave(file);
-      if (isWritten) return;
+      if (goesOn) return;
     }
     this.#control.wake();
   }

@@ -12,6 +12,7 @@
  *               24   1 while a timer or a replica's answer will wake the main thread, so that the stream need not
  *               25   errno of a failed sync after which a file may have a hole, 0 = none
  *               26   how often a sync of all files has been asked for
+ *               27   1 while writes to the files are slow (write-timer.ts)
  *               32…  file-keeper.ts
  */
 import { FileKeeper } from './file-keeper.ts';
@@ -32,6 +33,7 @@ const trustedWord = 23;
 const polledWord = 24;
 const holeWord = 25;
 const syncRequestsWord = 26;
+const slowWritesWord = 27;
 const firstKeeperWord = 32;
 const wordCount = firstKeeperWord + FileKeeper.wordCount;
 
@@ -107,6 +109,14 @@ export class LogControl {
 
   setStreamPolled(isPolled: boolean): void {
     Atomics.store(this.#words, polledWord, Number(isPolled));
+  }
+
+  get areWritesSlow(): boolean {
+    return Atomics.load(this.#words, slowWritesWord) === 1;
+  }
+
+  setWritesSlow(areSlow: boolean): void {
+    Atomics.store(this.#words, slowWritesWord, Number(areSlow));
   }
 
   get policy(): FsyncPolicyName {

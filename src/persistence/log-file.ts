@@ -8,6 +8,7 @@
  * has them, the file may have a hole that no later sync reports. Nothing in it counts as durable from then on.
  *
  * One sync runs at a time, in the background, and only while the log thread keeps the files (effects/file-keeper.ts).
+ * On a slow disk so does one write. If that fails it is made again in the ordinary way, which deals with errors.
  */
 import { assert } from '../base/assert.ts';
 import { LogWord } from '../effects/effect-log.ts';
@@ -23,6 +24,8 @@ export interface LogDisk {
   readonly files: Files;
   /** Calls `done` with 0 once all that was written before is on the disk, or with an errno. */
   readonly syncInBackground: (file: number, done: (errno: number) => void) => void;
+  /** Calls `done` with the number of bytes written, which is 0 after an error. */
+  readonly writeInBackground?: (file: number, bytes: Uint8Array, offset: number, done: (count: number) => void) => void;
 }
 
 export class LogFile {
@@ -32,6 +35,7 @@ export class LogFile {
   /** errno of the last sync if that has failed, and its bytes can be written again; 0 = none. */
   syncErrno = 0;
   isSyncing = false;
+  isWriting = false;
   /** Whether all that is published has to be synced as soon as possible. */
   wantsSync = false;
   readonly #disk: LogDisk;
@@ -49,6 +53,11 @@ export class LogFile {
   #durableLength: number;
   /** Whether the last `write` has left something that was published. */
   #isCutShort = false;
+  /** Whether no sync may begin before the write in the background has ended, and whether the last one has failed. */
+  #holdsSync = false;
+  #hasWriteFailed = false;
+  /** The position up to which the log was published when a sync was last asked for. */
+  #wantedPosition = 0;
 
   /** The files exist already, and writing goes on at their end. */
   constructor(disk: LogDisk, log: EffectLog, pathOf: (generation: number, sequence: number) => string) {
@@ -63,6 +72,11 @@ export class LogFile {
   /** Whether the log goes into a file. */
   get isOn(): boolean {
     return this.#path !== undefined;
+  }
+
+  /** The position in the log up to which it is written. */
+  get position(): number {
+    return this.#position;
   }
 
   get isUnsynced(): boolean {
@@ -80,8 +94,17 @@ export class LogFile {
     this.#fileEnd = this.log.fileEnd;
   }
 
-  /** Whether `write` has to wait for the sync that is under way. */
+  /** Asks for a sync of all that is published, unless that is durable. */
+  askForSync(): void {
+    const { written, progress } = this.log;
+    if (progress.isDurable(written)) return;
+    this.wantsSync = true;
+    this.#wantedPosition = written;
+  }
+
+  /** Whether `write` has to wait for the sync or the write that is under way. */
   isHeldUp(retain: boolean): boolean {
+    if (this.isWriting) return true;
     return this.isSyncing && (retain || (!this.log.isSwitched && !this.#switchesAtOnce(retain)));
   }
 
@@ -95,14 +118,32 @@ export class LogFile {
     const awaitsSync = retain && this.holeErrno === 0;
     this.#writeUpTo(target, awaitsSync);
     if (!awaitsSync) this.#giveBack();
-    this.#isCutShort = false;
+    this.#isCutShort = this.#hasWriteFailed = false;
+  }
+
+  /** Does as `write` does, in the background where nothing but a write is due. Only if it begins one, `onEnd` is called. */
+  beginWrite(retain: boolean, onEnd: () => void): void {
+    const { log } = this;
+    const target = log.written;
+    const hasFailed = this.#hasWriteFailed || this.holeErrno !== 0 || this.syncErrno !== 0;
+    if (hasFailed || !log.isSwitched || target === this.#position || this.isHeldUp(retain)) return this.write(retain);
+    this.#isCutShort = true;
+    // What is written has its sync first, or steady writes would put that off for ever.
+    if (retain && this.isUnsynced) return undefined;
+    this.#open();
+    // A sync that fails meanwhile must find nothing to write again.
+    if (!retain) this.#giveBack();
+    this.isWriting = true;
+    this.#holdsSync = retain;
+    return this.#writeOn(target, retain, onEnd);
   }
 
   /** Begins to make all durable that is written, unless there is nothing to do or a sync is under way. Only if it does, `onEnd` is called. */
   beginSync(onEnd: () => void): void {
-    if (this.isSyncing) return;
+    const lacksWanted = this.wantsSync && ((this.#wantedPosition - this.#position) | 0) > 0;
+    if (this.isSyncing || (this.isWriting && (this.#holdsSync || lacksWanted))) return;
     // What could not be written yet needs another sync.
-    this.wantsSync &&= this.#isCutShort;
+    this.wantsSync &&= this.#isCutShort && !this.isWriting;
     if (!this.isUnsynced || this.holeErrno !== 0) return;
     const length = this.#length();
     const hasPrevious = this.#previousFile !== noFile;
@@ -146,6 +187,21 @@ export class LogFile {
     }
   }
 
+  #writeOn(target: number, retain: boolean, onEnd: () => void): void {
+    const { ring, capacityBytes } = this.log;
+    const at = this.log.placeOf(this.#position);
+    const length = Math.min((target - this.#position) | 0, capacityBytes - at);
+    this.#disk.writeInBackground!(this.#file, ring.subarray(at, at + length), this.#fileEnd, (count) => {
+      this.#position = (this.#position + count) | 0;
+      this.#fileEnd += count;
+      if (!retain) this.#giveBack();
+      if (count > 0 && this.#position !== target) return this.#writeOn(target, retain, onEnd);
+      this.isWriting = false;
+      this.#hasWriteFailed = count === 0;
+      return onEnd();
+    });
+  }
+
   #length(): number {
     return this.log.progress.lengthAt(this.#position);
   }
@@ -182,6 +238,7 @@ export class LogFile {
     // Bug switch sync-after-a-failed-one-is-believed: skip.
     if (this.isUnsynced || errnoOf(() => this.#files.truncate(this.#file, this.#fileEnd)) !== 0) this.holeErrno = errno;
     this.syncErrno = this.holeErrno === 0 ? errno : 0;
+    if (!this.wantsSync) this.#wantedPosition = this.#position;
     this.wantsSync = true;
   }
 
@@ -209,6 +266,7 @@ export class LogFile {
       this.#writeUpTo(boundary!, retain);
     }
     if (this.isUnsynced) {
+      if (!this.wantsSync) this.#wantedPosition = this.#position;
       this.wantsSync = true;
       if (!this.#switchesAtOnce(retain)) return false;
       this.#giveBack();

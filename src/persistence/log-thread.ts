@@ -1,5 +1,5 @@
 /** The log thread from start to end: joins its work (log-writer.ts) with the clock, the disk and the door. */
-import { fdatasync } from 'node:fs';
+import { fdatasync, write } from 'node:fs';
 import type { MessagePort } from 'node:worker_threads';
 import { threadLogger } from '../base/logger.ts';
 import { Control } from '../channel/control.ts';
@@ -28,6 +28,8 @@ export async function runLogThread(task: LogTask): Promise<void> {
   const writer = new LogWriter({
     files: diskFiles,
     syncInBackground: (file, done) => fdatasync(file, (error) => done(error === null ? 0 : Math.abs(error.errno!))),
+    writeInBackground: (file, bytes, offset, done) =>
+      write(file, bytes, 0, bytes.length, offset, (error, count) => done(error === null ? count : 0)),
     control: logControl,
     logs: task.effectLogs.map((handle) => EffectLog.attach(handle)),
     root: task.root,

@@ -3,7 +3,7 @@
  * (effects/file-keeper.ts).
  *
  * Syncs run in the background, side by side, and each file counts as durable when its own has ended. Under `always` all that a log has
- * published during one sync shares the next.
+ * published during one sync shares the next. While writes are slow, they run side by side too.
  *
  * A write or sync that fails is tried again after a while, from where it stopped; the error stands
  * in the control block meanwhile, and the door answers writes with it. Under `always` the log keeps what
@@ -13,6 +13,7 @@
 import type { Logger } from '../base/logger.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import type { LogControl } from '../effects/log-control.ts';
+import { isQuickWrite, WriteTimer } from '../effects/write-timer.ts';
 import { errnoOf } from './errno-of.ts';
 import { errnoText } from '../base/errno-text.ts';
 import { shardDirectory } from './layout.ts';
@@ -45,6 +46,7 @@ const stopPatienceMs = 2000;
 export class LogWriter {
   readonly #parts: LogWriterParts;
   readonly #files: readonly LogFile[];
+  readonly #timer: WriteTimer;
   #lastSyncMs: number;
   /** Whether the executing threads may have written since the last round. */
   #wasLent = false;
@@ -63,6 +65,7 @@ export class LogWriter {
       parts, log,
       (generation, sequence) => `${shardDirectory(parts.root, generation, shard)}/${incrementName(parts.appendFilename, sequence)}`,
     ));
+    this.#timer = new WriteTimer(parts.control, { uptimeMs: parts.nowMs });
     this.#lastSyncMs = parts.nowMs();
   }
 
@@ -86,7 +89,7 @@ export class LogWriter {
     if (control.syncRequestCount !== this.#syncRequestCount) return true;
     const isAlways = control.policy === 'always';
     if (control.keeper.isLent) return isAlways || this.#isBusy;
-    if (!isAlways && !this.#isSyncing) return true;
+    if (!isAlways && !this.#isSyncing && !this.#isWriting && !this.#isSlow) return true;
     return this.#files.some((file) => (file.isBehind || (isAlways && file.isUnsynced)) && !file.isHeldUp(isAlways));
   }
 
@@ -101,20 +104,29 @@ export class LogWriter {
     return this.#files.some((file) => file.isSyncing);
   }
 
+  get #isWriting(): boolean {
+    return this.#files.some((file) => file.isWriting);
+  }
+
+  get #isSlow(): boolean {
+    const { control, writeInBackground } = this.#parts;
+    return control.areWritesSlow && !control.stopping && writeInBackground !== undefined;
+  }
+
   /** Whether there is more to do than to write. */
   get #isBusy(): boolean {
-    return this.#files.some((file) => file.isSyncing || file.wantsSync || !file.log.isSwitched);
+    return this.#files.some((file) => file.isSyncing || file.isWriting || file.wantsSync || !file.log.isSwitched);
   }
 
   /** With `isAlways` all that is written is synced, and stays in the logs until then. */
   #work(isAlways: boolean): void {
     const { keeper } = this.#parts.control;
-    if (this.#takeSyncDuty()) for (const file of this.#files) file.wantsSync ||= !file.log.progress.isDurable(file.log.written);
+    if (this.#takeSyncDuty()) for (const file of this.#files) file.askForSync();
     if (keeper.isLent && !isAlways && !this.#isBusy) return;
     this.#take();
     let errno = this.#write(isAlways);
     for (const file of this.#files) if (isAlways || file.wantsSync) this.#beginSync(file);
-    if (!isAlways && errno === 0 && !this.#isBusy) errno = this.#lend();
+    if (!isAlways && errno === 0 && !this.#isBusy && !this.#isSlow) errno = this.#lend();
     this.#setError(errno);
   }
 
@@ -136,19 +148,36 @@ export class LogWriter {
   }
 
   /** Writes what is published. Returns the last errno, or 0 if no write has failed. */
-  #write(retain: boolean): number {
+  #write(retain: boolean, mayBegin = true): number {
     const { logs, onProgress } = this.#parts;
     const before = logs.map((log) => log.consumed);
-    const errno = this.#each((file) => file.write(retain));
+    const errno = this.#each((file) => (mayBegin && this.#isSlow ? this.#beginWrite(file, retain) : this.#writeTimed(file, retain)));
     if (logs.some((log, shard) => log.consumed !== before[shard])) onProgress();
     return errno;
+  }
+
+  #writeTimed(file: LogFile, retain: boolean): void {
+    const { position } = file;
+    this.#timer.begin();
+    file.write(retain);
+    this.#timer.end((file.position - position) | 0);
+  }
+
+  #beginWrite(file: LogFile, retain: boolean): void {
+    const { control, nowMs, onProgress } = this.#parts;
+    const startMs = nowMs();
+    file.beginWrite(retain, () => {
+      if (isQuickWrite(nowMs() - startMs)) control.setWritesSlow(false);
+      if (!retain) onProgress();
+      this.#noteSyncEnd();
+    });
   }
 
   /** Hands the task of writing back to the executing threads, once the files hold all that came meanwhile. Returns the last errno. */
   #lend(): number {
     const { keeper } = this.#parts.control;
     keeper.hold();
-    const errno = this.#write(false) || this.#each((file) => file.lend());
+    const errno = this.#write(false, false) || this.#each((file) => file.lend());
     this.#wasLent = errno === 0;
     if (errno === 0) keeper.lend();
     else keeper.take();
@@ -217,7 +246,7 @@ export class LogWriter {
     const { nowMs, logger } = this.#parts;
     this.#giveUpMs = Math.min(this.#giveUpMs, nowMs() + stopPatienceMs);
     this.#work(true);
-    if (this.#isSyncing) return false;
+    if (this.#isSyncing || this.#isWriting) return false;
     if (!this.#files.some((file) => file.isBehind || file.syncErrno !== 0)) return true;
     if (nowMs() < this.#giveUpMs) return false;
     logger.warning('The AOF files lack the last writes: the disk does not take them');

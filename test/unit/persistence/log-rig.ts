@@ -28,12 +28,14 @@ export class LogRig {
   nowMs = 0;
   /** The syncs that are under way. Each reaches the disk with its first step, and ends with its second. */
   readonly syncs: Generator<void>[] = [];
+  /** The writes that are under way in the background. A call makes one, and ends it. */
+  readonly writes: (() => void)[] = [];
   #areSyncsSlow = false;
 
   constructor(files: FaultyFiles, shardCount: number, policy: FsyncPolicyName, ringBytes = 1 << 12) {
     this.files = files;
     this.control = LogControl.create(policy);
-    const output = new FileOutput(this.control, (file, source, offset, length, position) => files.write(file, source, offset, length, position));
+    const output = new FileOutput(this.control, (file, source, offset, length, position) => files.write(file, source, offset, length, position), { uptimeMs: () => this.nowMs });
     this.logs = Array.from({ length: shardCount }, () => EffectLog.create(ringBytes, this.control, output));
     this.writers = this.logs.map((log) => new EffectWriter(log));
     this.logWriter = new LogWriter({
@@ -42,6 +44,11 @@ export class LogRig {
         this.syncs.push(syncSteps(files, file, done));
         if (!this.#areSyncsSlow) Array.from(this.syncs.pop()!);
       },
+      writeInBackground: (file, bytes, offset, done) => this.writes.push(() => {
+        let count = 0;
+        errnoOf(() => (count = files.write(file, bytes, 0, bytes.length, offset)));
+        done(count);
+      }),
       nowMs: () => this.nowMs, onProgress: () => void this.progressCount++, logger: collect(this.lines),
     });
     for (const log of this.logs) log.onFull = () => (this.syncs.length > 0 ? this.endSync(0) : this.logWriter.round());
