@@ -15,6 +15,8 @@ export const pauseReasons = {
   clusterFailover: 'failover_in_progress',
   /** Too much of the stream for replicas waits behind a slow command. */
   stream: 'replication_stream_held_up',
+  /** Too much of it waits for an in-sync replica. */
+  replicas: 'replicas_behind',
 } as const;
 export type PauseReason = keyof typeof pauseReasons;
 

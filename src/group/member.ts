@@ -42,9 +42,9 @@ export interface MemberParts {
 /** A change of the roster that the primary wants. It is given the roster at that time. */
 export type Change = (roster: Roster) => Partial<Pick<Roster, 'members' | 'inSync' | 'idEpoch' | 'settings'>>;
 
-/** The ticks by which each candidate waits longer than the one before it. */
+/** The ticks by which each candidate waits longer than the one before it, and as many more after each lost election. */
 const rankTicks = 3;
-/** A primary resigns if a roster is not stored after so many ticks. */
+/** A primary resigns if a roster is not stored after so many ticks, unless it waits for disks that are only slow. */
 const storingTicksMax = 3 * timeoutTicks;
 /** Stands for a vote that may have been given before the member lost its file. */
 const forgottenVote = '?';
@@ -71,6 +71,8 @@ export class Member {
   #ageTicks = 0;
   /** The ticks since it could have stood, has stood, or has written a roster. */
   #waitedTicks = 0;
+  /** The ticks that its last save has taken. */
+  #savedTicks = 0;
 
   constructor(parts: MemberParts) {
     this.#parts = parts;
@@ -86,8 +88,9 @@ export class Member {
     return this.#ageTicks <= timeoutTicks;
   }
 
-  /** The status of the primary, if that is another member and answers. */
+  /** The status of the primary, if that is another member and answers. A candidate has none, so it grants no lease. */
   get primary(): Status | undefined {
+    if (this.role === 'candidate') return undefined;
     const status = this.#unsavedPrimary() ?? this.#formerPrimary();
     return status !== undefined && isPrimary(status.role) ? status : undefined;
   }
@@ -102,9 +105,16 @@ export class Member {
     return this.voters().length >= majorityOf(this.members);
   }
 
+  /** Whether it has no vote to give now, since it saves its state, or has voted for another that is still a candidate. */
+  get isEngaged(): boolean {
+    const chosen = this.statusOf(this.kept?.votedFor ?? '');
+    const isStanding = chosen?.role === 'candidate' && chosen.kept?.epoch === this.kept!.epoch;
+    return this.#isSaving || (isStanding && chosen.cannotVote !== true);
+  }
+
   status(): Status {
     const { name, run } = this.#parts;
-    const hearsPrimary = isPrimary(this.role) || this.primary !== undefined;
+    const hearsPrimary = isPrimary(this.role) || this.primary !== undefined || this.isEngaged;
     return { name, run, serial: ++this.#serial, list: this.members, kept: this.kept, role: this.role, hearsPrimary, successor: this.#successor, ...this.#parts.holdings() };
   }
 
@@ -260,7 +270,10 @@ export class Member {
     return !others.includes(undefined) || (this.#ageTicks >= 2 * timeoutTicks && fileCount >= neededCount);
   }
 
-  /** Stands only if a majority has no primary either, so that a member that is cut off does not depose one. */
+  /**
+   * Stands only if a majority has no primary either, so that a member that is cut off does not depose one. Nor may it
+   * be engaged in another's election, which slow disks make long.
+   */
   #standIfDue(roster: Roster): void {
     const { name, logger } = this.#parts;
     const isFree = this.#isUnbound(roster) &&
@@ -272,7 +285,7 @@ export class Member {
       this.#waitedTicks = (this.primary?.kept?.epoch ?? -1) >= this.kept!.epoch ? 0 : Math.min(0, this.#waitedTicks);
       return;
     }
-    if (this.#waitedTicks < rank * rankTicks) return;
+    if (this.#waitedTicks < rank * Math.min(timeoutTicks, rankTicks * (1 + this.kept!.epoch - roster.epoch))) return;
     if (candidates!.mayLackWrites) logger.warning('All members that were in sync have restarted. Of their copies this one reaches furthest, so it stands for election. If writes had not reached its disk, they are lost');
     this.#stand();
   }
@@ -302,7 +315,11 @@ export class Member {
     const { name, logger } = this.#parts;
     assert(votedFor === name, 'a candidate has saved its vote for itself');
     const voters = this.voters();
-    if (voters.filter(({ kept }) => kept!.epoch === epoch && kept!.votedFor === name).length < majorityOf(roster.members)) {
+    const votes = voters.flatMap(({ kept }) => (kept!.epoch === epoch && kept!.votedFor !== '' ? kept!.votedFor : []));
+    if (votes.filter((vote) => vote === name).length < majorityOf(roster.members)) {
+      // While a majority has yet to save its votes, another election would be no quicker.
+      // Bug switch candidate-outruns-slow-disks: skip.
+      if (votes.length < majorityOf(roster.members) && this.#canMajoritySave()) this.#waitedTicks = 0;
       if (this.#waitedTicks >= timeoutTicks) this.#stepDown();
       return;
     }
@@ -335,10 +352,17 @@ export class Member {
       this.#writeNext(this.kept!, this.#writes[0]!.change);
       if (!isPrimary(this.role)) return undefined;
     }
-    if (this.hasMajority && this.#waitedTicks < storingTicksMax) return undefined;
+    // Without the disks of the others no successor could be elected either.
+    if (!this.#isSaving && this.#canMajoritySave()) this.#waitedTicks = 0;
+    if (this.hasMajority && this.#waitedTicks < storingTicksMax + 2 * this.#savedTicks) return undefined;
     const reason = this.#isSaving && this.hasMajority ? 'its disk does not answer' : 'no majority answers';
     this.#parts.logger.warning(`This member is no longer the primary: ${reason}`);
     return this.#stepDown();
+  }
+
+  /** A member tells by itself when its disk has failed, or has taken longer than disk-timeout. */
+  #canMajoritySave(): boolean {
+    return this.voters().filter(({ cannotVote }) => cannotVote !== true).length >= majorityOf(this.members);
   }
 
   #writeNext(kept: Kept, change: Change): void {
@@ -395,9 +419,9 @@ export class Member {
     const { epoch, votedFor } = this.kept ?? kept;
     assert(kept.epoch >= epoch, "a member's epoch never falls");
     assert(kept.epoch > epoch || votedFor === '' || kept.votedFor === votedFor, 'a member votes once in an epoch');
-    const stepDownCount = this.#stepDownCount;
+    const [stepDownCount, ageTicks] = [this.#stepDownCount, this.#ageTicks];
     const finish = (isSaved: boolean): void => {
-      if (isSaved) this.kept = kept;
+      if (isSaved) [this.kept, this.#savedTicks] = [kept, this.#ageTicks - ageTicks];
       done?.(isSaved, stepDownCount !== this.#stepDownCount);
     };
     const outcome = this.#parts.save(kept);

@@ -92,6 +92,9 @@ export interface Holdings {
   readonly inherited?: Settings | undefined;
   /** On the primary, the bytes that each replica has not acknowledged. */
   readonly lags: Readonly<Record<string, number>>;
+  /** The time of a sync if its disk is slow, and on the primary that of each member that answers slowly. Earlier releases tell neither. */
+  readonly slowDiskMs?: number | undefined;
+  readonly slowLinksMs?: Readonly<Record<string, number>> | undefined;
 }
 
 /** `elected`: it has won the election, and does not serve yet. */
@@ -108,6 +111,7 @@ export interface Status extends Holdings {
   /** Absent while it is new, or has lost its file. It does not vote then. */
   readonly kept?: Kept | undefined;
   readonly role: Role;
+  /** Whether it has a primary, or is engaged in an election. Nobody counts on its vote then. */
   readonly hearsPrimary: boolean;
   /** The member that is to stand first, after this one has resigned; else ''. */
   readonly successor: string;
@@ -210,7 +214,8 @@ const isStatus = shaped<Status>({
   copyId: isText, isEligible: isFlag, offset: isNumber, hasKeys: isFlag, isFromLog: isFlag, lags: (value) => isObject(value) && Object.values(value).every(isNumber),
   evidence: (value) => value === undefined || isEvidence(value), wantsSettings: isTextOrAbsent, appliedSettings: isTextOrAbsent, omittedSettings: isTextOrAbsent,
   filesDigest: isTextOrAbsent, memoryBytes: isNumberOrAbsent,
-  uptimeMs: isNumberOrAbsent, appliedRevision: isNumberOrAbsent,
+  uptimeMs: isNumberOrAbsent, appliedRevision: isNumberOrAbsent, slowDiskMs: isNumberOrAbsent,
+  slowLinksMs: (value) => value === undefined || (isObject(value) && Object.values(value).every(isNumber)),
   inherited: (value) => value === undefined || isSettings(value),
 });
 

@@ -1,11 +1,13 @@
 /** Finds what is wrong with a group, as one of its members sees it. */
 import type { GroupMember, GroupState } from './group-state.ts';
 import type { Level, Problem } from './problem.ts';
+import { timeText } from './wording.ts';
 
 const memberCountMin = 3;
 
 export function groupProblems(group: GroupState): Problem[] {
-  return [primaryProblem(group), sizeProblem(group), ...group.members.map((member) => memberProblem(member, group))].filter((found) => found !== false);
+  const ofMembers = group.members.flatMap((member) => [memberProblem(member, group), slowLink(member), slowDisk(member)]);
+  return [primaryProblem(group), sizeProblem(group), ...ofMembers].filter((found) => found !== false);
 }
 
 function primaryProblem({ state, error }: GroupState): Problem | false {
@@ -31,6 +33,25 @@ function memberProblem({ address, role, condition, lagBytes, canVote, canWrite }
   if (condition !== 'not in sync' || primary === null) return false;
   const detail = `Do not count on it until it has ${lagBytes === null ? 'connected to the primary and copied its data' : 'caught up'}.`;
   return { ...problem('member-not-in-sync', 'warning', `the replica ${address} is not in sync`, detail), nodeId: address };
+}
+
+/** A replica with `sync-eligible no` is meant to be far away. */
+function slowLink({ address, role, condition, slowLinkMs }: GroupMember): Problem | false {
+  if (slowLinkMs === undefined || condition === 'asynchronous' || condition === 'unreachable') return false;
+  const summary = `the link to the ${role} ${address} is slow: an answer takes ${timeText(slowLinkMs * 1000)}`;
+  const effect = role === 'witness' ? 'Elections may wait for it.'
+    : condition === 'in sync' ? 'Writes wait for it.' : 'Writes go on without it.';
+  const detail = `${effect} Look at the delay and bandwidth of the network, and at that member's CPU time. ` +
+    'If it is meant to be that far away, raise group-timeout.';
+  return { ...problem('slow-link', 'slow', summary, detail), nodeId: address };
+}
+
+/** A disk that has failed is a problem of its own. */
+function slowDisk({ address, role, canVote, canWrite, slowDiskMs }: GroupMember): Problem | false {
+  if (slowDiskMs === undefined || !canVote || !canWrite) return false;
+  const summary = `the disk of the ${role} ${address} is slow: a sync takes ${timeText(slowDiskMs * 1000)}`;
+  const detail = 'An election that needs this member waits for four of its syncs. Find what else uses the disk, or use a faster one.';
+  return { ...problem('slow-member-disk', 'slow', summary, detail), nodeId: address };
 }
 
 function problem(code: string, level: Level, summary: string, detail: string): Problem {

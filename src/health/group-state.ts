@@ -32,6 +32,9 @@ export interface GroupMember {
   readonly canWrite: boolean;
   /** The bytes of the replication stream that it has not acknowledged; null if it does not follow the stream. */
   readonly lagBytes: number | null;
+  /** How long it takes to answer the primary, and to sync a file. Each is absent unless that is slow. */
+  readonly slowLinkMs?: number;
+  readonly slowDiskMs?: number;
 }
 
 /** Returns undefined for a server that is in no group. */
@@ -44,6 +47,8 @@ export function groupStateOf(info: Fields): GroupState | undefined {
       address: row.get('address')!, role: row.get('role')!, condition: conditionOf(row, text('primary')),
       isEligible: row.get('eligible') !== '0', canVote: row.get('can_vote') !== '0', canWrite: row.get('can_write') !== '0',
       isReachable: row.get('reachable') === '1', isInSync: row.get('in_sync') === '1', lagBytes: row.has('lag_bytes') ? Number(row.get('lag_bytes')) : null,
+      ...(row.has('slow_link_ms') && { slowLinkMs: Number(row.get('slow_link_ms')) }),
+      ...(row.has('slow_disk_ms') && { slowDiskMs: Number(row.get('slow_disk_ms')) }),
     })),
   };
 }

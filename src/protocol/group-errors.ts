@@ -21,6 +21,10 @@ export const witnessWithoutData = 'ERR A witness holds no data';
 export const onlyWitnesses = 'MASTERDOWN All members of the group are witnesses';
 export const electing = 'MASTERDOWN The group is electing a primary';
 
+export function electingSlowly(names: readonly string[]): string {
+  return `${electing}, which the slow disk of ${names.join(' and ')} may delay`;
+}
+
 export function notLinked(primary: string): string {
   return `MASTERDOWN This member has no link to the primary ${primary}`;
 }

@@ -2,7 +2,7 @@
  * The replicas that a primary waits for, after PacificA (Lin et al., 2008). Whoever may be elected is among them: a replica is waited for before
  * it is listed as in sync, and until a majority has stored a list without it.
  *
- *   joining ── has all that was committed without it ─▶ listed ── silent or gone ─▶ leaving ── a list without it is stored ─▶ forgotten
+ *   joining ── has all that was committed without it ─▶ listed ── silent, gone or lagging ─▶ leaving ── a list without it is stored ─▶ forgotten
  *
  * A replica is known by its copy id, which changes whenever it may have lost data.
  */
@@ -87,6 +87,17 @@ export class InSync {
     awaited.silentTicks = 0;
   }
 
+  /** Whether a copy is waited for, and is to stay. */
+  has(copyId: string): boolean {
+    return (this.#awaited.get(copyId)?.state ?? 'leaving') !== 'leaving';
+  }
+
+  /** Notes that a node works its way through the stream, behind which its next lease may be far. */
+  noteProgress(name: string): void {
+    // Bug switch only-leases-count-as-life: skip.
+    for (const [copyId, awaited] of this.#awaited) if (nameInCopyId(copyId) === name) awaited.silentTicks = 0;
+  }
+
   /** Gives up on the copies of a node, except for `keptCopyId`. */
   giveUp(name: string, keptCopyId = ''): void {
     for (const [copyId, awaited] of this.#awaited) {
@@ -96,7 +107,7 @@ export class InSync {
     }
   }
 
-  /** Gives up on those that have not renewed their lease for the timeout and `graceTicks`. */
+  /** Gives up on those that have made no progress for the timeout and `graceTicks`. */
   tick(graceTicks = 0): void {
     for (const awaited of this.#awaited.values()) if (++awaited.silentTicks > timeoutTicks + graceTicks) awaited.state = 'leaving';
   }

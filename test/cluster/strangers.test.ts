@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
+import { repliesToGreeting } from '../support/greeting-replies.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { until } from '../support/until.ts';
 import { ClusterMember, type Kind, MixedCluster } from './mixed-cluster.ts';
@@ -103,8 +104,7 @@ test('a replica that a failed load has left empty does not stand for election', 
     socket
       .on('error', () => undefined)
       .on('data', (bytes) => {
-        if (bytes.includes('MYID')) socket.write(`$40\r\n${id}\r\n`);
-        else if (!bytes.includes('PSYNC')) socket.write('+OK\r\n');
+        if (!bytes.includes('PSYNC')) socket.write(repliesToGreeting(String(bytes), id));
         else if (!isAsked) socket.write(`+FULLRESYNC ${id} 7\r\n$10\r\nREDIS0010\x99`, 'latin1');
         isAsked ||= bytes.includes('PSYNC');
       }),

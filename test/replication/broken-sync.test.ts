@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { repliesToGreeting } from '../support/greeting-replies.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -39,8 +40,7 @@ async function startPrimary(serve: (socket: Socket) => void): Promise<{ port: nu
       if (text.includes('PSYNC')) {
         syncCount++;
         serve(socket);
-      } else if (text.includes('PING')) socket.write('+PONG\r\n');
-      else if (!text.includes('ACK')) socket.write('+OK\r\n');
+      } else socket.write(repliesToGreeting(text));
     });
   });
   listener.listen(0, '127.0.0.1');

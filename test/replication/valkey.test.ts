@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { compareDumps, makeEpisode, perform } from '../generator/episode.ts';
 import { FrayedRelay } from '../support/frayed-relay.ts';
+import { repliesToGreeting } from '../support/greeting-replies.ts';
 import { moveLive, PersistentWriter } from '../support/live-move.ts';
 import { valkeyVersion } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
@@ -69,7 +70,7 @@ describe('Valkey as the primary', () => {
         version = /version\r\n\$\d+\r\n([\d.]+)/.exec(text)?.[1] ?? version;
         if (text.includes('PSYNC')) socket.write(Buffer.concat([Buffer.from(`+FULLRESYNC ${id} 100\r\n\n$EOF:${mark}\r\n`), dataSet, Buffer.from(mark)]));
         else if (text.includes('ACK')) socket.write(text.includes('\r\n100\r\n') ? '*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$5\r\nafter\r\n$1\r\n1\r\n' : '');
-        else socket.write(text.includes('PING') ? '+PONG\r\n' : '+OK\r\n');
+        else socket.write(repliesToGreeting(text));
       });
     });
     listener.listen(0, '127.0.0.1');

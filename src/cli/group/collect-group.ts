@@ -20,7 +20,7 @@ export interface GroupStatus extends Pick<GroupState, 'name' | 'epoch' | 'primar
   readonly seenBy: string;
   readonly members: readonly MemberStatus[];
   readonly problems: readonly string[];
-  /** The members whose files differ from what runs. That leaves the group well. */
+  /** Slow links and disks, and the members whose files differ from what runs. That leaves the group well. */
   readonly warnings: readonly string[];
   /** Where members differ in their versions or settings. */
   readonly differences: readonly string[];
@@ -99,9 +99,11 @@ export function statusOf(
   const [seen = first] = answered.filter(({ group }) => group.state === 'leading').toSorted((a, b) => b.group.epoch - a.group.epoch);
   const { name, epoch, primary, myself, members } = seen.group;
   const asked = first.group.myself;
+  const ofGroup = seen.health.problems.filter(({ scope }) => scope === 'group');
+  const slowness = ofGroup.filter(({ level }) => level === 'slow').map(problemText);
   const problems = [
     ...(members.some(({ address }) => address === asked) ? [] : [`${asked} is not among the group's members`]),
-    ...seen.health.problems.filter(({ scope }) => scope === 'group').map(problemText),
+    ...ofGroup.filter(({ level }) => level !== 'slow').map(problemText),
     ...members.flatMap(({ address, isReachable }) => {
       const answer = answers.get(address) ?? 'it has just joined';
       if (typeof answer === 'string') return isReachable || answer.startsWith(wrongPassword) ? [`${address} cannot be asked from here: ${answer}`] : [];
@@ -114,10 +116,10 @@ export function statusOf(
   ];
   return {
     name, isWell: problems.length === 0, epoch, primary, seenBy: myself, problems, differences: differencesFrom(seen, answered),
-    warnings: answered.flatMap(({ group, health }) => health.problems
+    warnings: slowness.concat(answered.flatMap(({ group, health }) => health.problems
       .filter(({ code }) => code === filesDiffer || code === tlsFilesUnusable)
       .map(({ code, summary }) => `${group.myself}: ${summary}${code === filesDiffer ? ' ("tessera group diff")' : ''}`)
-    ),
+    )),
     members: members.map((member) => {
       const answer = answers.get(member.address);
       return typeof answer === 'object' ? { ...member, figures: figuresOf(answer.info), runId: answer.info.get('run_id') ?? '' } : { ...member, figures: null, runId: null };

@@ -143,6 +143,9 @@ export interface MemberView {
   readonly canWrite?: boolean;
   /** The bytes of the primary's stream that it has not acknowledged; undefined if it does not follow the stream. */
   readonly lagBytes: number | undefined;
+  /** How long it takes to answer the primary, and to sync a file. Each is undefined unless that is slow. */
+  readonly slowLinkMs?: number | undefined;
+  readonly slowDiskMs?: number | undefined;
 }
 
 /** What a member has last told of itself. Texts are empty for one that has never answered. */

@@ -38,7 +38,7 @@ export interface Replication {
   /** Ends the failover that is under way. Returns false if there is none. */
   abortFailover(): boolean;
   /** Notes that a replica has executed the stream up to `offset`, and has it on disk up to `synced`. */
-  acknowledge(client: Client, offset: number, synced: number | undefined): void;
+  acknowledge(client: Client, offset: number, synced: number | undefined, isBusy?: boolean): void;
   /** Takes a synchronous replica's answer to the note that was sent at `sentAtMs`. */
   takeLease(client: Client, sentAtMs: number, copyId: string): void;
   /** Has a synchronous replica told as soon as `offset` is committed. */

@@ -33,8 +33,9 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
     if (capability === 'sync-replica') introduce(call, { isSyncEligible: true });
   })
   .on('ack', 1, (answering, call, i) => {
-    const [offset, hasSynced] = [call.int(i), i + 2 < call.argc && call.latin1(i + 1).toLowerCase() === 'fack'];
-    if (!Number.isNaN(offset)) call.server.replication.acknowledge(call.session, offset, hasSynced ? call.int(i + 2) : undefined);
+    const [offset, next] = [call.int(i), i + 2 < call.argc ? call.latin1(i + 1).toLowerCase() : ''];
+    const synced = next === 'fack' ? call.int(i + 2) : undefined;
+    if (!Number.isNaN(offset)) call.server.replication.acknowledge(call.session, offset, synced, next === 'busy');
     return endSilently(answering, call);
   })
   .on('getack', 1, endSilently)

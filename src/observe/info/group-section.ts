@@ -15,10 +15,12 @@ export function groupFields({ source }: InfoContext): readonly Field[] {
     ['group_members', members.length],
     ['group_reachable_members', members.filter(({ isReachable }) => isReachable).length],
     ['group_in_sync_members', members.filter(({ isInSync }) => isInSync).length],
-    ...members.map(({ name: address, role, isReachable, isInSync, isEligible = role !== 'witness', lagBytes, canVote, canWrite }, index): Field => [
+    ...members.map(({ name: address, role, isReachable, isInSync, isEligible = role !== 'witness', lagBytes, canVote, canWrite, ...slow }, index): Field => [
       `member${index}`,
       `address=${address},role=${role},reachable=${Number(isReachable)},eligible=${Number(isEligible)},in_sync=${Number(isInSync)}${lagBytes === undefined ? '' : `,lag_bytes=${lagBytes}`}` +
-        `${canVote === false ? ',can_vote=0' : ''}${canWrite === false ? ',can_write=0' : ''}`,
+        `${canVote === false ? ',can_vote=0' : ''}${canWrite === false ? ',can_write=0' : ''}` +
+        (slow.slowLinkMs === undefined ? '' : `,slow_link_ms=${slow.slowLinkMs}`) +
+        (slow.slowDiskMs === undefined ? '' : `,slow_disk_ms=${slow.slowDiskMs}`),
     ]),
     ['group_files_differences', files?.differences.filter(({ remedy }) => remedy !== 'prune').length ?? 0],
     ['group_files_unreadable', Number(Boolean(files?.error))],

@@ -46,6 +46,10 @@ export class ArchiveLink extends EventEmitter {
     else if (name !== undefined && first !== 'ACK') this.emit('data', Buffer.from('+OK\r\n'));
   }
 
+  cork(): void {}
+
+  uncork(): void {}
+
   setNoDelay(): void {}
 
   setKeepAlive(): void {}

@@ -7,7 +7,7 @@ import { systemReason } from '../../config/system-reason.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
 import type { Host } from '../host.ts';
 
-type Surroundings = Pick<Host, 'config' | 'disk' | 'logger'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'disk' | 'logger'>;
 
 const probeTicksMax = 5 * timeoutTicks;
 const probeBytes = 1024;
@@ -21,6 +21,9 @@ export class DiskWatch {
   /** The tick at which the last probe has begun. */
   #probedAtTick = 0;
   #probing: Promise<void> | undefined;
+  /** The time that a sync of the last probe or save has taken, and the uptimes at which those under way have begun. */
+  #syncMs = 0;
+  readonly #begun = new Set<{ readonly atMs: number; readonly syncCount: number }>();
   #writing: { readonly atTick: number; readonly resolve: (isSaved: boolean) => void } | undefined;
 
   constructor(path: string, host: Surroundings) {
@@ -32,12 +35,19 @@ export class DiskWatch {
     return this.#failure !== '' || this.#hangs();
   }
 
+  /** How long the disk takes for a sync, as far as is known by now. */
+  get syncMs(): number {
+    const { clock, disk } = this.#host;
+    const running = Array.from(this.#begun, ({ atMs, syncCount }) => (clock.uptimeMs() - atMs) / syncCount);
+    return Math.max(this.#syncMs, disk.writeWaitMs, ...running);
+  }
+
   /** Calls a function that writes the file. Gives false if that fails, or as soon as the disk is known to hang. */
   attempt(write: () => Promise<void>): false | Promise<boolean> {
     if (this.#hangs()) return false;
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const writing = this.#writing = { atTick: this.#ticks, resolve };
-    void this.#host.disk.track(write()).then(() => '', systemReason).then((failure) => {
+    void this.#time(write(), 2).then(() => '', systemReason).then((failure) => {
       if (this.#writing === writing) this.#writing = undefined;
       this.#note(failure);
       return resolve(failure === '');
@@ -59,9 +69,19 @@ export class DiskWatch {
   /** Tries the disk in the background, since the main thread keeps the leases. */
   probe(): Promise<void> {
     if (this.#probing === undefined) this.#probedAtTick = this.#ticks;
-    this.#probing ??= this.#host.disk.track(writeAndRemove(`${this.#path}.probe`))
+    this.#probing ??= this.#time(writeAndRemove(`${this.#path}.probe`), 1)
       .catch((error: unknown) => this.#note(systemReason(error))).finally(() => { this.#probing = undefined; });
     return this.#probing;
+  }
+
+  #time(work: Promise<void>, syncCount: number): Promise<void> {
+    const { clock, disk } = this.#host;
+    const begun = { atMs: clock.uptimeMs(), syncCount };
+    this.#begun.add(begun);
+    return disk.track(work).finally(() => {
+      this.#begun.delete(begun);
+      this.#syncMs = (clock.uptimeMs() - begun.atMs) / syncCount;
+    });
   }
 
   /** A long sync of the append-only files alone says nothing about a small file. */

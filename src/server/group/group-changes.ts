@@ -33,6 +33,8 @@ export interface ChangesParts {
 const electionTimeouts = 3;
 /** How often a member that is about to stop asks whether the others still run, whatever group-timeout is. */
 const askAgainMs = 100;
+/** An election takes four saves in a row, each of two syncs. */
+const electionSyncs = 8;
 
 export class GroupChanges {
   /** Whether this member is about to stop, so that it is not to be elected. */
@@ -107,7 +109,7 @@ export class GroupChanges {
     if (state === 'leading' || state === 'following') return errors.forceWithPrimary;
     if (!member.hasMajority || member.kept === undefined || !member.members.includes(me)) return trouble;
     member.force();
-    return await this.#until(() => member.role === 'leading', electionTimeouts) ? undefined : errors.handOverFailed;
+    return await this.#untilElected(() => member.role === 'leading') ? undefined : errors.handOverFailed;
   }
 
   /** Has another member lead, if this one does. Called as the node stops. A replica that is catching up is waited for, for shutdown-timeout. */
@@ -180,8 +182,8 @@ export class GroupChanges {
     door.pause.begin('failover', Infinity, true);
     try {
       // WAIT answers while the replicas that it counts are still connected.
-      await this.#until(() => ((sync.primary?.lags()[successor] ?? 0) === 0 || this.#isGone(successor))
-        && doors.each('endTimedWaits').every((count) => count === 0) && !doors.each('isAnswering').includes(true), 1);
+      await this.#untilDrained(() => ((sync.primary?.lags()[successor] ?? 0) === 0 || this.#isGone(successor))
+        && doors.each('endTimedWaits').every((count) => count === 0) && !doors.each('isAnswering').includes(true));
       await disk.unlessHeld(group.handover!.noteStreamEnds());
       if (member.role !== 'leading') return errors.primaryChanged;
       member.resign(successor);
@@ -190,13 +192,29 @@ export class GroupChanges {
     }
     const isInVain = (): boolean =>
       this.#isGone(successor) || !canElect(group.view().members, (name) => this.#isGone(name));
-    await this.#until(() => group.view().primary !== undefined || (this.isLeaving && isInVain()), electionTimeouts);
+    await this.#untilElected(() => group.view().primary !== undefined || (this.isLeaving && isInVain()));
     return group.view().primary?.name === successor ? undefined : errors.handOverFailed;
   }
 
   /** A member counts as reachable for a timeout after its link has failed, which one that stops together with it need not wait for. */
   #isGone(name: string): boolean {
     return this.#parts.failureOf(name) !== '';
+  }
+
+  /** Waits for a timeout, and for another as long as replicas confirm more of what was written before. */
+  async #untilDrained(isMet: () => boolean): Promise<void> {
+    const { sync, history: { offset } } = this.#parts.replication;
+    const confirmed = (): number => Math.min(offset, sync.primary?.replicatedOffset ?? offset);
+    let before = confirmed();
+    while (!await this.#until(isMet, 1) && confirmed() > before) before = confirmed();
+  }
+
+  /** Gives an election the time of its syncs too, once members have told that their disks are slow. */
+  async #untilElected(isMet: () => boolean): Promise<boolean> {
+    if (await this.#until(isMet, electionTimeouts)) return true;
+    const able = this.#parts.member.voters().filter(({ cannotVote }) => cannotVote !== true);
+    const syncMs = Math.max(0, ...able.map(({ slowDiskMs = 0 }) => slowDiskMs));
+    return await this.#until(isMet, (electionSyncs * syncMs) / this.#host.config.values['group-timeout']);
   }
 
   /** Resolves with whether the condition is met within so many timeouts. */

@@ -9,6 +9,7 @@ import type { GroupRoute } from '../../forward/view.ts';
 import { addressOf, type Holdings, type Kept, omitSettings, parseStatus, restoreSettings, type Status } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
+import { slowShare } from '../../replication/laggards.ts';
 import type { Reach } from '../../replication/reach.ts';
 import { cannotWrite, FailingDisk } from '../replication/failing-disk.ts';
 import type { Replication } from '../replication/replication.ts';
@@ -24,6 +25,7 @@ import type { MemberFiles } from './member-files.ts';
 import { type Logins, MemberLink } from './member-link.ts';
 import { PeerFiles } from './peer-files.ts';
 import { SettingsKeeper } from './settings-keeper.ts';
+import { SlowLinks } from './slow-links.ts';
 import { writeStateFile } from './state-file.ts';
 import { TransientMember } from './transient-member.ts';
 import type { Host } from '../host.ts';
@@ -79,6 +81,7 @@ export class GroupNode implements Group {
   readonly #disk: DiskWatch;
   readonly #failingDisk: FailingDisk;
   readonly #links = new Map<string, MemberLink>();
+  readonly #slowLinks = new SlowLinks();
   readonly #callbacks = new Set<() => void>();
   /** The uptime at which each member last began or ceased to be the primary. */
   readonly #roleChangesMs = new Map<string, number>();
@@ -263,11 +266,24 @@ export class GroupNode implements Group {
     this.#member.tick();
     for (const link of this.#links.values()) link.tick(this.#situation.primary !== undefined);
     const { kept, role } = this.#member;
+    this.#slowLinks.tick(role === 'leading' ? this.#delays().filter(([, ms]) => this.#isSlow(ms)) : []);
     if (kept !== undefined) this.#disk.tick(() => this.#member.saveAgain());
     this.#failingDisk.look(role === 'leading' && this.#hasFailingDisk(), async () => {
       if (!this.#host.disk.isStalled) await this.#disk.probe();
       return await this.changes.giveWay();
     }).catch(this.#host.onFault);
+  }
+
+  /** Returns how long each member takes to answer. That of a replica with a slow disk says nothing about its link. */
+  #delays(): [name: string, delayMs: number][] {
+    return Array.from(this.#links, ([name, { roundTripMs }]) => {
+      const hasSlowDisk = this.#member.statusOf(name)?.slowDiskMs !== undefined;
+      return [name, Math.max(roundTripMs, hasSlowDisk ? 0 : this.#replication.sync.primary?.delayMsOf(name) ?? 0)];
+    });
+  }
+
+  #isSlow(ms: number): boolean {
+    return ms >= slowShare * this.#host.config.values['group-timeout'];
   }
 
   #hasFailingDisk(): boolean {
@@ -295,6 +311,8 @@ export class GroupNode implements Group {
       filesDigest: this.files.digest,
       memoryBytes: hostLimits().memoryBytes,
       lags: sync.primary?.lags() ?? {},
+      slowDiskMs: this.#isSlow(this.#disk.syncMs) ? Math.round(this.#disk.syncMs) : undefined,
+      slowLinksMs: this.#slowLinks.delaysMs,
     };
   }
 
@@ -313,11 +331,12 @@ export class GroupNode implements Group {
     this.#followDuty();
     this.#followMembers();
     this.transient.join().catch(this.#host.onFault);
-    const { role, kept, primary } = this.#member;
+    const { role, kept, primary, isEngaged } = this.#member;
     this.#keeper.look();
     const { epoch, version } = kept?.roster ?? {};
     const settings = [this.#parts.settings.applied, this.#host.config.values['group-settings']];
-    const news = JSON.stringify([role, kept?.epoch, kept?.votedFor, epoch, version, primary === undefined, settings]);
+    const bond = primary === undefined ? isEngaged : 'follows';
+    const news = JSON.stringify([role, kept?.epoch, kept?.votedFor, epoch, version, bond, settings]);
     if (news === this.#told) return;
     this.#told = news;
     for (const link of this.#links.values()) link.tell();
@@ -410,6 +429,8 @@ export class GroupNode implements Group {
       election: { origin: id!, term: epoch, mayLackWrites: member.mayLackWrites },
       inSync,
       timeoutMs: this.#host.config.values['group-timeout'],
+      // With the primary these are a majority of the copies.
+      keptCount: () => Math.floor((member.members.length - member.kept!.roster.witnesses.length) / 2),
       store: (replicas) => member.write(() => ({ inSync: [sync.copy.id, ...replicas] })),
     });
     if (hasBegun && this.#duty === duty) member.lead();

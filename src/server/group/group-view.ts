@@ -17,6 +17,7 @@ interface Known {
   readonly roster: Roster | undefined;
   readonly primary: string | undefined;
   readonly lags: Status['lags'];
+  readonly slowLinksMs?: Status['slowLinksMs'];
 }
 
 export type Situation = Pick<GroupView, 'state' | 'trouble'> & { readonly primary: string | undefined };
@@ -31,7 +32,11 @@ export function situationOf({ member, me, failureOf }: Viewed): Situation {
   if (member.hasMajority && primary === undefined && voters.length - unable.length < majorityOf(members)) {
     return without('no-majority', errors.noMajority(voters.length - unable.length, members.length, unable.join(', ')));
   }
-  if (member.hasMajority && kept !== undefined) return without('electing', primary === undefined && member.role === 'follower' ? member.candidates().trouble : errors.electing);
+  if (member.hasMajority && kept !== undefined) {
+    const trouble = primary === undefined && member.role === 'follower' ? member.candidates().trouble : errors.electing;
+    const slow = voters.filter(({ slowDiskMs }) => slowDiskMs !== undefined).map(({ name }) => name);
+    return without('electing', trouble === errors.electing && slow.length > 0 ? errors.electingSlowly(slow) : trouble);
+  }
   const silent = members.filter((name) => name !== me && member.statusOf(name)?.kept === undefined && (kept !== undefined || member.statusOf(name) === undefined))
     .map((name) => (failureOf(name) === '' ? name : `${name} (${failureOf(name)})`)).join(', ');
   const trouble = kept === undefined
@@ -58,9 +63,9 @@ export function viewOf({ member, me }: Viewed, name: string, { state, trouble, p
   const own = member.status();
   // A member that cannot save the roster has only an old one of its own.
   const roster = ((own.cannotVote === true ? member.primary?.kept : undefined) ?? member.kept)?.roster;
-  const lags = (primary === me ? own : member.primary)?.lags ?? {};
+  const { lags = {}, slowLinksMs } = (primary === me ? own : member.primary) ?? {};
   const members = member.members.map((other) =>
-    memberViewOf(other, other === me ? own : member.statusOf(other), { roster, primary, lags }));
+    memberViewOf(other, other === me ? own : member.statusOf(other), { roster, primary, lags, slowLinksMs }));
   // A member may follow a new primary before it has saved that one's roster. A handover goes by the primary's epoch.
   // If that changed later, it would look like a new term, and subscribers would leave a primary that still publishes.
   const followed = state === 'following' ? member.statusOf(primary!)?.kept?.roster : undefined;
@@ -69,7 +74,8 @@ export function viewOf({ member, me }: Viewed, name: string, { state, trouble, p
 }
 
 /** `status` is undefined for a member that does not answer. */
-export function memberViewOf(name: string, status: Status | undefined, { roster, primary, lags }: Known): MemberView {
+export function memberViewOf(name: string, status: Status | undefined, known: Known): MemberView {
+  const { roster, primary, lags, slowLinksMs } = known;
   const isWitness = status === undefined ? roster?.witnesses.includes(name) === true : status.copyId === '';
   const isItsCopy = (copyId: string): boolean =>
     (status === undefined ? nameInCopyId(copyId) === name : copyId === status.copyId);
@@ -83,6 +89,8 @@ export function memberViewOf(name: string, status: Status | undefined, { roster,
     canVote: status?.cannotVote !== true,
     canWrite: status?.cannotWrite !== true,
     lagBytes: name === primary ? 0 : lags[name],
+    slowLinkMs: slowLinksMs?.[name],
+    slowDiskMs: status?.slowDiskMs,
   };
 }
 

@@ -10,7 +10,7 @@ import { connectToNode, loginWords } from '../../socket/node-connection.ts';
 import { after } from '../doors/forwarding.ts';
 import type { Host } from '../host.ts';
 
-type Surroundings = Pick<Host, 'config'>;
+type Surroundings = Pick<Host, 'clock' | 'config'>;
 
 export class MemberCalls {
   readonly me: string;
@@ -52,10 +52,15 @@ export class MemberCalls {
     const { values } = this.#host.config;
     const login = this.loginAt(name);
     const link = new Link({
-      soon: setImmediate, onClose() {},
+      soon: setImmediate, onClose() {}, uptimeMs: () => this.#host.clock.uptimeMs(),
       connect: ({ host, port }, onConnected) => connectToNode({ ...values, 'tls-cluster': values['tls-replication'] }, host, port, onConnected),
     }, { ...addressOf(name), address: name, isUp: true }, 0);
-    const cancel = after(timeoutMs, () => link.close());
+    // The time counts from the last progress, since a call takes three round trips.
+    const look = (): void => {
+      if (link.silentMs >= timeoutMs) link.close();
+      else cancel = after(timeoutMs - link.silentMs, look);
+    };
+    let cancel = after(timeoutMs, look);
     const isMeant = (reply: Buffer): boolean => {
       const status = parseStatus(contentOf(reply).toString('latin1'));
       return status?.name === name && this.#member.belongs(status);

@@ -1,6 +1,6 @@
 /**
  * The link to another member of the group, at its port for clients. It asks GROUP TELL with this member's status and is answered with the
- * other's, one question at a time.
+ * other's. News is told at once, and routine waits for the answers that are owed.
  */
 import { parseStatus, type Status, addressOf } from '../../group/status.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
@@ -28,6 +28,8 @@ const calmTicks = 3;
 export class MemberLink {
   /** Why the member does not answer; '' if it does, or nothing is known. */
   failure = '';
+  /** The time that the last answer has taken. */
+  roundTripMs = 0;
   readonly #host: Surroundings;
   readonly #name: string;
   readonly #hooks: LinkHooks;
@@ -35,7 +37,11 @@ export class MemberLink {
   #isAsking = false;
   /** Whether there is a newer status than the one under way. */
   #isDue = false;
+  /** The uptimes of the questions that are not answered yet. */
+  readonly #askedAtMs: number[] = [];
+  /** The ticks for which an answer has been owed and nothing has come, and when something last has. */
   #askedTicks = 0;
+  #heardMs = 0;
   /** The ticks since either has asked the other. */
   #quietTicks = 0;
   #hasWoken = false;
@@ -48,14 +54,19 @@ export class MemberLink {
 
   tick(hasPrimary: boolean): void {
     this.#hasWoken = false;
+    const heardMs = this.#connection?.heardMs ?? 0;
+    if (heardMs !== this.#heardMs) [this.#heardMs, this.#askedTicks] = [heardMs, 0];
     if (this.#isAsking && ++this.#askedTicks > timeoutTicks) this.#connection?.close('no answer');
-    if (++this.#quietTicks >= calmTicks || !hasPrimary || this.#connection === undefined) this.tell();
+    if (++this.#quietTicks < calmTicks && hasPrimary && this.#connection !== undefined) return;
+    if (this.#isAsking) this.#isDue = true;
+    else this.tell();
   }
 
-  /** Sends the status as soon as the link is free. */
+  /** Sends the status, as soon as the link has logged in. */
   tell(): void {
     this.#isDue = true;
     if (!this.#isAsking) this.#ask().catch(this.#host.onFault);
+    else if (this.#askedAtMs.length > 0) this.#send();
   }
 
   /** Notes that the member has asked, and connects to it without waiting for the next tick. */
@@ -73,7 +84,7 @@ export class MemberLink {
 
   async #ask(): Promise<void> {
     this.#isAsking = true;
-    while (this.#isDue) {
+    while (this.#isDue || this.#askedAtMs.length > 0) {
       this.#askedTicks = this.#quietTicks = 0;
       const wasConnected = this.#connection !== undefined;
       const answer = await this.#exchange().catch((error: Error) => error.message);
@@ -92,13 +103,22 @@ export class MemberLink {
       await logIn(this.#hooks.logins, this.#connection);
       this.#hooks.onConnected(hostOf(this.#connection.address.remoteAddress));
     }
+    if (this.#askedAtMs.length === 0) this.#send();
+    const status = await readStatus(this.#connection, this.#name);
+    this.roundTripMs = this.#host.clock.uptimeMs() - this.#askedAtMs.shift()!;
+    return status;
+  }
+
+  #send(): void {
     this.#isDue = false;
-    return await askStatus(this.#connection, this.#name, JSON.stringify(this.#hooks.status()));
+    this.#askedAtMs.push(this.#host.clock.uptimeMs());
+    this.#connection!.send('GROUP', 'TELL', JSON.stringify(this.#hooks.status()));
   }
 
   #fail(reason: string): void {
     this.close();
     this.#connection = undefined;
+    this.#askedAtMs.length = this.roundTripMs = 0;
     if (this.failure === '') this.#hasWoken = false;
     if (reason !== '') this.#note(reason);
   }
@@ -111,14 +131,20 @@ export class MemberLink {
   }
 }
 
-/** Asks a server once for its status. Resolves with the reason instead if it gives none within group-timeout. */
+/** Asks a server once for its status. Resolves with the reason instead if it is silent for group-timeout. */
 export async function surveyMember(host: Surroundings, name: string, logins: Logins): Promise<Status | string> {
   let connection: PrimaryConnection | undefined;
-  const timer = setTimeout(() => connection?.close('no answer'), host.config.values['group-timeout']);
+  let timer: NodeJS.Timeout | undefined;
+  const giveTime = (): void => {
+    clearTimeout(timer);
+    timer = setTimeout(() => connection?.close('no answer'), host.config.values['group-timeout']);
+  };
   try {
-    connection = connectTo(host, name);
+    giveTime();
+    connection = connectTo(host, name, giveTime);
     await logIn(logins, connection);
-    return await askStatus(connection, name);
+    connection.send('GROUP', 'TELL');
+    return await readStatus(connection, name);
   } catch (error) {
     return (error as Error).message;
   } finally {
@@ -127,8 +153,8 @@ export async function surveyMember(host: Surroundings, name: string, logins: Log
   }
 }
 
-function connectTo({ config, clock }: Surroundings, name: string): PrimaryConnection {
-  return new PrimaryConnection(config.values, addressOf(name), () => clock.now(), () => {});
+function connectTo({ config, clock }: Surroundings, name: string, onBytes = (): void => {}): PrimaryConnection {
+  return new PrimaryConnection(config.values, addressOf(name), () => clock.now(), onBytes);
 }
 
 async function logIn(logins: Logins, connection: PrimaryConnection): Promise<void> {
@@ -144,8 +170,7 @@ async function logIn(logins: Logins, connection: PrimaryConnection): Promise<voi
   if (tried.length === logins().length) throw new Error(reasonIn(refusal));
 }
 
-async function askStatus(connection: PrimaryConnection, name: string, ...own: readonly string[]): Promise<Status> {
-  connection.send('GROUP', 'TELL', ...own);
+async function readStatus(connection: PrimaryConnection, name: string): Promise<Status> {
   const reply = await connection.text();
   const status = parseStatus(reply);
   if (status === undefined) throw new Error(reply.startsWith('-') ? reasonIn(reply) : 'its status is malformed');

@@ -49,6 +49,8 @@ export class Feed {
   #lonelySinceMs = 0;
   /** Called when a replica has gone. */
   onRemoved: (replica: Replica) => void = () => {};
+  /** Whether replies wait for a replica. No output limit closes it then (write-brake.ts). */
+  isAwaited: (replica: Replica) => boolean = () => false;
 
   constructor(host: SendingHost, history: History) {
     this.#host = host;
@@ -149,6 +151,11 @@ export class Feed {
     if (isBehind && !this.#looksAgain) void this.#lookAgain();
   }
 
+  /** Returns the bytes that this node keeps for a replica. */
+  owedBytes({ session, position }: Replica): number {
+    return session.connection.output.pendingBytes + (position < 0 ? 0 : this.history.offset - position);
+  }
+
   /** Whether the backlog still has everything from byte `next` on, counted from 1. */
   has(next: number): boolean {
     return this.backlog !== undefined && next - 1 >= this.backlog.start && next - 1 <= this.backlog.end;
@@ -237,13 +244,13 @@ export class Feed {
       door.closeNow(session);
       return;
     }
-    const owedBytes = session.connection.output.pendingBytes + (replica.position < 0 ? 0 : this.history.offset - replica.position);
+    const owedBytes = this.owedBytes(replica);
     const { hardBytes, softBytes, softSeconds } = values['client-output-buffer-limit'].replica;
     if (softBytes === 0 || owedBytes < softBytes) replica.overSinceMs = 0;
     else if (replica.overSinceMs === 0) replica.overSinceMs = nowMs;
     const isTooSlow = (hardBytes > 0 && owedBytes >= hardBytes) || (replica.overSinceMs > 0 && nowMs - replica.overSinceMs > softSeconds * 1000);
     if (replica.acknowledged > 0 && this.history.offset - replica.acknowledged < softBytes) replica.hasCaughtUp = true;
-    if (!isTooSlow || this.#mayOwe(replica, owedBytes)) return;
+    if (!isTooSlow || this.isAwaited(replica) || this.#mayOwe(replica, owedBytes)) return;
     logger.warning(`Client ${replica.name} closed for overcoming of output buffer limits: it is a replica that lacks ${owedBytes} bytes`);
     door.closeNow(session);
   }

@@ -11,18 +11,16 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { streamCopiedBytesMax } from '../../base/capacities.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
-import { idQuestion } from '../../protocol/node-identity.ts';
 import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
 import { streamDatabaseOf } from '../../replication/stream-database.ts';
 import { type Piece, ReceivedStream, TooLongError } from '../../replication/received-stream.ts';
-import { loginWords } from '../../socket/node-connection.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
-import { expectNode } from '../cluster/expect-node.ts';
 import { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
 import { applyPiece, inSlices } from './apply-piece.ts';
 import type { Feed } from './feed.ts';
+import { askAll, greetingOf } from './greeting.ts';
 import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts';
 import { ReceivedFile } from './received-file.ts';
 import type { Replacement } from './replacement.ts';
@@ -59,16 +57,10 @@ export interface FollowerParts {
   readonly asksToLead?: { readonly knownOffset: number; readonly onAnswer: (refusal: string | undefined) => void } | undefined;
 }
 
-const retryMs = 1000;
-/** A synchronous replica is missed more, so it tries again after this time at first, and doubles it. */
-const firstSyncRetryMs = 25;
+/** The pause before the next attempt doubles within these bounds. The backlog has to cover the first. */
+const [retryMsMin, retryMsMax] = [25, 1000];
 const diskLookMs = 50;
 const errorsShownMax = 20;
-/**
- * The version that this replica claims to be. Valkey sends replicas of this version a newer form of data sets, which holds things
- * that the older form cannot.
- */
-const valkeyVersion = '9.2.0';
 /** Refusals that are expected, and pass: the primary is starting, or has lost its own primary. */
 const passing = /^-(NOMASTERLINK|LOADING)/;
 
@@ -156,7 +148,8 @@ export class Follower {
     const connection = this.#connection;
     if (connection === undefined) return;
     if (this.state === 'connected') this.#acknowledge(connection);
-    else if (this.isTakingOver) connection.sendEmptyLine();
+    // The primary counts silence from its last write of a data set on, whose rest may still be on a slow link.
+    else if (this.isTakingOver || (this.payload !== undefined && nowMs - connection.heardMs < 1000)) connection.sendEmptyLine();
     const timeoutMs = this.#parts.host.config.values['repl-timeout'] * 1000;
     if (this.isTakingOver) this.#occupiedMs = nowMs;
     const silentMs = nowMs - Math.max(connection.heardMs, this.#occupiedMs);
@@ -171,10 +164,17 @@ export class Follower {
       } catch (error) {
         this.#parts.host.noteDefect('the link to the primary', error);
       }
-      const pauseMs = this.#parts.sync === undefined ? retryMs : Math.min(retryMs, firstSyncRetryMs * 2 ** this.attempts.current);
-      const waitMs = Math.max(pauseMs, this.#parts.replacement.aside.retryMs);
+      const waitMs = Math.max(this.#pauseMs(), this.#parts.replacement.aside.retryMs);
       if (!this.#isStopped) await delay(waitMs, undefined, { signal: this.#stopping.signal }).catch(() => {});
     }
+  }
+
+  /** A hurry gains nothing where the next attempt reads the archive, or costs the primary another snapshot. */
+  #pauseMs(): number {
+    const { primary, history, sync } = this.#parts;
+    const repeatsSync = this.#isSyncUnfinished || (this.upSinceMs > 0 && !history.isExact);
+    if (primary.source !== undefined || (repeatsSync && sync === undefined)) return retryMsMax;
+    return Math.min(retryMsMax, retryMsMin * 2 ** this.attempts.current);
   }
 
   #noteEnd(error: Error): void {
@@ -203,7 +203,7 @@ export class Follower {
   }
 
   async #follow(): Promise<void> {
-    const { host: { config, clock, logger, stats }, primary, sync, replacement: { aside } } = this.#parts;
+    const { host: { config, clock, logger, stats }, primary, replacement: { aside } } = this.#parts;
     // After a crash, nodes.conf must not give the data of another node to this one's former role.
     while (this.#parts.host.cluster?.isSaving === true) await delay(5, undefined, { signal: this.#stopping.signal });
     await this.#awaitDisk();
@@ -217,10 +217,7 @@ export class Follower {
     this.#connection = connection;
     await connection.connected();
     this.#change('handshake');
-    await this.#introduce(connection);
-    const loss = this.#mayHaveLost ? await this.#findLoss(connection) : undefined;
-    // A lineage tells the risk before PSYNC, which spares the primary a snapshot as long as the data cannot be saved.
-    if (aside.state === 'failed' && sync?.lineage) await aside.save(this.#risk(loss), this.#stopping.signal);
+    const loss = await this.#askForStream(connection);
     if (!(await this.#isContinued(connection))) await this.#sync(connection, this.#risk(loss));
     aside.state = 'untried';
     const nowMs = clock.now();
@@ -231,41 +228,29 @@ export class Follower {
     await this.#execute(connection);
   }
 
-  async #introduce(connection: PrimaryConnection): Promise<void> {
-    const { host: { config: { values }, cluster, group }, primary: { nodeId, groupId }, sync } = this.#parts;
-    // A primary that has no room for clients lets other members in, which begin with their login.
-    const pong = group === undefined ? await ask(connection, 'PING') : '+PONG';
-    if (!/^(\+|-NOAUTH|-NOPERM|-ERR operation not permitted)/.test(pong)) throw new Error(`it answers PING with '${pong}'`);
-    const login = group?.loginAt(group.view().primary?.name ?? '') ?? (values.masterauth === '' && sync === undefined ? [] : loginWords(values));
-    if (login.length > 0) {
-      const reply = await ask(connection, ...login);
-      if (reply.startsWith('-')) throw new Error(`it does not accept masterauth: ${reply}`);
-    }
-    // Bug switch replica-copies-a-stranger: false.
-    if (cluster !== undefined && nodeId !== undefined) {
-      connection.send(...idQuestion);
-      await expectNode(cluster, nodeId, await connection.text(), connection);
-    }
-    const port = values['replica-announce-port'] || (values['tls-replication'] && values['tls-port']) || values.port || values['tls-port'];
-    await ask(connection, 'REPLCONF', 'listening-port', String(port));
-    const ip = values['replica-announce-ip'];
-    if (ip !== '') await ask(connection, 'REPLCONF', 'ip-address', ip);
+  /** Greets the primary, and asks it for the stream. Returns what that lacks of the data here, if this node has led. */
+  async #askForStream(connection: PrimaryConnection): Promise<Loss | undefined> {
+    const { host: { group }, history, sync, replacement: { aside } } = this.#parts;
+    let info: string | undefined;
     // The disk may have had no room for the uncompressed data set.
-    const uncompressed = this.#isSyncUnfinished ? [] : ['capa', 'uncompressed'];
-    await ask(connection, 'REPLCONF', 'capa', 'eof', 'capa', 'psync2', ...uncompressed);
-    // Servers other than Valkey refuse this, which does no harm.
-    await ask(connection, 'REPLCONF', 'version', valkeyVersion);
-    if (cluster !== undefined) await tellNodeId(connection, cluster.state.myId);
-    const answer = sync === undefined ? '+OK' : await ask(connection, 'REPLCONF', ...sync.introduction);
-    // Any other server at this address would replace the data here with its own.
-    if (answer !== '+OK') throw new Error(`it is not the elected primary (${answer.slice(1)})`);
-    sync?.takeLineage(await ask(connection, 'REPLCONF', 'sync-lineage', '?'), groupId);
+    const questions = greetingOf(this.#parts, connection, !this.#isSyncUnfinished);
+    if (this.#mayHaveLost) questions.push({ words: ['INFO', 'replication'], onReply: (reply) => { info = reply; } });
+    const from = history.isExact ? [history.id, String(history.offset + 1)] : ['?', '-1'];
+    const psync = ['PSYNC', ...from, ...(this.#asksToLead === undefined ? [] : ['FAILOVER'])];
+    // Redis refuses PSYNC behind other commands, and a stranger would begin a snapshot. A group's primary has just told
+    // who it is, and its clients wait.
+    const isAtOnce = group !== undefined && sync !== undefined && this.attempts.current === 1 && aside.state !== 'failed';
+    await askAll(connection, questions, isAtOnce ? psync : undefined);
+    const loss = info === undefined ? undefined : this.#findLoss(info);
+    // A lineage tells the risk before PSYNC, which spares the primary a snapshot as long as the data cannot be saved.
+    if (aside.state === 'failed' && sync?.lineage) await aside.save(this.#risk(loss), this.#stopping.signal);
+    if (!isAtOnce) connection.send(...psync);
+    return loss;
   }
 
-  async #findLoss(connection: PrimaryConnection): Promise<Loss | undefined> {
+  #findLoss(info: string): Loss | undefined {
     const { host: { logger }, history, feed: { backlog } } = this.#parts;
-    connection.send('INFO', 'replication');
-    const loss = lossTo(await connection.text(), history, backlog);
+    const loss = lossTo(info, history, backlog);
     this.#mayHaveLost = false;
     this.loss = loss;
     if (loss === undefined) {
@@ -291,10 +276,9 @@ export class Follower {
   /** Returns whether the primary goes on where this replica is. If not, a data set with the history `#next` follows. */
   async #isContinued(connection: PrimaryConnection): Promise<boolean> {
     const { history, host: { logger }, feed } = this.#parts;
-    const from = history.isExact ? [history.id, String(history.offset + 1)] : ['?', '-1'];
     const asked = this.#asksToLead;
     this.#asksToLead = undefined;
-    const reply = await ask(connection, 'PSYNC', ...from, ...(asked === undefined ? [] : ['FAILOVER']));
+    const reply = await connection.line();
     const [word, id = '', offset = ''] = reply.split(' ');
     asked?.onAnswer(reply.startsWith('-') ? reply.slice(1) : undefined);
     if (word === '+CONTINUE') {
@@ -375,6 +359,7 @@ export class Follower {
     for (;;) {
       await (this.#parts.sync === undefined ? connection.gather() : connection.gatherRound());
       await connection.drain((chunk) => stream.push(chunk));
+      this.#parts.sync?.noteReceived();
       for (let piece = stream.next(); piece !== undefined;) {
         if (piece.isQuestion) connection.hurry();
         else await this.#awaitDisk(connection);
@@ -483,17 +468,4 @@ export class Follower {
     this.state = state;
     this.#parts.onChange();
   }
-}
-
-/** Valkey takes a new replica's id only after their handshake on the cluster bus, and needs it to hand slots over. */
-async function tellNodeId(connection: PrimaryConnection, id: string): Promise<void> {
-  for (let tries = 0; tries < 30; tries++) {
-    if (!(await ask(connection, 'REPLCONF', 'SET-CLUSTER-NODE-ID', id)).startsWith('-ERR Unknown node')) return;
-    await delay(100);
-  }
-}
-
-async function ask(connection: PrimaryConnection, ...words: readonly string[]): Promise<string> {
-  connection.send(...words);
-  return await connection.line();
 }

@@ -144,6 +144,14 @@ export class PrimaryConnection {
     if (this.isOpen) this.#socket.write(encodeRequest(...words));
   }
 
+  /** Sends commands in one write. */
+  sendAll(commands: readonly (readonly string[])[]): void {
+    if (!this.isOpen) return;
+    this.#socket.cork();
+    for (const words of commands) this.send(...words);
+    this.#socket.uncork();
+  }
+
   /** Sends a sign of life while this server has no time for the primary. */
   sendEmptyLine(): void {
     if (this.isOpen) this.#socket.write('\n');

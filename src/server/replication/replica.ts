@@ -1,6 +1,7 @@
 /** A replica of this node: its address, how much it was sent, and how much it has said that it has. */
 import type { Session } from '../../door/clients/session.ts';
 import type { ReplicaFigures } from '../../observe/replication-figures.ts';
+import { AnswerTime } from '../../replication/answer-time.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node to send to its replicas. */
@@ -32,9 +33,10 @@ export class Replica {
   knowsLineage = false;
   /** The id of its copy of the data; '' until it has answered a note (sync-primary.ts). */
   copyId = '';
-  /** The uptime at which the last note was sent that it has answered in time, and whether its last answer has called its disk slow. */
+  /** The uptime at which the last note was sent that it has answered, and whether its last answer has called its disk slow. */
   leasedAtMs = -Infinity;
   hasSlowDisk = false;
+  readonly answerTime = new AnswerTime();
   /** The note that it gets when it has been sent the stream up to `position`. */
   note: { readonly position: number; readonly bytes: Uint8Array } | undefined;
   /** The offset of whose commit it wants to know at once. */

@@ -176,7 +176,8 @@ export class Replication implements Commands, StreamSource {
     this.#failover.look();
     this.#intake.everySecond();
     this.sync.everySecond();
-    this.#diskHandOver.watchPrimary(this.sync.replica, this.follower?.isBusy === true);
+    const isReceiving = this.follower?.isConnected === true && nowMs - this.follower.heardMs < 1000;
+    this.#diskHandOver.watchPrimary(this.sync.replica, isReceiving || this.follower?.isBusy === true);
     this.#diskHandOver.everySecond(this.sync.primary).catch(this.#host.onFault);
     const isLeading = this.#hasOwnStream();
     if (this.#feed.everySecond(nowMs, isLeading) && !this.sync.isOn) void (this.#feed.isForReadersAlone ? this.beginAnew() : this.#forget());
@@ -280,9 +281,10 @@ export class Replication implements Commands, StreamSource {
     return true;
   }
 
-  acknowledge(client: Client, offset: number, synced: number | undefined): void {
+  acknowledge(client: Client, offset: number, synced: number | undefined, isBusy = false): void {
     const replica = this.#feed.replicaOf(client);
     if (replica === undefined) return;
+    if (isBusy || offset > replica.acknowledged) this.sync.primary?.noteProgress(replica);
     replica.acknowledged = Math.max(replica.acknowledged, offset);
     replica.synced = Math.max(replica.synced, synced ?? 0);
     replica.acknowledgedMs = this.#host.clock.now();

@@ -4,17 +4,25 @@ import type { Rounds } from '../../channel/rounds.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'pool' | 'door' | 'order'>;
+type Surroundings = Pick<Host, 'clock' | 'pool' | 'door' | 'order'>;
 
 /** Calls back, at once or later, with an offset behind all that has been executed. */
 export type FindEnd = (found: (offset: number) => void) => void;
+
+interface ClosedRound {
+  readonly round: number;
+  readonly changeCounts: readonly number[];
+  /** An uptime at which all of its commands had been executed. */
+  readonly atMs: number;
+  offset: number;
+}
 
 export class RoundKeeper {
   /** The number of times that replies were voided. */
   voidCount = 0;
   readonly #host: Surroundings;
   readonly #rounds: Rounds;
-  readonly #closed: { readonly round: number; readonly changeCounts: readonly number[]; offset: number }[] = [];
+  readonly #closed: ClosedRound[] = [];
   /** Commands of the main thread that wait for a round. */
   readonly #waiting: { readonly round: number; readonly resolve: () => void }[] = [];
   #voiding: Promise<void> = Promise.resolve();
@@ -38,16 +46,23 @@ export class RoundKeeper {
   close(findEnd: FindEnd): void {
     const round = this.#rounds.close();
     if (round === 0) return;
-    const closed = { round, changeCounts: this.#rounds.hasLease ? this.#rounds.changeCounts() : [], offset: Infinity };
+    const changeCounts = this.#rounds.hasLease ? this.#rounds.changeCounts() : [];
+    const closed = { round, changeCounts, atMs: this.#host.clock.uptimeMs(), offset: Infinity };
     this.#closed.push(closed);
     findEnd((offset) => { closed.offset = offset; });
   }
 
-  /** Releases the rounds that need the stream up to `commitOffset` at most. */
-  release(commitOffset: number): void {
+  /**
+   * Releases the rounds that need the stream up to `commitOffset` at most, and were closed before `leaseUntilMs`. Nobody
+   * else had been elected when their commands were executed, so it does not matter whether the lease has ended since.
+   */
+  release(commitOffset: number, leaseUntilMs = Infinity): void {
     const closed = this.#closed;
     let last;
-    while (closed.length > 0 && closed[0]!.offset <= commitOffset && closed[0]!.offset !== Infinity) last = closed.shift();
+    while (closed.length > 0 && closed[0]!.offset <= commitOffset && closed[0]!.offset !== Infinity) {
+      if (closed[0]!.atMs >= leaseUntilMs) break;
+      last = closed.shift();
+    }
     if (last === undefined) return;
     this.#rounds.commit(last.changeCounts);
     this.#publish(last.round);

@@ -5,9 +5,14 @@
  *   to the replica:   REPLCONF COMMIT offset LEASE milliseconds sent-at [lineage]
  *   to the primary:   REPLCONF LEASE sent-at COPY id DISK ok|slow    it stands for no election for so many milliseconds
  *                     REPLCONF AWAIT-COMMIT offset                   it wants a note as soon as this offset is committed
+ *                     REPLCONF ACK 0 BUSY yes                        it receives a large command, or waits for its disk
+ *
+ * A note may queue behind much data. So a replica is alive as long as it makes any progress, and a late answer still
+ * counts for the replies of its time (round-keeper.ts).
  */
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { InSync, nameInCopyId, timeoutTicks } from '../../replication/in-sync.ts';
+import { type Field, Laggards, slowShare } from '../../replication/laggards.ts';
 import { type Election, type Lineage, printLineage } from '../../replication/reach.ts';
 import type { Host } from '../host.ts';
 import type { Feed } from './feed.ts';
@@ -24,6 +29,8 @@ export interface Term {
   /** The copy ids of the replicas that are stored as in sync. */
   readonly inSync: readonly string[];
   readonly timeoutMs: number;
+  /** Returns how many replicas stay in sync however slow they are, if that is more than one. */
+  keptCount?(): number;
   /** Has a majority store that these replicas are in sync, and no others. Resolves with false if the term is over. One call is made at a time. */
   store(inSync: readonly string[]): Promise<boolean>;
 }
@@ -38,8 +45,6 @@ export interface PrimaryHooks {
 
 /** The share of a lease that the primary relies on. The rest is for clocks that run at different rates. */
 const leaseShare = 0.9;
-/** A replica has caught up if it answers a note within this share of the timeout. */
-const caughtUpShare = 0.25;
 /** A replica may be silent for so many of the primary's own waits for its disk, beyond the timeout. */
 const diskWaitsMax = 3;
 
@@ -49,6 +54,7 @@ export class SyncPrimary {
   readonly #term: Term;
   readonly #hooks: PrimaryHooks;
   readonly #inSync: InSync;
+  readonly #laggards: Laggards;
   readonly #synced: SyncedOffset;
   readonly #replicaTimer: ReplicaTimer;
   readonly #timer: NodeJS.Timeout;
@@ -62,6 +68,7 @@ export class SyncPrimary {
     this.#term = term;
     this.#hooks = hooks;
     this.#inSync = new InSync(term.inSync);
+    this.#laggards = new Laggards(term.timeoutMs);
     this.#stored = term.inSync;
     this.#synced = new SyncedOffset(host.pool.effectLogs);
     this.#replicaTimer = new ReplicaTimer(host);
@@ -91,10 +98,20 @@ export class SyncPrimary {
     return this.#inSync.leaseUntilMs;
   }
 
-  /** Replies that depend on the stream up to this offset may leave now; -1 while another primary could have been elected. */
-  get releasedOffset(): number {
-    if (this.#host.clock.uptimeMs() >= this.#inSync.leaseUntilMs) return -1;
-    return this.#commitOffset();
+  /** Replies that depend on the stream up to this offset may leave, if they were made under the lease. */
+  get commitOffset(): number {
+    return this.#host.config.values['sync-replication'] === 'no' ? Infinity : this.#inSync.commitOffset;
+  }
+
+  /** Whether replies wait for a replica. */
+  awaits({ copyId }: Replica): boolean {
+    return this.#host.config.values['sync-replication'] !== 'no' && this.#inSync.has(copyId);
+  }
+
+  /** Returns how long a replica takes to answer; 0 if that is not known. */
+  delayMsOf(name: string): number {
+    const replica = this.#replicas().find(({ syncName, copyId }) => syncName === name && copyId !== '');
+    return replica === undefined ? 0 : this.#delayMs(replica);
   }
 
   /** Returns the bytes that each replica has not acknowledged, by its name. */
@@ -116,7 +133,13 @@ export class SyncPrimary {
 
   /** Sends a note to a replica that has begun to get the stream. */
   greet(replica: Replica): void {
-    if (replica.syncName !== '') this.#sendNote(replica);
+    if (replica.syncName === '') return;
+    this.noteProgress(replica);
+    this.#sendNote(replica);
+  }
+
+  noteProgress({ syncName }: Replica): void {
+    this.#inSync.noteProgress(syncName);
   }
 
   /** Stops counting on a replica whose link has ended, or that needs all data again. */
@@ -130,11 +153,12 @@ export class SyncPrimary {
   takeLease(replica: Replica, sentAtMs: number, copyId: string): void {
     const { timeoutMs } = this.#term;
     const ageMs = this.#host.clock.uptimeMs() - sentAtMs;
-    if (!replica.isOnline || nameInCopyId(copyId) !== replica.syncName || !(ageMs >= 0 && ageMs < timeoutMs * leaseShare)) return;
+    if (!replica.isOnline || nameInCopyId(copyId) !== replica.syncName || !(ageMs >= 0)) return;
     replica.copyId = copyId;
     replica.leasedAtMs = sentAtMs;
+    replica.answerTime.noteAnswered(ageMs);
     this.#inSync.giveUp(replica.syncName, replica.isSyncEligible ? copyId : '');
-    if (replica.isSyncEligible && ageMs < timeoutMs * caughtUpShare) this.#inSync.join(copyId, this.#feed.history.offset);
+    if (!this.#inSync.has(copyId) && this.#mayJoin(replica)) this.#inSync.join(copyId, this.#feed.history.offset);
     this.#inSync.renewLease(copyId, sentAtMs + timeoutMs * leaseShare);
     this.#store();
     this.acknowledge(replica);
@@ -148,6 +172,7 @@ export class SyncPrimary {
 
   acknowledge(replica: Replica): void {
     this.#replicaTimer.noteAcknowledged(replica);
+    replica.answerTime.noteAcknowledged(this.#host.clock.uptimeMs(), replica.acknowledged);
     if (this.#inSync.acknowledge(replica.copyId, replica.acknowledged)) this.#store();
     this.#hooks.onProgress();
     this.tellCommit();
@@ -158,27 +183,58 @@ export class SyncPrimary {
     for (const replica of this.#feed.replicas) if (replica.awaitedCommit !== Infinity && replica.awaitedCommit <= this.#toldOffset()) this.#sendNote(replica);
   }
 
-  #commitOffset(): number {
-    return this.#host.config.values['sync-replication'] === 'no' ? Infinity : this.#inSync.commitOffset;
-  }
-
   /** The offset up to which replicas may show data. Under `appendfsync always` this node may be elected again with what its disk has. */
   #toldOffset(): number {
     const { appendonly, appendfsync } = this.#host.config.values;
     const { offset } = this.#feed.history;
-    return Math.min(this.#commitOffset(), appendonly && appendfsync === 'always' ? this.#synced.at(offset) : offset);
+    return Math.min(this.commitOffset, appendonly && appendfsync === 'always' ? this.#synced.at(offset) : offset);
   }
 
   #replicas(): Replica[] {
     return [...this.#feed.replicas].filter(({ syncName, isOnline }) => syncName !== '' && isOnline);
   }
 
+  /** A replica has caught up if it answers soon, or if it comes no closer, as behind a long link. */
+  #mayJoin(replica: Replica): boolean {
+    const { noteMs, isFalling } = replica.answerTime;
+    const hasCaughtUp = noteMs < this.#term.timeoutMs * (isFalling ? slowShare : 1);
+    return replica.isSyncEligible && hasCaughtUp && this.#laggards.admits(replica.syncName, this.#delayMs(replica), this.#field());
+  }
+
+  /** The time since its last answer counts too, so that a replica which has died is not taken for a quick one. */
+  #delayMs({ answerTime, leasedAtMs }: Replica): number {
+    const nowMs = this.#host.clock.uptimeMs();
+    return Math.max(answerTime.delayMs(nowMs), nowMs - leasedAtMs - this.#term.timeoutMs / timeoutTicks);
+  }
+
+  #field(): Field {
+    const staying = this.#replicas().filter(({ copyId }) => this.#stored.includes(copyId) && this.#inSync.has(copyId));
+    return {
+      delaysMs: new Map(staying.map((replica) => [replica.syncName, this.#delayMs(replica)])),
+      keptCount: Math.max(1, this.#host.config.values['min-sync-replicas'], this.#term.keptCount?.() ?? 0),
+    };
+  }
+
+  #dropLaggards(): void {
+    const field = this.#field();
+    // Bug switch slow-replica-sets-the-pace: skip.
+    for (const name of this.#laggards.tick(field)) {
+      const delayMs = Math.round(field.delaysMs.get(name)!);
+      this.#host.logger.warning(`The replica ${name} takes ${delayMs} ms to answer, so writes go on with the quicker ones`);
+      this.#inSync.giveUp(name);
+    }
+  }
+
   /** Replicas get more time while this node's own disk is slow. To store a list without them would block it, and cost it its role. */
   #tick(): void {
     const [{ writeWaitMs, recentWriteWaitMs }, { timeoutMs }] = [this.#host.disk, this.#term];
     if (writeWaitMs < timeoutMs / 2) this.#inSync.tick((diskWaitsMax * recentWriteWaitMs * timeoutTicks) / timeoutMs);
+    if (writeWaitMs < timeoutMs / 2) this.#dropLaggards();
     this.#store();
-    for (const replica of this.#replicas()) this.#sendNote(replica);
+    for (const replica of this.#replicas()) {
+      replica.answerTime.tick(this.#host.clock.uptimeMs(), this.#feed.history.offset, replica.acknowledged);
+      this.#sendNote(replica);
+    }
   }
 
   #sendNote(replica: Replica): void {

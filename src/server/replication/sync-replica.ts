@@ -1,4 +1,5 @@
 /** A replica's side of synchronous replication: it grants the primary its lease, and learns what is committed. sync-primary.ts has the messages. */
+import { timeoutTicks } from '../../replication/in-sync.ts';
 import { type Lineage, parseLineage } from '../../replication/reach.ts';
 import type { Host } from '../host.ts';
 import type { Copy } from './copy.ts';
@@ -33,6 +34,9 @@ export class SyncReplica {
   /** The link, from the first note on. */
   #link: PrimaryConnection | undefined;
   #isAwaiting = false;
+  #timer: NodeJS.Timeout | undefined;
+  /** Whether bytes have been taken from the link since the last tick, and no note among them. */
+  #isReceiving = false;
 
   constructor(host: Surroundings, copy: Copy, reach: ReachKeeper, hooks: ReplicaHooks) {
     this.#host = host;
@@ -77,13 +81,18 @@ export class SyncReplica {
     link.send('REPLCONF', 'LEASE', sentAt, 'COPY', this.copy.id, 'DISK', this.#host.disk.isSlow ? 'slow' : 'ok');
     this.commitOffset = Number(commit);
     this.executedOffset = offset;
-    this.#isAwaiting = false;
+    this.#isAwaiting = this.#isReceiving = false;
     if (this.#link === undefined) {
       this.#link = link;
+      this.#timer = setInterval(() => this.#tick(), Number(leaseMs) / timeoutTicks).unref();
       this.#hooks.onLink();
     }
     this.#hooks.onProgress();
     return true;
+  }
+
+  noteReceived(): void {
+    this.#isReceiving = true;
   }
 
   /** Asks for a note as soon as `offset` is committed. */
@@ -96,7 +105,16 @@ export class SyncReplica {
   endLink(): void {
     if (this.#link === undefined) return;
     this.#link = undefined;
+    clearInterval(this.#timer);
     this.reach.leave();
     this.#hooks.onLink();
+  }
+
+  /** Tells the primary that work goes on here, which may have nothing to acknowledge for long. */
+  #tick(): void {
+    const { config, disk } = this.#host;
+    const awaitsDisk = disk.writeWaitMs > 0 && !disk.isStalled && config.values['disk-timeout'] > 0;
+    if (this.#isReceiving || awaitsDisk) this.#link!.send('REPLCONF', 'ACK', '0', 'BUSY', 'yes');
+    this.#isReceiving = false;
   }
 }

@@ -24,6 +24,7 @@ import { type ReachHost, ReachKeeper } from './reach-keeper.ts';
 import { type FindEnd, RoundKeeper } from './round-keeper.ts';
 import { SyncPrimary, type Term } from './sync-primary.ts';
 import { SyncReplica } from './sync-replica.ts';
+import { WriteBrake } from './write-brake.ts';
 
 /** What is needed of the node. */
 export type SyncHost = ReachHost & Pick<Host, 'observer' | 'stuckShards'> &
@@ -55,6 +56,7 @@ export class SyncReplication {
   readonly #host: SyncHost;
   readonly #parts: SyncParts;
   readonly #rounds: RoundKeeper;
+  readonly #brake: WriteBrake;
   readonly #findReplicaEnd: FindEnd = (found) => found(this.replica.isLinked ? this.replica.executedOffset : 0);
   #trouble = errors.noPrimary;
   #lackedReplicas = false;
@@ -70,6 +72,8 @@ export class SyncReplication {
     this.#host = host;
     this.#parts = parts;
     this.#rounds = new RoundKeeper(host);
+    this.#brake = new WriteBrake(host, parts.feed);
+    parts.feed.isAwaited = (replica) => this.primary?.awaits(replica) === true;
     this.copy = new Copy(host.config, host.logControl);
     this.reach = new ReachKeeper(host, parts.feed.history, () => this.primary && this.pump());
     this.replica = new SyncReplica(host, this.copy, this.reach, {
@@ -150,10 +154,11 @@ export class SyncReplication {
     this.replica.endLink();
     if (this.primary === undefined) return;
     // Committed writes that only wait for their checkpoint are answered.
-    this.#rounds.release(this.primary.releasedOffset);
+    this.#rounds.release(this.primary.commitOffset, this.primary.leaseUntilMs);
     this.reach.leave();
     this.primary.end();
     this.primary = undefined;
+    this.#brake.look();
     this.#withdraw();
     this.#hasFormerClients = true;
     this.#closeFormerClients();
@@ -168,9 +173,12 @@ export class SyncReplication {
     this.#host.pool.control.rounds.setLease(primary?.leaseUntilMs ?? (replica.isLinked ? Infinity : 0));
     rounds.close(primary === undefined ? this.#findReplicaEnd : this.#parts.findEnd);
     if (primary !== undefined) this.reach.advance();
+    this.#brake.look();
     if (rounds.awaitedOffset === undefined) return;
     primary?.noteAwaited();
-    if (primary !== undefined) return rounds.release(Math.min(primary.releasedOffset, this.reach.recordedOffset()));
+    if (primary !== undefined) {
+      return rounds.release(Math.min(primary.commitOffset, this.reach.recordedOffset()), primary.leaseUntilMs);
+    }
     // What is executed without a primary or a link has seen no data.
     rounds.release(replica.isLinked ? replica.commitOffset : Infinity);
     if (rounds.awaitedOffset !== undefined) replica.awaitCommit(rounds.awaitedOffset);
@@ -179,7 +187,7 @@ export class SyncReplication {
   /** While replicas owe an answer to a fast stream, doors need not wake this thread: that answer will, and what has come by then is one round. */
   gather(isWanted: boolean): void {
     if (!this.isOn) return;
-    const [{ offset }, released] = [this.#parts.feed.history, this.primary?.releasedOffset ?? Infinity];
+    const [{ offset }, released] = [this.#parts.feed.history, this.primary?.commitOffset ?? Infinity];
     if (released !== this.#released) [this.#releasedBefore, this.#released] = [this.#released, released];
     this.#host.logControl.setStreamPolled(isWanted && offset > released && offset - this.#releasedBefore >= gatheringBytes);
   }

@@ -5,6 +5,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
+import { repliesToGreeting } from '../../support/greeting-replies.ts';
 import { isLong } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
@@ -119,7 +120,7 @@ test.runIf(isLong)('a primary may change the data while it sends them, and the s
       const words = bytes.toString('latin1');
       if (words.includes('ACK')) told = words;
       else if (words.includes('PSYNC')) socket.write(Buffer.concat([Buffer.from(`+FULLRESYNC ${'e'.repeat(40)} 7\r\n$${changing.length}\r\n`), changing, encodeRequest('SET', 'later', '1')]));
-      else if (words.startsWith('*')) socket.write(words.includes('PING') ? '+PONG\r\n' : '+OK\r\n');
+      else socket.write(repliesToGreeting(words));
     });
   });
   primary.listen(0, '127.0.0.1');

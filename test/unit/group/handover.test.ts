@@ -34,6 +34,7 @@ it('a member that votes for a successor before it hears of the resignation gives
 
   for (let tick = 0; tick < timeoutTicks; tick++) {
     voter.tick();
+    primary.tick();
     talk(voter, primary);
   }
   expect(voter.role).toBe('elected');

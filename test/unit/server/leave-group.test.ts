@@ -46,7 +46,7 @@ test.each([[['b']], [['c', 'd', 'e']]])('does not wait for an election once %j h
   const changes = new GroupChanges(host, {
     group: { view: () => ({ me: 'a', state: 'leading', members }), handover: { announce() {}, noteStreamEnds() {} } },
     member: { role: 'leading', resign },
-    replication: { sync: {} },
+    replication: { sync: {}, history: { offset: 0 } },
     failureOf: (name: string) => (failed.includes(name) ? 'Connection refused' : ''),
     askAll: () => (failed = stopped),
   } as never);

@@ -67,7 +67,7 @@ async function imitate(statusOf: (name: string) => Status | string): Promise<{ n
 async function callOf(statusOf: (name: string) => Status | string) {
   const { name, executed } = await imitate(statusOf);
   const parts: Partial<MemberParts> = { name: me, run: 'own', list: [me, name], kept: keptOf(name) };
-  const calls = new MemberCalls({ config } as Host, me, new Member(parts as MemberParts));
+  const calls = new MemberCalls({ config, clock: { uptimeMs: () => 0 } } as Host, me, new Member(parts as MemberParts));
   return { result: await calls.call(name, ['SCRIPT', 'FLUSH'], hourMs), executed };
 }
 
