@@ -71,6 +71,18 @@ test.for<FaultCase>([
   expect(log).toMatch(effect);
 });
 
+test.for<[topology: Wanted['topology'], faults: string]>([
+  ['group', 'burst over slow links'],
+  ...longOnly<[Wanted['topology'], string]>(
+    ['group', 'election on slow disks'], ['group', 'one distant replica'], ['group', 'distant handover'],
+    ['sync-cluster', 'burst over slow links'], ['sync-cluster', 'election on slow disks'],
+    ['cluster', 'distant migration'], ['pair', 'full sync over a slow link'],
+  ),
+])('work ends in a %s: %s', patience, async ([topology, fault]) => {
+  const { counts } = await play({ topology, faults: [fault], with: ['small'] });
+  expect(counts[fault]).toBeGreaterThan(0);
+});
+
 test('load starts a second door, clients move to it, and quiet parks it', patience, async () => {
   const { checkedCount, counts } = await play({ topology: 'surges', with: ['subscribers'] });
   expect(checkedCount).toBeGreaterThanOrEqual(100);
@@ -112,6 +124,13 @@ test.runIf(isLong)('a planted bug is found', patience, async () => {
   const { hasFailed, output } = await simulate('--bug', 'idle-door-refuses-writes', '--runs', '20');
   expect(output).toMatch(/^verdict: found after \d+ seeds and \d+ s of CPU time: answered: n1 has room/m);
   expect(hasFailed).toBe(true);
+});
+
+test.runIf(isLong).each([
+  'candidate-outruns-slow-disks', 'only-leases-count-as-life', 'slow-replica-sets-the-pace', 'migration-window-suits-no-distance',
+])('the planted bug %s is found', patience, async (bug) => {
+  const { output } = await simulate('--bug', bug, '--runs', '20', '--with', 'small');
+  expect(output).toMatch(/^verdict: found after .*: progress: /m);
 });
 
 test.each([

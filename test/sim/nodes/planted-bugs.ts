@@ -63,6 +63,16 @@ export const plantedBugs: Record<string, PlantedBug> = {
   },
   'import-never-answers-its-source': { topology: 'cluster', faults: ['slot moved whole', 'CLUSTER FAILOVER'] },
 
+  // Slow links and disks.
+  'candidate-outruns-slow-disks': { topology: 'group', faults: ['election on slow disks'] },
+  'only-leases-count-as-life': { topology: 'group', faults: ['burst over slow links'] },
+  'slow-replica-sets-the-pace': { topology: 'group', faults: ['one distant replica'] },
+  'migration-window-suits-no-distance': {
+    topology: 'cluster',
+    faults: ['distant migration'],
+    needs: ({ capacities }) => capacities.migrationWindowBytes > 1e6 && capacities.tapBytes > 1e6,
+  },
+
   // Order.
   'orders-at-different-places': {
     topology: 'single',

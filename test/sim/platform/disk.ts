@@ -173,8 +173,11 @@ export class Disk {
   errorChance = 0;
   /** The chance that the sync of a file fails and gives its pages up. */
   lostSyncChance = 0;
-  /** The longest time that a sync takes. */
+  /** The time that each sync takes, and the longest that it takes beyond that. */
+  syncMsMin = 0;
   syncMsMax = 1;
+  /** The time that a write at a position takes. */
+  writeMs = 0;
   /** The time before which no sync returns, and whether writes at a position wait for it too. */
   hangsUntilMs = 0;
   hangsWrites = false;

@@ -102,6 +102,7 @@ export function fillRandom<Bytes extends Uint8Array>(target: Bytes): Bytes {
 
 function writeSync(descriptor: number, source: Uint8Array, offset = 0, length = source.length - offset, position: number | null = null): number {
   if (position !== null && disk().hangsWrites) hang();
+  if (position !== null && disk().writeMs > 0) running().scheduler.preempt(disk().writeMs);
   return writeAtOnce(descriptor, source, offset, length, position);
 }
 
@@ -125,7 +126,7 @@ function syncAtOnce(descriptor: number): void {
 }
 
 function syncMs(): number {
-  return hangMs() + running().scheduler.spread(0.05, disk().syncMsMax);
+  return hangMs() + disk().syncMsMin + running().scheduler.spread(0.05, disk().syncMsMax);
 }
 
 function hangMs(): number {
@@ -285,6 +286,11 @@ export const files = {
   close: (descriptor: number, done?: Callback) => inBackground(() => closeSync(descriptor), done ?? (() => undefined)),
   fsync: (descriptor: number, done: Callback) => inBackground(() => syncAtOnce(descriptor), done, syncMs()),
   fdatasync: syncInBackground,
+  write: (descriptor: number, source: Uint8Array, ...[offset, length, position, done]: [number, number, number, Callback]) => {
+    const ms = (disk().hangsWrites ? hangMs() : 0) + disk().writeMs * running().scheduler.spread(0.5, 2);
+    running().scheduler.count('write of the AOF in the background');
+    inBackground(() => writeAtOnce(descriptor, source, offset, length, position), done, ms || undefined);
+  },
   readv: (descriptor: number, targets: Uint8Array[], position: number, done: Callback) =>
     inBackground(() => targets.reduce((sum, target) => sum + readSync(descriptor, target, 0, target.length, position + sum), 0), done),
 };

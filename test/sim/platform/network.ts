@@ -12,7 +12,15 @@ export interface Address {
 /** Bytes, or the end of a direction, or of both. */
 type Segment = Buffer | 'fin' | 'reset';
 
+/** What a link takes in each direction, beside the network's jitter. Each connection has the whole bandwidth. */
+export interface SlowLink {
+  readonly delayMs: number;
+  readonly bytesPerMs?: number;
+}
+
 const retransmitMs = 200;
+/** Over a link of limited bandwidth, bytes arrive in pieces that take about so long. */
+const pieceMs = 10;
 /** The longest time after which the peer of a machine that has lost power finds out. */
 const keepAliveMsMax = 4000;
 
@@ -27,6 +35,7 @@ export class Network {
   windowBytes = 256 * 1024;
   /** The directions in which nothing passes, as `from>to`. */
   readonly #cuts = new Set<string>();
+  readonly #slowLinks = new Map<string, SlowLink>();
   #nextPort = 30_000;
 
   constructor(scheduler: Scheduler) {
@@ -41,12 +50,24 @@ export class Network {
     this.#cuts.clear();
   }
 
+  slowDown(oneIp: string, otherIp: string, link: SlowLink): void {
+    this.#slowLinks.set(`${oneIp}>${otherIp}`, link).set(`${otherIp}>${oneIp}`, link);
+  }
+
+  speedUp(): void {
+    this.#slowLinks.clear();
+  }
+
+  linkOf(fromIp: string, toIp: string): SlowLink | undefined {
+    return this.#slowLinks.size === 0 ? undefined : this.#slowLinks.get(`${fromIp}>${toIp}`);
+  }
+
   /** Calls `arrive` when a packet has got through. */
   carry(fromIp: string, toIp: string, arrive: () => void): void {
     const { scheduler } = this;
     const isLost = scheduler.chance(this.lossChance);
     if (isLost) scheduler.count('lost packet');
-    scheduler.after(scheduler.spread(0.02, this.delayMsMax), () => {
+    scheduler.after(scheduler.spread(0.02, this.delayMsMax) + (this.linkOf(fromIp, toIp)?.delayMs ?? 0), () => {
       if (isLost || (this.#cuts.size > 0 && this.#cuts.has(`${fromIp}>${toIp}`))) scheduler.after(retransmitMs, () => this.carry(fromIp, toIp, arrive));
       else arrive();
     });
@@ -89,6 +110,8 @@ export class Endpoint {
   readonly #sent: Segment[] = [];
   #unreadBytes = 0;
   #wantsRoom = false;
+  /** When a link of limited bandwidth has taken all that was sent. */
+  #busyUntilMs = 0;
 
   constructor(network: Network, local: Address, remote: Address) {
     this.#network = network;
@@ -109,7 +132,7 @@ export class Endpoint {
   /** Returns how many of the bytes were taken. */
   write(bytes: Uint8Array): number {
     const { scheduler, windowBytes, splitChance } = this.#network;
-    const length = this.peer === undefined ? 0 : Math.min(bytes.length, windowBytes - this.#unreadBytes);
+    const length = this.peer === undefined ? 0 : Math.min(bytes.length, Math.max(0, windowBytes - this.#unreadBytes));
     this.#wantsRoom = length < bytes.length;
     if (length === 0) return 0;
     this.#unreadBytes += length;
@@ -153,13 +176,29 @@ export class Endpoint {
     this.onChange();
   }
 
-  /** Each packet that gets through delivers the oldest segment, which keeps them in order. */
   #send(segment: Segment): void {
-    const { peer } = this;
-    if (peer === undefined) return;
-    this.#sent.push(segment);
-    this.#network.carry(this.local.ip, this.remote.ip, () => { if (!this.#isSilent) peer.#receive(this.#sent.shift()!); });
+    if (this.peer === undefined) return;
+    const { scheduler } = this.#network;
+    const bytesPerMs = this.#network.linkOf(this.local.ip, this.remote.ip)?.bytesPerMs ?? Infinity;
+    if (bytesPerMs === Infinity || typeof segment === 'string') {
+      this.#sent.push(segment);
+      if (this.#busyUntilMs <= scheduler.nowMs) this.#carry();
+      else scheduler.after(this.#busyUntilMs - scheduler.nowMs, this.#carry);
+      return;
+    }
+    const pieceBytes = Math.max(1, Math.ceil(bytesPerMs * pieceMs));
+    for (let at = 0; at < segment.length; at += pieceBytes) {
+      const piece = segment.subarray(at, at + pieceBytes);
+      this.#sent.push(piece);
+      this.#busyUntilMs = Math.max(this.#busyUntilMs, scheduler.nowMs) + piece.length / bytesPerMs;
+      scheduler.after(this.#busyUntilMs - scheduler.nowMs, this.#carry);
+    }
   }
+
+  /** Each packet that gets through delivers the oldest segment, which keeps them in order. */
+  readonly #carry = (): void => this.#network.carry(this.local.ip, this.remote.ip, () => {
+    if (!this.#isSilent) this.peer!.#receive(this.#sent.shift()!);
+  });
 
   #receive(segment: Segment): void {
     if (this.isClosed) {
