@@ -8,30 +8,33 @@
  * `tables` is what a byte contributes if n bytes follow it. Indexes are masked even where they are always in range, so that V8
  * knows it too.
  */
+import { requestViews } from './byte-views.ts';
+
 export const SLOT_COUNT = 16_384;
 
 const POLYNOMIAL = 0x1021;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
+/** A brace in each byte of a word. */
+const OPEN_BRACES = 0x7b7b7b7b;
 const tables = makeTables();
 
 /** Returns the hash slot, 0 to 16383, of the key in `length` bytes from `offset`. O(length), allocates nothing. */
 export function keySlot(bytes: Uint8Array, offset: number, length: number): number {
+  const view = requestViews.of(bytes);
   const end = offset + length;
   let crc = 0;
   let at = offset;
   for (const last = end - 4; at <= last; at += 4) {
-    const b0 = bytes[at]!;
-    const b1 = bytes[at + 1]!;
-    const b2 = bytes[at + 2]!;
-    const b3 = bytes[at + 3]!;
-    if (b0 === OPEN_BRACE || b1 === OPEN_BRACE || b2 === OPEN_BRACE || b3 === OPEN_BRACE) {
-      return bracedKeySlot(bytes, offset, at, end);
-    }
-    crc = tables[768 | (((crc >> 8) ^ b0) & 0xff)]! ^ tables[512 | ((crc ^ b1) & 0xff)]! ^ tables[256 | b2]! ^ tables[b3]!;
+    const word = view.getInt32(at, true);
+    const others = word ^ OPEN_BRACES;
+    // This finds whether a byte of `others` is 0.
+    if (((others - 0x01010101) & ~others & 0x80808080) !== 0) return bracedKeySlot(bytes, offset, at, end);
+    crc = tables[768 + (((crc >> 8) ^ word) & 0xff)]! ^ tables[512 + ((crc ^ (word >> 8)) & 0xff)]! ^
+      tables[256 + ((word >> 16) & 0xff)]! ^ tables[word >>> 24]!;
   }
   for (; at < end; at++) {
-    const byte = bytes[at]!;
+    const byte = view.getUint8(at);
     if (byte === OPEN_BRACE) return bracedKeySlot(bytes, offset, at, end);
     crc = followedBy(crc, byte);
   }

@@ -220,7 +220,7 @@ export class Keyspace {
   install(db: number, slot: number, old: number, fresh: number): void {
     changeMark.isSet = true;
     const { arena } = this;
-    const hash = this.#hash.hash(arena.u8, keyOffset(arena, fresh), keyLength(arena, fresh));
+    const hash = this.hashOfEntry(fresh);
     if (old === 0) {
       this.#insert(db, slot, hash, fresh);
       this.#roots.countFlags(db, slot, fresh, 0, arena.i32[fresh * 2]!);
@@ -291,7 +291,7 @@ export class Keyspace {
   remove(db: number, slot: number, entry: number): void {
     changeMark.isSet = true;
     const { arena } = this;
-    const hash = this.#hash.hash(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+    const hash = this.hashOfEntry(entry);
     const former = chargeTo(db);
     this.#roots.countFlags(db, slot, entry, arena.i32[entry * 2]!, 0);
     this.candidates.remove(db, entry);
@@ -441,7 +441,7 @@ export class Keyspace {
   }
 
   hashOfEntry(entry: number): number {
-    return this.hashOf(this.arena.u8, keyOffset(this.arena, entry), keyLength(this.arena, entry));
+    return this.#hash.hashIn(this.arena.view, keyOffset(this.arena, entry), keyLength(this.arena, entry));
   }
 
   #setHead(db: number, slot: number, entry: number, head: number): void {

@@ -28,6 +28,7 @@ export class SharedPages {
   u16!: Uint16Array<SharedArrayBuffer>;
   i32!: Int32Array<SharedArrayBuffer>;
   f64!: Float64Array<SharedArrayBuffer>;
+  view!: DataView<SharedArrayBuffer>;
   #viewPages = 0;
 
   /** Takes over a memory that has a layout already, or lays out one that is all zeros. */
@@ -243,6 +244,7 @@ export class SharedPages {
     this.u16 = new Uint16Array(buffer, 0, bytes / 2);
     this.i32 = new Int32Array(buffer, 0, bytes / 4);
     this.f64 = new Float64Array(buffer, 0, bytes / 8);
+    this.view = new DataView(buffer, 0, bytes);
     if (bytes > 2 ** 31 && this.#viewPages * PAGE_BYTES <= 2 ** 31) expectLargeOffsets();
     this.#viewPages = pages;
   }

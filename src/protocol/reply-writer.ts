@@ -7,11 +7,12 @@
  * latin1 come back unchanged; a text with characters above 0xff is written as UTF-8.
  */
 import { assert } from '../base/assert.ts';
+import { viewOf } from '../base/byte-views.ts';
 import { copyBytes, copyUnshared } from '../base/copy-bytes.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
-import { WordCopier } from '../base/word-copier.ts';
-import { writeInteger } from './ascii.ts';
+import { WordCopier, WORDS_MOST_BYTES } from '../base/word-copier.ts';
 import { growBuffer } from './buffer-sink.ts';
+import { writeLineEnd, writeNumber, writeNumberLine } from './digit-words.ts';
 
 export interface ReplySink {
   /**
@@ -47,8 +48,6 @@ const { latin1Write } = Buffer.prototype as unknown as {
 };
 /** The length up to which a loop over a text's characters is faster than the native encoder. */
 const LOOP_MOST_CHARACTERS = 40;
-/** The length up to which a copy by words is faster than any native one. */
-const WORDS_MOST_BYTES = 128;
 
 const doubleText = new Uint8Array(DOUBLE_TEXT_BYTES_MAX);
 
@@ -72,7 +71,6 @@ const SIMPLE = type('+');
 const VERBATIM = type('=');
 
 export class ReplyWriter {
-  bytes: Uint8Array = new Uint8Array(0);
   /** The position of the next byte. */
   pos = 0;
   /** The position at which the room ends. */
@@ -82,10 +80,23 @@ export class ReplyWriter {
   /** A sink may say that its buffers are never shared memory, for which there is a faster copy. */
   isUnshared = false;
   readonly #suspended: Suspended[] = [];
+  #bytes: Uint8Array = new Uint8Array(0);
+  /** A view of the bytes, from their first use on. */
+  #view: DataView | undefined;
   readonly #copier = new WordCopier();
 
   constructor(sink: ReplySink) {
     this.sink = sink;
+  }
+
+  get bytes(): Uint8Array {
+    return this.#bytes;
+  }
+
+  set bytes(bytes: Uint8Array) {
+    if (bytes === this.#bytes) return;
+    this.#bytes = bytes;
+    this.#view = undefined;
   }
 
   ok(): void {
@@ -126,19 +137,11 @@ export class ReplyWriter {
       return;
     }
     if (this.end - this.pos < length + HEADER_BYTES) this.sink.makeRoom(this, length + HEADER_BYTES);
-    const bytes = this.bytes;
-    let pos = this.pos;
-    bytes[pos] = BULK;
-    pos = writeInteger(bytes, pos + 1, length);
-    bytes[pos] = CR;
-    bytes[pos + 1] = LF;
-    pos += 2;
-    if (length > WORDS_MOST_BYTES && this.isUnshared) copyUnshared(bytes, pos, source, offset, length);
-    else this.#copier.copy(bytes, pos, source, offset, length);
-    pos += length;
-    bytes[pos] = CR;
-    bytes[pos + 1] = LF;
-    this.pos = pos + 2;
+    const view = (this.#view ??= viewOf(this.#bytes));
+    const pos = writeNumberLine(view, this.pos, BULK, length | 0);
+    if (length > WORDS_MOST_BYTES && this.isUnshared) copyUnshared(this.bytes, pos, source, offset, length);
+    else this.#copier.copy(this.#bytes, pos, source, offset, length, view);
+    this.pos = writeLineEnd(view, pos + length);
   }
 
   /** Writes a text as UTF-8. */
@@ -165,20 +168,12 @@ export class ReplyWriter {
   /** Writes a safe integer as a bulk string. */
   bulkInteger(n: number): void {
     if (this.end - this.pos < 2 * HEADER_BYTES) this.sink.makeRoom(this, 2 * HEADER_BYTES);
-    const bytes = this.bytes;
-    // The length of the text has one or two digits. The integer is printed behind the shorter header, and moved by one byte if
-    // the length has two.
-    const start = this.pos;
-    let after = writeInteger(bytes, start + 4, n);
-    const length = after - start - 4;
-    if (length > 9) after = writeInteger(bytes, start + 5, n);
-    bytes[start] = BULK;
-    const pos = writeInteger(bytes, start + 1, length);
-    bytes[pos] = CR;
-    bytes[pos + 1] = LF;
-    bytes[after] = CR;
-    bytes[after + 1] = LF;
-    this.pos = after + 2;
+    const view = (this.#view ??= viewOf(this.#bytes));
+    // The digits come first, behind room for a length of one digit or two.
+    const start = this.pos + (n > -1e8 && n < 1e9 ? 4 : 5);
+    const end = writeNumber(view, start, n);
+    writeNumberLine(view, this.pos, BULK, end - start);
+    this.pos = writeLineEnd(view, end);
   }
 
   bulkInteger64(n: bigint): void {
@@ -346,24 +341,14 @@ export class ReplyWriter {
 
   #fiveBytes(first: number, second: number, third: number): void {
     if (this.end - this.pos < 5) this.sink.makeRoom(this, 5);
-    const bytes = this.bytes;
-    const pos = this.pos;
-    bytes[pos] = first;
-    bytes[pos + 1] = second;
-    bytes[pos + 2] = third;
-    bytes[pos + 3] = CR;
-    bytes[pos + 4] = LF;
-    this.pos = pos + 5;
+    const view = (this.#view ??= viewOf(this.#bytes));
+    view.setInt32(this.pos, first | (second << 8) | (third << 16), true);
+    this.pos = writeLineEnd(view, this.pos + 3);
   }
 
   #header(typeByte: number, n: number): void {
     if (this.end - this.pos < HEADER_BYTES) this.sink.makeRoom(this, HEADER_BYTES);
-    const bytes = this.bytes;
-    bytes[this.pos] = typeByte;
-    const pos = writeInteger(bytes, this.pos + 1, n);
-    bytes[pos] = CR;
-    bytes[pos + 1] = LF;
-    this.pos = pos + 2;
+    this.pos = writeNumberLine(this.#view ??= viewOf(this.#bytes), this.pos, typeByte, n);
   }
 
   #lineEnd(): void {

@@ -9,6 +9,7 @@
  * As in Redis, the two bytes behind a CR and behind an argument are skipped without a look at them, and a NUL hides the rest of
  * its line. After Failed nothing more can be parsed: the caller sends the error and closes the connection.
  */
+import { requestViews } from '../base/byte-views.ts';
 import { parseInteger } from './ascii.ts';
 import * as errors from './errors.ts';
 import { splitInline, UNBALANCED } from './inline-request.ts';
@@ -81,11 +82,13 @@ export class RequestParser {
     let argc = request.argc;
     let at = start + this.#position;
     let length = this.#bulkBytes;
+    const view = requestViews.of(bytes);
+    const shortMax = Math.min(MAX_BULK_BYTES_BEFORE_AUTH, this.#limits.maxBulkBytes) | 0;
     while (argc < expected) {
       if (length === UNKNOWN) {
-        length = readShortLength(bytes, at, end);
-        if (length !== UNKNOWN && length <= MAX_BULK_BYTES_BEFORE_AUTH && length <= this.#limits.maxBulkBytes) {
-          at += length < 10 ? 4 : length < 100 ? 5 : length < 1000 ? 6 : length < 10_000 ? 7 : 8;
+        length = readShortLength(view, at, end);
+        if (length !== UNKNOWN && length <= shortMax) {
+          at += length < 10 ? 4 : length < 100 ? 5 : length < 1000 ? 6 : 7;
         } else {
           request.argc = argc;
           this.#position = at - start;
@@ -233,18 +236,18 @@ export class RequestParser {
   }
 }
 
-/** Returns the number in a complete `$n\r\n` line with at most 5 digits, or UNKNOWN for anything unusual. */
-function readShortLength(bytes: Uint8Array, at: number, end: number): number {
-  if (at + 4 > end || bytes[at] !== DOLLAR) return UNKNOWN;
-  let value = bytes[at + 1]! - DIGIT_ZERO;
-  if (value < 0 || value > 9) return UNKNOWN;
-  if (bytes[at + 2] === CR) return value;
+/** Returns the number in a complete `$n\r\n` line with at most 4 digits, or UNKNOWN for anything unusual. */
+function readShortLength(view: DataView, at: number, end: number): number {
+  if (at + 4 > end) return UNKNOWN;
+  const word = view.getInt32(at, true);
+  let value = ((word >> 8) & 0xff) - DIGIT_ZERO;
+  if ((word & 0xff) !== DOLLAR || value >>> 0 > 9) return UNKNOWN;
+  if (((word >> 16) & 0xff) === CR) return value;
   if (value === 0 || at + 8 > end) return UNKNOWN;
-  for (let digitAt = at + 2; digitAt < at + 7; digitAt++) {
-    const digit = bytes[digitAt]! - DIGIT_ZERO;
-    if (digit === CR - DIGIT_ZERO) return value;
-    if (digit < 0 || digit > 9) return UNKNOWN;
-    value = value * 10 + digit;
+  // The bytes behind the first digit, and then one that is no digit.
+  for (let rest = view.getInt32(at + 2, true); ; rest >>>= 8) {
+    const digit = (rest & 0xff) - DIGIT_ZERO;
+    if (digit >>> 0 > 9) return digit === CR - DIGIT_ZERO ? value : UNKNOWN;
+    value = (Math.imul(value, 10) + digit) | 0;
   }
-  return UNKNOWN;
 }

@@ -3,6 +3,8 @@
  * the 32-bit variant is the one of their reference repository): a keyed hash, so that a client
  * cannot choose keys that collide.
  */
+import { requestViews } from '../base/byte-views.ts';
+
 export class KeyHash {
   readonly #seed0: number = 0;
   readonly #seed1: number = 0;
@@ -15,15 +17,19 @@ export class KeyHash {
 
   /** The int32 hash of `length` bytes from `offset`. */
   hash(bytes: Uint8Array, offset: number, length: number): number {
+    return this.hashIn(requestViews.of(bytes), offset, length);
+  }
+
+  /** The same for a caller that has a view. */
+  hashIn(view: DataView, offset: number, length: number): number {
     // Without `| 0` V8 adds in floating point here, which doubles the time for a short key.
     let v0 = this.#seed0 | 0;
     let v1 = this.#seed1 | 0;
     let v2 = v0 ^ 0x6c796765;
     let v3 = v1 ^ 0x74656462;
-    const end = offset + length;
-    const wordsEnd = end - (length & 3);
-    for (let at = offset; at < wordsEnd; at += 4) {
-      const word = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+    const wordBytes = length & ~3;
+    for (let at = 0; at < wordBytes; at = (at + 4) | 0) {
+      const word = view.getInt32(offset + at, true);
       v3 ^= word;
       v0 = (v0 + v1) | 0;
       v1 = ((v1 << 5) | (v1 >>> 27)) ^ v0;
@@ -38,7 +44,8 @@ export class KeyHash {
       v0 ^= word;
     }
     let word = length << 24;
-    for (let at = end - 1; at >= wordsEnd; at--) word |= bytes[at]! << ((at - wordsEnd) << 3);
+    if ((length & 2) !== 0) word |= view.getUint16(offset + wordBytes, true);
+    if ((length & 1) !== 0) word |= view.getUint8(offset + length - 1) << ((length & 2) << 3);
     v3 ^= word;
     // The last word takes one round, and three more finish the hash.
     for (let round = 0; round < 4; round++) {

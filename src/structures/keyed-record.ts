@@ -8,6 +8,7 @@
  *
  * The key's bytes follow the header. The length of a long key is in the header's last word.
  */
+import { requestViews } from '../base/byte-views.ts';
 import type { Arena } from '../memory/arena.ts';
 
 export const LONG_KEY = 0xffff;
@@ -24,20 +25,22 @@ export function keyOffsetOf(i32: Int32Array, addr: number, head = i32[addr * 2]!
 }
 
 /** Whether the record's key is the `length` bytes of `key` from `offset`. */
-export function hasKey({ i32, u8 }: Arena, addr: number, key: Uint8Array, offset: number, length: number): boolean {
-  if (keyLengthOf(i32, addr) !== length) return false;
-  const end = offset + length;
-  const wordsEnd = end - (length & 3);
-  let at = offset;
-  let word = addr * 2 + ((i32[addr * 2]! >>> 16) & 7);
-  // The record's key is aligned to words and the argument is not, so the words of the argument are put together from bytes.
-  for (; at < wordsEnd; at += 4, word++) {
-    if (i32[word] !== (key[at]! | (key[at + 1]! << 8) | (key[at + 2]! << 16) | (key[at + 3]! << 24))) return false;
+export function hasKey({ view }: Arena, addr: number, key: Uint8Array, offset: number, length: number): boolean {
+  const head = view.getInt32(addr * 8, true);
+  const start = addr * 8 + ((head >>> 16) & 7) * 4;
+  const short = head & LONG_KEY;
+  if ((short === LONG_KEY ? view.getInt32(start - 4, true) : short) !== length) return false;
+  const keyView = requestViews.of(key);
+  if (length < 4) {
+    for (let at = 0; at < length; at++) if (view.getUint8(start + at) !== keyView.getUint8(offset + at)) return false;
+    return true;
   }
-  for (let byte = word * 4; at < end; at++, byte++) {
-    if (u8[byte] !== key[at]) return false;
+  const last = (length - 4) | 0;
+  for (let at = 0; at < last; at = (at + 4) | 0) {
+    if (view.getInt32(start + at, true) !== keyView.getInt32(offset + at, true)) return false;
   }
-  return true;
+  // The last word may overlap the one before.
+  return view.getInt32(start + last, true) === keyView.getInt32(offset + last, true);
 }
 
 /** Writes the head of a record whose header has a last word to spare for the length of a long key. */

@@ -20,7 +20,9 @@ import type { AddressList } from './address-list.ts';
 import { checkOrderedTree } from './ordered-tree-check.ts';
 import type { TreeCursor } from './tree-cursor.ts';
 import { TreeInsertion } from './tree-insertion.ts';
-import { childAt, childrenOf, countOf, itemCountsOf, keysOf, levelOf, refsOf, ROOT_COUNT, ROOT_NODE } from './tree-node.ts';
+import {
+  childAt, childrenOf, countOf, itemCountsOf, keysOf, levelOf, putItem, refsOf, ROOT_COUNT, ROOT_NODE,
+} from './tree-node.ts';
 import { TreePath } from './tree-path.ts';
 import { TreeRemoval } from './tree-removal.ts';
 import { placeBehind, placeOfBound, Ties, type Order } from './tree-search.ts';
@@ -53,6 +55,22 @@ export class OrderedTree {
     }
     this.#path.toItem(root, this.#order, key, ref);
     this.#insertion.insert(key, ref);
+  }
+
+  /** Gives an item another key, which is not equal to the old one. Throws ArenaFullError. O(log n). */
+  changeKey(root: number, oldKey: number, key: number, ref: number): void {
+    const path = this.#path;
+    const { f64, i32 } = this.#arena;
+    path.toItem(root, this.#order, key, ref);
+    const leaf = path.nodeAt(0);
+    const refs = refsOf(i32, leaf);
+    const next = path.placeAt(0);
+    const place = key > oldKey ? next - 1 : next;
+    // An item beside its new place stays where it is. The first of a leaf has its key in the nodes above too.
+    const isBeside = place > 0 && place < countOf(i32, leaf) && i32[refs + place] === ref;
+    if (isBeside && f64[keysOf(i32, leaf) + place] === oldKey) return putItem(this.#arena, leaf, place, key, ref);
+    this.#insertion.insert(key, ref);
+    return void this.remove(root, oldKey, ref);
   }
 
   /** Adds an item that comes after all others, without comparing it. Throws ArenaFullError. */

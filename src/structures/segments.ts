@@ -446,7 +446,7 @@ export class Segments {
   }
 
   #hashOf(addr: number, head: number): number {
-    const { i32, u8 } = this.#arena;
-    return this.#keyHash.hash(u8, keyOffsetOf(i32, addr, head), keyLengthOf(i32, addr, head));
+    const { i32, view } = this.#arena;
+    return this.#keyHash.hashIn(view, keyOffsetOf(i32, addr, head), keyLengthOf(i32, addr, head));
   }
 }

@@ -67,8 +67,6 @@ export class CommandOption<Request = void, Args = Call> {
   }
 }
 
-const longestWord = 31;
-
 interface OptionRules<Args> {
   /** Whether an option may be given again, so that its last value counts. */
   readonly repeatable?: boolean;
@@ -79,8 +77,10 @@ interface OptionRules<Args> {
 export class CommandOptions<Request = void, Args extends Arguments = Call> {
   readonly #options: CommandOption<Request, Args>[] = [];
   readonly #groups: OptionGroup[] = [];
-  /** A bit for each length that a word has, by which most arguments are known to be no options. */
-  #wordLengths = 0;
+  /** The options by the lengths of their words. */
+  readonly #byLength: CommandOption<Request, Args>[][] = [];
+  /** Whether the last call has given any option. */
+  #hasGiven = false;
   readonly #repeatable: boolean;
   readonly #unknown: (call: Args, i: number) => string;
 
@@ -125,11 +125,12 @@ export class CommandOptions<Request = void, Args extends Arguments = Call> {
 
   /** Reads the options from argument `first` on. Returns the index of the argument behind them, or 0 after an error reply. */
   readLeading(call: Args, first: number, request: Request): number {
-    this.#forget();
+    if (this.#hasGiven) this.#forget();
     let i = first;
     while (i < call.argc) {
       const option = this.#match(call, i);
       if (option === undefined || i + option.valueCount >= call.argc || !this.#admits(option)) return i;
+      this.#hasGiven = true;
       option.at = option.valueCount === 0 ? i : i + 1;
       if (option.group !== undefined) option.group.given = option;
       const last = option.take?.(request, call, option.at);
@@ -141,22 +142,22 @@ export class CommandOptions<Request = void, Args extends Arguments = Call> {
 
   #declare(option: CommandOption<Request, Args>): CommandOption<Request, Args> {
     this.#options.push(option);
-    this.#wordLengths |= 1 << option.word.length;
+    while (this.#byLength.length <= option.word.length) this.#byLength.push([]);
+    this.#byLength[option.word.length]!.push(option);
     return option;
   }
 
   #forget(): void {
+    this.#hasGiven = false;
     for (let i = 0; i < this.#options.length; i++) this.#options[i]!.at = 0;
     for (let i = 0; i < this.#groups.length; i++) this.#groups[i]!.given = undefined;
   }
 
   #match(call: Args, i: number): CommandOption<Request, Args> | undefined {
     const length = call.length(i);
-    if (length > longestWord || (this.#wordLengths & (1 << length)) === 0) return undefined;
-    for (let at = 0; at < this.#options.length; at++) {
-      const option = this.#options[at]!;
-      if (call.is(i, option.word)) return option;
-    }
+    if (length >= this.#byLength.length) return undefined;
+    const options = this.#byLength[length]!;
+    for (let at = 0; at < options.length; at++) if (call.is(i, options[at]!.word)) return options[at];
     return undefined;
   }
 

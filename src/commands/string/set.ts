@@ -92,8 +92,9 @@ function setWithOptions(call: Call): void {
   const atMs = expiry.isGiven ? expiry.read(call, 'set') : 'none';
   if (atMs === undefined) return;
   const found = returnOld.at !== 0 ? call.findForRead(1) : call.findForWrite(1);
-  const entry = returnOld.at !== 0 || comparisons.some(({ option }) => option.at !== 0) ? withValue(call, 1, found) : found;
-  const isMet = judge(call, entry);
+  const comparison = presence.given === undefined ? undefined : comparisons.find(({ option }) => option.at !== 0);
+  const entry = returnOld.at !== 0 || comparison !== undefined ? withValue(call, 1, found) : found;
+  const isMet = judge(call, entry, comparison);
   if (isMet === undefined) return;
   if (isMet) {
     overwrite(call, entry, keepTtl.at !== 0 ? 'keep' : atMs);
@@ -105,8 +106,7 @@ function setWithOptions(call: Call): void {
 }
 
 /** Whether the key is to be set; undefined after an error reply. */
-function judge(call: Call, entry: number): boolean | undefined {
-  const comparison = comparisons.find(({ option }) => option.at !== 0);
+function judge(call: Call, entry: number, comparison: (typeof comparisons)[number] | undefined): boolean | undefined {
   if (entry === 0) return xx.at === 0 && (comparison === undefined || isMetByAbsence(comparison.kind));
   if (nx.at === 0 && comparison === undefined && returnOld.at === 0) return true;
   const keyspace = call.keyspaceOf(1);

@@ -147,9 +147,7 @@ export class LargeForm {
 
   /** Gives a record another score, which is not equal to the old one as a number. */
   setScore(addr: number, record: number, score: number): void {
-    const old = this.scoreOf(record);
-    this.#tree.insert(addr * 2 + TREE, score, record);
-    this.#tree.remove(addr * 2 + TREE, old, record);
+    this.#tree.changeKey(addr * 2 + TREE, this.scoreOf(record), score, record);
     setRecordScore(this.#arena.i32, record, score);
   }
 

@@ -68,6 +68,15 @@ export class OrderedTreeFixture {
     return item !== undefined && item.key === key && item.name === name;
   }
 
+  /** Gives the item at a place another key, unless that is taken. */
+  changeKeyAt(place: number, key: number): void {
+    const { key: oldKey, name, ref } = this.model[place]!;
+    if (this.has(key, name)) return;
+    this.tree.changeKey(this.root, oldKey, key, ref);
+    this.model.splice(place, 1);
+    this.model.splice(this.placeOf(key, name), 0, { key: key + 0, name, ref });
+  }
+
   insert(key: number, name: number): void {
     const ref = this.#newRef(name);
     try {

@@ -40,6 +40,19 @@ describe('an ordered tree agrees with a sorted array', () => {
     );
   });
 
+  test('while keys change by little and by much, at the edges of leaves too', () => {
+    const fixture = new OrderedTreeFixture();
+    const random = new Random(3);
+    for (let name = 0; name < 300; name++) fixture.insert(4 * name, name);
+    for (let step = 0; step < 1200; step++) {
+      const reach = step % 4 === 0 ? 600 : 5;
+      const place = random.below(300);
+      fixture.changeKeyAt(place, fixture.model[place]!.key + random.below(2 * reach + 1) - reach);
+      fixture.check();
+    }
+    fixture.compare();
+  });
+
   const ways = ['ascending', 'descending', 'random', 'all keys equal'];
   test.each(ways)('at every step of growing to 700 items, %s, and in each order of shrinking', (way) => {
     const shrinkings = ['from the front', 'from the back', 'at random', 'from the middle'];

@@ -13,9 +13,9 @@ export class ChosenHash extends KeyHash {
     super(0, 0);
   }
 
-  override hash(bytes: Uint8Array, offset: number, length: number): number {
+  override hashIn(view: DataView, offset: number, length: number): number {
     assert(length >= 4, 'a key begins with its chosen hash');
-    return Buffer.from(bytes.buffer, bytes.byteOffset + offset, 4).readInt32BE();
+    return view.getInt32(offset);
   }
 }
 
