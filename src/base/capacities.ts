@@ -36,8 +36,6 @@ export const pooledBatchesMax = 64;
 export const keptLocalBytes = 256 * 1024;
 /** Small messages are copied into pieces of memory of this size. */
 export const slabBytes = 64 * 1024;
-/** Short pipelines are queued too once a turn has had so many of their commands, since they fill a batch together. */
-export const pipelinedMax = 32;
 /** A command with more arguments shares its batch with no other client. */
 export const sharedArgcMax = 1024;
 /** The most parts that a thread executes before it sees to its other work. */

@@ -92,7 +92,11 @@ export class Clock {
 
   /** Returns the milliseconds since 1970, with a fraction. */
   now(): number {
-    const uptimeMs = performance.now();
+    return this.timeAt(performance.now());
+  }
+
+  /** Returns the same for a recent reading of `uptimeMs`. */
+  timeAt(uptimeMs: number): number {
     if (uptimeMs > this.#checkDueMs) this.#checkDueMs = followHostClock() + checkPeriodMs;
     return moved[1]! || moved[2]! + uptimeMs + moved[0]!;
   }

@@ -146,6 +146,7 @@ export function openLoopCalls(ffi: Ffi) {
   return ffi.dlopen(null, {
     uv_backend_fd: { arguments: [pointer], return: 'int32' },
     uv_backend_timeout: { arguments: [pointer], return: 'int32' },
+    uv_now: { arguments: [pointer], return: 'uint64' },
     uv_update_time: { arguments: [pointer], return: 'void' },
   }).functions;
 }

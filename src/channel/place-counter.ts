@@ -9,7 +9,7 @@
  */
 import { noteHeld, noteReleased, Sleep } from '../base/sleep.ts';
 import type { Layout } from './layout.ts';
-import { spinWhile } from './memory-order.ts';
+import { readAfterAtomic, spinWhile } from './memory-order.ts';
 import { lock, unlock } from './shared-lock.ts';
 
 const frozen = 1;
@@ -51,8 +51,16 @@ export class PlaceCounter {
     return (this.#seen & frozen) === 0;
   }
 
-  /** Reads the counter once it is unfrozen. Returns false if that takes more than a short spin. */
+  /**
+   * Reads the counter once it is unfrozen, behind an atomic operation of this thread. Returns false if that takes more
+   * than a short spin.
+   */
   readUnfrozen(): boolean {
+    this.#seen = readAfterAtomic(this.#word, 0);
+    return (this.#seen & frozen) === 0 || this.#awaitUnfrozen();
+  }
+
+  #awaitUnfrozen(): boolean {
     for (let spinsLeft = spinsMax; !this.read(); spinsLeft = spinWhile(this.#word, 0, this.#seen, spinsLeft)) {
       if (spinsLeft === 0) return false;
     }

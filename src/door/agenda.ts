@@ -4,11 +4,11 @@ import type { Session } from './clients/session.ts';
 
 export class Agenda {
   readonly #sessions: Session[] = [];
-  readonly #plan: () => void;
+  /** Makes sure that a turn comes. */
+  readonly plan: () => void;
 
-  /** `plan` makes sure that a turn comes. */
   constructor(plan: () => void) {
-    this.#plan = plan;
+    this.plan = plan;
   }
 
   /** Has this turn come to the client. */
@@ -21,7 +21,7 @@ export class Agenda {
   /** Has a turn come to the client, which may be the next. */
   resume(session: Session): void {
     this.touch(session);
-    this.#plan();
+    this.plan();
   }
 
   /** Comes to each client, also to those that are added meanwhile. */

@@ -26,9 +26,10 @@ export const Check = {
 export interface NumberedReads {
   /** It is one above that of the read before, if one system call has brought both and nothing has come between. */
   readonly readNumber: number;
+  uptimeMs(): number;
 }
 
-export interface ChecksParts extends Pick<CommonParts, 'control' | 'links' | 'services'> {
+export interface ChecksParts extends Pick<CommonParts, 'clock' | 'control' | 'links' | 'services'> {
   readonly judge: Pick<Judge, 'hasGuards'>;
   readonly monitors: Pick<Monitors, 'areSome'>;
   readonly throttle: Pick<Throttle, 'isOn'>;
@@ -39,8 +40,9 @@ const noRead = -2;
 
 export class Checks {
   word: number = Check.all;
-  /** The time at which the door's bits were computed. */
+  /** The time at which the door's bits were computed, and the uptime then. */
   arrivalMs = 0.5;
+  uptimeMs = 0.5;
   readonly #parts: ChecksParts;
   readonly #wire: NumberedReads | undefined;
   #doorBits: number = Check.all;
@@ -86,9 +88,10 @@ export class Checks {
   }
 
   #computeDoorBits(): number {
-    const { control, links, services, monitors } = this.#parts;
+    const { clock, control, links, services, monitors } = this.#parts;
+    this.uptimeMs = this.#wire === undefined ? clock.uptimeMs() : this.#wire.uptimeMs();
     // This comes first, since it may find that the node has been stopped for long.
-    this.arrivalMs = services.noteArrival();
+    this.arrivalMs = services.noteArrival(this.uptimeMs);
     const { hardBytes, softBytes } = services.node.config.values['client-output-buffer-limit'].normal;
     const hasChecks = this.#hasOwnChecks() || monitors.areSome || control.scripts.hasHeldUp || links.hasColdValues;
     return (

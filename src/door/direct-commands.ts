@@ -11,6 +11,7 @@ import { contextFlags, RequestFlag, RunEnd, Trait } from '../channel/records.ts'
 import type { Request } from '../protocol/request.ts';
 import type { DirectCommand } from '../shard/direct-command.ts';
 import type { DirectExecution } from '../shard/direct-execution.ts';
+import type { Output } from '../socket/output.ts';
 import type { Session } from './clients/session.ts';
 import { DirectReply } from './direct-reply.ts';
 import { anyShard, noShard } from './shards/batch.ts';
@@ -37,6 +38,7 @@ export class DirectCommands {
   /** Returns why the shards do not let the command be executed. `Reason.longScript` has queued it. */
   execute(session: Session, request: Request, shards: readonly number[], sender: Sender): Reason {
     const { replies } = session;
+    const { output } = session.connection;
     const { connection, context, number } = sender;
     const listens = context !== session.plainContext && session.listens;
     const command = this.#command;
@@ -46,31 +48,35 @@ export class DirectCommands {
     command.needsRank = listens;
     command.retryCount = replies.retryCount;
     if ((contextFlags(context) & RequestFlag.mayWait) !== 0) this.#links.expectWait(connection, number);
-    this.#reply.begin(session.connection.output.pool);
+    this.#reply.begin(output);
     const reason = this.#execution.tryExecute(request, shards, replies.batch?.unsaved ?? noShards);
     if (reason !== Reason.none) {
+      this.#reply.drop(output);
       replies.retryCount = command.retryCount;
       return reason;
     }
-    if (this.#execution.isSuspended) {
+    if (command.isSuspended) {
+      this.#reply.drop(output);
       queueSuspended(this.#links, session, request, shards);
       return Reason.longScript;
     }
-
     this.#links.noteDirect(command);
     const isGated = replies.batch?.hasGatedDirect === true || !this.#links.gate.letsLeave(command, shards);
     if (isGated || listens || replies.batch !== undefined) this.#joinBatch(session, shards[0]!, isGated);
-    if ((command.end & RunEnd.blocked) === 0) this.#deliver(session);
+    if ((command.end & RunEnd.blocked) === 0) this.#reply.deliver(replies, output);
+    else this.#keepBlocked(output);
     if (listens) this.#links.replies.addDirectListener(replies.batch!, command);
     return Reason.none;
   }
 
   /** Returns what the shard has said if it has blocked the client of the last command (clients/key-waits.ts). */
   takeBlocked(): BlockedReply | undefined {
-    const { bytes, pos } = this.#execution.reply;
-    if ((this.#command.end & RunEnd.blocked) === 0) return undefined;
-    this.#blocked.append(bytes, 0, pos);
-    return this.#blocked;
+    return (this.#command.end & RunEnd.blocked) === 0 ? undefined : this.#blocked;
+  }
+
+  #keepBlocked(output: Output): void {
+    this.#blocked.append(this.#execution.reply.bytes, this.#reply.start, this.#reply.length);
+    this.#reply.drop(output);
   }
 
   #joinBatch({ replies, index, who }: Session, firstShard: number, isGated: boolean): void {
@@ -91,13 +97,5 @@ export class DirectCommands {
       batch.awaitPart(shard, wrote);
     }
     if (wrote && command.isMarked && command.logged.includes(firstShard)) batch.chainWritesTo(firstShard);
-  }
-
-  #deliver({ replies }: Session): void {
-    const { bytes, pos } = this.#execution.reply;
-    const chunk = this.#reply.takeChunk();
-    if (chunk !== undefined) replies.deliverChunk(chunk);
-    else if (pos > 0) replies.deliverLocal(bytes, pos);
-    replies.countDirect(pos);
   }
 }

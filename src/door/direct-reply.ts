@@ -1,18 +1,25 @@
 /**
- * Memory for the reply to a command that the door executes directly. A short reply is copied from here. A longer one moves into a chunk of
- * its client's output, from which it is sent, so a large value is copied once.
+ * Memory for the reply to a command that the door executes directly. The reply is written into its client's output,
+ * from where it is sent. One that does not fit there moves into a chunk of its own, so a large value is copied once.
  */
 import { copyUnshared } from '../base/copy-bytes.ts';
 import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
-import { type Chunk, type ChunkPool, smallBytes, wholeBytes } from '../socket/chunk-pool.ts';
+import { type Chunk, type ChunkPool, mediumBytes, smallBytes, wholeBytes } from '../socket/chunk-pool.ts';
+import type { Output } from '../socket/output.ts';
+import type { Replies } from './clients/replies.ts';
 
 /** Room for what ends a value, so that two bytes do not have all of it copied again. */
 const spareBytes = 64;
+/** A reply that moves keeps its position, so it begins behind so many bytes of others at most. */
+const startMax = mediumBytes - smallBytes;
+const noBytes = new Uint8Array(0);
 
 export class DirectReply implements ReplySink {
+  /** The position in the writer's bytes at which the reply begins. */
+  start = 0;
   readonly #writer: ReplyWriter;
-  readonly #short = new Uint8Array(smallBytes);
   #pool: ChunkPool | undefined;
+  /** The reply's own chunk; undefined while it lies in the output. */
   #chunk: Chunk | undefined;
 
   constructor(writer: ReplyWriter) {
@@ -21,35 +28,64 @@ export class DirectReply implements ReplySink {
     writer.isUnshared = true;
   }
 
-  begin(pool: ChunkPool): void {
+  get length(): number {
+    return this.#writer.pos - this.start;
+  }
+
+  /** Begins a reply. `deliver` or `drop` has to follow before anything else uses the output. */
+  begin(output: Output): void {
     const writer = this.#writer;
-    // A read that has started over and was then queued leaves its chunk here.
-    if (this.#chunk !== undefined) this.#pool!.giveBack(this.#chunk);
-    this.#pool = pool;
-    this.#chunk = undefined;
-    writer.bytes = this.#short;
-    writer.pos = 0;
-    writer.end = smallBytes;
+    const start = output.collectedBytes;
+    this.#pool = output.pool;
+    this.#chunk = start > startMax ? output.pool.take(smallBytes) : undefined;
+    const { bytes } = this.#chunk ?? output.open();
+    writer.bytes = bytes;
+    writer.pos = this.start = start > startMax ? 0 : start;
+    writer.end = bytes.length;
   }
 
   makeRoom(writer: ReplyWriter, neededBytes: number): void {
-    const chunk = this.#pool!.take(Math.max(writer.pos + neededBytes + spareBytes, writer.end * 2));
-    copyUnshared(chunk.bytes, 0, writer.bytes, 0, writer.pos);
+    const chunk = this.#pool!.take(Math.max(writer.pos + neededBytes + spareBytes, (writer.end - this.start) * 2));
+    copyUnshared(chunk.bytes, this.start, writer.bytes, this.start, this.length);
     if (this.#chunk !== undefined) this.#pool!.giveBack(this.#chunk);
     this.#chunk = chunk;
     writer.bytes = chunk.bytes;
     writer.end = chunk.bytes.length;
   }
 
-  /** Returns the chunk with a longer reply, which is the caller's from now on; undefined if the reply is short. */
-  takeChunk(): Chunk | undefined {
-    const chunk = this.#chunk;
-    if (chunk === undefined) return undefined;
-    chunk.used = this.#writer.pos;
-    this.#chunk = undefined;
-    this.#writer.bytes = this.#short;
-    // The client has asked for no reply.
-    if (chunk.used === 0) return void this.#pool!.giveBack(chunk);
+  /** Hands the reply to its client, behind those to its earlier commands. */
+  deliver(replies: Replies, output: Output): void {
+    const { length } = this;
+    if (this.#chunk === undefined && replies.areSentAtOnce) {
+      output.keep(length);
+      replies.noteKept(length);
+    } else if (this.#chunk !== undefined && length > smallBytes) {
+      output.keep(0);
+      replies.deliverChunk(this.#takeChunk(this.#chunk));
+    } else {
+      if (length > 0) replies.deliverLocal(this.#writer.bytes, length, this.start);
+      this.drop(output);
+    }
+    replies.countDirect(length);
+  }
+
+  /** Ends a reply that is not sent. */
+  drop(output: Output): void {
+    output.keep(0);
+    if (this.#chunk !== undefined) this.#pool!.giveBack(this.#leave(this.#chunk));
+  }
+
+  #takeChunk(chunk: Chunk): Chunk {
+    if (this.start > 0) chunk.bytes.copyWithin(0, this.start, this.#writer.pos);
+    chunk.used = this.length;
+    this.#leave(chunk);
     return chunk.bytes.length > wholeBytes ? this.#pool!.share(chunk) : chunk;
+  }
+
+  /** The writer must not keep a large chunk from being freed. */
+  #leave(chunk: Chunk): Chunk {
+    this.#chunk = undefined;
+    this.#writer.bytes = noBytes;
+    return chunk;
   }
 }

@@ -43,6 +43,10 @@ import type { Step } from './transactions/transaction.ts';
 /** Holds 1 for each command that subscribes to channels. */
 const subscribes = Uint8Array.from(rows, (row) => Number('listening' in row && 'channels' in row));
 
+/** Holds 1 for each command to which the door adds nothing, and of which it keeps nothing. */
+const needsOnlyShards = Uint8Array.from(rows, (row) =>
+  Number(!['sessionArgument', 'mayWait', 'mayTakeLong', 'leavesWatches', 'awaitsFreeing'].some((fact) => fact in row)));
+
 export interface DispatcherParts extends CommonParts {
   readonly checks: Checks;
   readonly rollCall: RollCall;
@@ -168,8 +172,23 @@ export class Dispatcher {
     if (outcome === Outcome.shards || outcome === Outcome.shardsDecide) {
       return this.#sendByKeys(session, request, outcome);
     }
-    if (!leavesDoorAlone(session, request, outcome)) this.#checks.dropAll();
+    if (leavesDoorAlone(session, request, outcome)) return this.#carryOutForClient(session, request, outcome);
+    this.#checks.dropAll();
     this.#checks.dropClient(session);
+    this.#parts.agenda.plan();
+    return this.#act(session, request, outcome);
+  }
+
+  /** Carries out what changes nothing but keys and the client, who mostly stays plain. */
+  #carryOutForClient(session: Session, request: Request, outcome: Outcome): void {
+    const checks = this.#checks;
+    if (outcome !== Outcome.door && checks.arePlain) return this.#act(session, request, outcome);
+    checks.dropClient(session);
+    this.#act(session, request, outcome);
+    return checks.beginClient(session);
+  }
+
+  #act(session: Session, request: Request, outcome: Outcome): void {
     switch (outcome) {
       case Outcome.door:
         return this.#executeHere(session, request);
@@ -206,8 +225,12 @@ export class Dispatcher {
   /** Sends a command to the shards of its keys, with what these have to know besides. The client's own request is kept if it has to wait. */
   #sendByKeys(session: Session, request: Request, outcome: Outcome): void {
     const { shards, keys } = this.#judge.verdict.homes;
-    const { sessionArgument, mayWait, mayTakeLong, leavesWatches, awaitsFreeing } = rows[request.id] as ShardCommand;
     const router = this.#router;
+    if (outcome === Outcome.shards && needsOnlyShards[request.id] === 1) {
+      const wait = router.route(session, request, request, shards, 0);
+      return wait === Wait.nothing ? this.#endOneCommand(session) : this.#hold(session, request, wait);
+    }
+    const { sessionArgument, mayWait, mayTakeLong, leavesWatches, awaitsFreeing } = rows[request.id] as ShardCommand;
     if (awaitsFreeing !== undefined && this.#parts.services.main !== undefined) {
       // A flush that is short frees its memory at once. The main thread waits for the end of any other.
       if (router.tryDirect(session, request, shards, 0)) return this.#endOneCommand(session);
@@ -228,7 +251,11 @@ export class Dispatcher {
     if (wait !== Wait.nothing) return this.#hold(session, request, wait);
     const isDirect = router.reason === Reason.none;
     if (awaitsFreeing !== undefined && !isDirect && !session.who.isInternal) this.#answerWhenFreed(session, request);
-    if (leavesWatches === true) noteWatches(session, shards, keys, request);
+    if (leavesWatches === true) {
+      noteWatches(session, shards, keys, request);
+      // INFO counts the client from the end of the turn on.
+      this.#parts.agenda.plan();
+    }
     this.#endOneCommand(session);
     if (!waits) return;
     this.#checks.dropClient(session);
@@ -392,6 +419,7 @@ export class Dispatcher {
   #hold(session: Session, request: Request, reason: Wait): void {
     this.#send.closeRun();
     this.#checks.dropClient(session);
+    this.#parts.agenda.plan();
     this.#parts.waiting.begin(session, reason, request.copy());
     // The next turn begins the roll call.
     if (reason === Wait.doors) this.#parts.control.wakeDoor(this.#parts.links.door);
@@ -442,8 +470,8 @@ export class Dispatcher {
 }
 
 /** Whether a command changes nothing but keys and its own client. */
-function leavesDoorAlone({ listens, transaction }: Session, { id }: Request, outcome: Outcome): boolean {
-  if (listens) return false;
+function leavesDoorAlone({ listens, transaction, watchedBytes }: Session, { id }: Request, outcome: Outcome): boolean {
+  if (listens || watchedBytes > 0) return false;
   if (outcome === Outcome.door) return (rows[id] as DoorCommand).needsOnlySession === true;
   return outcome === Outcome.queue || (outcome === Outcome.transaction && !transaction!.needsDoor);
 }

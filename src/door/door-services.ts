@@ -44,8 +44,11 @@ export interface DoorServices {
   whenFreed(request: Request, db: number): Promise<void> | undefined;
   /** Whether more memory is in use than maxmemory allows, so that no transaction may grow. */
   isOutOfMemory(): boolean;
-  /** Called before anything that has come from a client is looked at, so it has to be quick. Returns the time. */
-  noteArrival(): number;
+  /**
+   * Called before anything that has come from a client is looked at, so it has to be quick. Returns the time, for which
+   * the caller may have read the uptime.
+   */
+  noteArrival(uptimeMs?: number): number;
   /** Called at the beginning of each turn, so it has to be quick. */
   beforeTurn(): void;
   /** Called in each turn when the door has taken what shards have answered, so it has to be quick. */

@@ -154,7 +154,7 @@ export class Door {
     const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, router, patience: local.patience });
     const timer = this.timer = new RequestTimer(common, given.wire);
     const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits, timer });
-    const checks = new Checks({ control, links, services, judge, monitors, throttle, wire: given.wire });
+    const checks = new Checks({ clock, control, links, services, judge, monitors, throttle, wire: given.wire });
     const dispatcher = this.#dispatcher = new Dispatcher({
       ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, rollCall, prefetch: new Prefetch(common, limits),
       memoryGate: new MemoryGate(common), checks, router,

@@ -10,6 +10,8 @@ import type { Wait } from './clients/wait.ts';
 export interface Routing {
   /** Whether another node has all the data, so that this one's reasons to refuse commands do not hold for what a transaction queues. */
   readonly takesAllData: boolean;
+  /** Whether all commands for shards stay here, of all clients that have had none forwarded. */
+  readonly isIdle?: boolean;
   /** The numbers of clients that subscribe and that track keys on another node. */
   readonly listenerCounts?: { readonly subscribers: number; readonly trackers: number };
   /** Returns the command with which a blocked client goes on when this node stops being the primary, or the error for it. */

@@ -6,7 +6,6 @@
  * behind a slow command, and the next such commands would find those locks taken and be queued too. So its client first
  * waits at the slow shard alone. Those waits and the attempts at locks share one budget, `retriesMax`.
  */
-import { pipelinedMax } from '../base/capacities.ts';
 import { Reason, retriesMax } from '../channel/reasons.ts';
 import { contextFlags, RequestFlag, Trait } from '../channel/records.ts';
 import { queuedCounterOf, type ShardStats, waitedCounterOf } from '../channel/shard-stats.ts';
@@ -46,7 +45,7 @@ const plans: Record<Exclude<Reason, typeof Reason.none | typeof Reason.longScrip
   [Reason.room]: [queue, retry, retry, avoid],
 };
 
-/** With about so many commands behind it, a command is queued: a batch looks their keys up together. */
+/** With about so many commands for each shard behind it, a command is queued: a part looks its keys up together. */
 const deepPipeline = 8;
 
 export class Router {
@@ -147,8 +146,7 @@ export class Router {
     if (bytesBehind === 0) replies.ungroupedCount = 0;
     else if (shards.length > 1 || isScript(id)) replies.keepDirect();
     else if (replies.ungroupedCount > 0) replies.ungroupedCount--;
-    else if (bytesBehind >= (next - at) * deepPipeline || ++links.pipelinedCount > pipelinedMax)
-      return (links.hasPipelines = true);
+    else if (bytesBehind >= (next - at) * deepPipeline * links.count) return (links.hasPipelines = true);
     return false;
   }
 

@@ -4,6 +4,7 @@
  *   readable socket -> read -> judge -> send
  *   end of turn     -> publish, take replies, settle: write each socket once, let waiting clients go on
  *
+ * A read that has only had direct commands answered leaves nothing for the end of the turn, which is then left out.
  * A wake-up from a worker or the log thread starts a turn of its own.
  */
 import { maxWaitingInputBytes, pacedBytes } from '../base/capacities.ts';
@@ -97,18 +98,26 @@ export class Turn {
     }
   }
 
-  /** Takes what was read from a client's socket. */
-  read(session: Session, bytes: Uint8Array, start: number, end: number): void {
+  /** Takes what was read from a client's socket. Returns whether nothing is left for the end of the turn. */
+  read(session: Session, bytes: Uint8Array, start: number, end: number): boolean {
+    const checks = this.#checks;
     if (session.standIn === undefined) {
       this.#stats.f64[Counter.socketReads]! += 1;
       this.#figures[Figure.receivedBytes]! += end - start;
     }
-    if (session.reader !== undefined) return session.reader(bytes.subarray(start, end));
-    this.#checks.beginRead();
-    session.lastInteractionMs = this.#checks.arrivalMs;
+    if (session.reader !== undefined) {
+      session.reader(bytes.subarray(start, end));
+      return false;
+    }
+    checks.beginRead();
+    session.lastInteractionMs = checks.arrivalMs;
     this.#take(session, bytes, start, end);
-    this.#checks.endRead();
-    return this.#publishSoon();
+    const isDone = checks.arePlain && !this.#links.needsTurn(checks);
+    checks.endRead();
+    if (isDone) return true;
+    this.plan();
+    this.#publishSoon();
+    return false;
   }
 
   /** Takes what a client within the process has sent, which may be in the middle of another client's command. */
@@ -120,16 +129,18 @@ export class Turn {
 
   #take(session: Session, bytes: Uint8Array, start: number, end: number): void {
     session.replies.beginTurn();
-    // This comes first, so that a direct command with messages for this door does not have the kernel wake it.
-    this.plan();
     try {
       this.#checks.beginClient(session);
+      // This comes first, so that what the commands leave for this door does not have the kernel wake it.
+      if (!this.#checks.arePlain) this.plan();
       const { timer } = this.#parts;
       const timed = --timer.countdown <= 0 ? timer.begin(session, end - start) : undefined;
       this.#intake.take(session, bytes, start, end);
       if (this.#needsOnlyWrite(session)) this.#write(session);
       else this.#settle(session);
-      if (timed !== undefined) timer.noteTaken(timed);
+      if (timed === undefined) return;
+      timer.noteTaken(timed);
+      this.plan();
     } catch (error) {
       this.#checks.dropAll();
       this.#parts.defects.ofRequest(session, error);

@@ -24,17 +24,28 @@ export class CommandKeys {
   /** The sum of what was read, which keeps V8 from optimising the reads away. */
   read = 0;
 
-  /** Fetches the entries of every `step`th argument from 1 to before `end`. */
+  /**
+   * Fetches the entries of every `step`th argument from 1 to before `end`. Each loop begins the reads on which the next
+   * one depends, and does not wait for them.
+   */
   fetch(keyspaces: readonly Keyspace[], db: number, end: number, step: number): void {
     const { shards, slots, hashes } = this;
     const roots = this.#roots;
     const words = this.#words;
-    for (let i = 1; i < end; i += step) words[i] = roots[i] = keyspaces[shards[i]!]!.ahead.rootOf(db, slots[i]!);
-    this.#touch(keyspaces, end, step);
-    for (let i = 1; i < end; i += step) if (roots[i] !== 0) words[i] = homeBucketOf(keyspaces[shards[i]!]!.arena.i32, roots[i]!, hashes[i]!);
-    this.#touch(keyspaces, end, step);
-    for (let i = 1; i < end; i += step) if (roots[i] !== 0) words[i] = likelyRecordOf(keyspaces[shards[i]!]!.arena.i32, roots[i]!, hashes[i]!, words[i]!) * 2;
-    this.#touch(keyspaces, end, step);
+    let read = 0;
+    for (let i = 1; i < end; i += step) {
+      const { ahead, arena } = keyspaces[shards[i]!]!;
+      read ^= arena.i32[(roots[i] = ahead.rootOf(db, slots[i]!))]!;
+    }
+    for (let i = 1; i < end; i += step) {
+      const { i32 } = keyspaces[shards[i]!]!.arena;
+      read ^= i32[(words[i] = roots[i] === 0 ? 0 : homeBucketOf(i32, roots[i]!, hashes[i]!))]!;
+    }
+    for (let i = 1; i < end; i += step) {
+      const { i32 } = keyspaces[shards[i]!]!.arena;
+      read ^= i32[(words[i] = roots[i] === 0 ? 0 : likelyRecordOf(i32, roots[i]!, hashes[i]!, words[i]!) * 2)]!;
+    }
+    this.read ^= read;
   }
 
   /** Also fetches the strings that lie in these entries. */
@@ -45,14 +56,9 @@ export class CommandKeys {
       const first = this.#words[i]!;
       if (first === 0 || (i32[first]! & (outsideFlag | coldFlag)) !== 0) continue;
       const last = Math.min(i32.length - 1, first + lineWords + (Math.min(i32[first + 1]!, fetchedBytesMax) >> 2));
-      for (let word = first + lineWords; word <= last; word += lineWords) read ^= i32[word]!;
+      // Processors fetch cache lines in pairs.
+      for (let word = first + lineWords; word <= last; word += 2 * lineWords) read ^= i32[word]!;
     }
-    this.read ^= read;
-  }
-
-  #touch(keyspaces: readonly Keyspace[], end: number, step: number): void {
-    let read = 0;
-    for (let i = 1; i < end; i += step) read ^= keyspaces[this.shards[i]!]!.arena.i32[this.#words[i]!]!;
     this.read ^= read;
   }
 }

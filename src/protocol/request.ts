@@ -17,6 +17,8 @@ export class Request {
    * (slot-decision.ts).
    */
   slot = 0;
+  /** By argument, the slots of the first keys, if a door has just looked for all (door/judge/key-homes.ts). */
+  keySlots: Int32Array | undefined;
   /** The command lies in `bytes[at, next)`. */
   bytes: Uint8Array = noBytes;
   at = 0;

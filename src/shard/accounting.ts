@@ -79,9 +79,9 @@ export class Accounting {
   }
 
   /** The same for a read under shared locks. A quick one with a small reply cannot have been slow, and is sampled. */
-  endSharedRead(): void {
-    const { id, argc, reply } = this.#call;
-    const isQuick = argc <= plainArgcOf[id]! && reply.pos <= sampledBytesMax;
+  endSharedRead(replyBytes: number): void {
+    const { id, argc } = this.#call;
+    const isQuick = argc <= plainArgcOf[id]! && replyBytes <= sampledBytesMax;
     if (!isQuick || this.isInternal || !this.isSlowLogCoarse) return this.endOne();
     const samples = (this.#samples ??= new Float64Array(plainArgcOf.length * 2));
     const fromMs = this.nowMs;
@@ -145,22 +145,23 @@ export class Accounting {
   /** Reads the clock, and accounts the time since its last reading to `count` commands `id`, as far as clients have called them. */
   #account(id: number, count: number): void {
     const { stats, callStats = stats, clock, control } = this.#parts;
+    const { settings } = control;
     const now = clock.now();
     if (this.#quickPartCount > 0) this.#endQuickParts(now);
-    const passedUs = Math.max(0, (now - this.nowMs) * 1000);
+    const passedUs = now > this.nowMs ? (now - this.nowMs) * 1000 : 0;
     const calls = count - this.uncalled;
     this.nowMs = this.#partsFromMs = now;
-    this.#use.passedUs[0] = passedUs;
+    if (this.extras !== 0) this.#use.passedUs[0] = passedUs;
     this.uncalled = 0;
     if (calls === 0 || this.isInternal) return;
-    const us = passedUs / calls;
+    const us = calls === 1 ? passedUs : passedUs / calls;
     stats.f64[this.counter]! += calls;
     // A member of a group counts EXEC when its client sends it.
     const isStreamExec = id === execId && this.counter === Counter.replicatedCommands && isGroupMember(control);
     if (!isStreamExec) callStats.countCalls(id, calls, Math.round(passedUs * 1000));
-    if (control.settings[Setting.latencyTracking] === 1) callStats.countLatency(id, Math.round(us * 1000), calls);
-    const slowerThanUs = control.settings[Setting.slowerThanUs]!;
-    const latencyUs = control.settings[Setting.latencyThresholdMs]! * 1000;
+    if (settings[Setting.latencyTracking] === 1) callStats.countLatency(id, Math.round(us * 1000), calls);
+    const slowerThanUs = settings[Setting.slowerThanUs]!;
+    const latencyUs = settings[Setting.latencyThresholdMs]! * 1000;
     if ((slowerThanUs >= 0 && us >= slowerThanUs) || (latencyUs > 0 && us >= latencyUs)) this.#parts.onSlow(this.#call, us);
   }
 }

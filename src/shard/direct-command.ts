@@ -30,6 +30,10 @@ export class DirectCommand {
   /** Whether it is a script over all shards, as the door's last command was, and nobody has held a shard between. */
   isRepeat = false;
 
+  /** Whether it was executed under shared locks. */
+  hasShared = false;
+  /** Whether it is a script that has not ended. Its shards are locked until it is handed over. */
+  isSuspended = false;
   /** RunEnd bits. */
   end = 0;
   hasMessages = false;

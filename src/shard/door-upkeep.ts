@@ -14,6 +14,8 @@ import { TimedStep } from './timed-step.ts';
 const expiryPeriodMs = 40;
 
 export class DoorUpkeep {
+  /** The uptime from which on `run` has something to do. */
+  dueMs = -Infinity;
   readonly #parts: readonly ShardParts[];
   readonly #control: Control;
   readonly #clock: Clock;
@@ -23,7 +25,6 @@ export class DoorUpkeep {
   readonly #effectBytesMin: number = 0;
   readonly #cycles: (ExpiryCycle | undefined)[];
   readonly #step: TimedStep;
-  #expiryDueMs = -Infinity;
   #nextShard = 0;
 
   constructor(parts: readonly ShardParts[], shardAt: (index: number) => Shard, runner: Runner, effectBytesMin: number) {
@@ -41,7 +42,7 @@ export class DoorUpkeep {
   run(): void {
     if (this.#control.settings[Setting.activeExpire] !== 1) return;
     const startMs = this.#clock.uptimeMs();
-    if (startMs < this.#expiryDueMs) return;
+    if (startMs < this.dueMs) return;
     for (; this.#nextShard < this.#parts.length; this.#nextShard++) {
       const cycle = this.#cycleOf(this.#nextShard);
       if (!cycle.isDue(expiryPeriodMs / 2)) continue;
@@ -55,7 +56,7 @@ export class DoorUpkeep {
       if (!isDone) return;
     }
     this.#nextShard = 0;
-    this.#expiryDueMs = startMs + expiryPeriodMs;
+    this.dueMs = startMs + expiryPeriodMs;
   }
 
   #cycleOf(index: number): ExpiryCycle {

@@ -4,12 +4,13 @@
  */
 import { assert, assertsAll } from '../base/assert.ts';
 import { maxRingCommandBytes } from '../base/capacities.ts';
+import { keySlot } from '../base/crc16.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { Call } from '../commands/call/call.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
-import { CommandFlag, mayWrite, type ShardCommand } from '../commands/table/command.ts';
-import { flagsOf, fullNames, rows } from '../commands/table/table.ts';
+import { CommandFlag, mayWrite } from '../commands/table/command.ts';
+import { flagsOf, fullNames, handlerOf, singleKeyOf } from '../commands/table/table.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import { payer } from '../keyspace/accounts.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
@@ -128,6 +129,28 @@ export class Executor {
     this.executeWithExtras();
   }
 
+  /** Executes a read under shared locks, which changes nothing. Returns false if it needs exclusive ones. */
+  executeShared(isSilent: boolean): boolean {
+    const call = this.#call;
+    const position = this.#reply.pos;
+    call.sharesLocks = true;
+    changeMark.isSet = false;
+    try {
+      handlerOf[call.id]!(call);
+    } catch (error) {
+      if (!this.#recover(error, this.#stream.opened, position)) call.needsExclusiveLocks = true;
+    }
+    call.sharesLocks = false;
+    if (assertsAll) assert(!changeMark.isSet, 'a read under shared locks changes nothing');
+    if (call.needsExclusiveLocks) return (call.needsExclusiveLocks = false);
+    if (call.failed) call.stats.countFailed(call.id);
+    const replyBytes = isSilent ? 0 : this.#reply.pos - position;
+    if (this.#looksAtSizes || replyBytes > maxRingCommandBytes) {
+      if (!this.#accounting.isInternal) reportIfLarge(call, replyBytes, this.#shard.onLarge);
+    }
+    return true;
+  }
+
   /** Executes a command that another one carries. */
   executePart(): void {
     const accounting = this.#accounting;
@@ -162,7 +185,6 @@ export class Executor {
       break;
     }
     if (assertsAll && !this.#hasParts) assertHeldDataStays(call, removals);
-    if (call.needsExclusiveLocks) return;
     const { stats } = this.#shard;
     if (call.failed) stats.countFailed(call.id);
     if (changeMark.isSet && !this.#hasParts) stats.f64[Counter.changes]! += call.changes || 1;
@@ -181,6 +203,15 @@ export class Executor {
     const saveError = this.#saveError();
     if (saveError !== 0) return errors.misconfAof(errnoText(saveError));
     return (flags & CommandFlag.denyoom) !== 0 && this.#parts.memory.refuses(this.#call) ? errors.oom : '';
+  }
+
+  assertKeyIsHeld(): void {
+    const call = this.#call;
+    const key = singleKeyOf[call.id]!;
+    if (key === 0 || key >= call.argc) return;
+    const shard = keySlot(call.bytes, call.offset(key), call.length(key)) % this.#shard.keyspaces.length;
+    const isHeld = call.participants.includes(shard) && this.#shard.control.locks.isHeld(shard);
+    assert(isHeld, 'a key is used in its own shard, under the lock of that');
   }
 
   /** Returns why effects cannot be saved, as an errno; 0 if they can be, or need not be. */
@@ -217,23 +248,29 @@ export class Executor {
     try {
       if (this.#parts.readers.keepsKeys && (flagsOf[call.id]! & mayWrite) !== 0) this.#shard.taps.keep(call);
       payer.db = call.db;
-      const result: unknown = (rows[call.id] as ShardCommand).execute(call);
+      const result: unknown = handlerOf[call.id]!(call);
       if (assertsAll) assert(!(result instanceof Promise), 'a command has ended when its handler returns');
       return true;
     } catch (error) {
-      this.#reply.endAllDeferred();
-      if (error === replyAbandoned) return true;
-      const isUndeclared = error instanceof UndeclaredKeyError;
-      const isUnreadable = error instanceof ColdReadError;
-      if (!isUndeclared && !isUnreadable && !(error instanceof ArenaFullError)) return this.#answerDefect(error, opened, position);
-      call.effects.endTransaction();
-      if (isUndeclared) return this.#answerInstead(error.message, opened, position);
-      if (isUnreadable) return this.#answerInstead(errors.unreadableValue, opened, position);
-      if (this.#stream.opened === opened) this.#reply.pos = position;
-      return false;
+      return this.#recover(error, opened, position);
     } finally {
       if (hasLoans) this.#parts.memory.loans.end(call.heldKeyspaces(), changeMark.isSet);
     }
+  }
+
+  /** Answers for a handler that has thrown, unless memory has run out. */
+  #recover(error: unknown, opened: number, position: number): boolean {
+    this.#reply.endAllDeferred();
+    if (error === replyAbandoned) return true;
+    const isUndeclared = error instanceof UndeclaredKeyError;
+    const isUnreadable = error instanceof ColdReadError;
+    const isExpected = isUndeclared || isUnreadable || error instanceof ArenaFullError;
+    if (!isExpected) return this.#answerDefect(error, opened, position);
+    this.#call.effects.endTransaction();
+    if (isUndeclared) return this.#answerInstead(error.message, opened, position);
+    if (isUnreadable) return this.#answerInstead(errors.unreadableValue, opened, position);
+    if (this.#stream.opened === opened) this.#reply.pos = position;
+    return false;
   }
 
   #answerDefect(error: unknown, opened: number, position: number): true {

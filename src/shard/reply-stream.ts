@@ -123,12 +123,6 @@ export class ReplyStream implements ReplySink {
     this.#runEnd = this.#wrote = 0;
   }
 
-  /** A read under shared locks leaves no effects and no messages, so it needs no end. */
-  beginSharedRead(silent: boolean): void {
-    this.#silent = silent;
-    this.#runEnd = 0;
-  }
-
   /** Notes that the run has left effects, which may be in other shards' logs alone. */
   noteEffects(): void {
     this.#wrote = RunEnd.wrote;
@@ -137,16 +131,19 @@ export class ReplyStream implements ReplySink {
   /** Ends the replies of run `number`. The news of the part so far have `newsBytes`. */
   endRun(writer: ReplyWriter, number: number, newsBytes: number): void {
     if (this.#silent && !this.isPostponed) writer.pos = this.#runStart;
-    const wrote = this.effects.position === this.#firstEffect ? this.#wrote : RunEnd.wrote;
-    this.#ends[this.#endCount++] = ((writer.pos - this.#payloadByte) << runEndBits) | this.#runEnd | wrote;
+    this.#ends[this.#endCount++] = ((writer.pos - this.#payloadByte) << runEndBits) | this.#runEnd | this.#wroteBit;
     this.noteNews(number, newsBytes);
   }
 
   /** Ends the reply to a command that belongs to no part, and that another sink has. Returns its RunEnd bits. */
   endDirect(writer: ReplyWriter, number: number, newsBytes: number): number {
-    this.#endCount = 0;
-    this.endRun(writer, number, newsBytes);
-    return this.#ends[0]! & ((1 << runEndBits) - 1);
+    if (this.#silent && !this.isPostponed) writer.pos = this.#runStart;
+    this.noteNews(number, newsBytes);
+    return this.#runEnd | this.#wroteBit;
+  }
+
+  get #wroteBit(): number {
+    return this.effects.position === this.#firstEffect ? this.#wrote : RunEnd.wrote;
   }
 
   /** Notes that the news of the part up to `newsBytes` are those of run `number`, unless an earlier run has them. */

@@ -4,48 +4,32 @@
  * What costs time is shared by all runs of the part, so that a run of one command costs hardly more than a command in a long run: keys are
  * looked up ahead across runs, and the clock is read once for a stretch of equal quick commands, whichever clients have sent them.
  */
-import { assert, assertsAll } from '../base/assert.ts';
-import { maxRingCommandBytes } from '../base/capacities.ts';
-import { keySlot } from '../base/crc16.ts';
+import { assertsAll } from '../base/assert.ts';
 import {
-  commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, RequestFlag, requestWord, runWord, Trait,
+  commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait,
 } from '../channel/records.ts';
-import { Counter } from '../channel/shard-stats.ts';
 import type { NewsWriter } from '../channel/news.ts';
 import type { Call } from '../commands/call/call.ts';
 import { keyStepOf, quickArgcOf, singleKeyOf } from '../commands/table/table.ts';
 import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
 import { lookAheadMax } from '../keyspace/look-ahead.ts';
 import type { Accounting } from './accounting.ts';
-import type { ColdKeys } from './cold-keys.ts';
-import type { CommandUse } from './command-use.ts';
-import type { DirectCommand } from './direct-command.ts';
-import type { EffectReaders } from './effect-readers.ts';
-import { type Executor, Extra } from './executor.ts';
+import type { Executor } from './executor.ts';
 import type { ReplyStream } from './reply-stream.ts';
 import { RoutedParts } from './routed-parts.ts';
+import { type RunContext, type RunContextParts, unusualFlags } from './run-context.ts';
 import type { ScriptHandover, SuspendedCall } from './script-handover.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { Part } from './shard-queue.ts';
-import type { Waiters } from './waiters.ts';
 
-/** Runs with these flags have no commands in the ring that are to be executed. */
-const unusual = RequestFlag.big | RequestFlag.fetch | RequestFlag.rejected;
 /** The first byte of an error reply. */
 const minus = 0x2d;
 
-export interface RunLoopParts {
-  readonly call: Call;
+export interface RunLoopParts extends RunContextParts {
+  readonly context: RunContext;
   readonly stream: ReplyStream;
   readonly news: NewsWriter;
-  readonly accounting: Accounting;
-  readonly use: CommandUse;
-  readonly executor: Executor;
-  readonly readers: EffectReaders;
-  readonly waiters: Waiters;
   readonly handover: ScriptHandover;
-  /** Absent where all values stay in memory. */
-  readonly cold: ColdKeys | undefined;
 }
 
 export class RunLoop {
@@ -59,16 +43,13 @@ export class RunLoop {
   readonly #stream: ReplyStream;
   readonly #accounting: Accounting;
   readonly #executor: Executor;
+  readonly #context: RunContext;
   #part = new Part();
   #bytesOffset = 0;
-  #context = 0;
-  /** Whether a next run with the same context can go on as if it were the same run. */
-  #isPlain = false;
   /** Whether equal commands share a reading of the clock, whatever their arguments. */
   #isAllQuick = false;
   #timesEach = false;
   readonly #routedParts: RoutedParts;
-  #isRouted = false;
 
   /** The commands since the clock was read: their id, their number, where the first is, and how many reply records were opened before. */
   #stretchId = -1;
@@ -88,6 +69,7 @@ export class RunLoop {
     this.#stream = parts.stream;
     this.#accounting = parts.accounting;
     this.#executor = parts.executor;
+    this.#context = parts.context;
     this.#routedParts = new RoutedParts(shard.index, shard.keyspaces.length);
   }
 
@@ -97,7 +79,7 @@ export class RunLoop {
     this.run = part.firstRun;
     this.runsLeft = part.word(requestWord.runs);
     this.#bytesOffset = part.bytesOffset;
-    this.#isPlain = false;
+    this.#context.forget();
     this.#placeCount = this.#nextPlace = 0;
     // A door has made sure that all of the part is quick.
     this.#isAllQuick = this.#shard.worker === undefined && this.#accounting.isSlowLogCoarse;
@@ -114,7 +96,7 @@ export class RunLoop {
     this.#call.connection = i32[run + runWord.connection]!;
     this.#parts.waiters.runInHand = i32[run + runWord.number]!;
     this.#stream.beginRun(this.#call.reply, this.#call.connection, (flags & RequestFlag.silent) !== 0);
-    if ((flags & unusual) === 0) this.#executeCommands(first, i32[run + runWord.commands]!);
+    if ((flags & unusualFlags) === 0) this.#executeCommands(first, i32[run + runWord.commands]!);
     else if ((this.#part.traits & Trait.routed) !== 0) this.#executeRouted();
     else if ((flags & RequestFlag.big) !== 0) this.#executeBig();
     else if ((flags & RequestFlag.rejected) === 0) this.#parts.cold?.fetch(this.#part, run);
@@ -127,106 +109,22 @@ export class RunLoop {
     this.runsLeft--;
   }
 
-  /** Executes the command at which the call points, which belongs to no part. */
-  executeDirect(command: DirectCommand): void {
-    const { reply } = this.#call;
-    this.#beginDirect(command, this.#parts.readers.hasWaiters);
-    this.#stream.beginRun(reply, command.connection, isSilent(command));
-    this.#parts.waiters.runInHand = command.number;
-    this.#parts.waiters.lockedKeyspaces = command.awaited;
-    if (this.#accounting.extras === 0) this.#executor.execute();
-    else this.#executor.executeWithExtras();
-    this.#accounting.endOne();
-    command.end = this.#stream.endDirect(reply, command.number, this.#parts.news.length);
-    if (movesAllTheTime) moveEagerly(this.#shard.keyspaces[this.#shard.index]!);
-  }
-
-  /** The same under shared locks. Returns false, and leaves no trace, if the command needs exclusive ones. */
-  executeShared(command: DirectCommand): boolean {
-    const call = this.#call;
-    const { stats, reply } = call;
-    const hits = stats.get(Counter.keyspaceHits);
-    const misses = stats.get(Counter.keyspaceMisses);
-    this.#beginDirect(command, false);
-    this.#stream.beginSharedRead(isSilent(command));
-    // A sample of hot keys is counted in the shard.
-    call.needsExclusiveLocks = (this.#accounting.extras & ~Extra.waits) !== 0;
-    call.sharesLocks = true;
-    if (!call.needsExclusiveLocks) this.#executor.executeAllowed();
-    call.sharesLocks = false;
-    if (!call.needsExclusiveLocks) {
-      this.#accounting.endSharedRead();
-      if (isSilent(command)) reply.pos = 0;
-      command.end = 0;
-      return true;
-    }
-    call.needsExclusiveLocks = this.#isPlain = false;
-    reply.pos = 0;
-    stats.countLookUp(call.db, true, Math.min(0, hits - stats.get(Counter.keyspaceHits)));
-    stats.countLookUp(call.db, false, Math.min(0, misses - stats.get(Counter.keyspaceMisses)));
-    this.#parts.use.keepDraw();
-    return false;
-  }
-
-  /** The call has its database and its time. Mostly the rest of its context is that of the last command. */
-  #beginDirect({ connection, context: clientContext, number }: DirectCommand, hasWaiters: boolean): void {
-    const call = this.#call;
-    const { use, cold } = this.#parts;
-    const context = clientContext | (call.spanBytes > maxRingCommandBytes ? RequestFlag.big << 20 : 0);
-    const isAlike = this.#isPlain && context === this.#context && contextFlags(context) === 0;
-    if (isAlike && !hasWaiters && !use.countsAny && cold === undefined) this.#executor.begin(false, true);
-    else this.#enter(context, number);
-    if (assertsAll) this.#assertKeyIsHeld();
-    call.connection = connection;
-  }
-
   /** Reads the clock for the commands since its last reading. The next ones are executed at that time. */
   endStretch(): void {
     if (this.#stretch === 0) return;
     this.#accounting.endStretch(this.#stretchId, this.#stretch, this.#part.i32, this.#stretchAt);
     this.#stretch = 0;
-    this.#setTime();
-  }
-
-  /** Has the next run begin as the first of a part does, since other shards have executed in between. */
-  forgetContext(): void {
-    this.#isPlain = false;
+    this.#context.setTime();
   }
 
   /** `head` is the first word of the run's first command. */
   #beginRun(context: number, head: number): void {
-    const isAlike = this.#isPlain && context === this.#context;
+    const isAlike = this.#context.holds(context);
     // While the call is still that of the stretch's last command, which the slow log may have to show.
     if (!isAlike || this.#endsStretch(head)) this.endStretch();
-    if (!isAlike) this.#enter(context, this.#part.i32[this.run + runWord.number]!);
-  }
-
-  #enter(context: number, number: number): void {
-    const { use, readers, waiters } = this.#parts;
-    const accounting = this.#accounting;
-    const call = this.#call;
-    const flags = contextFlags(context);
-    this.#context = context;
-    this.#setTime();
-    call.db = contextDb(context);
-    call.noTouch = (flags & RequestFlag.noTouch) !== 0;
-    call.reply.resp = contextResp(context);
-    accounting.isInternal = (flags & (RequestFlag.internal | RequestFlag.stream)) === RequestFlag.internal;
-    accounting.counter = (flags & RequestFlag.stream) === 0 ? Counter.commandsProcessed : Counter.replicatedCommands;
-    let extras = (flags & (RequestFlag.internal | RequestFlag.replay)) === 0 ? use.begin() : 0;
-    if ((flags & RequestFlag.tracked) !== 0) extras |= Extra.reads;
-    const servesWaiters = readers.hasWaiters && !this.#executor.isMidTransaction;
-    if (servesWaiters || (flags & RequestFlag.mayWait) !== 0) extras |= Extra.waits;
-    accounting.extras = extras;
-    this.#isPlain = extras === 0 && (flags & unusual) === 0 && !use.takesSamples;
-    this.#parts.cold?.expect((flags & RequestFlag.prefetched) !== 0);
-    this.#timesEach = accounting.timesEach;
-    this.#executor.begin((flags & RequestFlag.big) !== 0 || this.#isRouted, !this.#isRouted);
-    if ((flags & RequestFlag.mayWait) !== 0) waiters.expect(number, context);
-  }
-
-  #setTime(): void {
-    this.#call.setTime(this.#accounting, (contextFlags(this.#context) & RequestFlag.replay) !== 0);
+    if (isAlike) return;
+    this.#context.enter(context, this.#part.i32[this.run + runWord.number]!);
+    this.#timesEach = this.#accounting.timesEach;
   }
 
   /** Whether the clock has to be read before the command with this head word. A reply that fills a record has taken its time as well. */
@@ -250,20 +148,12 @@ export class RunLoop {
       }
       if (this.#nextPlace === this.#placeCount) this.#lookAhead(at, left);
       at = call.load(i32, at, u8, base);
-      if (assertsAll) this.#assertKeyIsHeld();
+      if (assertsAll) executor.assertKeyIsHeld();
       call.keyAhead = this.#places[this.#nextPlace++]!;
       if (call.keyAhead < 0 && keyStepOf[call.id] !== 0) call.fetchKeys(keyStepOf[call.id]!);
       if (hasExtras) executor.executeWithExtras();
       else executor.execute();
     }
-  }
-
-  #assertKeyIsHeld(): void {
-    const call = this.#call;
-    const key = singleKeyOf[call.id]!;
-    if (key === 0 || key >= call.argc) return;
-    const shard = keySlot(call.bytes, call.offset(key), call.length(key)) % this.#shard.keyspaces.length;
-    assert(call.participants.includes(shard) && this.#shard.control.locks.isHeld(shard), 'a key is used in its own shard, under the lock of that');
   }
 
   #executeBig(): void {
@@ -278,9 +168,9 @@ export class RunLoop {
   #executeRouted(): void {
     const [inLane, routed] = [this.#part, this.#routedParts];
     this.#stream.unanswered = routed.begin(inLane.i32[this.run + runWord.number]!, inLane.door, this.#shard.worker!);
-    this.#isRouted = true;
+    this.#context.isRouted = true;
     while (routed.fill()) this.#executeFilled(routed.part);
-    this.#isRouted = this.#executor.isMidTransaction = false;
+    this.#context.isRouted = this.#executor.isMidTransaction = false;
     this.begin(inLane);
     this.#call.reply.ok();
   }
@@ -295,7 +185,7 @@ export class RunLoop {
       const { pos } = reply;
       this.#executor.isMidTransaction = i32[run + runWord.connection] === 1;
       this.#parts.waiters.runInHand = i32[run + runWord.number]!;
-      if (this.#parts.readers.hasWaiters) this.forgetContext();
+      if (this.#parts.readers.hasWaiters) this.#context.forget();
       this.#beginRun(i32[run + runWord.context]!, i32[run + runWord.shards]!);
       this.#executeCommands(run + runWord.shards, 1);
       if (stream.opened === opened && reply.bytes[pos] !== minus) reply.pos = pos;
@@ -327,15 +217,12 @@ export class RunLoop {
         at += 2 + commandArgc(head) * 2;
       }
       run += i32[run + runWord.words]!;
-      if (found === lookAheadMax || --runsLeft === 0 || (contextFlags(i32[run + runWord.context]!) & unusual) !== 0) break;
+      if (found === lookAheadMax || --runsLeft === 0) break;
+      if ((contextFlags(i32[run + runWord.context]!) & unusualFlags) !== 0) break;
       at = firstCommandOf(i32, run);
       left = i32[run + runWord.commands]!;
     }
     this.#placeCount = found;
     ahead.run();
   }
-}
-
-function isSilent({ context }: DirectCommand): boolean {
-  return (contextFlags(context) & RequestFlag.silent) !== 0;
 }

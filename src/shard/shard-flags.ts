@@ -1,18 +1,19 @@
 /**
- * One word with all that a read under shared locks has to know of a shard. It lies beside the lock, and so saves some
- * ten cache lines. Each exclusive holder clears it (`ShardLocks.unlock`), and the next reader computes it again.
+ * One word with all that a direct command has to know of a shard. For readers it lies beside the lock, and so saves
+ * some ten cache lines. Each exclusive holder clears it (`ShardLocks.unlock`), and the next reader computes it again.
  *
- *   database:16 | pages of the largest string or element:12 | ShardFlag:4
+ *   database:16 | pages of the largest string or element:11 | ShardFlag:5
  */
 import { assert, assertsAll } from '../base/assert.ts';
 import type { ShardLocks } from '../channel/shard-locks.ts';
 import { PAGE_BYTES } from '../memory/layout.ts';
 import type { ShardParts } from './shard-parts.ts';
 
-export const ShardFlag = { isKnown: 1, hasLongCommands: 2, isLogged: 4, hasExpiringFields: 8 } as const;
+export const ShardFlag = { isKnown: 1, hasLongCommands: 2, isLogged: 4, hasExpiringFields: 8, isTapped: 16 } as const;
 
+const pagesShift = 5;
 /** A value of so many pages is too large for any door. */
-const pagesMax = 0xfff;
+const pagesMax = 0x7ff;
 
 export class ShardFlags {
   readonly #locks: ShardLocks;
@@ -31,24 +32,28 @@ export class ShardFlags {
     for (let i = 0; i < shards.length; i++) {
       const shard = shards[i]!;
       let flags = this.#locks.readersFlags(shard);
-      this.#keyspaces[shard]!.arena.refresh();
-      if (flags === 0 || flags >>> 16 !== db) this.#locks.setReadersFlags(shard, (flags = this.#compute(shard, db)));
-      if (assertsAll) assert(flags === this.#compute(shard, db), 'only an exclusive holder changes a shard');
+      if (flags !== 0 && flags >>> 16 === db) this.#keyspaces[shard]!.arena.refresh();
+      else this.#locks.setReadersFlags(shard, (flags = this.compute(shard, db)));
+      if (assertsAll) assert(flags === this.compute(shard, db), 'only an exclusive holder changes a shard');
       union |= flags;
     }
     return union;
   }
 
-  #compute(shard: number, db: number): number {
+  /** Updates this thread's views of a shard whose lock it holds, and returns its word. */
+  compute(shard: number, db: number): number {
     const keyspace = this.#keyspaces[shard]!;
-    const { largestElementBytes, largestFlatBytes } = keyspace.arena;
-    const pages = Math.ceil(Math.max(largestElementBytes, largestFlatBytes) / PAGE_BYTES);
+    const { arena } = keyspace;
+    const { enabled, log } = this.#effectWriters[shard]!;
+    arena.refresh();
+    const largestBytes = arena.hasLargeValues ? Math.max(arena.largestElementBytes, arena.largestFlatBytes) : 0;
     return (
       (db << 16) |
-      (Math.min(pages, pagesMax) << 4) |
+      (largestBytes === 0 ? 0 : Math.min(Math.ceil(largestBytes / PAGE_BYTES), pagesMax) << pagesShift) |
       ShardFlag.isKnown |
       (this.#locks.longCount(shard, false) > 0 ? ShardFlag.hasLongCommands : 0) |
-      (this.#effectWriters[shard]!.enabled ? ShardFlag.isLogged : 0) |
+      (enabled ? ShardFlag.isLogged : 0) |
+      (log.tapCount > 0 ? ShardFlag.isTapped : 0) |
       (keyspace.expiringFieldsCount(db) > 0 ? ShardFlag.hasExpiringFields : 0)
     );
   }
@@ -56,5 +61,5 @@ export class ShardFlags {
 
 /** Returns a bound on the bytes of any string or element in the shards. It is 0 if all fit a page. */
 export function largestBytesOf(flags: number): number {
-  return ((flags >> 4) & pagesMax) * PAGE_BYTES;
+  return ((flags >> pagesShift) & pagesMax) * PAGE_BYTES;
 }

@@ -8,18 +8,17 @@ import { empty } from '../base/empty.ts';
 import { Setting } from '../channel/control.ts';
 import { NewsWriter } from '../channel/news.ts';
 import { sortKeyOf } from '../channel/position.ts';
-import { contextDb, requestWord, RunEnd, runWord, Trait } from '../channel/records.ts';
-import { Counter } from '../channel/shard-stats.ts';
+import { requestWord, runWord, Trait } from '../channel/records.ts';
+import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
-import { flagsOf, keyStepOf } from '../commands/table/table.ts';
+import { flagsOf } from '../commands/table/table.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import { JointEffects } from '../effects/joint-effects.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
-import type { Request } from '../protocol/request.ts';
 import { Accounting } from './accounting.ts';
 import { ColdKeys } from './cold-keys.ts';
 import { CommandUse } from './command-use.ts';
@@ -31,7 +30,8 @@ import type { MemoryGuard } from '../eviction/memory-guard.ts';
 import { Executor } from './executor.ts';
 import { LongRuns } from './long-runs.ts';
 import { ReplyStream } from './reply-stream.ts';
-import { RunLoop } from './run-loop.ts';
+import { RunContext } from './run-context.ts';
+import { RunLoop, type RunLoopParts } from './run-loop.ts';
 import { SaveWork } from './save-work.ts';
 import { ScriptHandover } from './script-handover.ts';
 import type { ShardParts } from './shard-parts.ts';
@@ -56,6 +56,8 @@ export class Shard {
   isMidway = false;
   /** Absent where all values stay in memory. */
   readonly cold: ColdKeys | undefined;
+  /** What executes commands, for direct ones too (direct-execution.ts). */
+  readonly core: RunLoopParts & { readonly commit: Commit };
 
   readonly #parts: ShardParts;
   #keyspace: Keyspace;
@@ -64,6 +66,7 @@ export class Shard {
   readonly #accounting: Accounting;
   readonly #readers: EffectReaders;
   readonly #waiters: Waiters;
+  readonly #context: RunContext;
   readonly #loop: RunLoop;
   readonly #commit: Commit;
   /** The effects of commands end here, whoever reads them on the way. */
@@ -121,9 +124,11 @@ export class Shard {
     this.#accounting = accounting;
     this.#commit = new Commit(parts, call, stream, memory);
     this.long = new LongRuns(parts, accounting, (part) => this.#executeLong(part));
-    this.#loop = new RunLoop(parts, {
-      call, stream, news, accounting, use, executor, readers, waiters, cold, handover,
-    });
+    const context = this.#context = new RunContext({ call, accounting, use, executor, readers, waiters, cold });
+    this.core = {
+      call, stream, news, accounting, use, executor, readers, waiters, cold, handover, context, commit: this.#commit,
+    };
+    this.#loop = new RunLoop(parts, this.core);
     call.host = {
       refusalOfWrite: (flags) => executor.refusalOf(flags),
       fullDatabase: () => memory.fullDatabase(call),
@@ -134,7 +139,7 @@ export class Shard {
       watchesChanged: () => {
         const before = call.effects;
         this.#chooseEffects(this.#chosenEffects);
-        this.#loop.forgetContext();
+        this.#context.forget();
         if (!(before instanceof WholeEffects)) return;
         before.continueWith(call.effects);
         call.effects = before;
@@ -225,7 +230,7 @@ export class Shard {
 
   resume(): void {
     this.#accounting.startOver();
-    this.#loop.forgetContext();
+    this.#context.forget();
     this.#executeRuns();
   }
 
@@ -276,7 +281,7 @@ export class Shard {
       const effectCount = jointEffects.count;
       call.hold(i32, loop.run + runWord.shards, i32[loop.run + runWord.shardCount]!);
       this.#beginCommand(enabled ? jointEffects : this.#effects);
-      loop.forgetContext();
+      this.#context.forget();
       loop.executeRun();
       loop.endStretch();
       if (isMarked && jointEffects.count !== effectCount) this.#stream.noteEffects();
@@ -304,51 +309,24 @@ export class Shard {
 
   // Commands that a door executes directly (direct-execution.ts).
 
-  /** Points the call at a command before its shards are locked, so that the locks are not held during cache misses. */
-  pointAt(request: Request, shards: readonly number[], { context, isRepeat }: DirectCommand): void {
-    const { call } = this;
-    call.db = contextDb(context);
-    if (!isRepeat) call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
-    call.pointAt(request);
-    if (keyStepOf[call.id] === 0 || call.argc <= 2) return;
-    for (let i = 0; i < shards.length; i++) this.keyspaces[shards[i]!]!.arena.refresh();
-    call.fetchKeys(keyStepOf[call.id]!);
+  /** The part of `moveTo` that a read under shared locks needs. It counts in the door's own figures. */
+  moveToRead(index: number, stats: ShardStats): void {
+    this.index = this.#parts.index = index;
+    this.call.moveToKeys(index);
+    if (this.call.stats !== stats) this.#parts.stats = this.call.stats = stats;
   }
 
-  /** Executes the command at which the call points, and commits it. */
-  executeDirect(command: DirectCommand): void {
-    const { call, jointEffects } = this;
-    const fromMs = this.#accounting.nowMs;
-    const effectCount = jointEffects.count;
-    const hasSeveralLogs = command.logged.length > 1;
-    this.#part.place = command.place;
-    if (hasSeveralLogs) jointEffects.begin(command.isMarked ? this.#batchId() : 0, command.logged);
-    this.#readers.isUpToDate = command.isRepeat;
-    this.#beginCommand(hasSeveralLogs ? jointEffects : this.#effects);
-    this.#loop.executeDirect(command);
+  /** Prepares the logs for a direct command with exclusive locks. */
+  beginDirect({ place, logged, isMarked, isRepeat }: DirectCommand): void {
+    this.#part.place = place;
+    if (logged.length > 1) this.jointEffects.begin(isMarked ? this.#batchId() : 0, logged);
+    this.#readers.isUpToDate = isRepeat;
+    this.#beginCommand(logged.length > 1 ? this.jointEffects : this.#effects);
+  }
+
+  endDirect({ logged }: DirectCommand): void {
     this.#endCommand();
-    if (this.handover.suspended !== undefined) return;
-    if (hasSeveralLogs) jointEffects.end();
-    if (command.isMarked && jointEffects.count !== effectCount) command.end |= RunEnd.wrote;
-    command.tookUs = Math.max(0, this.#accounting.nowMs - fromMs) * 1000;
-    command.hasMessages = this.#stream.hasMessages;
-    const writes = (flagsOf[call.id]! & CommandFlag.readonly) === 0 ? Trait.writes : 0;
-    this.#commit.run(Work.direct, command, writes | (command.needsRank ? Trait.listener : 0));
-    if (command.needsRank) this.#stream.copyRankTo(command);
-    command.keepUnsaved(this.#parts.effectWriters);
-  }
-
-  /** Executes a read under shared locks, with nothing to commit. Returns false if it needs exclusive locks. */
-  executeShared(command: DirectCommand, door: number): boolean {
-    const { stats, callStats = stats, effectWriters } = this.#parts;
-    const fromMs = this.#accounting.nowMs;
-    this.#parts.stats = this.call.stats = callStats;
-    if (!this.#loop.executeShared(command)) return false;
-    stats.countSharedRead(door, this.call.participants.length > 1);
-    command.tookUs = Math.max(0, this.#accounting.nowMs - fromMs) * 1000;
-    command.hasMessages = false;
-    command.keepUnsaved(effectWriters);
-    return true;
+    if (logged.length > 1 && this.handover.suspended === undefined) this.jointEffects.end();
   }
 
   // What is done between parts.

@@ -24,8 +24,8 @@ import { largestBytesOf, ShardFlag } from './shard-flags.ts';
 
 const elementsOfArgument = 8;
 const largeWriteBytes = 4096;
-/** The bytes of arguments that count as an element, since they may be hashed or compared, and are copied. */
-const argumentBytesPerElement = 64;
+/** 64 bytes of arguments count as an element, since they may be hashed or compared, and are copied. */
+const argumentBytesShift = 6;
 /** The elements that take a microsecond. */
 const elementsPerUs = 32;
 const never = 0xffff;
@@ -68,6 +68,8 @@ export class WorkBound {
   #writtenBytes = 0;
   /** The most work of a command that stores whole values. Later commands may find its result under any of their keys. */
   #storedElements = 0;
+  /** The ShardFlags of the command in hand. All are set if they are not known. */
+  #flags = -1;
 
   /** Begins commands that are executed together. */
   begin(): void {
@@ -75,8 +77,12 @@ export class WorkBound {
     this.cold.begin();
   }
 
-  /** Adds the command that the call points at, and `further` elements. Returns whether all since `begin` are still short together. */
-  admits(call: Call, further = 0): boolean {
+  /**
+   * Adds the command that the call points at, and `further` elements. Returns whether all since `begin` are still short
+   * together. `flags` are those of its shards, if they are known.
+   */
+  admits(call: Call, further = 0, flags = -1): boolean {
+    this.#flags = flags;
     try {
       this.#elements += further + this.#of(call);
     } catch (error) {
@@ -89,15 +95,12 @@ export class WorkBound {
 
   /** The same for a read under shared locks. For a quick one, the `flags` of its shards mostly tell enough. */
   admitsRead(call: Call, flags: number): boolean {
-    const unseenBytes = this.#unseenBytes + Math.max(1, call.argc - 2) * largestBytesOf(flags);
-    const isQuick = call.argc <= plainArgcOf[call.id]! && (flags & ShardFlag.hasExpiringFields) === 0;
-    if (!isQuick || unseenBytes > unseenBytesMax) {
+    if (call.argc > plainArgcOf[call.id]! || !this.#passesUnseen(flags, Math.max(1, call.argc - 2))) {
       this.cold.isPrefetched = true;
-      return this.admits(call);
+      return this.admits(call, 0, flags);
     }
     // Such a read stops at a cold value, and what its client has written is in the flags.
-    this.#unseenBytes = unseenBytes;
-    this.#elements += 1 + Math.floor(call.spanBytes / argumentBytesPerElement);
+    this.#elements += 1 + (call.spanBytes >> argumentBytesShift);
     return this.#elements <= shortElements;
   }
 
@@ -116,14 +119,17 @@ export class WorkBound {
     if (id === execId) return call.sumOverParts(this.#of);
     const isQuick = argc <= quickArgcOf[id]!;
     if (!isQuick && isBoundedOf[id] === 0) return Infinity;
-    const ofBytes = Math.floor(call.spanBytes / argumentBytesPerElement);
+    const { spanBytes } = call;
+    const ofBytes = spanBytes >> argumentBytesShift;
     const ofCold = call.control.settings[Setting.mayHaveCold] === 0 ? 0 : this.cold.of(call);
-    return ofBytes + ofCold + (isQuick ? 1 : argc * elementsOfArgument) + this.#ofValues(call, isQuick) + this.#ofNewBytes(call);
+    const ofArguments = ofBytes + (isQuick ? 1 : argc * elementsOfArgument);
+    return ofArguments + ofCold + this.#ofValues(call, isQuick) + this.#ofNewBytes(call, spanBytes);
   };
 
   /** Returns the work of copying large values that these commands write: for later ones among them, and for waiting clients. */
-  #ofNewBytes(call: Call): number {
-    const { id, argc, spanBytes } = call;
+  #ofNewBytes(call: Call, spanBytes: number): number {
+    const { id, argc } = call;
+    if (this.#writtenBytes === 0 && spanBytes < largeWriteBytes) return 0;
     let bytes = argc >= copiesFromArgcOf[id]! ? (argc - 1) * this.#writtenBytes : 0;
     if (spanBytes >= largeWriteBytes && (flagsOf[id]! & CommandFlag.readonly) === 0) {
       this.#writtenBytes = Math.max(this.#writtenBytes, spanBytes);
@@ -168,6 +174,19 @@ export class WorkBound {
 
   /** Returns what the values of a command's keys add to its work, if it reads up to `count` strings or elements. */
   #ofKeys(call: Call, count: number): number {
+    const copies = call.argc >= copiesFromArgcOf[call.id]! ? count : 0;
+    return this.#passesUnseen(this.#flags, copies) ? 0 : this.#ofAnyKeys(call, copies);
+  }
+
+  /** Whether the flags of a command's shards show that its keys add nothing, if it copies so many elements. */
+  #passesUnseen(flags: number, copies: number): boolean {
+    const unseenBytes = this.#unseenBytes + copies * largestBytesOf(flags);
+    if ((flags & ShardFlag.hasExpiringFields) !== 0 || !(unseenBytes <= unseenBytesMax)) return false;
+    this.#unseenBytes = unseenBytes;
+    return true;
+  }
+
+  #ofAnyKeys(call: Call, count: number): number {
     const { id } = call;
     const held = call.heldKeyspaces();
     const only = held.length > 1 && singleKeyOf[id] === 1 ? call.keyspaceOf(1) : undefined;
@@ -181,7 +200,7 @@ export class WorkBound {
       largestBytes = Math.max(largestBytes, arena.largestElementBytes, arena.largestFlatBytes);
       hasExpiring ||= keyspace.expiringFieldsCount(call.db) > 0;
     }
-    let copies = call.argc >= copiesFromArgcOf[id]! ? count : 0;
+    let copies = count;
     if (this.#unseenBytes + copies * largestBytes <= unseenBytesMax) {
       this.#unseenBytes += copies * largestBytes;
       copies = 0;

@@ -8,8 +8,11 @@ import type { Output } from './output.ts';
 export type ConnectionKind = 'tcp' | 'tls' | 'unix';
 
 export interface ConnectionOwner {
-  /** Called when bytes have arrived, which are only valid during the call. */
-  onBytes(bytes: Uint8Array, start: number, end: number): void;
+  /**
+   * Called when bytes have arrived, which are only valid during the call. It may return true to say that it has only
+   * executed commands and written their replies, and so has left nothing for promises.
+   */
+  onBytes(bytes: Uint8Array, start: number, end: number): boolean | void;
   /** Called when a client that is slow to read has taken what was written. */
   onWritable(): void;
   /** Called when the client will send no more. It may still read. */

@@ -50,6 +50,21 @@ export abstract class Output {
     this.#copy(source, at, left);
   }
 
+  /**
+   * Returns the chunk that is being filled, so that a reply can be written into it from `collectedBytes` on. `keep` has
+   * to follow before anything else.
+   */
+  open(): Chunk {
+    return (this.#chunk ??= this.pool.take(smallBytes));
+  }
+
+  /** Adds the bytes that were written since `open`, which may be none. */
+  keep(length: number): void {
+    this.uncountedBytes += length;
+    this.#used += length;
+    if (this.#used === 0 && this.#chunk !== undefined) this.pool.giveBack(this.#close());
+  }
+
   /** Takes over a chunk of the pool with a reply in it. Behind other replies it is copied where that saves a write, or much memory. */
   appendChunk(chunk: Chunk): void {
     const isSparse = chunk.bytes.length <= wholeBytes && chunk.used * 2 < chunk.bytes.length;

@@ -7,7 +7,7 @@
  * always asks `keyspaceOf(i)` and `slotOf(i)`. A key of a shard that is not held, because the row did
  * not declare it, is an error of the command.
  */
-import { assert } from '../../base/assert.ts';
+import { assert, assertsAll } from '../../base/assert.ts';
 import { keySlot } from '../../base/crc16.ts';
 import { empty } from '../../base/empty.ts';
 import { Random } from '../../base/random.ts';
@@ -15,41 +15,24 @@ import { Interest } from '../../channel/audience.ts';
 import type { Effects } from '../../effects/effect-writer.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import type { ShardStats } from '../../channel/shard-stats.ts';
-import { NewsKind, type NewsWriter } from '../../channel/news.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import { commandArgc, commandId } from '../../channel/records.ts';
-import { countReceivers } from '../../messages/count-receivers.ts';
+import type { CallContext } from './call-context.ts';
 import { clockAfterUse } from './clock-after-use.ts';
-import { afterUpkeep, expireKey, isOwnExpiryOver, needsUpkeep } from './expire-fields.ts';
+import { afterUpkeep, areAllFieldsOver, expireKey, isKeyOver, isOwnExpiryOver, needsUpkeep } from './expire-fields.ts';
 import type { CommandHost } from './command-host.ts';
 import { CommandFlag, leavesValues } from '../table/command.ts';
 import { CommandKeys, knownArgumentsMax } from '../../keyspace/command-keys.ts';
-import {
-  accessClock, expiryFlag, expiryMs, expiryOwner, fieldExpiryFlag, ownExpiryFlag, setAccessClock,
-  typeOf,
-} from '../../keyspace/entry.ts';
+import { accessClock, expiryOwner, ownExpiryFlag, setAccessClock, typeOf } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { equalsIgnoreCase, latin1, parseInteger, parseInteger64, utf8 } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { Request } from '../../protocol/request.ts';
 import { nextPart, partWord, planWord, replyId } from '../transactions/plan.ts';
+import { LookUps } from './look-ups.ts';
+import { publishMessage } from './publish-message.ts';
 import { UndeclaredKeyError } from './undeclared-key.ts';
-
-export interface CallContext {
-  readonly reply: ReplyWriter;
-  /** Every shard's keyspace; only those of the participants may be used. */
-  readonly keyspaces: readonly Keyspace[];
-  readonly own: number;
-  readonly stats: ShardStats;
-  readonly control: Control;
-  readonly random: Random;
-  /** CommandFlag bits by command id. */
-  readonly flagsOf: Int32Array;
-  /** What clients are told behind the reply; absent while a log is loaded. */
-  readonly news?: NewsWriter;
-  readonly replicas?: { publish(call: Call, isSharded: boolean): void } | undefined;
-}
 
 const executePart = (call: Call): void => call.host.executePart();
 
@@ -58,18 +41,19 @@ export class Call {
   stats!: ShardStats;
   readonly control: Control;
   readonly random: Random;
-  /** What clients are told behind the reply; undefined while a log is loaded. */
-  readonly news: NewsWriter | undefined;
+  readonly news: CallContext['news'];
   #replicas: CallContext['replicas'];
   readonly #keyspaces: readonly Keyspace[];
   #own = 0;
   readonly #flagsOf: Int32Array;
+  #ownKeyspace!: Keyspace;
   readonly #ownKeyspaces: Keyspace[] = [];
   readonly #ownShards = [0];
   /** The shards of a command over several, and their keyspaces. Both are filled anew for each such command. */
   readonly #heldShards: number[] = [];
   readonly #heldKeyspaces: Keyspace[] = [];
   readonly #isHeld = new Uint8Array(256);
+  #hasOneShard = true;
 
   /** The bytes that argument offsets point into: the ring, a big request, or a log being loaded. */
   bytes: Uint8Array = new Uint8Array(0);
@@ -87,6 +71,10 @@ export class Call {
   /** The argument whose slot was asked for last, and that slot. */
   #slotArgument = 0;
   #slotOfArgument = 0;
+  /** The same for a hash, and the entry that was found with it. */
+  #hashArgument = 0;
+  #hashOfArgument = 0;
+  #entryOfArgument = 0;
   /** The keys before this argument are in `#known`. */
   #knownEnd = 0;
   readonly #known = new CommandKeys();
@@ -107,6 +95,7 @@ export class Call {
   /** Whether other threads may be reading the shards, and whether a look-up has then found something to change. */
   sharesLocks = false;
   needsExclusiveLocks = false;
+  readonly lookUps = new LookUps();
   effects: Effects;
   /** What the command needs of the shard that the call belongs to, which sets this. */
   host!: CommandHost;
@@ -131,10 +120,14 @@ export class Call {
   }
 
   moveToShard(own: number, stats: ShardStats, replicas: CallContext['replicas']): void {
-    this.#own = this.#ownShards[0] = own;
-    this.#ownKeyspaces[0] = this.#keyspaces[own]!;
+    this.moveToKeys(own);
     this.stats = stats;
     this.#replicas = replicas;
+  }
+
+  moveToKeys(own: number): void {
+    this.#own = this.#ownShards[0] = own;
+    this.#ownKeyspace = this.#keyspaces[own]!;
   }
 
   /** Milliseconds since 1970, the same throughout a command; 0 while a log is loaded. */
@@ -182,7 +175,7 @@ export class Call {
     this.isMade = false;
     this.changes = 0;
     this.keyAhead = -1;
-    this.#slotArgument = this.#knownEnd = 0;
+    this.#slotArgument = this.#hashArgument = this.#knownEnd = 0;
     return first + argc * 2;
   }
 
@@ -203,7 +196,8 @@ export class Call {
   /** Executes the commands that EXEC carries. */
   executeParts(): void {
     const { id, argc, slot, db } = this;
-    const [index, first] = [this.#index, this.#first];
+    const index = this.#index;
+    const first = this.#first;
     assert(index[first] === 0, 'EXEC is the first command of its run: nothing was added to the words of its plan');
     const end = first + argc * 2;
     for (let part = first + planWord.firstCommand; part < end; part = nextPart(index, part)) {
@@ -259,16 +253,9 @@ export class Call {
     return result;
   }
 
-  /** Publishes argument 2 to the channel in argument 1, and returns how many clients get it. Without one, argument 1 is for monitors (door/monitors.ts). */
   publish(isSharded: boolean): number {
-    const { audience } = this.control;
-    const isForMonitors = this.argc === 2;
-    // This is read first, since a door gives its interest up once its new subscriber counts.
-    const interested = audience.doorsWith(isForMonitors ? Interest.commands : Interest.messages);
-    const count = isForMonitors ? 0 : countReceivers(audience, isSharded, this.bytes, this.offset(1), this.length(1));
-    const doors = isForMonitors ? interested : audience.doors | interested;
-    if (doors !== 0) this.news?.to(doors).arguments(isForMonitors ? NewsKind.commands : isSharded ? NewsKind.shardMessage : NewsKind.message, this);
-    if (!isForMonitors) this.#replicas?.publish(this, isSharded);
+    const count = publishMessage(this, isSharded);
+    if (this.argc > 2) this.#replicas?.publish(this, isSharded);
     return count;
   }
 
@@ -325,12 +312,14 @@ export class Call {
   }
 
   /** Prepares the look-ups of a command whose keys are every `step`th argument from 1 on. It needs no lock. */
-  fetchKeys(step: number): void {
+  fetchKeys(step: number, slots?: Int32Array): void {
     const known = this.#known;
     const end = Math.min(this.argc, knownArgumentsMax);
     let i = 1;
     for (; i < end; i += step) {
-      const shard = known.shards[i] = (known.slots[i] = this.slotOf(i)) % this.#keyspaces.length;
+      known.slots[i] = slots === undefined ? this.slotOf(i) : slots[i]!;
+      const shard = known.shards[i] = known.slots[i]! % this.#keyspaces.length;
+      if (assertsAll) assert(known.slots[i] === this.slotOf(i), 'a request has the slots of its own keys');
       if (!this.#holds(shard)) break;
       known.hashes[i] = this.#keyspaces[shard]!.hashOf(this.bytes, this.offset(i), this.length(i));
     }
@@ -351,7 +340,7 @@ export class Call {
 
   /** Returns the keyspace that key argument `i` belongs to. Throws UndeclaredKeyError, as everything does that looks for a key. */
   keyspaceOf(i: number): Keyspace {
-    if (i === 1 && this.participants.length === 1) return this.#keyspaces[this.#own]!;
+    if (i === 1 && this.#hasOneShard) return this.#ownKeyspace;
     return i < this.#knownEnd ? this.#keyspaces[this.#known.shards[i]!]! : this.keyspaceOfSlot(this.slotOf(i));
   }
 
@@ -363,6 +352,8 @@ export class Call {
 
   /** Makes the `count` shards from `index[at]` on the participants. With 0 the call's own shard is the only one. */
   hold(index: Int32Array | readonly number[], at: number, count: number): void {
+    if (count === 0 && this.participants === this.#ownShards) return;
+    this.#hasOneShard = count <= 1;
     this.participants = count === 0 ? this.#ownShards : this.#heldShards;
     while (this.#heldShards.length > 0) this.#isHeld[this.#heldShards.pop()!] = 0;
     empty(this.#heldKeyspaces);
@@ -373,7 +364,10 @@ export class Call {
   /** The keyspaces this command may use, its own first. */
   heldKeyspaces(): readonly Keyspace[] {
     const { participants } = this;
-    if (participants.length === 1) return this.#ownKeyspaces;
+    if (this.#hasOneShard) {
+      this.#ownKeyspaces[0] = this.#ownKeyspace;
+      return this.#ownKeyspaces;
+    }
     for (let i = this.#heldKeyspaces.length; i < participants.length; i++) this.#heldKeyspaces.push(this.#keyspaces[participants[i]!]!);
     return this.#heldKeyspaces;
   }
@@ -389,8 +383,8 @@ export class Call {
   findUntouched(i: number, isTold = true): number {
     const keyspace = this.keyspaceOf(i);
     const slot = this.slotOf(i);
-    const entry = this.#live(keyspace, slot, this.#find(keyspace, slot, i));
-    this.stats.countLookUp(this.db, entry !== 0);
+    const entry = this.#live(keyspace, slot, this.findStored(keyspace, slot, i));
+    this.#countLookUp(entry !== 0);
     if (entry === 0 && isTold && (this.control.settings[Setting.eventClasses]! & KeyEvent.keyMiss.classes) !== 0) {
       this.news?.to(this.control.audience.doorsWith(Interest.keyEvents)).keyEvent(KeyEvent.keyMiss.index, this.db, this.bytes, this.offset(i), this.length(i));
     }
@@ -401,7 +395,7 @@ export class Call {
   findForWrite(i: number): number {
     const keyspace = this.keyspaceOf(i);
     const slot = this.slotOf(i);
-    const entry = this.#live(keyspace, slot, this.#find(keyspace, slot, i));
+    const entry = this.#live(keyspace, slot, this.findStored(keyspace, slot, i));
     if (entry !== 0) keyspace.accounts.openForWrite(this.db, entry);
     if (entry !== 0 && !this.noTouch) this.touch(keyspace, entry);
     return entry;
@@ -418,7 +412,7 @@ export class Call {
   findNamed(slot: number, key: Uint8Array, offset: number, length: number): number {
     const keyspace = this.keyspaceOfSlot(slot);
     const entry = this.#live(keyspace, slot, keyspace.find(this.db, slot, key, offset, length));
-    this.stats.countLookUp(this.db, entry !== 0);
+    this.#countLookUp(entry !== 0);
     if (entry !== 0 && !this.noTouch) this.touch(keyspace, entry);
     return entry;
   }
@@ -433,8 +427,7 @@ export class Call {
 
   /** Whether an entry's time is over, or that of all fields of a hash. Never while a log is loaded. */
   isExpired(keyspace: Keyspace, entry: number): boolean {
-    if (this.#isKeyOver(keyspace, entry)) return true;
-    return (keyspace.arena.i32[entry * 2]! & fieldExpiryFlag) !== 0 && keyspace.expiringKindOf(entry).isOver(entry, this.nowMs);
+    return isKeyOver(this, keyspace, entry) || areAllFieldsOver(this, keyspace, entry);
   }
 
   /** Whether only writes change the data: the node follows a primary, or its clients are paused. */
@@ -450,7 +443,7 @@ export class Call {
   /** Removes an expired entry and leaves its DEL as an effect. Returns false if that is held back. */
   expire(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): boolean {
     if (this.isExpiryHeldBack && !isOwnExpiryOver(this, keyspace, entry)) return false;
-    expireKey(this, db, slot, entry, this.#isKeyOver(keyspace, entry));
+    expireKey(this, db, slot, entry);
     return true;
   }
 
@@ -474,21 +467,28 @@ export class Call {
     return false;
   }
 
+  #countLookUp(isHit: boolean): void {
+    if (this.sharesLocks) this.lookUps.add(isHit);
+    else this.stats.countLookUp(this.db, isHit);
+  }
+
   #holds(shard: number): boolean {
     return shard === this.#own || this.participants.length === this.#keyspaces.length || this.#isHeld[shard] === 1;
   }
 
-  #isKeyOver({ arena }: Keyspace, entry: number): boolean {
-    return (arena.i32[entry * 2]! & expiryFlag) !== 0 && expiryMs(arena, entry) <= this.nowMs;
-  }
-
-  #find(keyspace: Keyspace, slot: number, i: number): number {
+  /** The entry of key argument `i`, expired or not, or 0. Nothing changes. */
+  findStored(keyspace: Keyspace, slot: number, i: number): number {
+    if (this.sharesLocks && i === this.#hashArgument) return this.#entryOfArgument;
     const offset = this.offset(i);
     const length = this.length(i);
     if (this.keyAhead >= 0) return keyspace.ahead.find(this.keyAhead, this.bytes, offset, length);
-    if (i >= this.#knownEnd) return keyspace.find(this.db, slot, this.bytes, offset, length);
     const root = keyspace.ahead.rootOf(this.db, slot);
-    return root === 0 ? 0 : keyspace.table.find(root, this.#known.hashes[i]!, this.bytes, offset, length);
+    if (root === 0) return 0;
+    if (i !== this.#hashArgument) {
+      this.#hashArgument = i;
+      this.#hashOfArgument = i < this.#knownEnd ? this.#known.hashes[i]! : keyspace.hashOf(this.bytes, offset, length);
+    }
+    return (this.#entryOfArgument = keyspace.table.find(root, this.#hashOfArgument, this.bytes, offset, length));
   }
 
   #live(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): number {

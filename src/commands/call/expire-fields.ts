@@ -49,6 +49,15 @@ export function afterUpkeep(call: Call, db: number, slot: number, entry: number,
   return (flags & leavesValues) === 0 ? comeBack(keyspace, db, slot, entry) : entry;
 }
 
+export function isKeyOver(call: Call, { arena }: Keyspace, entry: number): boolean {
+  return (arena.i32[entry * 2]! & expiryFlag) !== 0 && expiryMs(arena, entry) <= call.nowMs;
+}
+
+export function areAllFieldsOver(call: Call, keyspace: Keyspace, entry: number): boolean {
+  if ((keyspace.arena.i32[entry * 2]! & fieldExpiryFlag) === 0) return false;
+  return keyspace.expiringKindOf(entry).isOver(entry, call.nowMs);
+}
+
 /** Whether a key's time is over, and this node follows a primary that knows nothing of that expiry. */
 export function isOwnExpiryOver(call: Call, { arena }: Keyspace, entry: number): boolean {
   if ((arena.i32[entry * 2]! & ownExpiryFlag) === 0 || call.control.settings[Setting.followsPrimary] !== 1) return false;
@@ -81,19 +90,20 @@ export function expireFields(call: Call, db: number, slot: number, entry: number
 }
 
 /** Removes a whole key: its own time is over, or that of all its fields. */
-export function expireKey(call: Call, db: number, slot: number, entry: number, isKeyOver: boolean): void {
+export function expireKey(call: Call, db: number, slot: number, entry: number): void {
   const keyspace = call.keyspaceOfSlot(slot);
   const hasChanged = changeMark.isSet;
   changeMark.isSet = true;
   const { arena } = keyspace;
   const [offset, length] = [keyOffset(arena, entry), keyLength(arena, entry)];
+  const isWhole = isKeyOver(call, keyspace, entry);
   changed.at(db, slot, arena.u8, offset, length);
-  if (isKeyOver) call.effects.change(KeyEvent.expired, changed);
+  if (isWhole) call.effects.change(KeyEvent.expired, changed);
   else noteAllExpired(call, keyspace, entry);
   call.effects.command(db, 'DEL', 1);
   call.effects.bytes(arena.u8, offset, length);
-  if (!isKeyOver) call.effects.change(KeyEvent.del, changed);
-  if (isKeyOver) call.stats.f64[Counter.expiredKeys]! += 1;
+  if (!isWhole) call.effects.change(KeyEvent.del, changed);
+  if (isWhole) call.stats.f64[Counter.expiredKeys]! += 1;
   else call.stats.f64[Counter.expiredFields]! += keyspace.expiringKindOf(entry).length(entry);
   keyspace.remove(db, slot, entry);
   // The removal is whole, whatever becomes of the command, and so is no change of its own.

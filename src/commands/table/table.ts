@@ -35,6 +35,8 @@ const extentsOfOneValue: readonly unknown[] = [Extent.value, Extent.range, Exten
 /** The CommandFlag bits of each command, with `leavesValues`, `followsLinks` and `sharesLock`. */
 export const flagsOf = Int32Array.from(rows, (row) =>
   row.flags.reduce((bits, flag) => bits | CommandFlag[flag], ownFlags(row)));
+/** The handler of each command that shards execute. To read it from rows of so many shapes is slower. */
+export const handlerOf = rows.map((row) => (row as Partial<ShardCommand>).execute);
 export const arityOf = Int32Array.from(rows, (row) => row.arity);
 export const Place = { door: 0, shard: 1, everyShard: 2, container: 3 } as const;
 export const placeOf = Uint8Array.from(rows, (row) =>

@@ -82,6 +82,11 @@ export class Replies implements ChunkReceiver {
     return this.batch === undefined ? this.forwarded === undefined : !this.hasQueued && this.batch.current === this.#position;
   }
 
+  /** Whether a reply goes straight into the client's output. */
+  get areSentAtOnce(): boolean {
+    return this.batch === undefined && this.forwarded === undefined && this.#output !== nobody;
+  }
+
   get areLarge(): boolean {
     return this.window < initialWindow;
   }
@@ -188,16 +193,25 @@ export class Replies implements ChunkReceiver {
     this.isBlocked = false;
     if (length === 0) return;
     if (this.batch === undefined) this.#output.append(bytes, offset, length);
-    else this.deliverLocal(bytes.subarray(offset), length);
+    else this.deliverLocal(bytes, length, offset);
   }
 
   /** Delivers a reply of the door's own, behind those to the client's earlier commands. */
-  deliverLocal(bytes: Uint8Array, length: number): void {
+  deliverLocal(bytes: Uint8Array, length: number, offset = 0): void {
     this.#localBytes += length;
-    if (this.batch === undefined && this.forwarded === undefined) this.#output.append(bytes, 0, length);
-    else if (this.batch?.current === this.#position) this.batch.addLocal(bytes, length);
-    else if (this.#trailing !== undefined) this.#trailing.push(copyOf(bytes, 0, length));
+    if (this.batch === undefined && this.forwarded === undefined) this.#output.append(bytes, offset, length);
+    else if (this.batch?.current === this.#position) this.batch.addLocal(bytes, length, offset);
+    else this.#deliverTrailing(offset === 0 ? bytes : bytes.subarray(offset), length);
+  }
+
+  #deliverTrailing(bytes: Uint8Array, length: number): void {
+    if (this.#trailing !== undefined) this.#trailing.push(copyOf(bytes, 0, length));
     else if (this.forwarded?.addLocal(bytes, length) !== true) this.#trailing = [copyOf(bytes, 0, length)];
+  }
+
+  /** Counts a reply that was written into the output. */
+  noteKept(length: number): void {
+    this.#localBytes += length;
   }
 
   /** The same for a long reply to a direct command. */

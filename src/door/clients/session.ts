@@ -32,7 +32,7 @@ export interface StandInLink {
 
 /** What a door does about the connections of all its clients. */
 export interface ConnectionEvents {
-  readonly bytes: (session: Session, bytes: Uint8Array, start: number, end: number) => void;
+  readonly bytes: (session: Session, bytes: Uint8Array, start: number, end: number) => boolean;
   readonly writable: (session: Session) => void;
   readonly end: (session: Session) => void;
   readonly close: (session: Session) => void;
@@ -68,7 +68,7 @@ export class Session implements Client, ConnectionOwner {
   readonly wait = new WaitState();
 
   /**
-   * Whether the client's commands are taken as they come: it is neither a stranger, nor restricted, nor in a transaction, nor
+   * Whether the client's commands are taken as they come: it is neither a stranger, nor on probation, nor
    * subscribed to anything.
    */
   isOrdinary: boolean;
@@ -129,8 +129,8 @@ export class Session implements Client, ConnectionOwner {
     this.#events = events;
   }
 
-  onBytes(bytes: Uint8Array, start: number, end: number): void {
-    this.#events.bytes(this, bytes, start, end);
+  onBytes(bytes: Uint8Array, start: number, end: number): boolean {
+    return this.#events.bytes(this, bytes, start, end);
   }
 
   onWritable(): void {
@@ -222,7 +222,6 @@ export class Session implements Client, ConnectionOwner {
   beginTransaction(): void {
     this.transaction = Transaction.begin();
     this.transaction.rulesVersion = this.who.account.version;
-    this.isOrdinary = false;
   }
 
   get subscriptions(): Subscriptions | undefined {
@@ -276,7 +275,6 @@ export class Session implements Client, ConnectionOwner {
     this.transaction = undefined;
     this.modes.isCachingSwitched = false;
     this.modes.asking = false;
-    this.judgeOrdinary();
   }
 
   #become(account: User, isAuthenticated: boolean): void {
@@ -310,7 +308,6 @@ export class Session implements Client, ConnectionOwner {
 
   judgeOrdinary(): void {
     this.plainContext = -1;
-    this.isOrdinary = this.who.authenticated && !this.who.isRestricted && this.transaction === undefined && this.#subscriptions === undefined &&
-      this.who.probation === undefined;
+    this.isOrdinary = this.who.authenticated && this.#subscriptions === undefined && this.who.probation === undefined;
   }
 }

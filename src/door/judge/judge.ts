@@ -78,14 +78,20 @@ export class Judge {
   /** Whether the door's state may hold up, refuse or forward commands. */
   get hasGuards(): boolean {
     const hasLoneTransaction = this.#alone.session !== undefined || this.isExclusive;
-    const isElsewhere = this.forwarding !== undefined || this.#refusals.areSome;
-    return this.isOverdue || hasLoneTransaction || isElsewhere || this.keys.hasGuards;
+    const forwards = this.forwarding !== undefined && this.forwarding.router.isIdle !== true;
+    return this.isOverdue || hasLoneTransaction || forwards || this.#refusals.areSome || this.keys.hasGuards;
   }
 
   /** `isPlain`: the client is ordinary, the door has no guards, and no script holds a shard up (checks.ts). */
   judge(session: Session, request: Request, isPlain = false): Outcome {
-    return this.#ofName(session, request) ||
-      (isPlain ? this.#ofArity(session, request) : this.#ofGuards(session, request)) ||
+    const outcome = this.#ofName(session, request);
+    if (outcome !== Outcome.none) return outcome;
+    if (!isPlain || placeOf[request.id] !== Place.shard) {
+      return this.#ofGuards(session, request) || this.#ofPlace(session, request, isPlain);
+    }
+    return this.#ofArity(session, request) ||
+      (session.who.isRestricted ? this.#ofRights(session, request) : Outcome.none) ||
+      (session.transaction === undefined ? Outcome.none : this.#ofOpenTransaction(session, request)) ||
       this.#ofPlace(session, request, isPlain);
   }
 
@@ -93,8 +99,9 @@ export class Judge {
     return (this.isOverdue && !session.wait.isAlone ? this.verdict.wait(Wait.door) : Outcome.none) ||
       this.#ofArity(session, request) ||
       (session.isOrdinary ? Outcome.none : this.#ofProbation(session, request)) ||
-      // Most clients may do everything, and have neither subscriptions nor a transaction.
-      (session.isOrdinary ? Outcome.none : this.#ofRights(session, request) || this.#ofSubscriptions(session, request) || this.#ofOpenTransaction(session, request)) ||
+      (session.isOrdinary && !session.who.isRestricted ? Outcome.none : this.#ofRights(session, request)) ||
+      (session.isOrdinary ? Outcome.none : this.#ofSubscriptions(session, request)) ||
+      (session.transaction === undefined ? Outcome.none : this.#ofOpenTransaction(session, request)) ||
       (this.#alone.session === undefined && !this.isExclusive ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
       (this.forwarding === undefined ? Outcome.none : this.#ofForwarding(session, request, this.forwarding)) ||
       (this.#refusals.areSome ? this.#ofRefusals(session, request) : Outcome.none);

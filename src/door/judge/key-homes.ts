@@ -2,6 +2,7 @@
 import { keySlot } from '../../base/crc16.ts';
 import { empty } from '../../base/empty.ts';
 import { findKeys, KeyList } from '../../commands/table/keys.ts';
+import { knownArgumentsMax } from '../../keyspace/command-keys.ts';
 import type { Request } from '../../protocol/request.ts';
 
 export class KeyHomes {
@@ -12,6 +13,7 @@ export class KeyHomes {
   slot = 0;
   /** Whether there are keys of other slots. */
   isCrossed = false;
+  readonly #slots = new Int32Array(knownArgumentsMax);
   /** The index of each shard in `shards`, if it is there. */
   readonly #indexOf = new Uint8Array(256);
 
@@ -19,9 +21,11 @@ export class KeyHomes {
     const { keys } = this;
     this.clear();
     findKeys(request, keys);
+    request.keySlots = this.#slots;
     for (let i = 0; i < keys.length; i++) {
       const key = keys.at(i);
       const slot = keySlot(request.bytes, request.offset(key), request.length(key));
+      if (key < knownArgumentsMax) this.#slots[key] = slot;
       if (i === 0) this.slot = slot;
       else if (slot !== this.slot) this.isCrossed = true;
       this.add(shardCount === 1 ? 0 : slot % shardCount);

@@ -237,8 +237,8 @@ export class Batch {
   }
 
   /** Adds a reply of the door to the current client. */
-  addLocal(bytes: Uint8Array, length: number): void {
-    this.#addSegment(local, this.#keepLocal(bytes, length), length);
+  addLocal(bytes: Uint8Array, length: number, from = 0): void {
+    this.#addSegment(local, this.#keepLocal(bytes, from, length), length);
   }
 
   addChunk(added: Chunk): void {
@@ -338,7 +338,7 @@ export class Batch {
     const segments = this.#segments;
     let at = 0;
     while (segments[at] !== shard || segments[at + 1] !== index) at += segmentWords;
-    segments.set([local, this.#keepLocal(reply, reply.length), reply.length], at);
+    segments.set([local, this.#keepLocal(reply, 0, reply.length), reply.length], at);
     this.isDirty = true;
   }
 
@@ -387,10 +387,10 @@ export class Batch {
   }
 
   /** Returns the offset of the copy. */
-  #keepLocal(bytes: Uint8Array, length: number): number {
+  #keepLocal(bytes: Uint8Array, from: number, length: number): number {
     const offset = this.#localBytes;
     if (offset + length > this.#local.length) this.#local = withRoom(this.#local, offset + length);
-    copyBytes(this.#local, offset, bytes, 0, length);
+    copyBytes(this.#local, offset, bytes, from, length);
     this.#localBytes += length;
     return offset;
   }

@@ -63,8 +63,6 @@ export class ShardLinks {
   /** The Load of each shard when the first open batch was begun, and whether some had one. */
   readonly loads: Uint8Array;
   hasLoads = false;
-  /** The commands with others behind them that could be executed directly since batches were last queued. */
-  pipelinedCount = 0;
   /** Whether the open batches have commands that are queued for speed. */
   hasPipelines = false;
   /** The execution time of direct commands, since the timer of requests last set it to 0. */
@@ -83,8 +81,9 @@ export class ShardLinks {
   /** The shared batches that further clients join, in the order of their `onlyShard`. */
   readonly #newest: (Batch | undefined)[] = [];
   #knowsBusy = false;
-  /** Whether the door has had commands for shards since its last upkeep. */
+  /** Whether the door has had commands for shards since its last upkeep, and direct ones with exclusive locks. */
   #hasExecuted = false;
+  #mayHaveGrown = false;
 
   constructor({ door = 0, links, control, clock, logControl, partsOf }: ShardLinksParts) {
     this.door = door;
@@ -156,6 +155,13 @@ export class ShardLinks {
     return this.batches.hasUnattended || !this.#deferred.isEmpty || this.#shared.length > 0 || this.#private.length > 0;
   }
 
+  /** Whether direct commands have left something for the end of the turn, or upkeep is due at this uptime. */
+  needsTurn({ uptimeMs }: { readonly uptimeMs: number }): boolean {
+    if (this.hasUnpublished) return true;
+    const dueMs = this.#upkeep?.dueMs ?? Infinity;
+    return this.#hasExecuted && (uptimeMs >= dueMs || (this.#mayHaveGrown && this.control.memory.isLimited));
+  }
+
   /** Whether there is so much that shards should begin before the door reads further clients. */
   get hasEnough(): boolean {
     const shared = this.#newest[anyShard - noShard];
@@ -225,10 +231,12 @@ export class ShardLinks {
   }
 
   /** Notes what a command that was executed directly has left for the end of the turn. */
-  noteDirect({ isMarked, place, tookUs }: DirectCommand): void {
-    this.directUs += tookUs;
+  noteDirect(command: DirectCommand): void {
+    this.directUs += command.tookUs;
     this.#hasExecuted = true;
-    if (isMarked) this.gate.openPlace = Math.min(this.gate.openPlace, place);
+    if (command.hasShared) return;
+    this.#mayHaveGrown = true;
+    if (command.isMarked) this.gate.openPlace = Math.min(this.gate.openPlace, command.place);
   }
 
   countDirect(): void {
@@ -242,7 +250,6 @@ export class ShardLinks {
   /** Gives the open batches their places, so that whatever is sent next comes behind them. */
   enqueue(): void {
     this.#knowsBusy = this.hasPipelines = false;
-    this.pipelinedCount = 0;
     this.gate.openPlace = Infinity;
     empty(this.#newest);
     for (let i = 0; i < this.#shared.length; i++) this.batches.enqueue(this.#shared[i]!);
@@ -263,6 +270,7 @@ export class ShardLinks {
 
   /** Queues the open batches, and has them executed. */
   publish(): void {
+    if (!this.hasUnpublished) return void (this.#knowsBusy = false);
     const { queued } = this.batches;
     const firstNew = queued.length;
     this.runQueues();
@@ -321,7 +329,7 @@ export class ShardLinks {
   keepUp(): void {
     if (this.#hasExecuted) this.#upkeep?.run();
     if (this.#hasExecuted && this.control.memory.isLimited && this.memory?.isLeftToWorker() !== true) this.freeMemory();
-    this.#hasExecuted = false;
+    this.#hasExecuted = this.#mayHaveGrown = false;
   }
 
   /** Frees memory for a moment, for a database's limits or for all. A worker frees the rest. */

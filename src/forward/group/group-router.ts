@@ -49,6 +49,10 @@ export class GroupRouter implements Router {
     this.listenerCounts = this.#primary.listenerCounts;
   }
 
+  get isIdle(): boolean {
+    return !this.takesAllData;
+  }
+
   follow(route: GroupRoute): void {
     const stopsLeading = !this.takesAllData && route.standing.kind !== 'leading';
     this.takesAllData = route.standing.kind !== 'leading';

@@ -60,10 +60,13 @@ export class Services extends DoorDuties implements DoorServices {
     return whenFreed(this.wholeNode, databases === 'all' ? undefined : db);
   }
 
-  noteArrival(): number {
+  noteArrival(uptimeMs = this.wholeNode.clock.uptimeMs()): number {
     const { clock, due } = this.wholeNode;
-    const nowMs = clock.now();
-    if (nowMs > due.atMs) due.act();
+    const nowMs = clock.timeAt(uptimeMs);
+    if (nowMs > due.atMs) {
+      due.act();
+      this.wholeNode.door.planTurn();
+    }
     this.stampLogs();
     return nowMs;
   }

@@ -95,9 +95,9 @@ export class ThreadServices extends DoorDuties implements DoorServices {
     assert(false, 'the main thread executes what waits for memory to be freed');
   }
 
-  noteArrival(): number {
+  noteArrival(uptimeMs = this.#node.clock.uptimeMs()): number {
     const { clock, door: { judge }, pool: { control } } = this.#node;
-    const nowMs = clock.now();
+    const nowMs = clock.timeAt(uptimeMs);
     const dueMs = control.settings[Setting.tickDueMs]!;
     if (this.hasView) this.stampLogs();
     if (dueMs === 0 || nowMs <= dueMs || judge.isOverdue) return nowMs;

@@ -48,12 +48,12 @@ export class WireConnection extends Connection {
     this.#wire.follow(this);
   }
 
-  /** Takes what the kernel has received into the wire's buffers, from this one on. */
-  take(buffer: number, length: number): void {
+  /** Takes what the kernel has received into the wire's buffers, from this one on. Returns what `onBytes` does. */
+  take(buffer: number, length: number): boolean {
     const { bytes, bufferBytes } = this.#wire.buffers;
     const start = buffer * bufferBytes;
     this.receivedBytes += length;
-    this.owner!.onBytes(bytes, start, start + length);
+    return this.owner!.onBytes(bytes, start, start + length) === true;
   }
 
   /** Notes that the client has sent its last. */

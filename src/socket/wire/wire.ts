@@ -4,7 +4,8 @@
  *   enter the kernel -> what clients have sent -> their owners
  *   end of the turn  -> what was planned with `soon`, promises, replies to the kernel
  *
- * The thread sleeps there, and Node's event loop has its turn when that has something to do (node-loop.ts).
+ * The thread sleeps there, and Node's event loop has its turn when that has something to do (node-loop.ts). A turn in
+ * which clients are only answered makes one native call, and reads the clock once.
  */
 import { performance } from 'node:perf_hooks';
 import { assert } from '../../base/assert.ts';
@@ -66,6 +67,8 @@ export class Wire implements ConnectionWire {
   readonly #marker: number;
   readonly #delay = new ReadDelay(() => ringBell(this.#marker));
   #isHandingOut = false;
+  /** Whether clients have only been answered since the kernel returned, so that no promise is waiting. */
+  #isPlain = false;
   /** Counts completions, and all other work between two of them. */
   #stepCount = 0;
   /** The number of turns in which sockets were served. */
@@ -141,6 +144,11 @@ export class Wire implements ConnectionWire {
   /** The estimated uptime at which the bytes have arrived that a connection is taking now; undefined if none is. */
   get arrivalMs(): number | undefined {
     return this.#isHandingOut ? this.#delay.arrivalMs : undefined;
+  }
+
+  /** Returns the uptime. That of the turn's beginning serves until something may have taken long. */
+  uptimeMs(): number {
+    return this.#isPlain ? this.#delay.readAtMs : performance.now();
   }
 
   /** Numbers the read that a connection is taking now (door/checks.ts); -1 if none is. */
@@ -229,10 +237,10 @@ export class Wire implements ConnectionWire {
       loop.isWatched = true;
     }
     // If the loop has more to do already, this thread does not wait, but sockets have their turn.
-    let hasWork = loop.hasWork();
+    let hasWork = loop.hasWork(this.#delay);
     do {
       this.#turn(!hasWork);
-      hasWork ||= loop.hasWork();
+      hasWork ||= loop.hasWork(this.#delay);
     } while (!hasWork);
     if (this.#willSend.length > 0) this.#send();
     this.submit();
@@ -243,20 +251,27 @@ export class Wire implements ConnectionWire {
   #turn(mayWait: boolean): void {
     this.turnCount++;
     // The kernel has tried already what was submitted before the loop's turn.
-    if (this.#attempts.length > 0 || this.turnCount <= this.#fullTurn) this.#takeAll();
+    const hasLeftovers = this.#attempts.length > 0 || this.turnCount <= this.#fullTurn;
+    if (hasLeftovers) this.#takeAll();
     // An attempt that succeeds wakes nobody, so there is no waiting if more is to follow it.
     const hasMoreToSend = this.#willSend.length > 0 && this.#send();
-    callAll(this.#newReads);
+    if (this.#newReads.length > 0) callAll(this.#newReads);
     const waits = mayWait && this.#loop.isWatched && !hasMoreToSend && this.#planned.length === 0 && this.#ending.size === 0;
-    if (waits && this.#loop.needsTimer()) this.#driver.wakeAfter(this.#loop.dueMs);
+    if (waits && this.#loop.needsTimer()) this.#driver.wakeAfter(Math.max(0, this.#loop.dueMs - performance.now()));
     this.#driver.enter(waits);
     this.#delay.readAtMs = performance.now();
-    this.#loop.noteTime();
+    this.#isPlain = !hasLeftovers;
     this.#takeAll();
+    const isDone = this.#isPlain && this.#planned.length === 0 && this.#ending.size === 0;
+    this.#isPlain = false;
+    if (!isDone) this.#endTurn();
+    this.#delay.endTurn(performance);
+  }
+
+  #endTurn(): void {
     if (this.#ending.size > 0) this.#close();
     callAll(this.#planned);
     this.#loop.runPromises();
-    this.#delay.endTurn(performance);
   }
 
   #takeAll(): void {
@@ -266,14 +281,15 @@ export class Wire implements ConnectionWire {
     this.#countStep();
     for (let completion = driver.next(); completion !== undefined; completion = driver.next()) {
       this.#countStep();
-      this.#take(completion);
+      if (completion.purpose === Purpose.receive) this.#takeReceived(completion);
+      else this.#take(completion);
       // A client that has gone before others sent is forgotten before they are served.
       if (isWhole && this.#ending.size > 0) this.#close();
       // What came after the loop's event waits for the loop's turn: a client that has connected before others sent is there for them.
       if (isWhole && !this.#loop.isWatched && this.turnCount > this.#fullTurn) break;
     }
     driver.buffers.publish();
-    this.#settle();
+    if (this.#attempts.length > 0) this.#settle();
   }
 
   #countStep(): void {
@@ -281,7 +297,8 @@ export class Wire implements ConnectionWire {
   }
 
   #take(completion: Completion): void {
-    const { purpose, position, result, hasMore, buffer } = completion;
+    const { purpose, position, result, hasMore } = completion;
+    this.#isPlain = false;
     if (purpose === Purpose.loop) return this.#loop.wake();
     if (purpose === Purpose.timer) return this.#loop.ring();
     if (purpose === Purpose.bell) {
@@ -297,8 +314,7 @@ export class Wire implements ConnectionWire {
     if (purpose === Purpose.file) return this.#endRead(position);
     const connection = this.#connections[position];
     assert(connection !== undefined, 'a position is not given away before the kernel is done with it');
-    if (purpose === Purpose.receive) this.#takeReceived(connection, result, hasMore, buffer);
-    else if (purpose === Purpose.attempt) this.#takeShort(position, result);
+    if (purpose === Purpose.attempt) this.#takeShort(position, result);
     else this.#takePiece(connection, result);
   }
 
@@ -316,12 +332,15 @@ export class Wire implements ConnectionWire {
     done();
   }
 
-  #takeReceived(connection: WireConnection, result: number, hasMore: boolean, buffer: number): void {
+  #takeReceived({ position, result, hasMore, buffer }: Completion): void {
+    const connection = this.#connections[position];
+    assert(connection !== undefined, 'a position is not given away before the kernel is done with it');
+    if (result <= 0) this.#isPlain = false;
     if (!hasMore) connection.isReceiving = false;
     if (result > 0) {
       this.#delay.readCount++;
       this.#isHandingOut = true;
-      if (!connection.isClosed) connection.take(buffer, result);
+      if (!connection.isClosed && !connection.take(buffer, result)) this.#isPlain = false;
       this.#isHandingOut = false;
       for (let i = 0; i * this.buffers.bufferBytes < result; i++) this.buffers.giveBack(buffer + i);
     } else if (result === 0) {
@@ -369,7 +388,10 @@ export class Wire implements ConnectionWire {
         connection.output.sendOn();
         continue;
       }
-      if (connection.isBehind) connection.owner!.onWritable();
+      if (connection.isBehind) {
+        this.#isPlain = false;
+        connection.owner!.onWritable();
+      }
       connection.isBehind = false;
       connection.finishIfSent();
     }
@@ -403,6 +425,7 @@ export class Wire implements ConnectionWire {
     for (const connection of this.#ending) {
       if (connection.isReceiving || connection.isSending) continue;
       this.#ending.delete(connection);
+      this.#isPlain = false;
       this.#countStep();
       // The descriptor is given away at once, so the owner hears of it before.
       connection.owner?.onClose();

@@ -54,7 +54,6 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   pooledBatchesMax: [0, 2],
   keptLocalBytes: [0, 256],
   slabBytes: [64, kb],
-  pipelinedMax: [0, 4],
   sharedArgcMax: [3, 8],
   partsInRowMax: [1, 3],
   quickPartsMax: [1, 4],

@@ -66,7 +66,9 @@ export class DoorRig {
 
   constructor(shardCount = 2, options: DoorRigOptions = {}) {
     let readCount = 0;
-    if (options.readsTogether === true) this.#wire = { get readNumber() { return readCount++; } } as DoorParts['wire'];
+    if (options.readsTogether === true) {
+      this.#wire = { get readNumber() { return readCount++; }, uptimeMs: () => this.nowMs } as DoorParts['wire'];
+    }
     const clock = { now: () => this.nowMs, uptimeMs: () => this.nowMs } as unknown as Clock;
     this.node = new RigNode(shardCount, { ...options, clock });
     this.control = this.node.control;

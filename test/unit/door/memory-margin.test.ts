@@ -39,6 +39,14 @@ async function open(limit: string) {
   return { rig, run, beyondBytes: () => usedBytes() - limitBytes - limitBytes / 32 };
 }
 
+/** Sends commands for shard 0 while it is locked, so that they are queued. */
+async function sendQueued(rig: DoorRig, client: ReturnType<DoorRig['connect']>, lines: string[]): Promise<void> {
+  rig.control.locks.tryLockOwn(0);
+  client.send(...lines);
+  await rig.settle();
+  rig.control.locks.unlock(0);
+}
+
 it.each(limits.flatMap((limit) => [[limit, 1] as const, [limit, 15] as const]))(
   'under %s, clients that have sent %i writes each wait, and none is refused',
   async (limit, depth) => {
@@ -67,7 +75,7 @@ it.each(limits)('under %s, queued writes that take far more than their size are 
   const { rig, run, beyondBytes } = await open(limit);
   const [writer, later] = [rig.connect(), rig.connect()];
   const writes = Array.from({ length: 14 }, (_, i) => `SETRANGE ${rig.keyOf(0, i + 1)} 100000 x`);
-  writer.send(...writes, `GET ${rig.keyOf(0)}`);
+  await sendQueued(rig, writer, [...writes, `GET ${rig.keyOf(0)}`]);
   await run();
   expect(writer.received).toMatch(/^(:100001\r\n){2}(-OOM.*\r\n){12}\$1\r\nv\r\n$/);
   expect(beyondBytes()).toBeLessThan(200_000);
@@ -88,7 +96,8 @@ it('small writes do not overtake a large one that waits for the reservations of 
 
 it("an overdraft refuses no replayed write, such as one of a slot's import", async () => {
   const { rig, run } = await open('maxmemory');
-  rig.connect().send(...Array.from({ length: 14 }, (_, i) => `SETRANGE ${rig.keyOf(0, i + 1)} 100000 x`));
+  const writes = Array.from({ length: 14 }, (_, i) => `SETRANGE ${rig.keyOf(0, i + 1)} 100000 x`);
+  await sendQueued(rig, rig.connect(), writes);
   await run();
   const { call, memory } = rig.node.workers[0]!.shard;
   const refuses = (isReplay: boolean): boolean => {

@@ -50,11 +50,11 @@ describe.runIf(process.arch === 'x64').each([
   [sized(6, 64), sized(4, 9)],
 ])('with %i shards and %i doors', (shardCount, doorCount) => {
   it.each([
-    ['GET k', 'nothing', 8, 0],
-    ['SET k v', 'nothing', 8, 0],
-    ['GET k', 'an AOF and a stream', 10, 0],
-    ['SET k v', 'an AOF and a stream', 55, 1],
-    ['SET k v', 'an AOF and a polled stream', 41, 0],
+    ['GET k', 'nothing', 7, 0],
+    ['SET k v', 'nothing', 7, 0],
+    ['GET k', 'an AOF and a stream', 9, 0],
+    ['SET k v', 'an AOF and a stream', 54, 1],
+    ['SET k v', 'an AOF and a polled stream', 40, 0],
   ])('%s with %s takes %i atomic operations and %i wake-ups', async (line, setUp, atomics, wakeUps) => {
     const rig = new DoorRig(shardCount, { doorCount, doorsExecute: true, logged: setUp.includes('AOF') });
     if (setUp.includes('AOF')) lendFiles(rig);

@@ -3,12 +3,11 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { InvariantError } from '../../../src/base/assert.ts';
 import type { Call } from '../../../src/commands/call/call.ts';
 import { noteChange } from '../../../src/commands/log-change.ts';
-import type { ShardCommand } from '../../../src/commands/table/command.ts';
-import { rows } from '../../../src/commands/table/table.ts';
 import { KeyEvent } from '../../../src/effects/key-events.ts';
 import { undeclaredKey } from '../../../src/protocol/defect-errors.ts';
 import { DoorRig } from '../door/door-rig.ts';
 import { ShardRig } from './shard-rig.ts';
+import { spyOnHandler } from './spy-on-handler.ts';
 
 const broken = new InvariantError('a list has two ends');
 const answer = (command: string): string => `-ERR internal error in '${command}': no data was changed. The server's log tells more\r\n`;
@@ -25,7 +24,7 @@ afterEach(() => { vi.restoreAllMocks(); });
 
 /** Makes a command fail after `before`. */
 function breakCommand(name: string, before: (call: Call) => void = () => undefined): void {
-  vi.spyOn(rows.find((row) => row.name === name) as ShardCommand, 'execute').mockImplementation((call) => {
+  spyOnHandler(name).mockImplementation((call) => {
     before(call);
     throw broken;
   });
@@ -91,7 +90,7 @@ test.each<[string, string, (call: Call) => void]>([
 test.each(['LINDEX', 'APPEND'])('%s fails alone when it touches a key that it does not declare', async (name) => {
   const door = new DoorRig(2);
   const client = door.connect();
-  vi.spyOn(rows.find((row) => row.name === name.toLowerCase()) as ShardCommand, 'execute').mockImplementation((call) => {
+  spyOnHandler(name.toLowerCase()).mockImplementation((call) => {
     call.reply.arrayDeferred();
     call.findForRead(2);
   });

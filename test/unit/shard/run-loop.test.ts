@@ -1,15 +1,14 @@
 /** The clock moves on behind a slow command, also within a part, so that keys expire in a pipeline as they do in Redis. */
 import { afterEach, expect, test, vi } from 'vitest';
-import type { ShardCommand } from '../../../src/commands/table/command.ts';
-import { rows } from '../../../src/commands/table/table.ts';
 import { DoorRig } from '../door/door-rig.ts';
+import { spyOnHandler } from './spy-on-handler.ts';
 
 afterEach(() => { vi.restoreAllMocks(); });
 
 /** Returns shards on which each SORT takes 30 ms. */
 function open(): { rig: DoorRig; a: string; b: string } {
   const rig = new DoorRig(2);
-  vi.spyOn(rows.find(({ name }) => name === 'sort') as ShardCommand, 'execute').mockImplementation((call) => {
+  spyOnHandler('sort').mockImplementation((call) => {
     rig.nowMs += 30;
     call.reply.ok();
   });

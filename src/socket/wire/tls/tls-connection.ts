@@ -24,32 +24,37 @@ export class TlsConnection extends WireConnection {
   }
 
   /** OpenSSL's memory never shrinks, so it gets one buffer at a time. */
-  override take(buffer: number, length: number): void {
+  override take(buffer: number, length: number): boolean {
     const { bufferBytes } = this.#wire.buffers;
+    if (length <= bufferBytes) return this.#takeBuffer(buffer, length);
     for (let i = 0; i * bufferBytes < length; i++) this.#takeBuffer(buffer + i, Math.min(bufferBytes, length - i * bufferBytes));
+    return false;
   }
 
-  #takeBuffer(buffer: number, length: number): void {
-    if (this.isClosed || this.hasEnded || this.tls.failure !== undefined) return;
+  #takeBuffer(buffer: number, length: number): boolean {
+    if (this.isClosed || this.hasEnded || this.tls.failure !== undefined) return false;
     this.tls.feed(this.#wire.bufferAddresses[buffer]!, length);
-    if (this.onHandshakeBytes === undefined) this.decrypt();
-    else this.onHandshakeBytes();
+    if (this.onHandshakeBytes === undefined) return this.decrypt();
+    this.onHandshakeBytes();
+    return false;
   }
 
-  /** Reports all whole records that have come. */
-  decrypt(): void {
+  /** Reports all whole records that have come. Returns whether the owner has returned true for each. */
+  decrypt(): boolean {
     const { tls, output: { writtenBytes } } = this;
     const plain = this.#wire.chunks.take(recordBytes);
+    let isPlain = true;
     let length: number;
     do {
       length = tls.read(plain.address);
       this.receivedBytes += length;
-      if (length > 0) this.owner!.onBytes(plain.bytes, 0, length);
+      if (length === 0 || this.owner!.onBytes(plain.bytes, 0, length) !== true) isPlain = false;
     } while (length > 0 && !this.isClosed && tls.hasInput());
     this.#wire.chunks.giveBack(plain);
     // While requests and replies alternate, OpenSSL's own messages leave with the replies, which saves a call.
     if (length === 0 || writtenBytes === this.#writtenBefore) this.followTls();
     this.#writtenBefore = writtenBytes;
+    return isPlain;
   }
 
   /** Sends what OpenSSL has written by itself, and acts on the end or the failure that it has found. */

@@ -1,0 +1,23 @@
+/** What a Call is made of. */
+import type { Random } from '../../base/random.ts';
+import type { Control } from '../../channel/control.ts';
+import type { NewsWriter } from '../../channel/news.ts';
+import type { ShardStats } from '../../channel/shard-stats.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { ReplyWriter } from '../../protocol/reply-writer.ts';
+import type { Call } from './call.ts';
+
+export interface CallContext {
+  readonly reply: ReplyWriter;
+  /** Every shard's keyspace; only those of the participants may be used. */
+  readonly keyspaces: readonly Keyspace[];
+  readonly own: number;
+  readonly stats: ShardStats;
+  readonly control: Control;
+  readonly random: Random;
+  /** CommandFlag bits by command id. */
+  readonly flagsOf: Int32Array;
+  /** What clients are told behind the reply; absent while a log is loaded. */
+  readonly news?: NewsWriter;
+  readonly replicas?: { publish(call: Call, isSharded: boolean): void } | undefined;
+}
