@@ -71,6 +71,8 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_T
 # And fewer threads for V8's own work than there are processors (0 means one less): Node's default of four can take all of them
 # from the threads that execute commands. They compile a function for good only after ten thousand calls: before, much of it would
 # soon be compiled again, since long scripts come to new paths for a while.
+# The request path is many small functions, so V8 may inline more than it would. It keeps adding their offsets as 32-bit
+# integers: its feedback for sums of up to 53 bits costs several instructions each.
 read -r options < "$root/src/node-options.txt"
 # shellcheck disable=SC2086
 exec "$node" $options "$main" "$@"
