@@ -98,7 +98,9 @@ export class ShardOrders {
   /** Whether the hidden databases have data that waits for `end-load`. */
   #hasHidden = false;
 
-  constructor(keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext, 'reply'>, clock: Clock) {
+  constructor(
+    keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext<Call>, 'reply'>, clock: Clock,
+  ) {
     this.#clock = clock;
     const keepLimits = loadRelief(keyspace, { ...context, clock });
     this.#relieve = () => {

@@ -1,13 +1,12 @@
-/** What a Call is made of. */
+/** What a Call is made of. Its own type is a parameter, which keeps this file out of a circle of imports. */
 import type { Random } from '../../base/random.ts';
 import type { Control } from '../../channel/control.ts';
 import type { NewsWriter } from '../../channel/news.ts';
 import type { ShardStats } from '../../channel/shard-stats.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
-import type { Call } from './call.ts';
 
-export interface CallContext {
+export interface CallContext<Call> {
   readonly reply: ReplyWriter;
   /** Every shard's keyspace; only those of the participants may be used. */
   readonly keyspaces: readonly Keyspace[];

@@ -41,8 +41,8 @@ export class Call {
   stats!: ShardStats;
   readonly control: Control;
   readonly random: Random;
-  readonly news: CallContext['news'];
-  #replicas: CallContext['replicas'];
+  readonly news: CallContext<Call>['news'];
+  #replicas: CallContext<Call>['replicas'];
   readonly #keyspaces: readonly Keyspace[];
   #own = 0;
   readonly #flagsOf: Int32Array;
@@ -108,7 +108,7 @@ export class Call {
   /** Number of changes to the keyspace that the command has made. */
   changes = 0;
 
-  constructor(context: CallContext, effects: Effects) {
+  constructor(context: CallContext<Call>, effects: Effects) {
     this.reply = context.reply;
     this.control = context.control;
     this.random = context.random;
@@ -119,7 +119,7 @@ export class Call {
     this.moveToShard(context.own, context.stats, context.replicas);
   }
 
-  moveToShard(own: number, stats: ShardStats, replicas: CallContext['replicas']): void {
+  moveToShard(own: number, stats: ShardStats, replicas: CallContext<Call>['replicas']): void {
     this.moveToKeys(own);
     this.stats = stats;
     this.#replicas = replicas;

@@ -14,7 +14,7 @@ if (isMainThread) {
   }
 } else {
   runInThisContext(`(loop, ringBell) => {
-    const turn = () => { ${'loop.noteTime(); loop.hasWork(); ringBell(-1); '.repeat(4)} };
+    const turn = () => { ${'loop.hasWork({ readAtMs: Infinity }); ringBell(-1); '.repeat(4)} };
     %PrepareFunctionForOptimization(turn);
     for (let i = 0; i < 50; i++) turn();
     %OptimizeFunctionOnNextCall(turn, 'concurrent');

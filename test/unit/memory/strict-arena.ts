@@ -63,6 +63,7 @@ export class StrictArena extends Arena {
     this.u16 = new Uint16Array(buffer, 0, bytes / 2);
     this.i32 = new Int32Array(buffer, 0, bytes / 4);
     this.f64 = new Float64Array(buffer, 0, bytes / 8);
+    this.view = new DataView(buffer, 0, bytes);
   }
 }
 
