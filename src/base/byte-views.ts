@@ -2,16 +2,20 @@
  * DataViews of byte arrays, by which code reads four or eight bytes at once from any position. A byte of a Uint8Array
  * takes as many instructions as such a word.
  *
- * A view takes some 300 ns to make, and is kept as long as its array. So this is for memory that is used again and
- * again, as a door's input, a chunk of output and a shard's memory are.
+ * To keep a view as long as its array takes about a microsecond. So that is for memory that is used again and again, as
+ * a door's input, a chunk of output and a shard's memory are.
  */
 const views = new WeakMap<Uint8Array, DataView>();
+/** A shorter array is taken for a single key, whose view is not kept. */
+const keptBytesMin = 256;
 const nothing = new Uint8Array(0);
 const nothingView = new DataView(nothing.buffer);
 
 export function viewOf(bytes: Uint8Array): DataView {
-  let view = views.get(bytes);
-  if (view === undefined) views.set(bytes, (view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)));
+  const known = views.get(bytes);
+  if (known !== undefined) return known;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  if (bytes.length >= keptBytesMin) views.set(bytes, view);
   return view;
 }
 
@@ -33,6 +37,11 @@ export class ViewCache {
     const isWorthIt = known !== undefined || bytes === this.#candidate;
     this.#candidate = isWorthIt ? nothing : bytes;
     return isWorthIt ? this.#take(bytes, known ?? viewOf(bytes)) : undefined;
+  }
+
+  /** Lets the last array be collected. */
+  clear(): void {
+    this.#take((this.#candidate = nothing), nothingView);
   }
 
   #take(bytes: Uint8Array, view: DataView): DataView {

@@ -6,6 +6,7 @@
  *
  * Node must have been started with `--expose-gc`, as src/launch.sh does. Otherwise nothing happens.
  */
+import { requestViews } from './byte-views.ts';
 import { linuxFfi } from './ffi.ts';
 import { v8, vm } from './lazy-modules.ts';
 import { scavenge } from './young-garbage.ts';
@@ -58,6 +59,7 @@ export class LargeGarbage {
     this.#burstSeconds++;
     this.#quietSeconds = isBusy ? 0 : this.#quietSeconds + 1;
     if (this.#quietSeconds >= quietSecondsMin || this.#burstSeconds >= burstSecondsMax) {
+      requestViews.clear();
       const collection = heap.collect('major');
       this.#burstSeconds = 0;
       if (collection instanceof Promise) collection.then(this.#planTrim, this.#planTrim);

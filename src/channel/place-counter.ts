@@ -53,7 +53,7 @@ export class PlaceCounter {
 
   /**
    * Reads the counter once it is unfrozen, behind an atomic operation of this thread. Returns false if that takes more
-   * than a short spin.
+   * than a short spin. The queues are read behind it: neither x64 nor V8 swaps two reads of typed arrays.
    */
   readUnfrozen(): boolean {
     this.#seen = readAfterAtomic(this.#word, 0);

@@ -69,6 +69,7 @@ export class Listeners {
   #newRelay(session: Session): Relay {
     const { door } = this.#primary.parts;
     const move = guarded((error) => door.endAfterDefect(session, error), (action: MoveAction) => this.#move(session, action));
+    session.plainContext = -1;
     return (session.relay = new Relay(this.#primary, session, move));
   }
 

@@ -69,6 +69,8 @@ export class Wire implements ConnectionWire {
   #isHandingOut = false;
   /** Whether clients have only been answered since the kernel returned, so that no promise is waiting. */
   #isPlain = false;
+  /** The driver's `enterCount` when the clock was read. A later call may bring requests that were sent since. */
+  #timedEnter = 0;
   /** Counts completions, and all other work between two of them. */
   #stepCount = 0;
   /** The number of turns in which sockets were served. */
@@ -148,7 +150,8 @@ export class Wire implements ConnectionWire {
 
   /** Returns the uptime. That of the turn's beginning serves until something may have taken long. */
   uptimeMs(): number {
-    return this.#isPlain ? this.#delay.readAtMs : performance.now();
+    const isFresh = this.#isPlain && this.#driver.enterCount === this.#timedEnter;
+    return isFresh ? this.#delay.readAtMs : performance.now();
   }
 
   /** Numbers the read that a connection is taking now (door/checks.ts); -1 if none is. */
@@ -260,6 +263,7 @@ export class Wire implements ConnectionWire {
     if (waits && this.#loop.needsTimer()) this.#driver.wakeAfter(Math.max(0, this.#loop.dueMs - performance.now()));
     this.#driver.enter(waits);
     this.#delay.readAtMs = performance.now();
+    this.#timedEnter = this.#driver.enterCount;
     this.#isPlain = !hasLeftovers;
     this.#takeAll();
     const isDone = this.#isPlain && this.#planned.length === 0 && this.#ending.size === 0;
