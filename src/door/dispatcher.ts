@@ -9,11 +9,12 @@
 import { assert, assertsAll } from '../base/assert.ts';
 import { Reason } from '../channel/reasons.ts';
 import { RequestFlag } from '../channel/records.ts';
-import { type DoorCommand, type ShardCommand } from '../commands/table/command.ts';
+import type { ShardCommand } from '../commands/table/command.ts';
 import { execId, rows } from '../commands/table/table.ts';
 import * as errors from '../protocol/errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { ParseStatus } from '../protocol/request-parser.ts';
+import { factsOf } from './asked-facts.ts';
 import { Check, type Checks } from './checks.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
@@ -292,7 +293,7 @@ export class Dispatcher {
 
   /** Executes a command of the door, or has the main thread do so, mostly behind the replies to the client's earlier commands. */
   #executeHere(session: Session, request: Request): void {
-    const { isImmediate, needsOnlySession } = rows[request.id] as DoorCommand;
+    const { isImmediate, needsOnlySession } = factsOf[request.id]!;
     this.#send.closeRun();
     const listensHere = session.listens && session.replies.forwarded === undefined;
     const needsNoOrder = isImmediate === true || (isImmediate === 'unlessListening' && !listensHere);
@@ -307,7 +308,7 @@ export class Dispatcher {
 
   /** Returns what a command of the door comes behind in the ordered list; undefined if it is no entry. */
   #behindOf({ listens, wait, who }: Session, { id }: Request): Behind | undefined {
-    const { listening } = rows[id] as DoorCommand;
+    const { listening } = factsOf[id]!;
     if (listening !== undefined) return listening === 'begins' || listens ? Behind.batches : Behind.messages;
     // The list may wait for a commit, of which a replica learns from its primary's stream. So the node's own clients go on, and only
     // what they publish becomes an entry.
@@ -392,7 +393,7 @@ export class Dispatcher {
   #queue(session: Session, request: Request): void {
     const { services, control: { scripts, shardCount }, local } = this.#parts;
     const { id } = request;
-    const { inTransaction } = rows[id]!;
+    const { inTransaction } = factsOf[id]!;
     const answer = typeof inTransaction === 'object' ? inTransaction.answer : undefined;
     const transaction = session.transaction!;
     if (answer === undefined && !transaction.isBroken) {
@@ -472,6 +473,6 @@ export class Dispatcher {
 /** Whether a command changes nothing but keys and its own client. */
 function leavesDoorAlone({ listens, transaction, watchedBytes }: Session, { id }: Request, outcome: Outcome): boolean {
   if (listens || watchedBytes > 0) return false;
-  if (outcome === Outcome.door) return (rows[id] as DoorCommand).needsOnlySession === true;
+  if (outcome === Outcome.door) return factsOf[id]!.needsOnlySession === true;
   return outcome === Outcome.queue || (outcome === Outcome.transaction && !transaction!.needsDoor);
 }

@@ -209,7 +209,7 @@ export class DirectExecution {
 
   /** Compiles the scripts that doors run ahead of their first calls, which would do that under their locks. */
   prepareScripts(forMs: number): void {
-    this.#call.host.scripts.compileShort(forMs);
+    this.#call.host.scripts().compileShort(forMs);
   }
 
   /** Whether the keys that a request has in a shard need no read from disk. It is false too behind slow work. */

@@ -247,7 +247,7 @@ export class ShardOrders {
     // What functions need is made with the first one, and gone after the load.
     const scripts = scriptsOf({ clock: this.#clock, control: this.#call.control });
     const call = this.#call;
-    call.host = { ...replayHost, get scripts() { return scripts(call); } };
+    call.host = { ...replayHost, scripts: () => scripts(call) };
     return {
       put: (found) => {
         if (this.#taps.areOpen && plan.isStaged !== true && found.db < plan.databaseCount) this.#taps.keep(found);

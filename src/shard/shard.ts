@@ -147,7 +147,7 @@ export class Shard {
       noteUncalled: () => { accounting.uncalled++; },
       noteChange: (...details) => { if (!accounting.isInternal && call.nowMs !== 0) parts.onChange?.(call, details); },
       keepFromReplicas: (isKept) => parts.stream?.effects.withhold(isKept),
-      get scripts() { return scripts(call); },
+      scripts: () => scripts(call),
     };
   }
 

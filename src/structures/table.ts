@@ -223,7 +223,8 @@ export class Table {
 
   /** Scans some dozens of records at once, which can then be read quickly. It is for callers that read all records. */
   walk(root: number, position: number, out: AddressList): number {
-    let next = position;
+    const isSmall = position === 0 && this.count(root) <= WALKED_RECORDS;
+    let next = isSmall ? this.scanSegment(root, 0, out) : position;
     while (next < uint32Range && out.length < WALKED_RECORDS) next = this.scan(root, next, out);
     touchRecords(this.#arena.i32, out);
     return next;

@@ -61,7 +61,7 @@ export interface CommandHost {
   noteChange?(...details: readonly string[]): void;
   /** Keeps what commands change from replicas until it is called with false. */
   keepFromReplicas(isKept: boolean): void;
-  readonly scripts: ScriptRunner;
+  scripts(): ScriptRunner;
   /** Absent while files are loaded. */
   readonly handover?: Handover;
   readonly waits: KeyWaits;

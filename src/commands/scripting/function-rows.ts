@@ -47,7 +47,7 @@ function callRow(name: string, summary: string): ShardCommand {
       return declared === undefined ? ofCommand : callFlags(ofCommand, traitsOfFlags(scriptFlags(declared.flags)));
     },
     crossesSlots: true,
-    execute: (call) => call.host.scripts.functions.call(call, isReadOnly),
+    execute: (call) => call.host.scripts().functions.call(call, isReadOnly),
   });
 }
 
@@ -122,7 +122,7 @@ const functionContainer = containerRow('function', {
       ...onAllShards, arity: 3, flags: ['noscript', 'write'],
       since: '7.0.0', summary: 'Removes a library with its functions.', syntax: 'FUNCTION DELETE library-name',
       tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-      execute: (call) => call.host.scripts.functions.delete(call),
+      execute: (call) => call.host.scripts().functions.delete(call),
     }),
     doorRow('dump', {
       arity: 2, flags: ['noscript'],
@@ -136,7 +136,7 @@ const functionContainer = containerRow('function', {
       ...onAllShards, arity: -2, flags: ['noscript', 'write'],
       since: '7.0.0', summary: 'Removes all libraries.', syntax: 'FUNCTION FLUSH [ASYNC | SYNC]',
       tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-      execute: (call) => call.host.scripts.functions.flush(call),
+      execute: (call) => call.host.scripts().functions.flush(call),
     }),
     helpRow('FUNCTION', '7.0.0', functionHelp),
     killRow(ScriptKind.function, '7.0.0', 'Ends the functions that run and have written nothing.', 'FUNCTION KILL'),
@@ -150,13 +150,13 @@ const functionContainer = containerRow('function', {
       ...onAllShards, arity: -3, flags: ['noscript', 'write', 'denyoom'],
       since: '7.0.0', summary: 'Adds a library of functions.', syntax: 'FUNCTION LOAD [REPLACE] function-code',
       tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-      execute: (call) => call.host.scripts.functions.load(call),
+      execute: (call) => call.host.scripts().functions.load(call),
     }),
     shardRow('restore', {
       ...onAllShards, arity: -3, flags: ['noscript', 'write', 'denyoom'],
       since: '7.0.0', summary: 'Adds libraries from their serialized form.', syntax: 'FUNCTION RESTORE serialized-value [FLUSH | APPEND | REPLACE]',
       tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-      execute: (call) => call.host.scripts.functions.restore(call),
+      execute: (call) => call.host.scripts().functions.restore(call),
     }),
     doorRow('stats', {
       arity: 2, flags: ['noscript', 'allow_busy'],

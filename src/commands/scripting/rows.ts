@@ -25,7 +25,7 @@ function evalRow(name: string, since: string, summary: string, syntax: string): 
     extendsKeys: (request, scripts) => hasTrait(request, isDigest, scripts, ScriptTrait.keysBeginWithGiven),
     flagsOfCall: (request, ofCommand, scripts) => callFlags(ofCommand, isDigest ? traitsOfDigest(request, scripts) : traitsOfText(request.text(1))),
     crossesSlots: true,
-    execute: (call) => call.host.scripts.evaluate(call, { isDigest, isReadOnly }),
+    execute: (call) => call.host.scripts().evaluate(call, { isDigest, isReadOnly }),
   });
 }
 
@@ -74,13 +74,13 @@ const script = containerRow('script', {
       since: '2.6.0', summary: 'Tells which scripts are known.', syntax: 'SCRIPT EXISTS sha1 [sha1 ...]',
       complexity: 'O(N) with N being the number of scripts to check.',
       tips: ['request_policy:all_shards', 'response_policy:agg_logical_and'],
-      execute: (call) => call.host.scripts.exists(call),
+      execute: (call) => call.host.scripts().exists(call),
     }),
     shardRow('flush', {
       ...everyShard, arity: -2, flags: ['noscript'],
       since: '2.6.0', summary: 'Forgets all scripts.', syntax: 'SCRIPT FLUSH [ASYNC | SYNC]', complexity: 'O(N) with N being the number of scripts.',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      execute: (call) => call.host.scripts.flush(call),
+      execute: (call) => call.host.scripts().flush(call),
     }),
     helpRow('SCRIPT', '5.0.0', [
       'DEBUG (YES|SYNC|NO)',
@@ -104,12 +104,12 @@ const script = containerRow('script', {
       since: '2.6.0', summary: 'Keeps a script for EVALSHA.', syntax: 'SCRIPT LOAD script',
       complexity: 'O(N) with N being the length in bytes of the script.',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      execute: (call) => call.host.scripts.load(call),
+      execute: (call) => call.host.scripts().load(call),
     }),
     shardRow('show', {
       ...anyShard, arity: 3, flags: ['noscript', 'stale'],
       since: '8.0.0', summary: 'Shows the text of a script.', syntax: 'SCRIPT SHOW sha1',
-      execute: (call) => call.host.scripts.show(call),
+      execute: (call) => call.host.scripts().show(call),
     }),
   ],
 });

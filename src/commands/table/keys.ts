@@ -54,6 +54,14 @@ const ranges = rows.map(({ keys, locateKeys }, id) => {
 const stepOf = Uint8Array.from(ranges, (range) => range?.step ?? 0);
 const lastKeyOf = Int8Array.from(ranges, (range) => range?.lastKey ?? 0);
 
+/** Others, such as scripts, have a count right before their keys. This is its argument; 0 for all others. */
+const countAtOf = Uint8Array.from(rows, ({ keys, locateKeys }) => {
+  if (keys.length !== 1 || locateKeys !== undefined) return 0;
+  const { begin, find, flags } = keys[0]!;
+  const isPlain = 'keyNumIndex' in find && find.keyNumIndex === 0 && find.firstKey === 1 && find.step === 1;
+  return isPlain && 'index' in begin && !flags.includes('not_key') ? begin.index : 0;
+});
+
 const keywords = new Map<string, Uint8Array>();
 /** A command that EXEC carries, and its keys. */
 const part = new Request();
@@ -67,8 +75,10 @@ export function findKeys(request: Request, out: KeyList): boolean {
   out.length = 0;
   out.isUnsound = false;
   if (stepOf[request.id] !== 0) return findInRange(request, out);
-  const row = rows[request.id]!;
+  const countAt = countAtOf[request.id]!;
+  if (countAt !== 0) return countAt < request.argc && findCounted(request, countAt, countAt + 1, 1, 0, out);
   if (request.id === execId) return request.argc > 1 && findCarriedKeys(request, out);
+  const row = rows[request.id]!;
   if (row.locateKeys !== undefined) return pushLocated(row.locateKeys(request), out);
   for (let spec = 0; spec < row.keys.length; spec++) {
     if (!findBySpec(row.keys[spec]!, spec, request, out)) return false;
@@ -128,14 +138,17 @@ function findBySpec(spec: KeySpec, number: number, request: Request, out: KeyLis
     if (find.lastKey === 0 && spec.flags.includes('incomplete')) pushRepeated(spec, number, first, request, out);
     return last < argc;
   }
-  const countAt = first + find.keyNumIndex;
+  return findCounted(request, first + find.keyNumIndex, first + find.firstKey, find.step, number, out);
+}
+
+function findCounted(request: Request, at: number, start: number, step: number, spec: number, out: KeyList): boolean {
+  const { argc } = request;
   out.isUnsound = true;
-  if (countAt >= argc) return false;
-  const count = parseInteger(request.bytes, request.offset(countAt), request.length(countAt));
-  const start = first + find.firstKey;
-  if (!(count > 0) || start + (count - 1) * find.step >= argc) return false;
+  if (at >= argc) return false;
+  const count = parseInteger(request.bytes, request.offset(at), request.length(at));
+  if (!(count > 0) || start + (count - 1) * step >= argc) return false;
   out.isUnsound = false;
-  for (let i = 0; i < count; i++) out.push(start + i * find.step, number);
+  for (let i = 0; i < count; i++) out.push(start + i * step, spec);
   return true;
 }
 

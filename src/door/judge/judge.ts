@@ -14,6 +14,7 @@ import {
 import * as errors from '../../protocol/errors.ts';
 import { onlySubscriptions } from '../../protocol/message-errors.ts';
 import type { Request } from '../../protocol/request.ts';
+import { factsOf } from '../asked-facts.ts';
 import type { Session } from '../clients/session.ts';
 import { Wait } from '../clients/wait.ts';
 import type { DoorServices } from '../door-services.ts';
@@ -183,12 +184,12 @@ export class Judge {
   /** Judges what a client sends between MULTI and EXEC as if it were to be executed now, and then has it queued. */
   #ofOpenTransaction(session: Session, request: Request): Outcome {
     const { id } = request;
-    if (session.transaction === undefined || rows[id]!.inTransaction === 'runs') return Outcome.none;
+    if (session.transaction === undefined || factsOf[id]!.inTransaction === 'runs') return Outcome.none;
     if (this.forwarding?.router.queues?.(session, request) === true) {
       this.verdict.home = Home.severalOrUnknown;
       return Outcome.queue;
     }
-    const refusal = (rows[id] as DoorCommand).refusal?.(session, this.#services.node, request);
+    const refusal = factsOf[id]!.refusal?.(session, this.#services.node, request);
     if (refusal !== undefined) return this.verdict.refuse(id, refusal);
     if ((flagsOf[id]! & CommandFlag.no_multi) !== 0) return this.verdict.refuse(id, errors.notInTransaction);
     const outcome = this.keys.ofQueued(session, request);

@@ -15,6 +15,7 @@ import { readOnlyReplica, writeRefusals } from '../../protocol/replication-error
 import type { Request } from '../../protocol/request.ts';
 import { busyWith } from '../../protocol/script-errors.ts';
 import type { ClientPause } from '../client-pause.ts';
+import { factsOf } from '../asked-facts.ts';
 import type { Session } from '../clients/session.ts';
 import { Wait } from '../clients/wait.ts';
 import type { DoorServices } from '../door-services.ts';
@@ -149,7 +150,8 @@ export class KeyJudge {
       return Outcome.none;
     }
     // Commands behind this one are routed before it is executed.
-    if (isCrossed && situations === undefined && rows[request.id]!.linkedKeys === 'creates') this.#settings[Setting.linksCrossSlots] = 1;
+    const linksSlots = isCrossed && situations === undefined && factsOf[request.id]!.linkedKeys === 'creates';
+    if (linksSlots) this.#settings[Setting.linksCrossSlots] = 1;
     if (this.#locks.held !== 0 && this.#areLocked(session, request)) return this.#verdict.wait(Wait.locks);
     // Arguments in which Redis finds no keys are not redirected: their handler refuses them.
     if (situations === undefined || keys.isUnsound || (!isCrossed && situations[slot] === 0)) return Outcome.none;
@@ -179,14 +181,14 @@ export class KeyJudge {
 
   /** Judges commands whose keys do not tell the shard. */
   #ofRoute(session: Session, request: Request): Outcome {
-    const { route, place } = rows[request.id] as ShardCommand;
+    const { route } = factsOf[request.id]!;
     const slot = route === undefined ? -1 : route(request, this.#shardCount);
     if (route !== undefined) request.slot = slot;
     if (slot >= 0) {
       this.#verdict.homes.takeOne(slot % this.#shardCount);
       return this.#ofWriteWithoutKeys(session, request) || Outcome.shards;
     }
-    if (route === undefined && place !== 'every-shard') return Outcome.none;
+    if (route === undefined && placeOf[request.id] !== Place.everyShard) return Outcome.none;
     request.slot = 0;
     return this.#ofWriteWithoutKeys(session, request) || this.#ofAllShards(session, request);
   }
@@ -270,7 +272,7 @@ export class KeyJudge {
 
   /** Whether the command reads keys that it does not name, which may be on any shard. In a cluster they mostly have to be in its own slot. */
   #readsOtherKeys({ who: { isInternal } }: Session, request: Request): boolean {
-    const { readsOtherKeys, crossesSlots } = rows[request.id] as ShardCommand;
+    const { readsOtherKeys, crossesSlots } = factsOf[request.id]!;
     return readsOtherKeys !== undefined && (this.situations === undefined || crossesSlots === true || isInternal) &&
       (this.#shardCount > 1 || this.#locks.held !== 0) && readsOtherKeys(request, this.#scripts);
   }

@@ -1,0 +1,26 @@
+/**
+ * What a door asks of a row for each command, by command id. Rows have so many shapes that V8 looks each of their fields
+ * up in a hash table; these objects have one.
+ */
+import type { DoorCommand, ShardCommand } from '../commands/table/command.ts';
+import { rows } from '../commands/table/table.ts';
+
+type Facts<Row, Name extends keyof Row> = { readonly [Field in Name & string]: Row[Field] };
+type RowFacts = Facts<ShardCommand, 'route' | 'readsOtherKeys' | 'crossesSlots' | 'linkedKeys' | 'inTransaction'> &
+  Facts<DoorCommand, 'refusal' | 'isImmediate' | 'needsOnlySession' | 'listening'>;
+
+export const factsOf: readonly RowFacts[] = rows.map((row) => {
+  const { route, readsOtherKeys, crossesSlots, linkedKeys, inTransaction } = row as ShardCommand;
+  const { refusal, isImmediate, needsOnlySession, listening } = row as DoorCommand;
+  return {
+    route,
+    readsOtherKeys,
+    crossesSlots,
+    linkedKeys,
+    inTransaction,
+    refusal,
+    isImmediate,
+    needsOnlySession,
+    listening,
+  };
+});
