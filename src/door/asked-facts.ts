@@ -1,6 +1,6 @@
 /**
- * What a door asks of a row for each command, by command id. Rows have so many shapes that V8 looks each of their fields
- * up in a hash table; these objects have one.
+ * What a door asks of a row for each command, by command id. Rows have so many shapes that V8 looks each of their
+ * fields up in a hash table; these objects have one.
  */
 import type { DoorCommand, ShardCommand } from '../commands/table/command.ts';
 import { rows } from '../commands/table/table.ts';

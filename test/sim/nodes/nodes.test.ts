@@ -65,7 +65,7 @@ test.for<FaultCase>([
   ...longOnly<FaultCase>(['nodes of a cluster of six are killed, or lose power',
     { topology: 'cluster', faults: crashes, with: ['small'] }, restart]),
 ])('%s', patience, async ([, wanted, effect]) => {
-  const { checkedCount, counts, log } = await play(wanted);
+  const { checkedCount, counts, log } = await play({ ...wanted, shows: effect.source });
   expect(checkedCount).toBeGreaterThanOrEqual(10);
   expect(wanted.faults!.filter((name) => counts[name]! > 0)).not.toEqual([]);
   expect(log).toMatch(effect);

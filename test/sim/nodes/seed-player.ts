@@ -14,6 +14,8 @@ export interface Wanted {
   readonly with: readonly string[];
   readonly faults?: readonly string[];
   readonly rest?: number;
+  /** A pattern for the log. A fault may hit any node, so a few further seeds are played until one matches. */
+  readonly shows?: string;
 }
 
 export interface Played {
@@ -27,14 +29,21 @@ export interface Played {
 }
 
 const searchedSeedsMax = 100_000;
+const playedSeedsMax = 8;
 
 tuneV8();
 const simulator = await Simulator.build();
 process.on('message', async (wanted: Wanted) => process.send!(await play(wanted)));
 
 async function play(wanted: Wanted): Promise<Played> {
-  const { topology, faults, rest = 0 } = wanted;
-  const seed = firstSeed(wanted);
+  const effect = new RegExp(wanted.shows ?? '');
+  for (let seed = nextSeed(wanted, 0), count = 1; ; seed = nextSeed(wanted, seed), count++) {
+    const played = await playSeed(wanted, seed);
+    if (played.failure !== undefined || effect.test(played.log) || count === playedSeedsMax) return played;
+  }
+}
+
+async function playSeed({ topology, faults, rest = 0 }: Wanted, seed: number): Promise<Played> {
   const outcome = await simulator.play(seed, { topology, faults, restMs: 1000 * rest, roundCount: 1 });
   const faultWords = faults === undefined ? '' : ` --faults '${faults.join(',') || 'none'}'`;
   const words = `--seed ${seed} --runs 1 --trace --topology ${topology} --rounds 1 --rest ${rest}${faultWords}`;
@@ -47,9 +56,9 @@ async function play(wanted: Wanted): Promise<Played> {
   };
 }
 
-function firstSeed({ topology, with: names }: Wanted): number {
+function nextSeed({ topology, with: names }: Wanted, last: number): number {
   const tests: Readonly<Record<string, (plan: Plan) => boolean>> = features;
-  for (let seed = 1; seed < searchedSeedsMax; seed++) {
+  for (let seed = last + 1; seed < searchedSeedsMax; seed++) {
     const plan = drawPlan(new Scheduler(new Random(seed)), seed, topology);
     if (names.every((name) => tests[name]!(plan))) return seed;
   }
