@@ -140,7 +140,7 @@ export class ReplyWriter {
     const view = (this.#view ??= viewOf(this.#bytes));
     const pos = writeNumberLine(view, this.pos, BULK, length | 0);
     if (length > WORDS_MOST_BYTES && this.isUnshared) copyUnshared(this.bytes, pos, source, offset, length);
-    else this.#copier.copy(this.#bytes, pos, source, offset, length, view);
+    else this.#copier.copy(this.#bytes, pos, source, offset, length);
     this.pos = writeLineEnd(view, pos + length);
   }
 

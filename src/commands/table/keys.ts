@@ -62,6 +62,7 @@ const countAtOf = Uint8Array.from(rows, ({ keys, locateKeys }) => {
   return isPlain && 'index' in begin && !flags.includes('not_key') ? begin.index : 0;
 });
 
+const plainCount = { keyNumIndex: 0, firstKey: 1, step: 1 };
 const keywords = new Map<string, Uint8Array>();
 /** A command that EXEC carries, and its keys. */
 const part = new Request();
@@ -76,7 +77,7 @@ export function findKeys(request: Request, out: KeyList): boolean {
   out.isUnsound = false;
   if (stepOf[request.id] !== 0) return findInRange(request, out);
   const countAt = countAtOf[request.id]!;
-  if (countAt !== 0) return countAt < request.argc && findCounted(request, countAt, countAt + 1, 1, 0, out);
+  if (countAt !== 0) return countAt < request.argc && findCounted(request, countAt, plainCount, 0, out);
   if (request.id === execId) return request.argc > 1 && findCarriedKeys(request, out);
   const row = rows[request.id]!;
   if (row.locateKeys !== undefined) return pushLocated(row.locateKeys(request), out);
@@ -138,11 +139,14 @@ function findBySpec(spec: KeySpec, number: number, request: Request, out: KeyLis
     if (find.lastKey === 0 && spec.flags.includes('incomplete')) pushRepeated(spec, number, first, request, out);
     return last < argc;
   }
-  return findCounted(request, first + find.keyNumIndex, first + find.firstKey, find.step, number, out);
+  return findCounted(request, first, find, number, out);
 }
 
-function findCounted(request: Request, at: number, start: number, step: number, spec: number, out: KeyList): boolean {
+function findCounted(request: Request, first: number, find: typeof plainCount, spec: number, out: KeyList): boolean {
   const { argc } = request;
+  const { step } = find;
+  const at = first + find.keyNumIndex;
+  const start = first + find.firstKey;
   out.isUnsound = true;
   if (at >= argc) return false;
   const count = parseInteger(request.bytes, request.offset(at), request.length(at));

@@ -21,6 +21,26 @@ it.each([
   expect(noteArrival).toHaveBeenCalledTimes(count);
 });
 
+it.each([
+  [['GET a'], 0],
+  [['SET a 1', 'MGET a b'], 0],
+  [['MULTI', 'INCR a', 'EXEC'], 0],
+  [['WATCH a'], 1],
+  [['BLPOP b 0'], 1],
+  [['CLIENT SETNAME x'], 1],
+])('%j leaves %i ends of turns to do', async (lines, count) => {
+  let turnCount = 0;
+  const schedule = () => (_: number, turn: () => void) => void (turnCount++, setImmediate(turn));
+  const rig = new DoorRig(1, { doorsExecute: true, readsTogether: true, schedule });
+  const client = rig.connect();
+  client.send('SET a 0');
+  await rig.settle();
+  turnCount = 0;
+  rig.door.timer.countdown = Infinity;
+  client.send(...lines);
+  expect(turnCount).toBe(count);
+});
+
 it('a pause holds the rest of its pipeline, and the next client of the same system call', async () => {
   const { rig, one, other } = open();
   one.send('SET a 1');

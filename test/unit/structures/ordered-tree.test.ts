@@ -51,6 +51,7 @@ describe('an ordered tree agrees with a sorted array', () => {
       fixture.check();
     }
     fixture.compare();
+    expect(fixture.tree.count(fixture.root)).toBe(300);
   });
 
   const ways = ['ascending', 'descending', 'random', 'all keys equal'];
