@@ -40,10 +40,10 @@ export class DoorUpkeep {
 
   /** Goes on with the round through all shards. The door must hold no lock. */
   run(): void {
+    if (this.#control.settings[Setting.activeExpire] !== 1) return;
     const startMs = this.#clock.uptimeMs();
     if (startMs < this.dueMs) return;
-    const expires = this.#control.settings[Setting.activeExpire] === 1;
-    for (; expires && this.#nextShard < this.#parts.length; this.#nextShard++) {
+    for (; this.#nextShard < this.#parts.length; this.#nextShard++) {
       const cycle = this.#cycleOf(this.#nextShard);
       if (!cycle.isDue(expiryPeriodMs / 2)) continue;
       const endMs = startMs + cycle.stepMs;
