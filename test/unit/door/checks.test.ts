@@ -32,6 +32,7 @@ it.each([
   let turnCount = 0;
   const schedule = () => (_: number, turn: () => void) => void (turnCount++, setImmediate(turn));
   const rig = new DoorRig(1, { doorsExecute: true, readsTogether: true, schedule });
+  rig.control.settings[Setting.activeExpire] = 1;
   const client = rig.connect();
   client.send('SET a 0');
   await rig.settle();
