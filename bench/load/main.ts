@@ -5,7 +5,7 @@
  *     npm run bench -- [--parts applications,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
  *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N]
  *                      [--warm SECONDS] [--kills N] [--quiet-minutes N] [--node-timeout MS] [--by-cores]
- *                      [--recordings DIR] [--checkout DIR [--give-up-us N]] [--rate N] [--gb N]
+ *                      [--recordings DIR] [--checkout DIR [--give-up-us N]] [--rate N] [--gb N] [--turns N]
  *
  * --queues-from names another folder with the packages bullmq and ioredis. --only runs the workloads whose names contain a text.
  * --quick does a fifth of the work, and --smoke only shows that the parts run. These three save nothing unless --out names a directory.
@@ -14,6 +14,8 @@
  * --checkout measures another built checkout and saves nothing; --give-up-us is how long its doors wait for a lock.
  * For `day`, --only names events, such as snapshot,burst, and --cores one or several sizes of Tessera (16,2 unless
  * given). --rate sets the exchanges a second, and --warm the seconds of load before an event that follows no restart.
+ * For `applications`, `mix` and `production`, --turns is the number of each server's turns of 50 ms. The last two take
+ * --warm and --shards too. For `counts`, --only names requests, and --rounds is the number of Tessera's starts.
  * For `size`, --gb is about the size of the data set (1 unless given).
  * --by-cores compares each part with one shard and with the defaults of 16 and 64 cores, in bench/results/by-cores.md.
  */
@@ -58,6 +60,8 @@ async function runHere(name: string): Promise<void> {
   const facts = [`Command: \`${commandOf(name)}\``, ...machineFacts()];
   const report = values['by-cores'] ? compareByCores(name, process.argv.slice(1)) : new Report(name);
   if (!values['by-cores']) await parts[name]!(report);
+  // A part that cannot run on this host has said why, and leaves the recorded results alone.
+  if (report.markdown === '') return;
   if (values.out !== undefined) {
     saveResult(values.out, report, facts);
   } else if (!values['no-save'] && !values.quick && !values.smoke && (values.only ?? values.checkout) === undefined) {

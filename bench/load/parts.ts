@@ -7,6 +7,7 @@ import type { Effort } from '../support/workloads.ts';
 import { measureCold } from './cold.ts';
 import { measureCompressedMemory, measureCompressionCost } from './compression.ts';
 import { measureCores } from './cores.ts';
+import { obstacleToCounting } from './counts/tracer.ts';
 import { measureFailover } from './failover.ts';
 import { measureForwarding } from './forwarding.ts';
 import { measureGroup } from './group.ts';
@@ -31,7 +32,7 @@ export const optionTable = {
   parts: text, cores: text, 'queues-from': text, 'no-save': flag, out: text, quick: flag, smoke: flag,
   only: text, rounds: text, warm: text, shards: text, keys: text, requests: text, vectors: text,
   kills: text, 'quiet-minutes': text, 'node-timeout': text, 'by-cores': flag, 'on-cores': text,
-  recordings: text, checkout: text, 'give-up-us': text, rate: text, gb: text,
+  recordings: text, checkout: text, 'give-up-us': text, rate: text, gb: text, turns: text,
 };
 
 type Values = ReturnType<typeof parseArgs<{ options: typeof optionTable }>>['values'];
@@ -47,6 +48,13 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
   const withRedis = (...ours: Contestant[]): Contestant[] => withPeers(...ours).filter(({ kind }) => kind !== 'valkey');
   const effort = (usualRounds: number): Effort => ({ rounds: rounds(usualRounds), hurry, only: values.only ?? '' });
   const subject = (usualShards?: number): Contestant => tessera(values.shards === undefined ? usualShards : Number(values.shards));
+  const turns = (usual: number): number => Number(values.turns ?? Math.ceil(usual / hurry));
+  const mix = (isProduction: boolean, usualWarmUpSeconds: number) => async (report: Report): Promise<void> => {
+    const { measureMix } = await import('./mix/measure.ts');
+    const contestants = (isProduction ? withRedis : withPeers)(tessera(Number(values.shards ?? 16), 1));
+    const warmUpSeconds = Number(values.warm ?? usualWarmUpSeconds / hurry);
+    await measureMix(contestants, { isProduction, hurry, turnCount: turns(100), warmUpSeconds }, report);
+  };
 
   return {
     applications: async (report) => {
@@ -55,9 +63,18 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
       const cores = Number(values.cores ?? 16);
       const contestants = withPeers(tessera(Number(values.shards ?? cores), 1), tesseraFor(cores));
       const warmUpSeconds = Number(values.warm ?? 7 / hurry);
-      await measureApplications(contestants, { ...effort(3), ...(isAlone && { rounds: 6 }), warmUpSeconds, queuesFrom: values['queues-from'] ?? '.' }, report);
+      const queuesFrom = values['queues-from'] ?? '.';
+      await measureApplications(contestants, { ...effort(3), turnCount: turns(60), warmUpSeconds, queuesFrom }, report);
     },
     ...(!values['by-cores'] && {
+      counts: async (report: Report) => {
+        const obstacle = obstacleToCounting();
+        if (obstacle !== undefined) return console.log(`Nothing was counted: ${obstacle}.`);
+        const { measureCounts } = await import('./counts/measure.ts');
+        return await measureCounts(withPeers(tesseraFor(16)), effort(3), report);
+      },
+      mix: mix(false, 20),
+      production: mix(true, 100),
       day: async (report: Report) => {
         const { measureDay } = await import('./day/measure.ts');
         const ours = (values.cores ?? '16,2').split(',').map((cores) => tesseraFor(Number(cores)));

@@ -13,6 +13,7 @@ export interface WorkedQueue {
 interface Client {
   add(name: string, data: object): Promise<unknown>;
   on(event: 'completed', listener: () => void): unknown;
+  removeAllListeners(event: 'completed'): unknown;
   waitUntilReady(): Promise<unknown>;
   close(): Promise<void>;
 }
@@ -35,6 +36,7 @@ export async function openQueue(folder: string, port: number): Promise<WorkedQue
       const completed = new Promise<void>((done) => worker.on('completed', () => { if (--missing === 0) done(); }));
       for (let left = count; left > 0; left -= addedAtOnce) await Promise.all(Array.from({ length: Math.min(left, addedAtOnce) }, () => adder.add('job', { left })));
       await completed;
+      worker.removeAllListeners('completed');
     },
     close: async () => { for (const client of [worker, adder]) await client.close(); },
   };

@@ -7,11 +7,13 @@ import type { Server } from '../../test/support/server.ts';
 import { connect, startProgram, startTessera } from '../../test/support/start-server.ts';
 import type { StartOptions } from '../../test/support/start-server.ts';
 
+type Environment = StartOptions['environment'];
+
 export interface Contestant {
   readonly kind: 'tessera' | 'redis' | 'valkey';
   /** For a peer this includes its version. */
   readonly name: string;
-  readonly start: (config?: StartOptions['config'], port?: number) => Promise<Server>;
+  readonly start: (config?: StartOptions['config'], port?: number, environment?: Environment) => Promise<Server>;
 }
 
 const logTailLength = 4000;
@@ -23,7 +25,10 @@ const onDemand = { 'io-threads-always-active': 'no' };
 /** Returns Tessera with the defaults of a host of so many cores. */
 export function tesseraFor(cores: number): Contestant {
   const { shards, 'io-threads': doors } = usualCounts(cores);
-  return { kind: 'tessera', name: `Tessera, ${cores} cores`, start: (config, port) => tessera(shards, doors).start({ ...onDemand, ...config }, port) };
+  return {
+    kind: 'tessera', name: `Tessera, ${cores} cores`,
+    start: (config, ...more) => tessera(shards, doors).start({ ...onDemand, ...config }, ...more),
+  };
 }
 
 /** Returns Tessera. What is undefined has its default, and doors that are named all run. */
@@ -31,7 +36,10 @@ export function tessera(shards: number | undefined, doors?: number): Contestant 
   const counts = [[shards, 'shard'], [doors, 'door']].flatMap(([count, unit]) => (count === undefined ? [] : `${count} ${unit}${count === 1 ? '' : 's'}`));
   return {
     kind: 'tessera', name: ['Tessera', ...counts].join(', '),
-    start: (config, port) => startTessera(startOptions({ 'io-threads': String(doors ?? usualDoors(thisHost())), ...(doors === undefined && onDemand), ...config }, port, shards)),
+    start: (config, port, environment) => {
+      const threads = { 'io-threads': String(doors ?? usualDoors(thisHost())), ...(doors === undefined && onDemand) };
+      return startTessera(startOptions({ ...threads, ...config }, port, shards, environment));
+    },
   };
 }
 
@@ -41,7 +49,9 @@ export function peers(kinds: readonly ('redis' | 'valkey')[] = ['redis', 'valkey
     const newest = newestOf(kind);
     if (newest === undefined) return [];
     const name = newest.name.replace(/^\S+/, kind === 'redis' ? 'Redis' : 'Valkey');
-    return [{ kind, name, start: (config, port) => startProgram(newest.command, startOptions(config, port, undefined)) }];
+    const start: Contestant['start'] = (config, port, environment) =>
+      startProgram(newest.command, startOptions(config, port, undefined, environment));
+    return [{ kind, name, start }];
   });
 }
 
@@ -95,10 +105,14 @@ export function machineFacts(): string[] {
   ];
 }
 
-function startOptions(config: StartOptions['config'], port: number | undefined, shards: number | undefined): StartOptions {
+function startOptions(
+  config: StartOptions['config'], port: number | undefined, shards: number | undefined, environment: Environment = {},
+): StartOptions {
   return {
     config: { save: '', appendonly: 'no', loglevel: 'notice', ...config },
     readyTimeoutMs,
+    environment,
+    asOperatorsDo: true,
     ...(port === undefined ? {} : { port }),
     ...(shards === undefined ? {} : { shards }),
   };

@@ -9,8 +9,8 @@ export type Cell = string | number;
 
 export class Report {
   readonly part: string;
-  /** SVG by file name. */
-  readonly charts = new Map<string, string>();
+  /** The charts and other files that go with it, by name. */
+  readonly files = new Map<string, string>();
   readonly figures = new Map<string, string>();
   readonly #parts: string[] = [];
 
@@ -46,8 +46,8 @@ export class Report {
   }
 
   picture(title: string, svg: string): void {
-    const file = `${this.part}${this.charts.size === 0 ? '' : `-${this.charts.size + 1}`}.svg`;
-    this.charts.set(file, svg);
+    const file = `${this.part}${this.files.size === 0 ? '' : `-${this.files.size + 1}`}.svg`;
+    this.files.set(file, svg);
     this.#parts.push(`![${title}](${file})\n`);
   }
 

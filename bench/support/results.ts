@@ -13,9 +13,9 @@ const quote = /\[[^\][]*\](\([./]*bench\/results\/([\w-]+)\.md "([^"]+)"\))/g;
 const chartPlace = /^<!-- chart: ([\w-]+) -->\n(?:!\[.*\n)?/gm;
 const tablePlace = /^<!-- table: ([\w-]+) -->\n(?:\|.*\n)*/gm;
 
-export function saveResult(dir: string, { part, markdown, charts, figures }: Report, facts: readonly string[]): void {
+export function saveResult(dir: string, { part, markdown, files, figures }: Report, facts: readonly string[]): void {
   mkdirSync(dir, { recursive: true });
-  for (const [file, svg] of charts) writeFileSync(join(dir, file), svg);
+  for (const [file, text] of files) writeFileSync(join(dir, file), text);
   const quotable = Array.from(figures, ([name, text]) => `${name} = ${text}\n`).join('');
   writeFileSync(join(dir, `${part}.md`), [
     `# Results: ${part}\n\n${facts.map((fact) => `- ${fact}\n`).join('')}`,

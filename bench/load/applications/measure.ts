@@ -6,15 +6,15 @@ import { until } from '../../../test/support/until.ts';
 import { openQueue } from '../../support/bullmq.ts';
 import { type Contestant, withClient, withServers } from '../../support/contestants.ts';
 import { info } from '../../support/info.ts';
-import { beginStep, countRequests, otherWork } from '../../support/meter.ts';
-import { mainThreadSeconds, wholeProcessSeconds } from '../../../src/benchmark/processor-time.ts';
+import { beginStep, otherWork } from '../../support/meter.ts';
 import type { Report } from '../../support/report.ts';
+import { type Half, inShortTurns, pinToCores, type Subject as TurnSubject } from '../../support/short-turns.ts';
 import { byTurns, median } from '../../../src/benchmark/statistics.ts';
 import { type Effort } from '../../support/workloads.ts';
 import { prepareExchanges } from '../../../src/benchmark/exchanges.ts';
 import { type Answered, Generator } from '../../../src/benchmark/generator.ts';
 import { type Command, furtherLoads, type Load, reseed, resetCommands, usualLoads } from '../../../src/benchmark/loads.ts';
-import { type FullRun, type LoadResult, referenceOf, reportApplications } from './tables.ts';
+import { type LoadResult, referenceOf, reportApplications } from './tables.ts';
 
 export interface ApplicationsEffort extends Effort {
   /** For how long each Tessera gets a load before it is measured, so that V8 has compiled its code. */
@@ -23,16 +23,17 @@ export interface ApplicationsEffort extends Effort {
   readonly queuesFrom: string;
 }
 
-/** A server with the clients of one load. */
-interface Subject {
-  readonly server: Server;
-  readonly clients: {
-    run(seconds: number, perSecond?: number): Answered | Promise<Answered>;
-    close(): unknown;
-  };
+/** Its rounds are those in which latency is measured. */
+interface TurnsEffort extends ApplicationsEffort {
+  readonly turnCount: number;
 }
 
-const [peerWarmUpSeconds, fullSeconds, pacedSeconds] = [0.3, 0.7, 0.5];
+/** A server with the clients of one load. */
+interface Subject extends TurnSubject {
+  readonly clients: TurnSubject['clients'] & { close(): unknown };
+}
+
+const [peerWarmUpSeconds, pacedSeconds] = [0.3, 0.5];
 /** Also divided by 5 or by 100, this is a multiple of the three steps of `jobs`. */
 const exchangeCount = 30_000;
 const fillDepth = 500;
@@ -40,7 +41,9 @@ const bullMq = { name: 'bullmq', summary: 'BullMQ itself, whose client bounds th
 /** Turns the seconds of a run into a number of jobs. */
 const jobsPerSecond = 3000;
 
-export async function measureApplications(contestants: readonly Contestant[], effort: ApplicationsEffort, report: Report): Promise<void> {
+export async function measureApplications(
+  contestants: readonly Contestant[], effort: TurnsEffort, report: Report,
+): Promise<void> {
   const loads = chosenLoads<Load | typeof bullMq>([...usualLoads, ...furtherLoads, bullMq], effort.only);
   const results: LoadResult[] = [];
   await withServers(contestants, {}, async (servers) => {
@@ -61,7 +64,7 @@ export async function measureApplications(contestants: readonly Contestant[], ef
       for (const { clients } of subjects) await clients.close();
     }
   });
-  report.section(`What applications send: ${effort.rounds} rounds after a warm-up of ${effort.warmUpSeconds} s`);
+  report.section(`What applications send: ${effort.turnCount} turns after a warm-up of ${effort.warmUpSeconds} s`);
   reportApplications(contestants, results, report);
 }
 
@@ -96,7 +99,7 @@ async function prepare(load: Load, servers: readonly Server[], ports: readonly n
   const commands = [...resetCommands, ...load.fill()];
   for (const server of servers) await send(server, commands);
   const exchanges = prepareExchanges(load, exchangeCount / hurry);
-  return servers.map((server, i) => ({ server, clients: new Generator(load, exchanges, ports[i]!) }));
+  return servers.map((server, i) => ({ servers: [server], clients: new Generator(load, exchanges, ports[i]!) }));
 }
 
 async function prepareQueues(servers: readonly Server[], { queuesFrom }: ApplicationsEffort): Promise<Subject[]> {
@@ -108,7 +111,7 @@ async function prepareQueues(servers: readonly Server[], { queuesFrom }: Applica
       await queue.doJobs(count);
       return { count, p50Ms: Number.NaN, p99Ms: Number.NaN };
     };
-    return { server, clients: { run, close: () => queue.close() } };
+    return { servers: [server], clients: { run, close: () => queue.close() } };
   }));
 }
 
@@ -122,30 +125,24 @@ export async function send(server: Server, commands: readonly Command[]): Promis
 }
 
 async function runFully(
-  name: string, contestants: readonly Contestant[], subjects: readonly Subject[], effort: ApplicationsEffort,
-): Promise<FullRun[][]> {
-  const { rounds, hurry, warmUpSeconds } = effort;
+  name: string, contestants: readonly Contestant[], subjects: readonly Subject[], effort: TurnsEffort,
+): Promise<Half[][]> {
+  const { turnCount, hurry, warmUpSeconds } = effort;
+  using _ = pinToCores(subjects.map(({ servers }) => servers));
   beginStep();
   for (const [i, { clients }] of subjects.entries()) {
     await clients.run(contestants[i]!.kind === 'tessera' ? warmUpSeconds : peerWarmUpSeconds / hurry);
   }
   beginStep(name);
-  const runs = await byTurns(subjects, rounds, (subject) => runOnce(subject, fullSeconds / hurry));
+  const runs = await inShortTurns(subjects, turnCount);
   beginStep(otherWork);
   return runs;
 }
 
-async function runOnce({ server: { pid }, clients }: Subject, seconds: number): Promise<FullRun> {
-  const times = (): number[] => [performance.now() / 1000, wholeProcessSeconds(pid), mainThreadSeconds(pid), mainThreadSeconds(process.pid)];
-  const before = times();
-  const { count } = await clients.run(seconds);
-  countRequests(count);
-  const [elapsed, whole, main, own] = times().map((time, i) => time - before[i]!);
-  return { count, perSecond: count / elapsed!, cpuUs: (whole! * 1e6) / count, mainUs: (main! * 1e6) / count, loadBusy: own! / elapsed! };
-}
-
 /** Runs the Tesseras and the reference, which follows them, at a third of the reference's rate. */
-async function runPaced(contestants: readonly Contestant[], subjects: readonly Subject[], runs: FullRun[][], effort: Effort): Promise<Answered[][]> {
+async function runPaced(
+  contestants: readonly Contestant[], subjects: readonly Subject[], runs: Half[][], effort: Effort,
+): Promise<Answered[][]> {
   const reference = referenceOf(contestants);
   if (reference < 0) return [];
   const third = median(runs[reference]!.map(({ perSecond }) => perSecond)) / 3;

@@ -2,21 +2,16 @@
 import type { Contestant } from '../../support/contestants.ts';
 import { grouped, percent, type Report, round, spread } from '../../support/report.ts';
 import { median, medianRatio } from '../../../src/benchmark/statistics.ts';
-import { cpuRatio, type Run } from '../../support/workloads.ts';
+import type { Half } from '../../support/short-turns.ts';
+import { cpuRatio } from '../../support/workloads.ts';
 import type { Answered } from '../../../src/benchmark/generator.ts';
 import { usualLoads } from '../../../src/benchmark/loads.ts';
 
-/** A run as fast as the server answers. Its times are for one exchange. */
-export interface FullRun extends Run {
-  /** The CPU time of the main thread. */
-  readonly mainUs: number;
-}
-
-/** The runs of a load, by contestant and round. */
+/** The runs of a load by contestant: the halves of its short turns, and the rounds at a fixed rate. */
 export interface LoadResult {
   readonly name: string;
   readonly summary: string;
-  readonly runs: readonly (readonly FullRun[])[];
+  readonly runs: readonly (readonly Half[])[];
   readonly paced: readonly (readonly Answered[])[];
 }
 

@@ -110,6 +110,14 @@ export const handover: DayEvent = {
   },
 };
 
+export const production: DayEvent = {
+  name: 'production',
+  summary: 'a group of three with TLS, an AOF and a restricted user; Redis has `WAIT 2`',
+  seconds: 5,
+};
+
+export const withoutWait: DayEvent = { name: 'without-wait', summary: 'that Redis without WAIT', seconds: 5 };
+
 /** Sends commands, each a line, over one connection. Throws at an error reply. */
 export function say(server: Server, lines: readonly string[], pauseMs = 0): Promise<void> {
   return withClient(server, (client) => sayTo(client, lines, pauseMs));

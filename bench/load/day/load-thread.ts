@@ -9,6 +9,7 @@ export interface LoadTask {
 }
 
 export interface PlayTask extends LoadTask {
+  readonly overTls: boolean;
   /** The words that both threads share. */
   readonly control: Int32Array;
   /** Takes for each exchange when it was due, in milliseconds since `originMs`, and its latency. */
@@ -42,8 +43,8 @@ export function highestRates({ shared, port, seconds }: LoadTask & { readonly se
 }
 
 /** Sends until the rate is 0. Returns the number of exchanges. */
-export function play({ shared, port, nextPort, control, answers, originMs }: PlayTask): number {
-  const generator = new Generator({ clientCount, nextPort }, openExchanges(shared), port);
+export function play({ shared, port, nextPort, overTls, control, answers, originMs }: PlayTask): number {
+  const generator = new Generator({ clientCount, nextPort, overTls }, openExchanges(shared), port);
   const shiftMs = performance.timeOrigin - originMs;
   let count = 0;
   Atomics.store(control, Word.isConnected, 1);

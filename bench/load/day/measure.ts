@@ -6,9 +6,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { Piscina } from 'piscina';
-import { Random } from '../../../src/base/random.ts';
-import { prepareExchanges, type SharedExchanges, shareExchanges } from '../../../src/benchmark/exchanges.ts';
-import { type Command, reseed, usualLoads } from '../../../src/benchmark/loads.ts';
+import { type SharedExchanges, shareExchanges } from '../../../src/benchmark/exchanges.ts';
+import type { Command } from '../../../src/benchmark/loads.ts';
 import { wholeProcessSeconds } from '../../../src/benchmark/processor-time.ts';
 import { byTurns, median } from '../../../src/benchmark/statistics.ts';
 import { until } from '../../../test/support/until.ts';
@@ -16,9 +15,11 @@ import { type Contestant, withServer } from '../../support/contestants.ts';
 import type { Report } from '../../support/report.ts';
 import type { Effort } from '../../support/workloads.ts';
 import { send } from '../applications/measure.ts';
+import { allLoads, mixOf } from '../mix/load.ts';
+import { tlsPortOf } from '../mix/production.ts';
 import type { DayEvent, Stage } from './events.ts';
 import { type PlayTask, Word } from './load-thread.ts';
-import { allLoads, type Scene, scenes, starterOf } from './scenes.ts';
+import { type Scene, scenes, starterOf } from './scenes.ts';
 import { lateMs, type Outcome, outcomeOf, reportDay } from './tables.ts';
 
 export interface DayEffort extends Effort {
@@ -39,7 +40,6 @@ interface Day extends DayEffort {
   readonly dump: string;
 }
 
-const exchangeCount = 60_000;
 /** Only the memory that is used counts. */
 const answersMax = 2 ** 25;
 /** What a job leaves behind is a part of its event, and so is the time that a server needs to catch up. */
@@ -50,11 +50,11 @@ export async function measureDay(contestants: readonly Contestant[], effort: Day
   // V8 would collect this thread's large heap on all cores once it is idle, which is in the middle of some event.
   setFlagsFromString('--memory-reducer-gc-count=0');
   const chosen = chosenScenes(effort.only);
-  const mixOf = mixesOf(effort.hurry);
+  const sharedMixOf = mixesOf(effort.hurry);
   const thread = new Piscina({ filename: join(import.meta.dirname, 'load-thread.ts'), minThreads: 1, maxThreads: 1 });
   try {
     const [dump, highest] = await withServer(contestants.at(-1)!, async (server) => {
-      const { fill, shared } = mixOf(allLoads);
+      const { fill, shared } = sharedMixOf(allLoads);
       await send(server, [...fill, ['SAVE']]);
       const task = { shared, port: server.address.port, seconds: 0.6 / effort.hurry };
       const rates = (await thread.run(task, { name: 'highestRates' })) as number[];
@@ -64,7 +64,8 @@ export async function measureDay(contestants: readonly Contestant[], effort: Day
     const outcomes = await byTurns(contestants, effort.rounds, async (contestant) => {
       const own: Outcome[] = [];
       for (const scene of chosen.filter(({ isFor }) => isFor?.(contestant) !== false)) {
-        own.push(...(await playScene(scene, contestant, mixOf(scene.loads), day)));
+        const mix = sharedMixOf(scene.loads, scene.peersWait === true && contestant.kind !== 'tessera');
+        own.push(...(await playScene(scene, contestant, mix, day)));
       }
       return own;
     });
@@ -91,32 +92,34 @@ export function chosenScenes(only: string): Scene[] {
 }
 
 /** Returns a function that makes the mix of some loads, once. */
-function mixesOf(hurry: number): (names: readonly string[]) => Mix {
-  const mixes = new Map<readonly string[], Mix>();
-  return (names) => {
-    if (mixes.has(names)) return mixes.get(names)!;
-    reseed();
-    const loads = usualLoads.filter(({ name }) => names.includes(name));
-    const random = new Random(1);
-    const mixed = { ...loads[0]!, exchange: (index: number) => loads[random.below(loads.length)]!.exchange(index) };
-    // A short run has fewer keys, but all streams, leaderboards and scripts.
-    const fill = loads.flatMap((load) => load.fill().filter((_, i) => i < 10 || i % hurry === 0));
-    mixes.set(names, { fill, shared: shareExchanges(prepareExchanges(mixed, exchangeCount / hurry)) });
-    return mixes.get(names)!;
+function mixesOf(hurry: number): (names: readonly string[], waits?: boolean) => Mix {
+  const mixes = new Map<string, Mix>();
+  return (names, waits = false) => {
+    const key = [...names, waits].join();
+    if (mixes.has(key)) return mixes.get(key)!;
+    const { fill, exchanges } = mixOf({ hurry, names, waits });
+    mixes.set(key, { fill, shared: shareExchanges(exchanges) });
+    return mixes.get(key)!;
   };
 }
 
 async function playScene(scene: Scene, contestant: Contestant, { fill, shared }: Mix, day: Day): Promise<Outcome[]> {
   await using endings = new AsyncDisposableStack();
   const defer = (close: () => unknown): void => endings.defer(async () => void (await close()));
-  const servers = await scene.open({ start: starterOf(contestant, defer), dump: day.dump, fill });
+  const servers = await scene.open({
+    kind: contestant.kind,
+    start: starterOf(contestant, defer),
+    dump: day.dump,
+    fill,
+  });
   const control = new Int32Array(new SharedArrayBuffer(4 * Object.keys(Word).length));
   const setLoad = (load: number): void =>
     void Atomics.store(control, Word.rate, Math.ceil(day.perSecond * scene.load * load));
   const task: PlayTask = {
     shared,
     control,
-    port: servers[0]!.address.port,
+    port: scene.overTls ? await tlsPortOf(servers[0]!) : servers[0]!.address.port,
+    overTls: scene.overTls === true,
     nextPort: scene.clientsMove && servers[1]!.address.port,
     answers: new Float32Array(new SharedArrayBuffer(answersMax * 8)),
     originMs: performance.timeOrigin + performance.now(),

@@ -1,4 +1,4 @@
-/** The servers that the events of `day` need: one alone, one with a replica, a cluster and a group. */
+/** The servers that the events of `day` need: one alone, one with a replica, a cluster and two kinds of group. */
 import { copyFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Command } from '../../../src/benchmark/loads.ts';
@@ -9,9 +9,23 @@ import { makeTempDir, removeTempDir } from '../../../test/support/temp-dir.ts';
 import { type Contestant, withClient } from '../../support/contestants.ts';
 import { info } from '../../support/info.ts';
 import { send } from '../applications/measure.ts';
-import { awaitInfo, type DayEvent, handover, loneEvents, migration, poll, promotion, say } from './events.ts';
+import { allLoads } from '../mix/load.ts';
+import { openProduction } from '../mix/production.ts';
+import {
+  awaitInfo,
+  type DayEvent,
+  handover,
+  loneEvents,
+  migration,
+  poll,
+  production,
+  promotion,
+  say,
+  withoutWait,
+} from './events.ts';
 
 export interface Setup {
+  readonly kind: Contestant['kind'];
   /** Starts a server, from the dump if one is named. */
   readonly start: (config?: StartOptions['config'], from?: { dump?: string; port?: number }) => Promise<Server>;
   /** The data of all loads, as a file and as the commands of the scene's loads. */
@@ -26,12 +40,15 @@ export interface Scene {
   readonly load: number;
   /** Whether the clients may go to the second server. */
   readonly clientsMove?: true;
+  readonly overTls?: true;
+  /** Whether a peer's clients wait for two replicas after each write. */
+  readonly peersWait?: true;
   readonly isFor?: (contestant: Contestant) => boolean;
   /** Resolves with servers that are ready for the load. */
   readonly open: (setup: Setup) => Promise<Server[]>;
 }
 
-export const allLoads = ['cache', 'fragments', 'sessions', 'limiter', 'ranking', 'events'];
+const inProduction = { loads: allLoads, load: 0.25, overTls: true, open: openFilledProduction } as const;
 
 export const scenes: readonly Scene[] = [
   { events: loneEvents, loads: allLoads, load: 1, open: async (setup) => [await restart(setup)] },
@@ -47,6 +64,8 @@ export const scenes: readonly Scene[] = [
     open: openCluster,
   },
   { events: [handover], loads: allLoads, load: 0.25, isFor: ({ kind }) => kind === 'tessera', open: openGroup },
+  { ...inProduction, events: [production], peersWait: true },
+  { ...inProduction, events: [withoutWait], isFor: ({ kind }) => kind !== 'tessera' },
 ];
 
 /** Returns `Setup.start` for a contestant. `defer` is told how to end each server. */
@@ -100,6 +119,12 @@ async function openCluster({ start, fill }: Setup): Promise<Server[]> {
   }
   await send(nodes[0]!, fill);
   return nodes;
+}
+
+async function openFilledProduction({ kind, start, fill }: Setup): Promise<Server[]> {
+  const servers = await openProduction(kind, start);
+  await send(servers[0]!, fill);
+  return servers;
 }
 
 /** Two copies and a witness. */
