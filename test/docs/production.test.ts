@@ -42,7 +42,8 @@ test.runIf(hasTlsTools && has('curl'))(
 async function startMembers(reader: Reader, disk: string): Promise<void> {
   const command = /^ExecStart=\/usr\/local\/bin\/(.*)/m.exec(deployed('systemd/tessera.service'))![1];
   for (const host of hosts) {
-    await reader.run(`mkdir -p /var/lib/tessera /var/${disk}/${host}; ${command} --dir /var/${disk}/${host}`, host);
+    const dir = `/var/${disk}/${host}`;
+    await reader.run(`mkdir -p /var/lib/tessera ${dir}; ${command} --dir ${dir} --group-timeout 3600000`, host);
   }
 }
 
@@ -68,7 +69,8 @@ async function scrape(reader: Reader): Promise<void> {
     `cd files; curl --silent --show-error --fail --fail-early ${login} ${urls.join(' ')}`,
   );
   const alerts = deployed('monitoring/alerts.yml');
-  const needed = alerts.match(/\b(redis|tessera)_\w+/g)!.filter((name) => !/cluster|cold_keys/.test(name));
+  // A healthy node has no series of health_problem.
+  const needed = alerts.match(/\b(redis|tessera)_\w+/g)!.filter((name) => !/cluster|cold_keys|_problem/.test(name));
   expect(needed.filter((name) => !metrics.includes(`\n${name}`))).toEqual([]);
   if (!has('promtool')) return;
   reader.write('/etc/tessera/prometheus.yml', text);
