@@ -1,8 +1,8 @@
 /**
  * Who writes the logs' files. Mostly the threads that execute do, each at the end of a batch, so that no reply has to
  * wait for another thread. The log thread takes all files over where there is more to do than to write: under `always`,
- * while a log goes on in another file, while the disk fails or is slow, and during a sync, for which the system may have a write wait.
- * It lends them again once they hold all that is published.
+ * while a log goes on in another file, while the disk fails or is slow, and during a sync, for which the system may
+ * have a write wait. It lends them again once they hold all that is published.
  * All files change hands at once.
  *
  * Writers are counted on several cache lines, by the descriptors of their files, so that shards do not write to the same one.

@@ -105,7 +105,7 @@ export class Member {
     return this.voters().length >= majorityOf(this.members);
   }
 
-  /** Whether it has no vote to give now, since it saves its state, or has voted for another that is still a candidate. */
+  /** Whether it has no vote to give now: it saves its state, or has voted for another that is still a candidate. */
   get isEngaged(): boolean {
     const chosen = this.statusOf(this.kept?.votedFor ?? '');
     const isStanding = chosen?.role === 'candidate' && chosen.kept?.epoch === this.kept!.epoch;

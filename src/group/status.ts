@@ -92,7 +92,10 @@ export interface Holdings {
   readonly inherited?: Settings | undefined;
   /** On the primary, the bytes that each replica has not acknowledged. */
   readonly lags: Readonly<Record<string, number>>;
-  /** The time of a sync if its disk is slow, and on the primary that of each member that answers slowly. Earlier releases tell neither. */
+  /**
+   * The time of a sync if its disk is slow, and on the primary that of each member that answers slowly. Earlier
+   * releases tell neither.
+   */
   readonly slowDiskMs?: number | undefined;
   readonly slowLinksMs?: Readonly<Record<string, number>> | undefined;
 }

@@ -6,7 +6,7 @@ import { timeText } from './wording.ts';
 const memberCountMin = 3;
 
 export function groupProblems(group: GroupState): Problem[] {
-  const ofMembers = group.members.flatMap((member) => [memberProblem(member, group), slowLink(member), slowDisk(member)]);
+  const ofMembers = group.members.flatMap((one) => [memberProblem(one, group), slowLink(one), slowDisk(one)]);
   return [primaryProblem(group), sizeProblem(group), ...ofMembers].filter((found) => found !== false);
 }
 
@@ -50,7 +50,8 @@ function slowLink({ address, role, condition, slowLinkMs }: GroupMember): Proble
 function slowDisk({ address, role, canVote, canWrite, slowDiskMs }: GroupMember): Problem | false {
   if (slowDiskMs === undefined || !canVote || !canWrite) return false;
   const summary = `the disk of the ${role} ${address} is slow: a sync takes ${timeText(slowDiskMs * 1000)}`;
-  const detail = 'An election that needs this member waits for four of its syncs. Find what else uses the disk, or use a faster one.';
+  const detail = 'An election that needs this member waits for four of its syncs. ' +
+    'Find what else uses the disk, or use a faster one.';
   return { ...problem('slow-member-disk', 'slow', summary, detail), nodeId: address };
 }
 

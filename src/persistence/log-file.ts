@@ -121,7 +121,7 @@ export class LogFile {
     this.#isCutShort = this.#hasWriteFailed = false;
   }
 
-  /** Does as `write` does, in the background where nothing but a write is due. Only if it begins one, `onEnd` is called. */
+  /** Does as `write` does, in the background where nothing but a write is due. Only then `onEnd` is called. */
   beginWrite(retain: boolean, onEnd: () => void): void {
     const { log } = this;
     const target = log.written;

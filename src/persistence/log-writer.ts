@@ -151,7 +151,8 @@ export class LogWriter {
   #write(retain: boolean, mayBegin = true): number {
     const { logs, onProgress } = this.#parts;
     const before = logs.map((log) => log.consumed);
-    const errno = this.#each((file) => (mayBegin && this.#isSlow ? this.#beginWrite(file, retain) : this.#writeTimed(file, retain)));
+    const isSlow = mayBegin && this.#isSlow;
+    const errno = this.#each((file) => (isSlow ? this.#beginWrite(file, retain) : this.#writeTimed(file, retain)));
     if (logs.some((log, shard) => log.consumed !== before[shard])) onProgress();
     return errno;
   }

@@ -1,6 +1,6 @@
 /**
  * The pieces of a migration that are not answered yet. Those of the last round trip are only travelling: under steady
- * writes no wait gets rid of them, however fast the link is, and they add one round trip to a pause, however many they are.
+ * writes no wait gets rid of them, and they add one round trip to a pause, however many they are.
  */
 export class Flight {
   /** When each was sent, and the bytes that had been sent before it. */

@@ -5,7 +5,7 @@
 import { receiverJudgedBytes, snapshotPausingBytes } from '../../base/capacities.ts';
 import type { Clock } from '../../base/clock.ts';
 
-/** A receiver is slow if it holds the snapshot up for longer within `receiverJudgedBytes`. Compressing them would take about that time. */
+/** A slow receiver holds the snapshot up for longer within `receiverJudgedBytes` than it takes to compress them. */
 const heldMsMax = 150;
 
 export class ReceiverPace {

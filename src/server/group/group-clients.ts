@@ -81,6 +81,7 @@ export class GroupClients implements Handover {
     this.#endScouted?.();
     this.#changeCount++;
     this.#handover?.cancel();
+    this.#group.calls.closePrepared();
     this.#handover = undefined;
     this.#tell({ kind: 'failing', error: memberStops });
   }
@@ -90,6 +91,7 @@ export class GroupClients implements Handover {
     const { epoch } = this.#group.view();
     this.#beginHandover(epoch);
     await this.#group.calls.askOthers(['GROUP', 'HANDOVER', 'BEGIN', String(epoch)], this.#stepMs());
+    if (this.#handover !== undefined) this.#group.calls.prepare();
   }
 
   async noteStreamEnds(): Promise<void> {
@@ -112,6 +114,8 @@ export class GroupClients implements Handover {
     const { state, epoch: own } = this.#group.view();
     if (state !== 'following' || own !== epoch) return;
     this.#beginHandover(epoch);
+    // Writes will wait for the calls that load scripts and end the handover.
+    this.#group.calls.prepare();
     await this.#until(() => !this.#host.doors.each('isForwarding').includes(true));
   }
 
@@ -139,6 +143,7 @@ export class GroupClients implements Handover {
     const handover = this.#handover;
     if (handover === undefined) return;
     handover.cancel();
+    this.#group.calls.closePrepared();
     this.#handover = undefined;
     this.#streamEnds = new Map();
     this.#tell(this.#route!.standing);

@@ -16,6 +16,7 @@ export class MemberCalls {
   readonly me: string;
   readonly #host: Surroundings;
   readonly #member: Member;
+  readonly #prepared = new Map<string, Link>();
 
   constructor(host: Surroundings, me: string, member: Member) {
     this.#host = host;
@@ -49,28 +50,47 @@ export class MemberCalls {
   }
 
   async callAll(name: string, commands: readonly Words[], timeoutMs: number): Promise<Buffer[] | Loss> {
-    const { values } = this.#host.config;
-    const login = this.loginAt(name);
-    const link = new Link({
-      soon: setImmediate, onClose() {}, uptimeMs: () => this.#host.clock.uptimeMs(),
-      connect: ({ host, port }, onConnected) => connectToNode({ ...values, 'tls-cluster': values['tls-replication'] }, host, port, onConnected),
-    }, { ...addressOf(name), address: name, isUp: true }, 0);
+    const prepared = this.#prepared.get(name);
+    this.#prepared.delete(name);
+    const link = prepared?.isOpen === true ? prepared : this.#open(name);
     // The time counts from the last progress, since a call takes three round trips.
     const look = (): void => {
       if (link.silentMs >= timeoutMs) link.close();
       else cancel = after(timeoutMs - link.silentMs, look);
     };
     let cancel = after(timeoutMs, look);
+    const result = await link.call(Buffer.concat(commands.map(encodeWords)), commands.length);
+    cancel();
+    link.close();
+    return result;
+  }
+
+  /** Connects to the members that answer, so that the next call to each takes one round trip. */
+  prepare(): void {
+    this.closePrepared();
+    const names = this.#member.members.filter((name) => this.#member.statusOf(name) !== undefined);
+    for (const name of names) this.#prepared.set(name, this.#open(name));
+  }
+
+  closePrepared(): void {
+    for (const link of this.#prepared.values()) link.close();
+    this.#prepared.clear();
+  }
+
+  #open(name: string): Link {
+    const { values } = this.#host.config;
+    const login = this.loginAt(name);
+    const link = new Link({
+      soon: setImmediate, onClose() {}, uptimeMs: () => this.#host.clock.uptimeMs(),
+      connect: ({ host, port }, onConnected) => connectToNode({ ...values, 'tls-cluster': values['tls-replication'] }, host, port, onConnected),
+    }, { ...addressOf(name), address: name, isUp: true }, 0);
     const isMeant = (reply: Buffer): boolean => {
       const status = parseStatus(contentOf(reply).toString('latin1'));
       return status?.name === name && this.#member.belongs(status);
     };
     const logins = login.length > 0 ? [{ words: login, tolerates: noPassword }] : [];
     link.open([...logins, { words: ['GROUP', 'TELL'], isMeant }]);
-    const result = await link.call(Buffer.concat(commands.map(encodeWords)), commands.length);
-    cancel();
-    link.close();
-    return result;
+    return link;
   }
 }
 

@@ -147,9 +147,10 @@ export class Follower {
   everySecond(nowMs: number): void {
     const connection = this.#connection;
     if (connection === undefined) return;
-    if (this.state === 'connected') this.#acknowledge(connection);
     // The primary counts silence from its last write of a data set on, whose rest may still be on a slow link.
-    else if (this.isTakingOver || (this.payload !== undefined && nowMs - connection.heardMs < 1000)) connection.sendEmptyLine();
+    const isReceiving = this.payload !== undefined && nowMs - connection.heardMs < 1000;
+    if (this.state === 'connected') this.#acknowledge(connection);
+    else if (this.isTakingOver || isReceiving) connection.sendEmptyLine();
     const timeoutMs = this.#parts.host.config.values['repl-timeout'] * 1000;
     if (this.isTakingOver) this.#occupiedMs = nowMs;
     const silentMs = nowMs - Math.max(connection.heardMs, this.#occupiedMs);
@@ -239,7 +240,8 @@ export class Follower {
     const psync = ['PSYNC', ...from, ...(this.#asksToLead === undefined ? [] : ['FAILOVER'])];
     // Redis refuses PSYNC behind other commands, and a stranger would begin a snapshot. A group's primary has just told
     // who it is, and its clients wait.
-    const isAtOnce = group !== undefined && sync !== undefined && this.attempts.current === 1 && aside.state !== 'failed';
+    const isAtOnce = group !== undefined && sync !== undefined &&
+      this.attempts.current === 1 && aside.state !== 'failed';
     await askAll(connection, questions, isAtOnce ? psync : undefined);
     const loss = info === undefined ? undefined : this.#findLoss(info);
     // A lineage tells the risk before PSYNC, which spares the primary a snapshot as long as the data cannot be saved.

@@ -33,7 +33,7 @@ export class Replica {
   knowsLineage = false;
   /** The id of its copy of the data; '' until it has answered a note (sync-primary.ts). */
   copyId = '';
-  /** The uptime at which the last note was sent that it has answered, and whether its last answer has called its disk slow. */
+  /** The uptime at which the last note was sent that it has answered, and whether that answer called its disk slow. */
   leasedAtMs = -Infinity;
   hasSlowDisk = false;
   readonly answerTime = new AnswerTime();

@@ -53,8 +53,8 @@ export class RoundKeeper {
   }
 
   /**
-   * Releases the rounds that need the stream up to `commitOffset` at most, and were closed before `leaseUntilMs`. Nobody
-   * else had been elected when their commands were executed, so it does not matter whether the lease has ended since.
+   * Releases the rounds that need the stream up to `commitOffset` at most, and were closed before `leaseUntilMs`.
+   * Nobody else had been elected when their commands were executed, so the lease may have ended since.
    */
   release(commitOffset: number, leaseUntilMs = Infinity): void {
     const closed = this.#closed;

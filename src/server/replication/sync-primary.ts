@@ -198,7 +198,8 @@ export class SyncPrimary {
   #mayJoin(replica: Replica): boolean {
     const { noteMs, isFalling } = replica.answerTime;
     const hasCaughtUp = noteMs < this.#term.timeoutMs * (isFalling ? slowShare : 1);
-    return replica.isSyncEligible && hasCaughtUp && this.#laggards.admits(replica.syncName, this.#delayMs(replica), this.#field());
+    if (!replica.isSyncEligible || !hasCaughtUp) return false;
+    return this.#laggards.admits(replica.syncName, this.#delayMs(replica), this.#field());
   }
 
   /** The time since its last answer counts too, so that a replica which has died is not taken for a quick one. */
@@ -219,8 +220,8 @@ export class SyncPrimary {
     const field = this.#field();
     // Bug switch slow-replica-sets-the-pace: skip.
     for (const name of this.#laggards.tick(field)) {
-      const delayMs = Math.round(field.delaysMs.get(name)!);
-      this.#host.logger.warning(`The replica ${name} takes ${delayMs} ms to answer, so writes go on with the quicker ones`);
+      const ms = Math.round(field.delaysMs.get(name)!);
+      this.#host.logger.warning(`The replica ${name} takes ${ms} ms to answer, so writes go on with the quicker ones`);
       this.#inSync.giveUp(name);
     }
   }

@@ -21,7 +21,7 @@ export interface JobHost {
    * not in time. While the source's writes are paused, one that is not connected is not waited for.
    */
   replicate(areWritesPaused: boolean): Promise<void>;
-  /** Resolves when those of them that follow the stream lack at most `lackedBytes` of it. Rejects as `replicate` does. */
+  /** Resolves when those that follow the stream lack at most `lackedBytes` of it. Rejects as `replicate` does. */
   keepPace(lackedBytes: number): Promise<void>;
   /**
    * Deletes the keys of slots that are not this node's, and syncs that. A replica's keys go when its primary deletes them. Resolves with false

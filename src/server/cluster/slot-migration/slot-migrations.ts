@@ -304,7 +304,8 @@ export class SlotMigrations implements JobHost {
     const offset = await new Promise<number>((resolve) => replication.findEnd(resolve)) - lackedBytes;
     const endMs = this.now() + this.replicaWaitMs;
     // Replicas that are absent or in a full sync are left to `replicate`.
-    const isAnyBehind = (): boolean => replication.replicaLinks().some((link) => link.offset >= 0 && link.offset < offset);
+    const isAnyBehind = (): boolean =>
+      replication.replicaLinks().some((link) => link.offset >= 0 && link.offset < offset);
     const findSlow = (): LaggingReplica | undefined => (isAnyBehind() ? this.#laggingReplica(offset) : undefined);
     await awaitReplicas(replication, () => findSlow()?.isConnected !== true || this.#isStopped || this.now() >= endMs);
     const slow = findSlow();
