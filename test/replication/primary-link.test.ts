@@ -39,14 +39,15 @@ async function whenUp(attempts: string): Promise<Map<string, string>> {
   }, waitMs);
 }
 
+const isLongDown = async () => Number((await figures()).get('master_link_down_since_seconds')) >= 1;
+
 it('counts attempts to connect, and the time for which the link was up and down', async () => {
   const first = await whenUp('1');
   expect([first.get('master_current_sync_attempts'), first.get('total_disconnect_time_sec')]).toEqual(['1', '0']);
   await until('the link is up for a second', async () => Number((await figures()).get('master_link_up_since_seconds')) >= 1, waitMs);
   process.kill(primary.pid, 'SIGSTOP');
   expect(await client.call('CLIENT', 'KILL', 'TYPE', 'master')).toBe(1);
-  await until('the link is down for a second', async () => Number((await figures()).get('master_link_down_since_seconds')) >= 1, waitMs)
-    .finally(() => process.kill(primary.pid, 'SIGCONT'));
+  await until('the link is down for a second', isLongDown, waitMs).finally(() => process.kill(primary.pid, 'SIGCONT'));
   const second = await whenUp('2');
   expect(second.get('master_current_sync_attempts')).toBe('1');
   expect(Number(second.get('total_disconnect_time_sec'))).toBeGreaterThanOrEqual(1);

@@ -5,6 +5,7 @@
 import { fail } from '../violation.ts';
 import { Client } from './client.ts';
 import type { Scene } from './faults.ts';
+import { viewOf } from './group.ts';
 import { describe, type Operation } from './history.ts';
 import type { Node } from './node.ts';
 import { padded, unchecked } from './requests.ts';
@@ -53,6 +54,8 @@ function* configure(world: World, node: Node, maxmemory: string | number, policy
   yield* world.until('answered', function* () {
     if (node.isRemoved) return undefined;
     const reply = yield* node.ask(['CONFIG', 'SET', 'maxmemory', maxmemory, 'maxmemory-policy', policy]);
+    // The group may be waiting for its operator.
+    if (reply !== 'OK' && world.plan.topology === 'group') yield* viewOf(world, node);
     return reply === 'OK' ? undefined : `${node.name} answers CONFIG SET maxmemory with ${JSON.stringify(reply)}`;
   });
 }

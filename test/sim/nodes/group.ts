@@ -84,7 +84,7 @@ export function* askPrimary(world: World, commandsFor: (primary: Node) => Words[
 }
 
 /** Also gives up lost writes where the group asks an operator to. It may ask only after a node has really lost some. */
-function* viewOf(world: World, node: Node): Task<GroupView | undefined> {
+export function* viewOf(world: World, node: Node): Task<GroupView | undefined> {
   const reply = yield* node.ask(['GROUP', 'STATUS']);
   const view = typeof reply === 'string' ? JSON.parse(reply) as GroupView : undefined;
   if (view?.trouble.includes('GROUP FAILOVER FORCE') === true && world.risks.length > 0) {

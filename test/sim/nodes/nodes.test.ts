@@ -127,7 +127,8 @@ test.runIf(isLong)('a planted bug is found', patience, async () => {
 });
 
 test.runIf(isLong).each([
-  'candidate-outruns-slow-disks', 'only-leases-count-as-life', 'slow-replica-sets-the-pace', 'migration-window-suits-no-distance',
+  'candidate-outruns-slow-disks', 'only-leases-count-as-life', 'slow-replica-sets-the-pace',
+  'migration-window-suits-no-distance',
 ])('the planted bug %s is found', patience, async (bug) => {
   const { output } = await simulate('--bug', bug, '--runs', '20', '--with', 'small');
   expect(output).toMatch(/^verdict: found after .*: progress: /m);

@@ -66,7 +66,11 @@ export const plantedBugs: Record<string, PlantedBug> = {
   // Slow links and disks.
   'candidate-outruns-slow-disks': { topology: 'group', faults: ['election on slow disks'] },
   'only-leases-count-as-life': { topology: 'group', faults: ['burst over slow links'] },
-  'slow-replica-sets-the-pace': { topology: 'group', faults: ['one distant replica'] },
+  'slow-replica-sets-the-pace': {
+    topology: 'group',
+    faults: ['one distant replica'],
+    needs: (plan) => plan.nodeCount - plan.witnessCount > 2,
+  },
   'migration-window-suits-no-distance': {
     topology: 'cluster',
     faults: ['distant migration'],

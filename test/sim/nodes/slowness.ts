@@ -1,11 +1,13 @@
 /**
  * Links and disks that are merely slow. Each fault draws a steady delay and a bandwidth for each link, and a time of
- * syncs for each disk. All but the first two then do some work, which has to end within a bound that follows from these figures.
+ * syncs for each disk. All but the first two then do some work, which has to end within a bound that
+ * follows from these figures.
  */
 import type { GroupView } from '../../../src/commands/call/group.ts';
 import { ReplyError } from '../../support/resp-reply.ts';
 import { fail } from '../violation.ts';
 import { Connection } from './connection.ts';
+import { measureDistances } from './distances.ts';
 import type { Fault, Scene } from './faults.ts';
 import type { Node } from './node.ts';
 import { ownerOf, slotOf } from './operator.ts';
@@ -37,6 +39,7 @@ export const slowFaults: readonly Fault[] = [
   { name: 'distant handover', ...alone, topologies: ['group'], play: quietly(handOver) },
   { name: 'distant migration', ...alone, topologies: clusters, play: quietly(migrate) },
   { name: 'full sync over a slow link', ...alone, topologies: ['pair'], play: quietly(synchronize) },
+  { name: 'distances measured', ...alone, weight: 0, topologies: ['group'], play: quietly(measureDistances) },
 ];
 
 /** This one meets other faults, and clients go on. */

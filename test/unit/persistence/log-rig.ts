@@ -35,7 +35,8 @@ export class LogRig {
   constructor(files: FaultyFiles, shardCount: number, policy: FsyncPolicyName, ringBytes = 1 << 12) {
     this.files = files;
     this.control = LogControl.create(policy);
-    const output = new FileOutput(this.control, (file, source, offset, length, position) => files.write(file, source, offset, length, position), { uptimeMs: () => this.nowMs });
+    const output = new FileOutput(this.control, (file, source, offset, length, position) => files.write(file, source, offset, length, position),
+      { uptimeMs: () => this.nowMs });
     this.logs = Array.from({ length: shardCount }, () => EffectLog.create(ringBytes, this.control, output));
     this.writers = this.logs.map((log) => new EffectWriter(log));
     this.logWriter = new LogWriter({
