@@ -4,6 +4,8 @@
  */
 const callbacks: (() => void)[] = [];
 const lastCallbacks: (() => void)[] = [];
+/** What has to be awaited after each test file, before the other callbacks. */
+export const fileEndings: (() => Promise<void>)[] = [];
 let isHooked = false;
 
 /** Runs `callback` once, after the test file or when this process ends. */

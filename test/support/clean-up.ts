@@ -4,10 +4,9 @@ import { configureGlobal } from 'fast-check';
 import { afterAll, afterEach, expect } from 'vitest';
 import { chargeTo, nobody } from '../../src/memory/payer.ts';
 import { seed } from '../unit/base/seed.ts';
-import { cleanUp } from './at-exit.ts';
+import { cleanUp, fileEndings } from './at-exit.ts';
 import { useHeadStartOf } from './head-start.ts';
 import { treeCpuSeconds } from './process-tree.ts';
-import { endLoans } from './server-pool.ts';
 import { Server } from './server.ts';
 import { varyThreadsOf } from './thread-mix.ts';
 
@@ -21,7 +20,7 @@ const cpuSecondsBefore = treeCpuSeconds();
 // Hooks run in reverse order, so this one is the last. run-report.ts reads the figure.
 // oxlint-disable-next-line no-empty-pattern
 afterAll(({}, file) => void Object.assign(file.meta, { cpuSeconds: treeCpuSeconds() - cpuSecondsBefore }));
-afterAll(() => endLoans().finally(cleanUp));
+afterAll(() => Promise.all(fileEndings.map((end) => end())).finally(cleanUp));
 // Node would write its cache only at exit, and until then each process would compile all sources for itself.
 afterAll(() => flushCompileCache());
 

@@ -1,5 +1,5 @@
 /** What this process and all that it has started do, as Linux tells it. Elsewhere only this process is seen. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
 interface Entry {
   readonly pid: string;
@@ -9,6 +9,8 @@ interface Entry {
 }
 
 const ticksPerSecond = 100;
+/** Without these lists, which some kernels lack, all processes of the host have to be read. */
+const listsChildren = existsSync(`/proc/self/task/${process.pid}/children`);
 
 /** Returns the CPU time of this process and its descendants, also of those that have ended. */
 export function treeCpuSeconds(): number {
@@ -30,10 +32,18 @@ export function descendantsBusyMs(): number {
 
 /** Returns the entry of this process, and then those of its descendants. */
 function tree(): Entry[] {
+  if (listsChildren) return treeOf(String(process.pid));
   const all = list('/proc').flatMap((name) => (/^\d+$/.test(name) ? entryOf(name) : []));
   const found = all.filter(({ pid }) => pid === String(process.pid));
   for (const { pid } of found) found.push(...all.filter(({ parentPid }) => parentPid === pid));
   return found;
+}
+
+function treeOf(pid: string): Entry[] {
+  const children = list(`/proc/${pid}/task`).flatMap(
+    (thread) => read(`/proc/${pid}/task/${thread}/children`).match(/\d+/g) ?? [],
+  );
+  return [...entryOf(pid), ...children.flatMap(treeOf)];
 }
 
 function entryOf(pid: string): Entry[] {

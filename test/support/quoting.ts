@@ -68,7 +68,8 @@ const escapedBytes = Array.from({ length: 256 }, (_, byte) => escapeByte(byte));
 
 function readEscape(text: string, at: number, bytes: number[]): number {
   if (text[at] !== '\\') {
-    bytes.push(...Buffer.from(text[at]!));
+    if (text[at]! < '\x80') bytes.push(text.charCodeAt(at));
+    else bytes.push(...Buffer.from(text[at]!));
     return at + 1;
   }
   const hex = /^\\x([0-9a-fA-F]{2})/.exec(text.slice(at, at + 4));

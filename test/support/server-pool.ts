@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { defaultValues } from '../../src/config/options.ts';
 import { commandsMax } from '../../src/server/rehearsal/rehearse-for.ts';
-import { atProcessExit } from './at-exit.ts';
+import { atProcessExit, fileEndings } from './at-exit.ts';
 import { claimPort } from './free-port.ts';
 import { RespClient } from './resp-client.ts';
 import { configure, readSettings, readState, resetServer, resetStatistics } from './server-reset.ts';
@@ -51,6 +51,7 @@ const settleTimeoutMs = 50;
 
 const idle: Member[] = [];
 const loans = new Set<Loan>();
+fileEndings.push(endLoans);
 
 /** Returns a Tessera that is as new, with an empty log. `stop` or the end of the test file gives it back. */
 export async function borrowTessera({ shards, config = {} }: BorrowOptions = {}): Promise<Loan> {

@@ -51,12 +51,19 @@ export const everyTessera: { config?: StartOptions['config']; onStarted?: (serve
 
 const root = new URL('../..', import.meta.url).pathname;
 /**
+ * Arenas with a head start count as gigabytes, for which each thread would collect its heap while it starts. The
+ * servers of `npm test` make little garbage, so their limits can be out of reach.
+ */
+const withoutFullCollections = [
+  '--external-memory-accounted-in-global-limit', '--initial-old-space-size=60000', '--max-old-space-size=65000',
+];
+/**
  * Most servers of tests end before optimized code or a full garbage collection has paid. With
  * `--external-memory-accounted-in-global-limit`, a thread that attaches to arenas of 8 GiB would collect all the time.
  */
 const shortLifeOptions = [
   '--invocation-count-for-maglev=2000', '--invocation-count-for-turbofan=10000',
-  '--initial-old-space-size=128',
+  ...(process.env['TEST_TIER'] === 'quick' ? withoutFullCollections : ['--initial-old-space-size=128']),
 ];
 
 /** redis-server of this host, ready. */

@@ -38,7 +38,11 @@ const importsByFile = new Map<string, string[]>();
 
 export function tierOf(path: string): Tier {
   if (path.startsWith('test/timing/')) return 'timing';
-  return named.has(path) || !reachedFrom(path).some((name) => startsProcesses.test(name)) ? 'quick' : 'system';
+  return named.has(path) || startsNoProcess(path) ? 'quick' : 'system';
+}
+
+export function startsNoProcess(path: string): boolean {
+  return !reachedFrom(path).some((name) => startsProcesses.test(name));
 }
 
 /** Whether a run of `tier` has a file. */

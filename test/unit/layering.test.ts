@@ -227,8 +227,9 @@ describe('configuration', () => {
   const inside = ['enable-protected-configs', 'requirepass-second-file', 'masterauth-file', 'tls-key-file-pass-file', 'tls-client-key-file-pass-file'];
   // The benchmark writes directives, also for Redis, and reads none.
   const readers = sources.filter(({ path }) => !/^src\/(config|cli\/benchmark)\//.test(path));
-  const isRead = (name: string): boolean => readers.some(({ text, code }) =>
-    (name.includes('-') ? text.includes(`'${name}'`) : new RegExp(`\\b${name}\\b`).test(code)));
+  const quoted = new Set(readers.flatMap(({ text }) => text.match(/(?<=')[\w.-]+(?=')/g) ?? []));
+  const words = new Set(readers.flatMap(({ code }) => code.match(/\w+/g) ?? []));
+  const isRead = (name: string): boolean => (name.includes('-') ? quoted : words).has(name);
 
   it('has an effect where the table says so', () => {
     const rows = Object.entries<Option<unknown>>(options).filter(([, { unused }]) => unused === undefined);

@@ -1,4 +1,4 @@
-import { getHeapStatistics } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EffectLog, LogWord } from '../../../src/effects/effect-log.ts';
@@ -185,6 +185,8 @@ describe('an effect writer', () => {
         log.setConsumed(writer.publish());
       }
     };
+    // The small size of the suite turns this off, and without it large numbers are passed as objects.
+    setFlagsFromString('--turbo-inlining');
     // V8 compiles in the background, which may take some rounds on a busy machine.
     // The smallest object is 12 bytes; what is counted here belongs to the compiler and the runner.
     const bytesMax = 400_000 * 4;
