@@ -5,13 +5,14 @@
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import { ReplyError, asMap } from '../support/resp-reply.ts';
 import type { Reply } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
 import { freeze, pass, unfreeze } from '../support/server-time.ts';
 import { borrowTessera } from '../support/server-pool.ts';
-import { connect } from '../support/start-server.ts';
+import { connect, startTessera } from '../support/start-server.ts';
 
 const ANY_ERROR = new ReplyError('of whatever text');
 
@@ -19,7 +20,8 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await borrowTessera();
+  // Few other files of the small size would share the cost of a pooled start.
+  server = await (isLong ? borrowTessera() : startTessera({ shards: 3 }));
 });
 afterAll(async () => {
   await server.stop();

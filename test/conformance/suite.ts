@@ -2,7 +2,8 @@
  * The conformance suite for one shard count: every script in RESP2 and RESP3, one of them over TCP and the other over TLS. Over
  * TLS, neighbouring commands are sent in bursts, so that pipelines are compared as well. One shard and several have it the other way
  * round, so that the long run tries each pair of shard count, protocol and way to send; the short run has one of the two for each shard
- * count. With several shards the sockets belong to threads of their own. The answers wanted are the recorded ones; recording.test.ts holds
+ * count. Several shards have two doors in the long run, or else TEST_IO_THREADS.
+ * The answers wanted are the recorded ones; recording.test.ts holds
  * those against redis-server itself. With one shard, the short run skips cases whose answers are the same in RESP3.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -45,11 +46,13 @@ export function describeConformance(shardCount: number): void {
   const modes = shardCount === 1 ? modesOfOneShard : modesOfSeveral;
 
   for (const group of groupByConfig(scripts)) {
+    // A start costs more than the few scripts that have directives of their own, so the short run has one for them.
+    const isSmall = !isLong && Object.keys(group[0]!.config).length > 0;
+    if (isSmall && shardCount === 1) continue;
     describe(`started with ${JSON.stringify(group[0]!.config)}`, () => {
       let server: Server;
       beforeAll(async () => {
-        const hasOneDoor = shardCount === 1 || (!isLong && group[0]!.config['cluster-enabled'] === 'yes');
-        const config = { 'io-threads': hasOneDoor ? '1' : '2', ...group[0]!.config };
+        const config = { ...(isLong && { 'io-threads': shardCount === 1 ? '1' : '2' }), ...group[0]!.config };
         server = await startSubject({ shards: shardCount, tls: true, config, asOperatorsDo: isLong && shardCount === 1 });
       });
       afterAll(async () => {
@@ -59,7 +62,8 @@ export function describeConformance(shardCount: number): void {
       for (const script of group) {
         const protocols = new Set(answers.get(script)!.flatMap((one) => [...one.keys()]));
         const fitting = modes.filter(({ protocol }) => protocols.has(protocol));
-        const short = fitting.slice(-1).map((mode): Mode => (concernsConnections(script) ? mode : { ...mode, transport: 'tcp' }));
+        const short = fitting.slice(isSmall ? 0 : -1)
+          .map((mode): Mode => (concernsConnections(script) ? mode : { ...mode, transport: 'tcp' }));
         test.each(sized(short, fitting))(
           `${script.name} over $transport with RESP$protocol`,
           async (mode) => {

@@ -23,7 +23,7 @@ async function fieldOf(client: RespClient, name: string): Promise<string | undef
 
 /** Returns the values of all keys at a further server. */
 async function valuesAt(options: StartOptions): Promise<unknown> {
-  const server = await startTessera({ shards: 3, ...options });
+  const server = await startTessera({ shards: 1, ...options });
   const client = await connect(server);
   await until('it has the keys', async () => (await client.call('DBSIZE')) === keys.length);
   return await client.call('MGET', ...keys).finally(() => server.kill());

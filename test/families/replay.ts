@@ -1,6 +1,7 @@
 /** Plays the recordings of Redis's modules (recordings/README.md) on a server, and returns the differences as lines of text. */
 import { copyFileSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
+import { isLong } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { decodeReply } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
@@ -23,7 +24,7 @@ export interface Replay {
   /** Whether each key's events are compared. */
   readonly withEvents?: boolean;
   /** A replica of the server, whose digest has to be the same after each scene. */
-  readonly replica?: Server;
+  readonly replica?: Server | undefined;
   /** Whether the scenes are played on the data that the server has, and not on an empty one. */
   readonly keepsData?: boolean;
 }
@@ -35,9 +36,10 @@ export function readScenes(name: string): Step[][] {
   return gunzipSync(readFileSync(`${folder}/${name}.jsonl.gz`)).toString().trim().split('\n').map((line) => JSON.parse(line) as Step[]);
 }
 
-/** Starts a server with three shards and its replica. */
-export async function startWithReplica(): Promise<{ server: Server; replica: Server }> {
+/** Starts a server with three shards, and in the long run its replica. */
+export async function startWithReplica(): Promise<{ server: Server; replica?: Server }> {
   const server = await startTessera({ shards: 3, config: { 'repl-diskless-sync-delay': '0' } });
+  if (!isLong) return { server };
   const replica = await startTessera({ shards: 2, config: { replicaof: `127.0.0.1 ${server.address.port}` } });
   const client = await connect(replica);
   await until('the replica is in sync', async () => String(await client.call('INFO', 'replication')).includes('master_link_status:up'));

@@ -8,13 +8,16 @@ import { vaultOn } from '../../src/archive/open-vault.ts';
 import { deleteEndedLines } from '../../src/archive/retention.ts';
 import { readOwnership } from '../../src/server/archive/owner-file.ts';
 import { uploaded } from '../archive/support.ts';
+import { halfOf } from '../support/long-run.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { describeData } from './describe-data.ts';
 
 const samples = readdirSync(import.meta.dirname).filter((name) => /^archive-\d+$/.test(name));
 
-test.each(samples.flatMap((sample) => [[sample, 'plain'], [sample, 'encrypted']]))('%s is restored and goes on: %s', async (sample, kind) => {
+const cases = samples.flatMap((sample, i) => halfOf(['plain', 'encrypted'], i).map((kind) => [sample, kind]));
+
+test.each(cases)('%s is restored and goes on: %s', async (sample, kind) => {
   const [folder, copy] = [join(import.meta.dirname, sample), makeTempDir('archive')];
   cpSync(join(folder, kind), copy, { recursive: true });
   const config = { 'archive-url': `file://${copy}`, 'archive-key-file': kind === 'plain' ? '' : join(folder, 'key'), 'archive-restore-if-empty': 'yes' };

@@ -53,6 +53,7 @@ describe.each(formats)('%s', (format) => {
     const text = readFileSync(join(folder, 'nodes.conf'), 'utf8').replace(/127\.0\.0\.1:\d+@\d+/g, () => `127.0.0.1:${ports[line]}@${busPorts[line++]}`);
     writeFileSync(join(dir, 'nodes.conf'), text);
     server = await startTessera({
+      shards: 1,
       dir, port: ports[0]!, config: { 'cluster-enabled': 'yes', 'cluster-port': String(busPorts[0]), 'cluster-announce-ip': '127.0.0.1' },
     });
     const client = await connect(server);

@@ -1,6 +1,7 @@
 /** The list of differences cannot rot: what it says is avoided is tried, and what it leaves out exists and is left out. */
 import { describe, expect, test } from 'vitest';
 import { dataTypeWords } from '../support/command-words.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { avoided, leftOut } from './differences.ts';
 import { makeEpisode } from './episode.ts';
 import { families } from './grammar.ts';
@@ -15,7 +16,7 @@ describe('the commands that the generator makes', () => {
     return made.has(name) && words.every((word) => made.get(name)!.has(word));
   };
 
-  test('include every command and option of the data types, but for those left out', () => {
+  test.runIf(isLong)('include every command and option of the data types, but for those left out', () => {
     const missing = asked.filter((what) => !isMade(what) && !left.some((one) => what === one || what.startsWith(`${one} `)));
     expect(missing).toEqual([]);
   });
@@ -26,7 +27,7 @@ describe('the commands that the generator makes', () => {
     expect(left.filter((what, i) => left.indexOf(what) !== i)).toEqual([]);
   });
 
-  test('would include every kind that is avoided', () => {
+  test.runIf(isLong)('would include every kind that is avoided', () => {
     expect(unmet(avoided).map(({ commands, reason }) => `${commands.join(' ')}: ${reason}`)).toEqual([]);
   });
 });
@@ -35,7 +36,7 @@ describe('the commands that the generator makes', () => {
 function madeWords(): Map<string, Set<string>> {
   const made = new Map<string, Set<string>>();
   for (const family of Object.keys(families)) {
-    for (const command of makeEpisode(7, 15_000, family)) {
+    for (const command of makeEpisode(7, sized(1500, 15_000), family)) {
       const [name, ...words] = command.map((word) => word.toUpperCase()) as [string, ...string[]];
       const known = made.get(name) ?? new Set();
       made.set(name, known);

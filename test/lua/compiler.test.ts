@@ -9,9 +9,10 @@ import { Random } from '../../src/base/random.ts';
 import { Compiler } from '../../src/lua/compiler.ts';
 import { LuaError } from '../../src/lua/lua-error.ts';
 import { parse } from '../../src/lua/parser.ts';
+import { roundsOf } from '../support/long-run.ts';
 import { evaluate, globals } from './sandbox.ts';
 
-const SCRIPTS = 20_000;
+const SCRIPTS = roundsOf(20_000);
 const ours = new Set(`function var keyed let const for if else while return break continue typeof new undefined true false yield resumable spread first none look countdown
   iterate invoke LuaTable listOf tableOf oldArguments callable method field item index setIndex loopNumber negate length add subtract multiply divide
   modulo power concat less lessOrEqual greater greaterOrEqual equals advance take call state key value more e Infinity G T V`.split(/\s+/));

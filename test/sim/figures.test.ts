@@ -1,9 +1,14 @@
 /** Tests that a cluster costs no more, and learns no later, than the specification leads to expect. */
 import { expect, test } from 'vitest';
+import { sized } from '../support/long-run.ts';
 import { expectation } from './figures-expected.ts';
 import { measure } from './figures.ts';
 
-const options = { seed: 1, nodeCount: 20, nodeTimeoutMs: 3000, restMs: 30_000, joinCount: 3, crashCount: 3 };
+const size = sized(
+  { nodeCount: 12, restMs: 15_000, joinCount: 1, crashCount: 1 },
+  { nodeCount: 20, restMs: 30_000, joinCount: 3, crashCount: 3 },
+);
+const options = { seed: 1, nodeTimeoutMs: 3000, ...size };
 const figures = measure(options);
 const expected = expectation(options);
 

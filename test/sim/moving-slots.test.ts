@@ -26,7 +26,7 @@ class IgnoresAbsentReplicas extends MovingNode {
 }
 
 describe('slots that move while replicas take places, nodes crash and networks break', () => {
-  const playedCount = sized(4, seedCount);
+  const playedCount = sized(2, seedCount);
 
   test(`have one owner with their keys afterwards, for ${playedCount} seeds`, () => {
     let movedCount = 0;
@@ -34,7 +34,7 @@ describe('slots that move while replicas take places, nodes crash and networks b
     expect(movedCount).toBeGreaterThan(playedCount);
   }, 300_000);
 
-  test('would be seen to have none if a node took them as a replica', () => {
+  test.runIf(isLong)('would be seen to have none if a node took them as a replica', () => {
     expect(() => {
       for (let seed = 1; seed <= seedCount; seed++) played(seed, TakesAsReplica);
     }).toThrow('one owner');

@@ -1,11 +1,11 @@
 /** A primary that is cut from the others, but not from its clients, stops before its replica takes writes. */
 import { expect, test } from 'vitest';
 import { NodeFlag } from '../../src/cluster/node-info.ts';
-import { roundsOf } from '../support/long-run.ts';
+import { sized } from '../support/long-run.ts';
 import { startFormed } from './formation.ts';
 import { World } from './world.ts';
 
-const seedCount = roundsOf(40);
+const seedCount = sized(3, 40);
 const nodeTimeoutMs = 5000;
 const stepMs = 10;
 const tickMs = 100;

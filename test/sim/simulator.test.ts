@@ -1,13 +1,13 @@
 /** Many seeds of the simulator, and that it catches nodes which are broken. `npm run sim:core -- --runs 2000` tries more seeds. */
 import { expect, test } from 'vitest';
-import { isLong, roundsOf } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { simulate } from './simulation.ts';
 import { variants } from './variants.ts';
 import type { NodeClass } from './world.ts';
 import { Violation } from './violation.ts';
 
 const firstSeed = 1;
-const seedCount = roundsOf(60);
+const seedCount = sized(6, 60);
 const brokenSeedsMax = 300;
 
 test(`${seedCount} seeds: nothing that must hold is ever broken, and all agree in time`, () => {

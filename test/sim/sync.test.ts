@@ -11,7 +11,7 @@ import { syncVariants } from './sync-variants.ts';
 import { Violation } from './violation.ts';
 import { World } from './world.ts';
 
-const seedCount = sized(2, 10);
+const seedCount = sized(1, 10);
 const brokenSeedsMax = 300;
 const timeoutMs = 300_000;
 

@@ -20,3 +20,8 @@ export function roundsOf(all: number): number {
 export function longOnly<const T>(...cases: T[]): T[] {
   return sized([], cases);
 }
+
+/** Returns the cases of a table: all in the long run, and otherwise every second one, with that at `index`. */
+export function halfOf<T>(cases: readonly T[], index = 0): T[] {
+  return cases.filter((_, i) => isLong || i % 2 === index % 2);
+}

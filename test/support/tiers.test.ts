@@ -23,7 +23,7 @@ test('each file is in one part, and the parts cost the same', () => {
 });
 
 test('the long run repeats a file only if it or a helper has two sizes', () => {
-  const paths = ['test/conformance/one-shard.test.ts', 'test/conformance/newer.test.ts'];
+  const paths = ['test/conformance/one-shard.test.ts', 'test/conformance/script.test.ts'];
   expect(paths.map(hasTwoSizes)).toEqual([true, false]);
 });
 

@@ -1,11 +1,13 @@
 /** Messages with ioredis as applications use it: channels, patterns, keyspace events, and scripts that publish. */
 import { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
+import { isLong } from '../../support/long-run.ts';
 import { borrowSubject } from '../../support/server-pool.ts';
+import { startSubject } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
 test('subscribers hear applications, scripts, transactions and keys', async () => {
-  const server = await borrowSubject({ config: { 'notify-keyspace-events': 'Ex$' } });
+  const server = await (isLong ? borrowSubject : startSubject)({ config: { 'notify-keyspace-events': 'Ex$' } });
   const { host, port } = server.address;
   const [subscriber, publisher] = [new Redis(port, host), new Redis(port, host)];
   const heard: string[] = [];

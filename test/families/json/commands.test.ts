@@ -3,6 +3,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { CommandBench } from '../../unit/commands/command-bench.ts';
 import { fillUp, limitAllocations } from '../../unit/commands/scarce-memory.ts';
 import { bulkOf, type Item, itemsOf, payloadOf } from '../sketches/payloads.ts';
+import { isLong } from '../../support/long-run.ts';
 
 const bench = new CommandBench();
 const run = (...words: (string | Buffer)[]): string => bench.runBytes(words.map((word) => Buffer.from(word))).toString();
@@ -60,7 +61,7 @@ describe('paths', () => {
     expect(run('JSON.TYPE', 'k', `$[?(@=~"q.{400}|${Array.from({ length: 100 }, (_, i) => `z${i}`).join('|')}")]`)).toBe('*0\r\n');
   });
 
-  test('the paths of a command share a limit, and so do the comparisons of JSON.ARRINDEX', () => {
+  test.runIf(isLong)('the paths of a command share a limit, and so do the comparisons of JSON.ARRINDEX', () => {
     set(list(20_000, () => ({})));
     const paths = Array.from({ length: 400 }, (_, i) => `$..a${i}`);
     expect(run('JSON.GET', 'k', ...paths.slice(0, 5))).toMatch(/^\$/);

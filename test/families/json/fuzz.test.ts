@@ -2,9 +2,10 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { jsonChangesTarget, jsonParsersTarget } from '../../fuzz/json.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../../unit/base/seed.ts';
 
-const caseCount = 30;
+const caseCount = roundsOf(30);
 
 test.each([jsonChangesTarget, jsonParsersTarget])(`$name holds for ${caseCount} cases (seed ${seed})`, async ({ run }) => {
   for (let i = 0; i < caseCount; i++) await expect(Promise.try(run, new Random(seed + i)), `seed ${seed + i}`).resolves.toBeUndefined();

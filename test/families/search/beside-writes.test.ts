@@ -10,6 +10,7 @@ import { planSearch } from '../../../src/families/search/query/search-plan.ts';
 import type { Hit, HitPage, SearchRequest, Statistics } from '../../../src/families/search/query-tree.ts';
 import type { Answer, IndexFigures } from '../../../src/families/search/questions.ts';
 import { Scheduler } from '../../../src/families/search/shard/scheduler.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../../unit/base/seed.ts';
 import { CommandBench } from '../../unit/commands/command-bench.ts';
 import { piecesOf } from '../../unit/shard/steps.ts';
@@ -143,7 +144,7 @@ test(`a question waits only for the writes to its own index (TEST_SEED=${seed})`
   write('b0');
   expect(rig.figuresOf('b').documentCount).toBe(1);
   expect(rig.figuresOf('a', 0).documentCount).toBeLessThan(50);
-  for (let round = 0; round < 300; round++) {
+  for (let round = 0; round < roundsOf(300); round++) {
     for (let left = random.below(30); left > 0; left--) write(`${names[random.below(3)]}${random.below(2000)}`);
     const name = names[random.below(3)]!;
     expect(rig.figuresOf(name).documentCount).toBe([...keys].filter((key) => key.startsWith(name)).length);

@@ -8,6 +8,7 @@ import { planSearch } from '../../../src/families/search/query/search-plan.ts';
 import { Work } from '../../../src/families/search/query/work.ts';
 import { lowerCase, wordsOf } from '../../../src/families/search/text/words.ts';
 import { sampleIndex, searchQueriesTarget } from '../../fuzz/search-queries.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../../unit/base/seed.ts';
 
 const bytes = (text: string): string => Buffer.from(text).toString('latin1');
@@ -80,7 +81,7 @@ describe('queries', () => {
   });
 
   test(`of random text give a plan or an error reply (seed ${seed})`, () => {
-    for (let i = 0; i < 1000; i++) expect(() => searchQueriesTarget.run(new Random(seed + i)), `seed ${seed + i}`).not.toThrow();
+    for (let i = 0; i < roundsOf(1000); i++) expect(() => searchQueriesTarget.run(new Random(seed + i)), `seed ${seed + i}`).not.toThrow();
     expect(searchQueriesTarget.summary!()).toMatch(/^\d{3,} accepted, \d{3,} refused$/);
   });
 });

@@ -10,6 +10,7 @@ import { tagGroup, textGroup } from '../../../src/families/search/shard/terms.ts
 import { VectorTools } from '../../../src/families/search/shard/vector-index.ts';
 import { wordsOf } from '../../../src/families/search/text/words.ts';
 import { ArenaFullError } from '../../../src/memory/arena.ts';
+import { sized } from '../../support/long-run.ts';
 import { seed } from '../../unit/base/seed.ts';
 import { KeyspaceFixture } from '../../unit/keyspace/keyspace-fixture.ts';
 
@@ -26,7 +27,7 @@ function indexOf(hash: Map<string, string>) {
 
 test(`a text has the same terms in pieces as in one, and a step makes few of them (TEST_SEED=${seed})`, () => {
   const random = new Random(seed);
-  const text = Array.from({ length: 100_000 }, () => 'abcdeF_\\\\ -,,\n'[random.below(14)]).join('');
+  const text = Array.from({ length: sized(20_000, 100_000) }, () => 'abcdeF_\\\\ -,,\n'[random.below(14)]).join('');
   const hash = new Map([['t', text], ['g', `${text},`], ['n', '1']]);
   const { index } = indexOf(hash);
   const changesOf = () => {

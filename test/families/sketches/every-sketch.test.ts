@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { sketchInputTarget } from '../../fuzz/sketch-input.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { seed } from '../../unit/base/seed.ts';
 import { fillUp, limitAllocations } from '../../unit/commands/scarce-memory.ts';
 import { items, SketchBench } from './sketch-bench.ts';
@@ -81,7 +82,8 @@ describe('sketches', () => {
   });
 
   it(`refuse damaged payloads and chunks, or work with them (seed ${seed})`, () => {
-    for (let i = 0; i < 400; i++) expect(() => sketchInputTarget.run(new Random(seed + i)), `seed ${seed + i}`).not.toThrow();
-    expect(sketchInputTarget.summary!()).toMatch(/^\d{3} accepted, \d{3} refused$/);
+    for (let i = 0; i < roundsOf(400); i++) expect(() => sketchInputTarget.run(new Random(seed + i)), `seed ${seed + i}`).not.toThrow();
+    const count = sized('\\d{2,3}', '\\d{3}');
+    expect(sketchInputTarget.summary!()).toMatch(new RegExp(`^${count} accepted, ${count} refused$`));
   });
 });

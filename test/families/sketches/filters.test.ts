@@ -3,6 +3,7 @@ import { Setting } from '../../../src/channel/control.ts';
 import { Purpose } from '../../../src/memory/arena.ts';
 import { murmurHash2 } from '../../../src/families/sketches/murmur-hash2.ts';
 import { MurmurHash64A } from '../../../src/base/murmur-hash64a.ts';
+import { halfOf } from '../../support/long-run.ts';
 import { bulkOf, itemsOf, payloadOf } from './payloads.ts';
 import { items, SketchBench } from './sketch-bench.ts';
 
@@ -123,7 +124,7 @@ describe('a Cuckoo filter', () => {
 });
 
 describe('both filters', () => {
-  it.each([['BF', 'BF.RESERVE k 0.01 13000000'], ['CF', 'CF.RESERVE k 17000000']])('%s moves in chunks of up to 16 MB', (prefix, reserve) => {
+  it.each(halfOf([['BF', 'BF.RESERVE k 0.01 13000000'], ['CF', 'CF.RESERVE k 17000000']]))('%s moves in chunks of up to 16 MB', (prefix, reserve) => {
     bench.run(reserve);
     bench.run([`${prefix}.INSERT`, 'k', 'ITEMS', ...items(100)]);
     const chunks = bench.chunks(prefix, 'k');

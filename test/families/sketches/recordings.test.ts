@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type { Server } from '../../support/server.ts';
 import { connect } from '../../support/start-server.ts';
 import { loadRecordedFile, readScenes, replayScenes, startWithReplica, type Step } from '../replay.ts';
+import { isLong } from '../../support/long-run.ts';
 import { bulkOf, itemsOf } from './payloads.ts';
 
 /** Redis 8.8 refuses a negative increment, which 8.12 takes. */
@@ -23,7 +24,7 @@ const isExcepted = (step: Step): boolean => single.includes(step) && /^(DUMP|TDI
 
 describe('sketches', () => {
   let server: Server;
-  let replica: Server;
+  let replica: Server | undefined;
   beforeAll(async () => {
     ({ server, replica } = await startWithReplica());
   });
@@ -32,7 +33,7 @@ describe('sketches', () => {
     expect(await replayScenes(server, [...long, joined], { protocol, comparable, isExcepted })).toEqual([]);
   });
 
-  it('have no events, and leave a replica equal', async () => {
+  it.runIf(isLong)('have no events, and leave a replica equal', async () => {
     expect(await replayScenes(server, long, { protocol: 2, comparable, isExcepted, withEvents: true, replica })).toEqual([]);
   });
 

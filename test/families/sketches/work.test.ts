@@ -1,18 +1,19 @@
 /** Sketches of extreme shapes: a command that would hold its shard for long is refused, and what has been executed once is replayed. */
 import { expect, test } from 'vitest';
 import { tooCostly } from '../../../src/families/sketches/errors.ts';
+import { isLong, longOnly } from '../../support/long-run.ts';
 import { items, SketchBench } from './sketch-bench.ts';
 
 const refusal = `-${tooCostly}\r\n`;
 const longItem = 'x'.repeat(100_000);
 const repeated = (key: string, count: number): string[] => Array.from({ length: count }, () => key);
 
-test.each([
+test.each<[string, string[]]>([
   ['CMS.INITBYDIM k 1 65536', ['CMS.QUERY', 'k', longItem]],
   ['CMS.INITBYDIM k 1 65536', ['CMS.INCRBY', 'k', ...items(1000).flatMap((item) => [item, '1'])]],
   ['CMS.INITBYDIM k 100000 1', ['CMS.MERGE', 'k', '1000', ...repeated('k', 1000)]],
   ['TOPK.RESERVE k 1 1 65536 0.9', ['TOPK.COUNT', 'k', longItem]],
-  ['TOPK.RESERVE k 100000', ['TOPK.QUERY', 'k', ...items(1000)]],
+  ...longOnly<[string, string[]]>(['TOPK.RESERVE k 100000', ['TOPK.QUERY', 'k', ...items(1000)]]),
 ])('after %s a costly command is refused as a whole', (creation, command) => {
   const bench = new SketchBench();
   bench.run(creation);
@@ -28,7 +29,7 @@ test('a merge of count-min sketches may read more counters than it has steps, if
   expect(bench.run(['CMS.MERGE', keys[0]!, '18', ...keys])).toBe('+OK\r\n');
 });
 
-test('a costly merge of t-digests is refused as a whole', () => {
+test.runIf(isLong)('a costly merge of t-digests is refused as a whole', () => {
   const bench = new SketchBench();
   bench.run('TDIGEST.CREATE k COMPRESSION 1000000');
   bench.run(['TDIGEST.ADD', 'k', ...items(10_000, '')]);

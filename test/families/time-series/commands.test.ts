@@ -3,7 +3,7 @@ import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { aggregators } from '../../../src/families/time-series/family.ts';
 import { timeSeriesTarget } from '../../fuzz/time-series.ts';
-import { roundsOf } from '../../support/long-run.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { seed } from '../../unit/base/seed.ts';
 import { fillUp, limitAllocations } from '../../unit/commands/scarce-memory.ts';
 import { SeriesBench } from './series-bench.ts';
@@ -22,7 +22,7 @@ test.each(['COMPRESSED', 'UNCOMPRESSED'])(`%s keeps every time and value to the 
     return Number.isFinite(bits.getFloat64(0)) && bits.getFloat64(0) !== 0 ? bits.getFloat64(0) : 0;
   };
   bench.run(`TS.CREATE k ENCODING ${encoding} CHUNK_SIZE 128 DUPLICATE_POLICY LAST`);
-  for (let i = 0, last = 0; i < 1500; i++) {
+  for (let i = 0, last = 0; i < sized(500, 1500); i++) {
     const step = 1 + random.below(2 ** random.below(17)) * (random.below(20) === 0 ? 2 ** random.below(28) : 1);
     const time = random.below(3) === 0 ? Math.max(0, last - step * random.below(2)) : (last += step);
     model.set(time, anyValue());
@@ -42,7 +42,7 @@ test.each(['COMPRESSED', 'UNCOMPRESSED'])(`%s keeps every time and value to the 
 test.each(aggregators.filter((name) => name !== 'twa'))(`a rule with %s equals the query, after late samples and deletions too (seed ${seed})`, (aggregator) => {
   const random = new Random(seed);
   runAll('TS.CREATE k CHUNK_SIZE 64 DUPLICATE_POLICY LAST', 'TS.CREATE d CHUNK_SIZE 48', `TS.CREATERULE k d AGGREGATION ${aggregator} 50 7`);
-  for (let i = 0, last = 0; i < 400; i++) {
+  for (let i = 0, last = 0; i < sized(150, 400); i++) {
     const time = random.below(5) === 0 ? Math.max(0, last - random.below(200)) : (last += random.below(30));
     bench.run(random.below(15) === 0 ? `TS.DEL k ${time} ${time + random.below(150)}` : `TS.ADD k ${time} ${random.below(9) === 0 ? 'nan' : random.below(100)}`);
   }

@@ -6,7 +6,7 @@ import type { Server } from '../../support/server.ts';
 import { loadRecordedFile, readScenes, replayScenes, startWithReplica, type Step } from '../replay.ts';
 
 let server: Server;
-let replica: Server;
+let replica: Server | undefined;
 beforeAll(async () => { ({ server, replica } = await startWithReplica()); });
 
 /** Returns the items of a dumped series, without the unused room of its chunks. */
@@ -40,11 +40,8 @@ test.each([2, 3] as const)('the recorded replies and events, in RESP%i', async (
   const countNan = scenes.find((scene) => scene[2]?.c.includes('countnan') === true && scene[2].c[0] === 'TS.CREATERULE')!;
   const isExcepted = (step: Step): boolean => (step.c[0] === 'DUMP' && withRules.has(step)) || step === countNan[9] || step === countNan[11];
   const played = scenes.filter((scene) => isLong || protocol === 2 || scene.some(({ r3 }) => r3 !== undefined));
-  // A short scene tries its last command, which mostly changes nothing.
-  const replicated = played.filter((scene) => protocol === 2 && (isLong || scene.length > 3 || (scene.at(-1)!.events ?? []).length > 0));
-  const replay = { protocol, comparable, isExcepted, withEvents: true };
-  expect(await replayScenes(server, played.filter((scene) => !replicated.includes(scene)), replay)).toEqual([]);
-  expect(await replayScenes(server, replicated, { ...replay, replica })).toEqual([]);
+  const replay = { protocol, comparable, isExcepted, withEvents: true, replica: protocol === 2 ? replica : undefined };
+  expect(await replayScenes(server, played, replay)).toEqual([]);
 });
 
 test('a file of Redis 8.8 with the types of all its modules gives the recorded answers', async () => {

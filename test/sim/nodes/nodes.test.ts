@@ -1,7 +1,7 @@
 /** A few seeds of whole nodes, and that the simulator finds bugs. It runs in processes of its own, since it watches for unhandled rejections. */
 import { type ChildProcess, execFile, fork } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
-import { isLong, longOnly } from '../../support/long-run.ts';
+import { halfOf, isLong, longOnly } from '../../support/long-run.ts';
 import type { Played, Wanted } from './seed-player.ts';
 
 const root = new URL('../../../', import.meta.url);
@@ -56,8 +56,8 @@ test.for<FaultCase>([
   ['the primary of a group is killed while a replica is cut off',
     { topology: 'group', faults: ['primary killed while a replica is cut off'], with: ['small'] },
     /has ended: [^]*Elected as the primary/],
-  ['nodes of a synchronous cluster of three are killed, or lose power',
-    { topology: 'sync-cluster', faults: crashes, with: ['small'] }, restart],
+  ...longOnly<FaultCase>(['nodes of a synchronous cluster of three are killed, or lose power',
+    { topology: 'sync-cluster', faults: crashes, with: ['small'] }, restart]),
   ['a replica takes over from a primary that comes back empty',
     { topology: 'sync-cluster', faults: ['empty restart'], with: ['small'] }, /mismatching sender ID[^]*election won/],
   ...longOnly<FaultCase>(['nodes find each other at swapped addresses',
@@ -83,7 +83,7 @@ test.for<[topology: Wanted['topology'], faults: string]>([
   expect(counts[fault]).toBeGreaterThan(0);
 });
 
-test('load starts a second door, clients move to it, and quiet parks it', patience, async () => {
+test.runIf(isLong)('load starts a second door, clients move to it, and quiet parks it', patience, async () => {
   const { checkedCount, counts } = await play({ topology: 'surges', with: ['subscribers'] });
   expect(checkedCount).toBeGreaterThanOrEqual(100);
   expect(counts).toMatchObject({ 'door that load has started': 1, 'door that quiet has parked': 1 });
@@ -134,9 +134,9 @@ test.runIf(isLong).each([
   expect(output).toMatch(/^verdict: found after .*: progress: /m);
 });
 
-test.each([
+test.each(halfOf([
   [['--runs', '0'], '--runs 0 is not a whole number of at least 1\n'],
   [['--topology', 'single', '--faults', 'FAILOVER'], 'these faults need --topology pair\n'],
-])('%j is refused in one line', patience, async (words, output) => {
+]))('%j is refused in one line', patience, async (words, output) => {
   expect(await simulate(...words)).toEqual({ hasFailed: true, output });
 });

@@ -8,7 +8,7 @@ import { seal, unseal } from '../../../src/archive/seal.ts';
 import { type Candidate, decideSuccession } from '../../../src/archive/succession.ts';
 import { parseMoment } from '../../../src/cli/archive/parse-moment.ts';
 import { parseArchiveUrl } from '../../../src/config/archive-url.ts';
-import { isLong } from '../../support/long-run.ts';
+import { halfOf, isLong } from '../../support/long-run.ts';
 import { Fake } from './fake.ts';
 
 const data = 'abcdefghijklmnopqrst';
@@ -55,7 +55,7 @@ describe('a line', () => {
     expect(wrong).toEqual([]);
   });
 
-  it.each([[10, 0], [90, 0], [100, 7], [150, 7], [190, 12]])('keeps all moments from %i on and what is not its own, and deletes %i objects', async (sinceMs, count) => {
+  it.each(halfOf([[10, 0], [90, 0], [100, 7], [150, 7], [190, 12]]))('keeps all moments from %i on and what is not its own, and deletes %i objects', async (sinceMs, count) => {
     const fake = await story();
     const promised = moments.filter((atMs) => atMs >= sinceMs);
     const before = await Promise.all(promised.map((atMs) => fake.at(atMs)));

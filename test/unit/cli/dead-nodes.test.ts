@@ -12,6 +12,7 @@ import type { FleetRequest } from '../../../src/cli/cluster/requests.ts';
 import { parseInfo, parseNodeLines } from '../../../src/cli/replies.ts';
 import { CommandError } from '../../../src/cli/usage.ts';
 import { requestOf } from '../../support/command-line.ts';
+import { halfOf } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { idOf, type SampleNode } from './cluster-sample.ts';
 
@@ -95,19 +96,22 @@ const outcomes: Record<keyof typeof roles, Record<keyof typeof commands, Outcome
 
 describe.each(Object.keys(roles) as (keyof typeof roles)[])('%s', (role) => {
   const [deadPort, nodes] = roles[role];
-  test.each(Object.entries(deaths))('that %s', async (_, [failure, flags]) => {
-    const dead = (node: SampleNode): SampleNode => ({ ...node, failure, flags: roleOf(node) + flags });
-    const cluster = nodes.map((node: SampleNode) => (node.port === deadPort ? dead(node) : node));
-    for (const [name, line] of Object.entries(commands) as [keyof typeof commands, string][]) {
-      const words = line.replace('DEAD', idOf(deadPort)).replace('ADDRESS', `127.0.0.1:${deadPort}`);
-      const expected = outcomes[role][name];
-      const outcome = expect.stringMatching(typeof expected === 'string' ? `^${expected}$` : expected);
-      // Of these seeds only the last is a member that answers.
-      expect([name, await outcomeOf(cluster, words, [deadPort, 7009, 7005])]).toEqual([name, outcome]);
-      expect(await outcomeOf(cluster, words, [deadPort])).toMatch(unreachable);
-      expect(await outcomeOf(cluster, words, [7009])).toMatch(/^127.0.0.1:7009 is in no cluster/);
-    }
-  });
+  test.each(halfOf(Object.entries(deaths), Object.keys(roles).indexOf(role)))(
+    'that %s',
+    async (_, [failure, flags]) => {
+      const dead = (node: SampleNode): SampleNode => ({ ...node, failure, flags: roleOf(node) + flags });
+      const cluster = nodes.map((node: SampleNode) => (node.port === deadPort ? dead(node) : node));
+      for (const [name, line] of Object.entries(commands) as [keyof typeof commands, string][]) {
+        const words = line.replace('DEAD', idOf(deadPort)).replace('ADDRESS', `127.0.0.1:${deadPort}`);
+        const expected = outcomes[role][name];
+        const outcome = expect.stringMatching(typeof expected === 'string' ? `^${expected}$` : expected);
+        // Of these seeds only the last is a member that answers.
+        expect([name, await outcomeOf(cluster, words, [deadPort, 7009, 7005])]).toEqual([name, outcome]);
+        expect(await outcomeOf(cluster, words, [deadPort])).toMatch(unreachable);
+        expect(await outcomeOf(cluster, words, [7009])).toMatch(/^127.0.0.1:7009 is in no cluster/);
+      }
+    },
+  );
 });
 
 describe('an open slot', () => {

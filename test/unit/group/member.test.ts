@@ -7,7 +7,7 @@ const firstSeed = Number(process.env['TEST_SEED'] ?? 1);
 const faultTicks = 250;
 
 it('never has two primaries in an epoch, loses no acknowledged write, and has a primary once the faults end', async () => {
-  const seedCount = sized(10, 5000);
+  const seedCount = sized(5, 5000);
   let electionCount = 0;
   for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
     const group = new PlayedGroup(seed);

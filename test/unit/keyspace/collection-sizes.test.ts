@@ -8,7 +8,7 @@ import { moveEagerly } from '../../../src/keyspace/key-mover.ts';
 import { samples } from '../../families/samples.ts';
 import { families, grammarOf, randomCommand } from '../../generator/grammar.ts';
 import { Pick } from '../../generator/pick.ts';
-import { sized } from '../../support/long-run.ts';
+import { halfOf, sized } from '../../support/long-run.ts';
 import { makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from '../shard/eviction-rig.ts';
 
@@ -62,7 +62,7 @@ function play(next: (pick: Pick) => readonly string[]): number {
   return mostBytes;
 }
 
-it.each([...Object.keys(families), 'array'])('random commands of the family %s', (family) => {
+it.each(halfOf([...Object.keys(families), 'array']))('random commands of the family %s', (family) => {
   const grammar = grammarOf(family);
   const bytes = play((pick) => {
     const command = randomCommand(pick, grammar);
@@ -76,7 +76,7 @@ function isForShard([name = '', subcommand]: readonly string[]): boolean {
   return names.some((each) => (rows[fullNames.indexOf(each)]?.keys.length ?? 0) > 0);
 }
 
-it.each(Object.keys({ ...samples, ...ofSeveralKeys }))('several keys of the type %s', (type) => {
+it.each(halfOf(Object.keys({ ...samples, ...ofSeveralKeys })))('several keys of the type %s', (type) => {
   const { make = [], change = [], ask = [] } = samples[type] ?? {};
   const lines = [...make, ...change, ...ask, ...(ofSeveralKeys[type] ?? [])];
   let number = 5000;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { KeyMover, moveEagerly } from '../../../src/keyspace/key-mover.ts';
 import { BlockMover, EagerMover } from '../../../src/memory/block-mover.ts';
-import { sized } from '../../support/long-run.ts';
+import { halfOf, sized } from '../../support/long-run.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 import { FailingArena } from '../structures/failing-arena.ts';
 import { contentOf, forms, mustRun, thinOut } from './fragmented.ts';
@@ -35,7 +35,7 @@ test.each(Object.entries(forms))('all blocks of %s move, in short steps, and not
   bench.db = still.db = 3;
   for (let i = 0; i < sized(450, 1500); i++) {
     for (const each of [bench, still]) mustRun(each, form('{k}', i));
-    if (i % sized(16, 4) === 0) moveEagerly(keyspace);
+    if (i % sized(45, 4) === 0) moveEagerly(keyspace);
   }
   expect(pass(bench, new EagerMover(arena))).toBeLessThan(400);
   expect(contentOf(bench)).toEqual(contentOf(still));
@@ -59,7 +59,7 @@ test('a walk goes on in a key that has been replaced by one of another type or s
   for (const [n, form] of [...large, ...large].entries()) {
     for (let i = 0; i < (n < large.length ? 200 : 10); i++) for (const each of [bench, still]) mustRun(each, form(`k${n}`, i));
   }
-  for (let round = 0; round < sized(60, 1000); round++) {
+  for (let round = 0; round < sized(20, 1000); round++) {
     const [a, b] = [random.below(5), 5 + random.below(5)];
     for (const each of [bench, still]) mustRun(each, [`RENAME k${a} t`, `RENAME k${b} k${a}`, `RENAME t k${b}`]);
     moveEagerly(bench.keyspaces[0]!);
@@ -80,7 +80,7 @@ test('a field that expires stays where it is if its tree cannot grow', () => {
   bench.checkAndFlush();
 });
 
-test.each([[500, 10_000], [3000, 3000], [36_000, 500], [70_000, 300]])('one pass packs strings of %d bytes', (valueBytes, count) => {
+test.each(halfOf([[500, 10_000], [3000, 3000], [36_000, 500], [70_000, 300]], 1))('one pass packs strings of %d bytes', (valueBytes, count) => {
   const bench = new CommandBench({ maxBytes: 2 ** 28 });
   const { arena } = bench.keyspaces[0]!;
   thinOut(bench, valueBytes === 500 ? sized(5000, count) : count, valueBytes, 0.8);

@@ -71,7 +71,7 @@ test('a keyspace holds what a map holds, whatever is done to it', () => {
     }
     expect(fixture.differences()).toEqual([]);
     fixture.close();
-  }), { seed, numRuns: roundsOf(150) });
+  }), { seed, numRuns: sized(15, 150) });
 });
 
 test('keys that were looked up ahead are found as ever, whatever happened since', () => {
@@ -88,7 +88,7 @@ test('keys that were looked up ahead are found as ever, whatever happened since'
     }
     fixture.close();
   });
-  fc.assert(property, { seed, numRuns: sized(4, 60) });
+  fc.assert(property, { seed, numRuns: sized(2, 60) });
 });
 
 describe('slots', () => {

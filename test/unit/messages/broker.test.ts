@@ -3,6 +3,7 @@ import { Control } from '../../../src/channel/control.ts';
 import { Broker, type Subscriber } from '../../../src/messages/broker.ts';
 import { Message } from '../../../src/messages/message.ts';
 import { SubscriptionKind, type Subscriptions } from '../../../src/messages/subscriptions.ts';
+import { sized } from '../../support/long-run.ts';
 import { stepsOf } from '../../support/steps.ts';
 import { inOrder } from './at-once.ts';
 
@@ -95,7 +96,7 @@ describe('a broker', () => {
 /** Returns the steps of many subscriptions that end at once. */
 function churnSteps(kind: SubscriptionKind, pair: (i: number) => [Client, string]): number {
   return stepsOf(() => {
-    for (let i = 0; i < 8000; i++) {
+    for (let i = 0; i < sized(2000, 8000); i++) {
       const [client, name] = pair(i);
       broker.subscribe(client, kind, name);
       broker.unsubscribe(client, kind, name);

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { Control } from '../../../src/channel/control.ts';
 import { Tracking, type TrackedClient, type TrackingMode } from '../../../src/messages/tracking.ts';
+import { sized } from '../../support/long-run.ts';
 import { stepsOf } from '../../support/steps.ts';
 import { inOrder } from './at-once.ts';
 
@@ -117,16 +118,17 @@ it('keeps the keys of another door\'s client that redirects to one of this door'
 it('takes no longer for a hot key among many, or at the limit, than for a new key', () => {
   const { tracking, track, read } = rig();
   const client = track(1);
-  for (let i = 0; i < 70_000; i++) read(client, `old:${i}`);
+  const keyCount = sized(7000, 70_000);
+  for (let i = 0; i < keyCount; i++) read(client, `old:${i}`);
   const cost = (nameOf: (i: number) => string, changes: boolean): number => stepsOf(() => {
-    for (let i = 0; i < 20_000; i++) {
+    for (let i = 0; i < sized(2000, 20_000); i++) {
       read(client, nameOf(i));
       if (changes) tracking.noteChange(nameOf(i), 0, true);
     }
   });
   const stepsMax = 2 * cost((i) => `new:${i}`, true) + 10;
   expect(cost(() => 'hot', true)).toBeLessThan(stepsMax);
-  tracking.limit(70_000);
+  tracking.limit(keyCount);
   expect(cost((i) => `more:${i}`, false)).toBeLessThan(stepsMax);
-  expect(tracking.keyCount).toBe(70_000);
+  expect(tracking.keyCount).toBe(keyCount);
 });

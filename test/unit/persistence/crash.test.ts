@@ -24,7 +24,7 @@ interface Numbering {
 }
 
 const shardCount = 3;
-const runs = Number(process.env['CRASH_RUNS'] ?? sized(7, 100));
+const runs = Number(process.env['CRASH_RUNS'] ?? sized(4, 100));
 
 /** A life of a node: what it served from the start, what was written, and what was acknowledged. */
 interface Life {

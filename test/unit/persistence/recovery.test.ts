@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { roundsOf, sized } from '../../support/long-run.ts';
+import { sized } from '../../support/long-run.ts';
 import { aof } from './aof-text.ts';
 import { FaultyFiles } from './faulty-files.ts';
 import { createGeneration, incrementPath } from './log-rig.ts';
@@ -127,7 +127,7 @@ describe('recovery', () => {
       expect(again.plan).toMatchObject({ kind: 'own', generation: newCount === shardCount ? 1 : 2 });
       expect(again.cut).toBeUndefined();
       expect(allKeys(again)).toEqual(allKeys(node));
-    }), { numRuns: roundsOf(200) });
+    }), { numRuns: sized(20, 200) });
   });
 
   test('drops transactions at cuts all over one log while the others are whole', () => {

@@ -9,7 +9,7 @@ import { valueLimits } from '../../../src/keyspace/value-limits.ts';
 import { rehearsalMs } from '../../../src/server/rehearsal/rehearsal-time.ts';
 import { rehearseFor } from '../../../src/server/rehearsal/rehearse-for.ts';
 import { rehearse } from '../../../src/server/rehearsal/rehearse.ts';
-import { isLong, longOnly } from '../../support/long-run.ts';
+import { isLong, longOnly, sized } from '../../support/long-run.ts';
 
 function modelOf(changes: Partial<ConfigValues>) {
   const values = { ...defaultValues(), ...changes };
@@ -24,13 +24,17 @@ function modelOf(changes: Partial<ConfigValues>) {
 }
 
 test.each<[string, Partial<ConfigValues>]>([
-  ['a cluster with synchronous replication', { shards: 16, 'cluster-enabled': true, 'sync-replication': 'yes' }],
+  [
+    'a cluster with synchronous replication',
+    { shards: sized(3, 16), 'cluster-enabled': true, 'sync-replication': 'yes' },
+  ],
   ...longOnly<[string, Partial<ConfigValues>]>(['a lone server', { shards: 16 }], ['one shard', { shards: 1 }]),
 ])('all commands of a rehearsal are answered without an error: %s', async (_, changes) => {
+  // The small size ends behind the second pass. Each pass has all modes.
   let looks = 0;
-  const { exchangeCount, problems } = await rehearse(modelOf(changes), () => !isLong && ++looks > 1000);
+  const { exchangeCount, problems } = await rehearse(modelOf(changes), () => !isLong && ++looks > 140);
   expect(problems).toEqual([]);
-  expect(exchangeCount).toBeGreaterThan(5000);
+  expect(exchangeCount).toBeGreaterThan(sized(700, 5000));
 });
 
 test("a rehearsal ends when its time is over, and leaves the thread with the real node's clock", async () => {

@@ -13,9 +13,10 @@ import { isWalkOver } from '../../../src/effects/tap.ts';
 import { applyLimits } from '../../../src/eviction/limits.ts';
 import { unpaidBytesMax } from '../../../src/memory/growth.ts';
 import { Background, type Job } from '../../../src/shard/background.ts';
+import { sized } from '../../support/long-run.ts';
 import { ShardRig } from './shard-rig.ts';
 
-const roundCount = 12;
+const roundCount = sized(8, 12);
 const times = <Item>(count: number, each: (i: number) => Item): Item[] =>
   Array.from({ length: count }, (_, i) => each(i));
 const words = (count: number, each: (i: number) => string): string => times(count, each).join(' ');

@@ -8,12 +8,13 @@ import { RequestFlag } from '../../../src/channel/records.ts';
 import { classesOf, keyEvents } from '../../../src/effects/key-events.ts';
 import { ColdUpkeep } from '../../../src/eviction/cold-upkeep.ts';
 import { unpaidBytesMax } from '../../../src/memory/growth.ts';
+import { halfOf, sized } from '../../support/long-run.ts';
 import { makeColdFiles } from '../cold/cold-fixture.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 import { DoorRig } from '../door/door-rig.ts';
 import { ShardRig } from './shard-rig.ts';
 
-const roundCount = 12;
+const roundCount = sized(8, 12);
 const times = <Item>(count: number, each: (i: number) => Item): Item[] =>
   Array.from({ length: count }, (_, i) => each(i));
 const words = (count: number, each: (i: number) => string): string => times(count, each).join(' ');
@@ -89,7 +90,7 @@ describe('unlinked values', () => {
     ],
   };
 
-  it.each(Object.entries(loops))('do not pile up in a loop of %s', async (_, lines) => {
+  it.each(halfOf(Object.entries(loops)))('do not pile up in a loop of %s', async (_, lines) => {
     const rig = new Rig();
     await rig.send(members('{a}all'));
     expect(await rig.growthOver(() => rig.send(lines))).toBeLessThan(growthBytesMax);
@@ -121,19 +122,21 @@ describe('unlinked values', () => {
   });
 
   it.each(
-    Object.entries({
-      hash: inParts('HSET k', (i) => `f${i} ${padding}`),
-      'sorted set': inParts('ZADD k', (i) => `${i} ${padding}${i}`),
-      list: times(40, () => `RPUSH k ${words(2, () => 'x'.repeat(8200))}`),
-      stream: times(50, () => `XADD k * f ${'x'.repeat(4200)}`),
-      'JSON document': ['JSON.SET k $ {}', ...times(200, (i) => `JSON.SET k $.f${i} '["${padding.repeat(5)}"]'`)],
-      'vector set': times(50, (i) => `VADD k VALUES 2 ${i} 1 e${i} EF 4 M 4 SETATTR '{"a":"${padding.repeat(20)}"}'`),
-      'time series': [
-        'TS.CREATE k CHUNK_SIZE 128 ENCODING UNCOMPRESSED',
-        ...times(5, (part) => `TS.MADD ${words(1000, (i) => `k ${part * 1000 + i + 1} 1`)}`),
-      ],
-      array: inParts('ARMSET k', (i) => `${i} ${padding}`),
-    }),
+    halfOf(
+      Object.entries({
+        hash: inParts('HSET k', (i) => `f${i} ${padding}`),
+        'sorted set': inParts('ZADD k', (i) => `${i} ${padding}${i}`),
+        list: times(40, () => `RPUSH k ${words(2, () => 'x'.repeat(8200))}`),
+        stream: times(50, () => `XADD k * f ${'x'.repeat(4200)}`),
+        'JSON document': ['JSON.SET k $ {}', ...times(200, (i) => `JSON.SET k $.f${i} '["${padding.repeat(5)}"]'`)],
+        'vector set': times(50, (i) => `VADD k VALUES 2 ${i} 1 e${i} EF 4 M 4 SETATTR '{"a":"${padding.repeat(20)}"}'`),
+        'time series': [
+          'TS.CREATE k CHUNK_SIZE 128 ENCODING UNCOMPRESSED',
+          ...times(5, (part) => `TS.MADD ${words(1000, (i) => `k ${part * 1000 + i + 1} 1`)}`),
+        ],
+        array: inParts('ARMSET k', (i) => `${i} ${padding}`),
+      }),
+    ),
   )('do not pile up, whatever their type: %s', async (_, lines) => {
     const rig = new Rig();
     await rig.send([...lines, 'UNLINK k']);
@@ -174,19 +177,21 @@ const strings = (round: number): string[] => keys(round, (key) => `SET ${key} ${
 
 describe('what expires and is never read', () => {
   it.each(
-    Object.entries<(round: number) => string[]>({
-      strings,
-      'strings of a transaction': (round) => ['MULTI', ...strings(round), 'EXEC'],
-      'strings of a script': (round) => [
-        `EVAL "for i = 1, 100 do redis.call('SET', '${round}:' .. i, '${longValue}', 'PX', 1) end" 0`,
-      ],
-      'strings of changing databases': (round) => [`SELECT ${round % 2}`, ...strings(round)],
-      fields: (round) => [
-        `HSET h${round} stays v`,
-        ...keys(round, (key) => `HSETEX h${round} PX 1 FIELDS 1 ${key} ${longValue}`),
-      ],
-      'large sets in another shard': (round) => [`COPY {a}all {b}${round}`, `PEXPIRE {b}${round} 1`],
-    }),
+    halfOf(
+      Object.entries<(round: number) => string[]>({
+        strings,
+        'strings of a transaction': (round) => ['MULTI', ...strings(round), 'EXEC'],
+        'strings of a script': (round) => [
+          `EVAL "for i = 1, 100 do redis.call('SET', '${round}:' .. i, '${longValue}', 'PX', 1) end" 0`,
+        ],
+        'strings of changing databases': (round) => [`SELECT ${round % 2}`, ...strings(round)],
+        fields: (round) => [
+          `HSET h${round} stays v`,
+          ...keys(round, (key) => `HSETEX h${round} PX 1 FIELDS 1 ${key} ${longValue}`),
+        ],
+        'large sets in another shard': (round) => [`COPY {a}all {b}${round}`, `PEXPIRE {b}${round} 1`],
+      }),
+    ),
   )('does not pile up: %s', async (_, linesOf) => {
     const rig = new Rig();
     await rig.send(members('{a}all'));

@@ -5,7 +5,7 @@ import { slotOfKey } from '../../../src/base/slot-of-key.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { allDatabases, List } from '../../../src/keyspace/candidates.ts';
 import { moveEagerly } from '../../../src/keyspace/key-mover.ts';
-import { sized } from '../../support/long-run.ts';
+import { halfOf, sized } from '../../support/long-run.ts';
 import { makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from './eviction-rig.ts';
 
@@ -115,24 +115,27 @@ it('finds the few keys with an expiry in one slot, beside hashes whose fields ex
   expect([rig.evictedCount, rig.lockCount, rig.hasRoom]).toEqual([10, 20, false]);
 });
 
-it.each([4, 16])('evicts keys of crowded and lonely slots, and of several databases, alike (%i shards)', (shards) => {
-  const rig = new EvictionRig('allkeys-random', shards);
-  const groups = [
-    [0, '{one}', 3000],
-    [0, 'key:', 2000],
-    [5, 'other:', 1000],
-  ] as const;
-  for (const [db, prefix, count] of groups) {
-    rig.bench.db = db;
-    for (let i = 0; i < count; i++) rig.bench.run(`SETRANGE ${prefix}${i} 900 x`);
-  }
-  rig.limitBytes = rig.usedBytes - 3_000_000;
-  rig.settle();
-  const evicted = rig.takeEvicted();
-  for (const [, prefix, count] of groups) {
-    expect(evicted.filter((key) => key.startsWith(prefix)).length / count).toBeCloseTo(evicted.length / 6000, 1);
-  }
-});
+it.each(halfOf([4, 16]))(
+  'evicts keys of crowded and lonely slots, and of several databases, alike (%i shards)',
+  (shards) => {
+    const rig = new EvictionRig('allkeys-random', shards);
+    const groups = [
+      [0, '{one}', 3000],
+      [0, 'key:', 2000],
+      [5, 'other:', 1000],
+    ] as const;
+    for (const [db, prefix, count] of groups) {
+      rig.bench.db = db;
+      for (let i = 0; i < count; i++) rig.bench.run(`SETRANGE ${prefix}${i} 900 x`);
+    }
+    rig.limitBytes = rig.usedBytes - 3_000_000;
+    rig.settle();
+    const evicted = rig.takeEvicted();
+    for (const [, prefix, count] of groups) {
+      expect(evicted.filter((key) => key.startsWith(prefix)).length / count).toBeCloseTo(evicted.length / 6000, 1);
+    }
+  },
+);
 
 it('writes wait until the keys are listed for a new policy, and the old one evicts no more', () => {
   const rig = new EvictionRig('allkeys-lru');
@@ -150,7 +153,7 @@ function openCrowded(policy: string): EvictionRig {
   return rig;
 }
 
-it.each(['allkeys-lru', 'volatile-lru'])('common candidates take no memory under %s', (policy) => {
+it.each(halfOf(['allkeys-lru', 'volatile-lru']))('common candidates take no memory under %s', (policy) => {
   const rig = openCrowded('noeviction');
   const { usedBytes } = rig;
   expect(openCrowded(policy).usedBytes - usedBytes).toBeLessThan(12_000);
@@ -166,16 +169,19 @@ it.each(['allkeys-lru', 'volatile-lru'])('common candidates take no memory under
   rig.bench.checkAndFlush();
 });
 
-it.each(['PERSIST K', 'BLESS SET K NO-EVICT'])('candidates that %s has made rare are found at once', (line) => {
-  const rig = openCrowded('volatile-lru');
-  for (let i = 0; i < crowdCount - 5; i++) rig.bench.run(line.replace('K', `{one}${i}`));
-  rig.bench.check();
-  rig.limitBytes = 1;
-  rig.settle();
-  expect([rig.evictedCount, rig.hasRoom]).toEqual([5, false]);
-  expect(rig.lockCount).toBeLessThan(30);
-  rig.bench.checkAndFlush();
-});
+it.each(halfOf(['PERSIST K', 'BLESS SET K NO-EVICT'], 0))(
+  'candidates that %s has made rare are found at once',
+  (line) => {
+    const rig = openCrowded('volatile-lru');
+    for (let i = 0; i < crowdCount - 5; i++) rig.bench.run(line.replace('K', `{one}${i}`));
+    rig.bench.check();
+    rig.limitBytes = 1;
+    rig.settle();
+    expect([rig.evictedCount, rig.hasRoom]).toEqual([5, false]);
+    expect(rig.lockCount).toBeLessThan(30);
+    rig.bench.checkAndFlush();
+  },
+);
 
 it('a worker leaves the freeing to another that is at it', () => {
   const rig = openCrowded('allkeys-lru');

@@ -4,19 +4,21 @@ import { keySlot } from '../../../src/base/crc16.ts';
 import { evictionPolicies } from '../../../src/base/eviction-policy.ts';
 import { Random } from '../../../src/base/random.ts';
 import { ColdUpkeep } from '../../../src/eviction/cold-upkeep.ts';
-import { isLong } from '../../support/long-run.ts';
+import { isLong, sized } from '../../support/long-run.ts';
 import { zipf } from '../../support/zipf.ts';
 import { makeColdShards } from '../cold/cold-fixture.ts';
 import { EvictionRig } from './eviction-rig.ts';
 
-const [keyCount, useCount, cacheBytes] = [6000, 30_000, 1_000_000];
+const [keyCount, useCount, cacheBytes] = sized([2000, 8000, 400_000], [6000, 30_000, 1_000_000]);
+/** The keys with the hot tag take half of the cache. */
+const hotCount = sized(280, 700);
 const [small, large] = [Buffer.alloc(700), Buffer.alloc(60_000)];
 
 /** Each gives the key and the value for a rank of popularity. */
 const spreads = {
   'even keys': (rank: number) => [`key:${rank}`, small] as const,
-  'a hot hash tag': (rank: number) => [rank < 700 ? `{hot}${rank}` : `key:${rank}`, small] as const,
-  'a cold hash tag': (rank: number) => [rank > 700 ? `{cold}${rank}` : `key:${rank}`, small] as const,
+  'a hot hash tag': (rank: number) => [rank < hotCount ? `{hot}${rank}` : `key:${rank}`, small] as const,
+  'a cold hash tag': (rank: number) => [rank > hotCount ? `{cold}${rank}` : `key:${rank}`, small] as const,
   'a few large keys': (rank: number) => [`key:${rank}`, rank < 4 ? large : small] as const,
 };
 type Case = readonly [policy: string, spread: keyof typeof spreads, limit: 'maxmemory' | 'database-maxmemory'];

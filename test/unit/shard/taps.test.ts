@@ -6,7 +6,7 @@ import { Random } from '../../../src/base/random.ts';
 import type { EffectLog } from '../../../src/effects/effect-log.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { createTapLogs, doorAsReader, isTapEmpty, isWalkOver, takeFromTap } from '../../../src/effects/tap.ts';
-import { sized } from '../../support/long-run.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { ShardRig } from './shard-rig.ts';
 import { piecesOf } from './steps.ts';
 
@@ -162,11 +162,11 @@ describe('taps', () => {
   it('give the keys of all databases that are asked for', () => {
     const rig = new ShardRig();
     const writers = new Writers(rig, new Random(7), 600);
-    for (const db of [0, 1, 5]) writers.write(2000, db);
+    for (const db of [0, 1, 5]) writers.write(sized(600, 2000), db);
     const reader = new Reader(rig, 'some', { slots: all, databases: [0, 5] });
-    for (const db of [0, 1, 5, 9]) writers.write(500, db);
+    for (const db of [0, 1, 5, 9]) writers.write(roundsOf(500), db);
     rig.taps.step(piecesOf(20));
-    for (const db of [0, 1, 5, 9]) writers.write(500, db);
+    for (const db of [0, 1, 5, 9]) writers.write(roundsOf(500), db);
     reader.finish();
     for (const db of [0, 1, 5, 9]) {
       expect(valuesIn(reader.copy, writers.keys, all, db)).toEqual(valuesIn(rig, writers.keys, db === 0 || db === 5 ? all : [], db));

@@ -19,6 +19,7 @@ import { setCurrentTls } from '../../../src/socket/tls-settings.ts';
 import { TlsConnection } from '../../../src/socket/wire/tls/tls-connection.ts';
 import { certificates } from '../../support/certificates.ts';
 import { claimPort } from '../../support/free-port.ts';
+import { longOnly } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
 import { listenValues, makeListening, onBothPaths } from './listening.ts';
@@ -280,7 +281,7 @@ onBothPaths((wire) => {
     expect(await echoed(port, { session: sessions.at(-1)! })).toMatch(/^refused/);
   });
 
-  test.each([2048, 3072])('Diffie-Hellman parameters fit the key, or come from their file: %i bits', async (size) => {
+  test.each([...longOnly(2048), 3072])('Diffie-Hellman parameters fit the key, or come from their file: %i bits', async (size) => {
     const file = join(makeTempDir('dh'), 'dh.pem');
     const args = ['genpkey', '-genparam', '-algorithm', 'DH', '-pkeyopt', 'group:ffdhe3072', '-out', file];
     execFileSync('openssl', args, { stdio: 'pipe' });

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { roundsOf } from '../../support/long-run.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { anyElement, edgeIntegers, edgeLengths, ListpackFixture, lookalikes, naiveListpack } from './listpack-fixture.ts';
 
@@ -92,7 +92,7 @@ describe('find', () => {
         const found = listpack.find(addr, listpack.seek(addr, from), fixture.valueOf(Buffer.from(wanted)), skip);
         expect(found).toBe(expected < 0 ? 0 : listpack.seek(addr, expected));
       }),
-      { seed, numRuns: roundsOf(500) },
+      { seed, numRuns: sized(50, 500) },
     );
   });
 

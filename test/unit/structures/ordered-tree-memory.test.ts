@@ -4,7 +4,7 @@ import { Random } from '../../../src/base/random.ts';
 import { Arena, ArenaFullError, Purpose } from '../../../src/memory/arena.ts';
 import { OrderedTree } from '../../../src/structures/ordered-tree.ts';
 import { RefOrder } from '../../../src/structures/tree-search.ts';
-import { sized } from '../../support/long-run.ts';
+import { halfOf, sized } from '../../support/long-run.ts';
 import { OrderedTreeFixture } from './ordered-tree-fixture.ts';
 
 /** An arena whose allocations fail from the one on that `failsAfter` counts down to. */
@@ -39,7 +39,7 @@ function insertsWith(arena: FailingArena, tree: OrderedTree, allowed: number, ke
 }
 
 describe('an arena that is full', () => {
-  test.each(['ascending', 'descending', 'random'])('at any allocation of an insertion, %s, leaves the tree as it was', (way) => {
+  test.each(halfOf(['ascending', 'descending', 'random']))('at any allocation of an insertion, %s, leaves the tree as it was', (way) => {
     const arena = FailingArena.make();
     const tree = new OrderedTree(arena, new RefOrder());
     const root = arena.rootIndex;

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { isLong, longOnly, sized } from '../../support/long-run.ts';
+import { halfOf, isLong, longOnly, sized } from '../../support/long-run.ts';
 import { OrderedTreeFixture } from './ordered-tree-fixture.ts';
 
 const chosenKey = fc.oneof(
@@ -36,7 +36,7 @@ describe('an ordered tree agrees with a sorted array', () => {
         fixture.removeRange(0, fixture.model.length);
         expect(fixture.expectNothingLeft()).toBe(0);
       }),
-      { numRuns: sized(6, 60) },
+      { numRuns: sized(3, 60) },
     );
   });
 
@@ -99,7 +99,7 @@ describe('an ordered tree agrees with a sorted array', () => {
 });
 
 describe('a range', () => {
-  test.each([0, 1, 83, 84, 85, 1_000, 9_999, 10_000])('of %i items is removed from the beginning, the middle and the end', (count) => {
+  test.each(halfOf([0, 1, 83, 84, 85, 1_000, 9_999, 10_000], 1))('of %i items is removed from the beginning, the middle and the end', (count) => {
     for (const start of [0, (10_000 - count) >> 1, 10_000 - count].filter((_, i) => isLong || i === count % 3)) {
       const fixture = new OrderedTreeFixture();
       fixture.build(Array.from({ length: 10_000 }, (_, index) => [index >> 2, index] as const));

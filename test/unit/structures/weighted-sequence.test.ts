@@ -4,6 +4,7 @@ import { assert } from '../../../src/base/assert.ts';
 import { Random } from '../../../src/base/random.ts';
 import { ArenaFullError } from '../../../src/memory/arena.ts';
 import { WeightedSequence } from '../../../src/structures/weighted-sequence.ts';
+import { roundsOf, sized } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { FailingArena } from './failing-arena.ts';
 
@@ -42,7 +43,9 @@ class Fixture {
   }
 
   firstOf(index: number): number {
-    return this.items.slice(0, index).reduce((sum, { weight }) => sum + weight, 0);
+    let first = 0;
+    for (let i = 0; i < Math.min(index, this.items.length); i++) first += this.items[i]!.weight;
+    return first;
   }
 
   /** Asserts that every position has its item. */
@@ -99,17 +102,18 @@ describe(`a weighted sequence agrees with an array (seed ${seed})`, () => {
       }
       fixture.compare();
       expect(fixture.clear()).toBe(0);
-    }), { seed, numRuns: 80 });
+    }), { seed, numRuns: roundsOf(80) });
   });
 
   test.each(['at the end', 'at the beginning', 'anywhere'])('with thousands of items inserted %s, then removed in any order', (where) => {
     const fixture = new Fixture();
     const random = new Random(seed);
-    for (let count = 0; count < 4000; count++) {
+    const itemCount = sized(1500, 4000);
+    for (let count = 0; count < itemCount; count++) {
       fixture.insert({ 'at the end': count, 'at the beginning': 0, anywhere: random.below(count + 1) }[where]!, 1 + random.below(9));
     }
     fixture.compare();
-    for (let left = 4000; left > 40; left--) fixture.remove(random.below(left), random.below(9));
+    for (let left = itemCount; left > 40; left--) fixture.remove(random.below(left), random.below(9));
     fixture.compare();
     // Sparse nodes have been joined: 40 items are in a handful of them.
     expect(fixture.sequence.usedBytes(fixture.root)).toBeLessThan(256 * 14);

@@ -4,10 +4,13 @@ import { contendedLoads, resetCommands, usualLoads } from '../../../../src/bench
 import { readProfile } from '../../../../src/cli/benchmark/profile.ts';
 import { Side, StartOver } from '../../../../src/cli/move/side.ts';
 import { failureText } from '../../../../src/cli/usage.ts';
+import { isLong } from '../../../support/long-run.ts';
 
 test('each CONFIG SET has one directive, as Redis 6 requires', () => {
   const fills = [() => resetCommands, ...[...usualLoads, ...contendedLoads].map(({ fill }) => fill)];
-  const commands = fills.flatMap((fill) => fill().filter(([name]) => name === 'CONFIG'));
+  // Making the data of all loads takes seconds.
+  const tried = fills.filter((fill, i) => isLong || i === 0 || String(fill).includes('CONFIG'));
+  const commands = tried.flatMap((fill) => fill().filter(([name]) => name === 'CONFIG'));
   expect(new Set(commands.map(({ length }) => length))).toEqual(new Set([4]));
 });
 

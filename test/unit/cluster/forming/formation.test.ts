@@ -6,7 +6,7 @@ import { isLong, sized } from '../../../support/long-run.ts';
 import { Node, silenceMsMax, World } from './world.ts';
 
 const firstSeed = Number(process.env['TEST_SEED'] ?? 1);
-const runCount = Number(process.env['FORMING_RUNS'] ?? sized(20, 50));
+const runCount = Number(process.env['FORMING_RUNS'] ?? sized(10, 50));
 const threeAndThree = { primaries: 3, replicas: 1 };
 const shapes: Shape[] = [{ primaries: 1, replicas: 0 }, { primaries: 1, replicas: 2 }, { primaries: 3, replicas: 0 }, { primaries: 2, replicas: 1 }, threeAndThree];
 const sixHosts = ['a', 'b', 'c', 'd', 'e', 'f'];

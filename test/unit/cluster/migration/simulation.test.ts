@@ -24,7 +24,7 @@ function play(seed: number, flaw: Flaw): World {
 
 describe('a migration in a world of trouble', () => {
   it('loses no acknowledged write, never has two owners, and ends with one, for many seeds', () => {
-    const seedCount = sized(60, 1000);
+    const seedCount = sized(25, 1000);
     let completed = 0;
     let crashes = 0;
     for (let seed = 1; seed <= seedCount; seed++) {

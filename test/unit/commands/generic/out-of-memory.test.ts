@@ -3,7 +3,7 @@
  * turn, and each time it must answer with OOM and have changed nothing.
  */
 import { describe, expect, test } from 'vitest';
-import { longOnly } from '../../../support/long-run.ts';
+import { halfOf, longOnly } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
 
@@ -24,14 +24,14 @@ function prepared(shards: number): CommandBench {
 }
 
 describe.each(shardCounts)('on %i shards', (shards) => {
-  test.each([
+  test.each(halfOf([
     'COPY short fresh', 'COPY timed fresh', 'COPY huge fresh', 'COPY timedhuge fresh', 'COPY long short REPLACE', 'COPY timed short REPLACE',
     'COPY timedhuge short REPLACE', 'COPY timedhuge timed REPLACE', 'COPY timed timedhuge REPLACE', 'COPY huge timedhuge REPLACE',
     'COPY long long DB 1 REPLACE', 'COPY timed timed DB 1 REPLACE', 'COPY huge huge DB 7',
     'RENAME short fresh', 'RENAME timed fresh', 'RENAME timedhuge fresh', 'RENAME timed long', 'RENAME timedhuge timed', 'RENAME huge timed',
     'RENAMENX timedhuge fresh', 'MOVE short 1', 'MOVE timedhuge 1', 'MOVE timedhuge 7', 'EXPIRE short 10', 'EXPIRE huge 10',
     'PEXPIREAT long 9223372036854775807',
-  ])('%s is carried out or refused as a whole', (command) => {
+  ]))('%s is carried out or refused as a whole', (command) => {
     const untouched = prepared(shards).dataset();
     let reply = oom;
     for (let allowed = 0; reply === oom; allowed++) {

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { ValueType } from '../../../../src/keyspace/entry.ts';
-import { roundsOf, sized } from '../../../support/long-run.ts';
+import { halfOf, roundsOf, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -41,7 +41,7 @@ function fill(on: CommandBench, count: number, prefix = 'key:'): string[] {
 }
 
 describe('SCAN', () => {
-  test.each([1, 3])('finds every key once on %i shards when nothing changes, whatever the count', (shards) => {
+  test.each(halfOf([1, 3], 1))('finds every key once on %i shards when nothing changes, whatever the count', (shards) => {
     const own = new CommandBench({ shards });
     const keys = [...fill(own, sized(200, 700)), ...fill(own, sized(700, 2000), '{one}')].toSorted();
     for (const count of ['1', '2', '10', '99', '5000', '9223372036854775807']) expect(walk(own, ['COUNT', count]).toSorted()).toEqual(keys);
@@ -134,7 +134,7 @@ describe('SCAN', () => {
     `)).toEqual([]);
   });
 
-  test.each([1, 3])('returns every key that is there throughout, whatever comes and goes, on %i shards', (shards) => {
+  test.each(halfOf([1, 3]))('returns every key that is there throughout, whatever comes and goes, on %i shards', (shards) => {
     const change = fc.record({ add: fc.nat({ max: 300 }), remove: fc.nat({ max: 300 }), together: fc.boolean() });
     const setting = fc.record({ randomSeed: fc.nat(), apart: fc.nat({ max: 200 }), together: fc.nat({ max: 400 }), count: fc.constantFrom('1', '7', '40') });
     fc.assert(fc.property(setting, fc.array(change, { minLength: 1, maxLength: 6 }), ({ randomSeed, apart, together, count }, changes) => {

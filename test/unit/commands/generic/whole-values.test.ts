@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { keySlot } from '../../../../src/base/crc16.ts';
 import { valueAddress } from '../../../../src/keyspace/entry.ts';
-import { sized } from '../../../support/long-run.ts';
+import { halfOf, sized } from '../../../support/long-run.ts';
 import { passedPerEntry } from '../../structures/table-fixture.ts';
 import { CommandBench, type CommandLine } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
@@ -46,7 +46,7 @@ describe.each([1, 3])('a list on %i shards', (shards) => {
     'one with elements that are nodes of their own': ['RPUSH', 'source', 'first', 'x'.repeat(20_000), '77', 'y'.repeat(9000)],
   };
 
-  test.each(Object.entries(lists))('%s is copied or renamed whole, or not at all', (_, command) => {
+  test.each(halfOf(Object.entries(lists)))('%s is copied or renamed whole, or not at all', (_, command) => {
     for (const [change, keepsSource] of [['COPY source target', true], ['RENAME source target', false]] as const) {
       let isDone = false;
       for (let allowed = 0; !isDone; allowed++) {

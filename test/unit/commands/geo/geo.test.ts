@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { geo } from '../../../generator/grammar-geo.ts';
 import { Pick } from '../../../generator/pick.ts';
 import { Random } from '../../../../src/base/random.ts';
-import { roundsOf, sized } from '../../../support/long-run.ts';
+import { sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -70,14 +70,14 @@ describe('effects', () => {
       for (const key of keys) expect(copy.run(['ZRANGE', key, '0', '-1', 'WITHSCORES'])).toBe(bench.run(['ZRANGE', key, '0', '-1', 'WITHSCORES']));
       bench.checkAndFlush();
       copy.checkAndFlush();
-    }), { seed, numRuns: roundsOf(40) });
+    }), { seed, numRuns: sized(4, 40) });
   });
 });
 
 test('the number of shards shows in no reply', () => {
   const one = new CommandBench({ shards: 1 });
   const three = new CommandBench({ shards: 3 });
-  for (const words of geoCommands(seed, roundsOf(3000))) expect([words, three.run(words)]).toEqual([words, one.run(words)]);
+  for (const words of geoCommands(seed, sized(300, 3000))) expect([words, three.run(words)]).toEqual([words, one.run(words)]);
   one.checkAndFlush();
   three.checkAndFlush();
 });

@@ -1,7 +1,7 @@
 /** The guarantees of HSCAN: what is there throughout is returned, whatever comes and goes meanwhile. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
-import { sized } from '../../../support/long-run.ts';
+import { halfOf, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { scanAll as walk } from '../scan-walk.ts';
@@ -40,7 +40,7 @@ test('a small hash is returned at once', () => {
   expect(bench.read('HSCAN h 12345 COUNT 1 MATCH f9? NOVALUES')).toEqual(['0', Array.from({ length: 10 }, (_, i) => `f9${i}`)]);
 });
 
-test.each([0, 1, 2, 3])('fields that stay are returned while others come and go (round %d)', (round) => {
+test.each(halfOf([0, 1, 2, 3]))('fields that stay are returned while others come and go (round %d)', (round) => {
   const random = new Random(seed + round);
   const staying = add('stay', 400);
   let passing = add('pass', 1500);

@@ -3,7 +3,7 @@
  * comes through. A single change is also met by each refusal of an allocation.
  */
 import { expect, test } from 'vitest';
-import { sized } from '../../../support/long-run.ts';
+import { halfOf, sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { fillUp, limitAllocations } from '../scarce-memory.ts';
 import { describeHash } from './describe-hash.ts';
@@ -65,12 +65,12 @@ test.each<[string, string[]]>([
   expect(isDone).toBe(true);
 });
 
-test.each([
+test.each(halfOf([
   'HSET fresh a 1', `HSET small d ${long}`, `HSET timed a ${long}`, 'HSET timed b 3', `HSET large field:1 ${long}`, `HSET large big ${'q'.repeat(9000)}`,
   `HSETNX fresh a ${long}`, `HSETNX small d ${long}`, 'HINCRBY fresh a 5', 'HINCRBY small a 9223372036854775806', 'HINCRBYFLOAT large new 1.5',
   'HINCRBYFLOAT timed a 0.00001', 'HEXPIRE small 10 FIELDS 1 b', 'HEXPIRE timed 10 FIELDS 1 c', 'HEXPIRE large 10 FIELDS 1 field:2', 'HEXPIRE large 10 FIELDS 1 big',
   'HPERSIST timed FIELDS 1 b', 'HGETEX small PX 10 FIELDS 1 a', 'HGETEX timed PERSIST FIELDS 1 b', 'COPY timed fresh', 'RENAME small fresh',
-])('%s is carried out or refused as a whole', (command) => {
+]))('%s is carried out or refused as a whole', (command) => {
   const bench = prepared();
   const untouched = contents(bench);
   bench.checkAndFlush();

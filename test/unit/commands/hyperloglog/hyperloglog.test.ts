@@ -62,7 +62,7 @@ test('the effect of PFMERGE and of a conversion is the whole value, and the expi
 test('a dataset comes back from its effects', () => {
   const bench = new CommandBench({ shards: 3 });
   const copy = new CommandBench({ shards: 2, seed: 5 });
-  for (let round = 0; round < sized(20, 60); round++) {
+  for (let round = 0; round < sized(10, 60); round++) {
     const key = `h${round % 5}`;
     bench.run(['PFADD', key, ...elements(round * 40, round * 40 + (round % 7) * 30)]);
     if (round % 3 === 0) bench.run(['PFCOUNT', key]);

@@ -3,7 +3,7 @@
  * turn, and each time it must answer with OOM and have changed nothing.
  */
 import { expect, test } from 'vitest';
-import { roundsOf, sized } from '../../../support/long-run.ts';
+import { halfOf, roundsOf, sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
 import { describeList } from './describe-list.ts';
@@ -25,14 +25,14 @@ function prepared(bench = new CommandBench({ shards: 2 })): CommandBench {
   return bench;
 }
 
-test.each([
+test.each(halfOf([
   'RPUSH fresh a', 'LPUSH fresh a b c', `RPUSH fresh ${long} ${long} ${long}`, `LPUSH fresh ${larger}`, `RPUSH few d e ${long}`, `LPUSH few ${many}`,
   `RPUSH few a ${larger} b`, `LPUSH nearly a ${long} b`, `RPUSHX {f}many a ${long} ${larger}`, 'LPUSH timed a b c d e f g h i j k l m n o p',
   `LINSERT few AFTER b ${long}`, `LINSERT few BEFORE b ${larger}`, `LINSERT nearly BEFORE pivot ${long}`, `LINSERT nearly AFTER pivot ${larger}`,
   `LINSERT {f}many AFTER 7:${'e'.repeat(400)} ${long}`, `LSET few 1 ${long}`, `LSET few 1 ${larger}`, `LSET nearly 2 ${long}`, `LSET {f}many 30 ${larger}`,
   'LMOVE few fresh LEFT LEFT', 'LMOVE nearly few LEFT RIGHT', 'RPOPLPUSH few timed', 'LMOVE timed fresh LEFT LEFT', 'LMOVEM {f}many fresh LEFT LEFT COUNT 30 OBO',
   'LMOVEM {f}many few RIGHT LEFT EXACTLY 80 BULK', 'COPY {f}many fresh', 'COPY nearly few REPLACE',
-])('%.60s is carried out or refused as a whole', (command) => {
+]))('%.60s is carried out or refused as a whole', (command) => {
   const bench = prepared();
   const untouched = bench.dataset(describeList);
   bench.checkAndFlush();

@@ -3,7 +3,7 @@
  * turn, and each time it must answer with OOM and have changed nothing.
  */
 import { expect, test } from 'vitest';
-import { sized } from '../../../support/long-run.ts';
+import { halfOf, sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
 import { describeSet } from './describe-set.ts';
@@ -37,13 +37,13 @@ function contents(bench: CommandBench): object[] {
   return bench.dataset(describeSet).map((entry) => ({ ...entry, encoding: undefined }));
 }
 
-test.each([
+test.each(halfOf([
   'SADD fresh 1', 'SADD fresh a', `SADD fresh ${long}`, 'SADD fresh 1 2 a b', `SADD numbers 5 6 x y ${long} z`, 'SADD numbers 70000 9223372036854775807',
   `SADD words d e f ${long}`, `SADD words ${'w'.repeat(60)} ${'v'.repeat(60)} ${'u'.repeat(60)}`, `SADD table ${fortyMore}`,
   'SMOVE numbers words 1', 'SMOVE numbers fresh 1', 'SMOVE words numbers a', 'SMOVE table words member:7', 'SMOVE table fresh member:7',
   'SUNIONSTORE fresh numbers words', 'SUNIONSTORE text numbers {n}other', 'SUNIONSTORE words words numbers table', 'SINTERSTORE fresh numbers {n}other',
   'SINTERSTORE timed table table', 'SDIFFSTORE numbers numbers {n}other', 'SDIFFSTORE fresh table words numbers', 'COPY table fresh', 'RENAME table words',
-])('%s is carried out or refused as a whole', (command) => {
+]))('%s is carried out or refused as a whole', (command) => {
   const bench = prepared();
   const untouched = contents(bench);
   bench.checkAndFlush();

@@ -70,7 +70,7 @@ test('the number of shards shows in no reply', () => {
   const one = new CommandBench({ shards: 1 });
   const three = new CommandBench({ shards: 3 });
   const pick = new Pick(new Random(seed));
-  for (let i = 0; i < roundsOf(3000); i++) {
+  for (let i = 0; i < sized(300, 3000); i++) {
     const words = sort[pick.below(sort.length - 1)]!.produce(pick);
     // Sets without an order have that of their tables, which have seeds of their own.
     if (words.includes('nosort') && words[1]!.includes('ss')) continue;

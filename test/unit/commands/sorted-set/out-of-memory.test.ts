@@ -4,7 +4,7 @@
  * come through.
  */
 import { expect, test } from 'vitest';
-import { longOnly, sized } from '../../../support/long-run.ts';
+import { halfOf, longOnly, sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { fillUp, limitAllocations } from '../scarce-memory.ts';
 import { describeSortedSet } from './describe-sorted-set.ts';
@@ -68,7 +68,7 @@ const stores = [
   'RENAME large small', 'GEOSEARCHSTORE small places FROMMEMBER Palermo BYRADIUS 900 km STOREDIST', 'GEORADIUS places 15 37 900 km STORE large',
 ];
 
-test.each([...single, ...stores])('%s is carried out or refused as a whole, whichever allocation is refused', (command) => {
+test.each(halfOf([...single, ...stores]))('%s is carried out or refused as a whole, whichever allocation is refused', (command) => {
   const bench = prepared(3);
   const untouched = contents(bench);
   bench.checkAndFlush();
@@ -83,7 +83,7 @@ test.each([...single, ...stores])('%s is carried out or refused as a whole, whic
 });
 
 const growing = [...several, ...longOnly(...stores)];
-test.each(growing)('with little left, %s is carried out or refused as a whole', (command) => {
+test.each(halfOf(growing))('with little left, %s is carried out or refused as a whole', (command) => {
   const bench = prepared(1);
   const untouched = contents(bench);
   bench.checkAndFlush();
@@ -98,10 +98,10 @@ test.each(growing)('with little left, %s is carried out or refused as a whole', 
   expect(isDone).toBe(true);
 });
 
-test.each([
+test.each(halfOf([
   'ZUNION 2 small {n}other WITHSCORES', 'ZINTER 2 large small', 'ZDIFF 2 large small', 'ZUNION 3 large members small AGGREGATE MIN', 'ZRANDMEMBER large 50', 'ZRANDMEMBER small -5',
   'ZINTERCARD 2 large large', 'GEOSEARCH places FROMLONLAT 15 37 BYRADIUS 900 km ASC', 'SUNION members {n}set', 'SORT names BY nosort',
-])('%s leaves nothing behind', (command) => {
+]))('%s leaves nothing behind', (command) => {
   let reply = oom;
   const bench = new CommandBench({ shards: 3, maxBytes });
   for (let allowed = 0; reply === oom; allowed += nextStep(allowed)) {

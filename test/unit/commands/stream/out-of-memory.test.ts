@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { typeOf, ValueType } from '../../../../src/keyspace/entry.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import { dumpValue } from '../../../../src/persistence/rdb/value-codec.ts';
-import { sized } from '../../../support/long-run.ts';
+import { halfOf, sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { fillUp, limitAllocations } from '../scarce-memory.ts';
 
@@ -46,7 +46,7 @@ function titled(commands: readonly string[]): [string, string][] {
   return commands.map((command) => [command.replaceAll(/x{9,}/g, 'xxx').slice(0, 60), command]);
 }
 
-test.each(titled([
+test.each(halfOf(titled([
   `XADD s * field ${long}`, `XADD s * other ${long} more ${long}`, `XADD fresh * f ${long}`, `XADD s IDMP p ${long} * f v`, `XADD fresh IDMP p 1 * f v`,
   'XADD s MAXLEN 3 * f v', 'XREADGROUP GROUP g c STREAMS s >', 'XREADGROUP GROUP g c COUNT 500 STREAMS s >', 'XREADGROUP GROUP read d CLAIM 0 STREAMS s >',
   `XGROUP CREATE s ${long} 0`, `XGROUP CREATE fresh ${long} 0 MKSTREAM`, `XGROUP CREATECONSUMER s g ${long}`,
@@ -54,7 +54,7 @@ test.each(titled([
   'XAUTOCLAIM s read d 0 0 COUNT 500 JUSTID',
   `XNACK s g FAIL IDS 5 ${sized('101 102 103 104 105', '501 502 503 504 505')} FORCE`,
   'XCFGSET s IDMP-MAXSIZE 5', 'XIDMPRECORD s q 1 7', 'COPY s t',
-]))('with little left, %s is carried out or refused as a whole', (_, command) => {
+])))('with little left, %s is carried out or refused as a whole', (_, command) => {
   let done = false;
   const bench = new CommandBench({ maxBytes });
   for (let pagesLeft = 0; !done; pagesLeft += pagesLeft < sized(3, 12) ? 3 : 12) {
@@ -68,10 +68,10 @@ test.each(titled([
   expect(done).toBe(true);
 });
 
-test.each(titled([
+test.each(halfOf(titled([
   `XADD s * field ${long}`, `XADD s * other ${long} more 5`, `XADD fresh * f ${long}`, 'XADD s IDMP p 2 * f v', 'XADD s IDMP q 2 * f v', 'XADD fresh IDMP p 1 * f v',
   'XGROUP CREATE s new 0', 'XGROUP CREATE fresh new 0 MKSTREAM', 'XGROUP CREATECONSUMER s g new', 'XIDMPRECORD s q 1 7', 'XCFGSET s IDMP-MAXSIZE 5',
-]))('%s is carried out or refused as a whole, whichever allocation is refused', (_, command) => {
+]), 1))('%s is carried out or refused as a whole, whichever allocation is refused', (_, command) => {
   let done = false;
   const bench = new CommandBench({ maxBytes });
   for (let allowed = 0; !done; allowed++) {

@@ -11,7 +11,7 @@ import { DoorRig, type RigClient } from '../door-rig.ts';
 const seed = 20_261;
 /** The calls from which on the door knows a script. */
 const oftenCalled = sized(70, 1000);
-const turns = sized(120, 1000);
+const turns = sized(60, 1000);
 
 const quick = [
   "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end",

@@ -1,7 +1,7 @@
 /** Path hashes: replies and error texts are those of Valkey 9.2. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
-import { roundsOf } from '../../../support/long-run.ts';
+import { sized } from '../../../support/long-run.ts';
 import { StrictArena } from '../../memory/strict-arena.ts';
 import { valkeyVersion } from '../../persistence/rdb/newer-values.ts';
 import { bodyOf, sealed, text } from '../../persistence/rdb/payloads.ts';
@@ -196,7 +196,7 @@ it('random changes agree with a plain model, also under another key, in a payloa
   const model = new Map<string, Map<string, string>>();
   const expected = (): unknown => [...model].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([path, fields]) => [path, [...fields].flat()]);
   const differences: number[] = [];
-  for (let step = 0; step < roundsOf(3000); step++) {
+  for (let step = 0; step < sized(300, 3000); step++) {
     const path = anyPath(random);
     const field = `f${random.below(3)}`;
     const kind = random.below(20);

@@ -19,7 +19,7 @@ function numbers(random: Random, count: number): string[] {
 
 /** Fills `v` with a random conversation. */
 function converse(bench: CommandBench, random: Random, shape: readonly string[], reduced: readonly string[] = []): void {
-  for (let step = 0; step < sized(100, 250); step++) {
+  for (let step = 0; step < sized(50, 250); step++) {
     const name = names[random.below(names.length)]!;
     const kind = random.below(10);
     const attribute = random.below(3) === 0 ? ['SETATTR', `{"n":${step}}`] : [];
@@ -95,7 +95,7 @@ describe.each(recorded)('a vector set of Redis 8.6 with %s', (_, text, answers) 
     const bench = new CommandBench();
     const random = new Random(9);
     const replies = new Set<string>();
-    for (let round = 0; round < sized(120, 400); round++) {
+    for (let round = 0; round < sized(60, 400); round++) {
       replies.add(bench.run(['RESTORE', 'd', '0', damage(payload, random), 'REPLACE']));
       check(bench, 'd');
       for (const name of bench.read('VRANGE d - +') as string[]) bench.run(['VREM', 'd', name]);

@@ -70,7 +70,7 @@ describe('a sorted set', () => {
       for (const one of steps) expect(carryOut(fixture, one) || one).toBe(true);
       expectAgreement(fixture);
       fixture.close();
-    }), { seed, numRuns: roundsOf(250) });
+    }), { seed, numRuns: sized(25, 250) });
   });
 
   test('finds members by their bytes where all have one score', () => {
@@ -82,7 +82,7 @@ describe('a sorted set', () => {
         expect(fixture.rankOfBytes(bound, true)).toBe(names.filter((member) => !isBefore(bound, member)).length);
       }
       fixture.close();
-    }), { seed, numRuns: roundsOf(200) });
+    }), { seed, numRuns: sized(20, 200) });
   });
 
   test('of many members is exact, and gives its memory back as they go', () => {
