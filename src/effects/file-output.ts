@@ -45,9 +45,9 @@ export class FileOutput implements LogReader {
     const { keeper } = this.#control;
     const { file } = log;
     if (keeper.enter(file)) {
-      const { consumed } = log;
+      const { fileEnd } = log;
       this.#timer.begin();
-      const goesOn = this.#isWritten(log) && !this.#timer.end((log.consumed - consumed) | 0);
+      const goesOn = this.#isWritten(log) && !this.#timer.end(log.fileEnd - fileEnd);
       if (!goesOn) keeper.handBack();
       keeper.leave(file);
       if (goesOn) return;
