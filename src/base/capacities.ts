@@ -211,8 +211,8 @@ export const feedWaitingBytesMax = 1024 * 1024;
 export const syncWaitingBytesMax = 1024 * 1024;
 /** The bytes of the stream that are written to a backup's file at a time. */
 export const streamFilePieceBytes = 128 * 1024;
-/** A stream is fast if replicas' last answer and those that they owe are for so many bytes together. */
-export const gatheringBytes = 32 * 1024;
+/** While so many rounds wait for replicas, further writes gather for the next (server/replication/group-commit.ts). */
+export const roundsInFlightMax = 2;
 /** A replica stops reading from its primary while so many bytes wait. */
 export const primaryWaitingBytesMax = 4 * 1024 * 1024;
 /** The memory for one read from a primary. Less than an eighth of that is copied out of it. */

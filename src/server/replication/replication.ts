@@ -162,13 +162,14 @@ export class Replication implements Commands, StreamSource {
 
   /** Called in each turn of the door. */
   pump(): void {
-    this.sync.gather(false);
+    const { groupCommit } = this.sync;
+    groupCommit.endIfDue();
     this.#wholeSlots.pump();
     this.slotMarks.pump();
-    this.#role.stream?.pump();
+    if (!groupCommit.isGathering || this.#role.stream?.isFilling === true) this.#role.stream?.pump();
     this.sync.pump();
     this.#feed.pump();
-    this.sync.gather(true);
+    if (this.sync.primary !== undefined) groupCommit.beginIfBusy();
   }
 
   everySecond(nowMs: number): void {

@@ -69,7 +69,7 @@ export class Role {
   }
 
   /** The stream of what this node's own clients change. It is marked only here, where its state is known. */
-  get stream(): Pick<ShardStream, 'pump' | 'findEnd'> | undefined {
+  get stream(): Pick<ShardStream, 'isFilling' | 'pump' | 'findEnd'> | undefined {
     return this.#state.stream;
   }
 

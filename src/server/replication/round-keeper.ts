@@ -37,6 +37,14 @@ export class RoundKeeper {
     return this.#closed[0]?.offset;
   }
 
+  get count(): number {
+    return this.#closed.length;
+  }
+
+  get newestAtMs(): number {
+    return this.#closed.at(-1)?.atMs ?? -Infinity;
+  }
+
   /** Resolves when the voiding so far is complete. */
   get settled(): Promise<void> {
     return this.#voiding;

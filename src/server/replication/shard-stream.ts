@@ -29,6 +29,7 @@ let openedCount = 0;
 export class ShardStream {
   readonly #host: Surroundings;
   readonly #target: StreamTarget;
+  readonly #logs: readonly StreamLog[];
   readonly #merger: StreamMerger;
   readonly #sink: StreamSink;
   readonly #poll: StreamPoll;
@@ -69,6 +70,7 @@ export class ShardStream {
         this.#moments.delete(moment);
       },
     };
+    this.#logs = [...logs, ...doorLogs];
     this.#merger = new StreamMerger(logs, doorLogs, this.#sink);
     this.#poll = new StreamPoll(host, this);
   }
@@ -100,6 +102,11 @@ export class ShardStream {
     this.#pausesWrites = isTooMuch;
     // This may be in the middle of a command.
     queueMicrotask(() => (isTooMuch ? pause.begin('stream', Infinity, false) : pause.end('stream')));
+  }
+
+  /** Whether writers will soon have to wait for `pump`. */
+  get isFilling(): boolean {
+    return this.#logs.some((log) => log.isFilling);
   }
 
   get isAwaited(): boolean {

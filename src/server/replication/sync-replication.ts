@@ -9,7 +9,6 @@
  *   replica.promisedUntilMs    before which it must not stand. After a start it has to wait a timeout, since it has forgotten its promise
  */
 import { assert } from '../../base/assert.ts';
-import { gatheringBytes } from '../../base/capacities.ts';
 import { hostLimits } from '../../base/host-limits.ts';
 import type { ClientFilter } from '../../commands/call/doors.ts';
 import * as errors from '../../protocol/replication-errors.ts';
@@ -20,6 +19,7 @@ import type { Host } from '../host.ts';
 import { Copy } from './copy.ts';
 import { holdsReplies } from './failing-disk.ts';
 import type { Feed } from './feed.ts';
+import { GroupCommit } from './group-commit.ts';
 import { type ReachHost, ReachKeeper } from './reach-keeper.ts';
 import { type FindEnd, RoundKeeper } from './round-keeper.ts';
 import { SyncPrimary, type Term } from './sync-primary.ts';
@@ -51,6 +51,7 @@ export class SyncReplication {
   readonly copy: Copy;
   readonly reach: ReachKeeper;
   readonly replica: SyncReplica;
+  readonly groupCommit: GroupCommit;
   /** Undefined outside a term. */
   primary: SyncPrimary | undefined;
   readonly #host: SyncHost;
@@ -62,9 +63,6 @@ export class SyncReplication {
   #lackedReplicas = false;
   /** Whether the node has left the role of primary, and its files have yet to take the last writes of its clients. */
   #hasFormerClients = false;
-  /** The offsets up to which the last answer of replicas has released replies, and the answer before it. */
-  #released = 0;
-  #releasedBefore = 0;
   /** The number of changes of role. */
   #changeCount = 0;
 
@@ -72,6 +70,7 @@ export class SyncReplication {
     this.#host = host;
     this.#parts = parts;
     this.#rounds = new RoundKeeper(host);
+    this.groupCommit = new GroupCommit(host, this.#rounds);
     this.#brake = new WriteBrake(host, parts.feed);
     parts.feed.isAwaited = (replica) => this.primary?.awaits(replica) === true;
     this.copy = new Copy(host.config, host.logControl);
@@ -171,7 +170,7 @@ export class SyncReplication {
     const { primary, replica } = this;
     const rounds = this.#rounds;
     this.#host.pool.control.rounds.setLease(primary?.leaseUntilMs ?? (replica.isLinked ? Infinity : 0));
-    rounds.close(primary === undefined ? this.#findReplicaEnd : this.#parts.findEnd);
+    if (!this.groupCommit.isGathering) rounds.close(primary === undefined ? this.#findReplicaEnd : this.#parts.findEnd);
     if (primary !== undefined) this.reach.advance();
     this.#brake.look();
     if (rounds.awaitedOffset === undefined) return;
@@ -182,14 +181,6 @@ export class SyncReplication {
     // What is executed without a primary or a link has seen no data.
     rounds.release(replica.isLinked ? replica.commitOffset : Infinity);
     if (rounds.awaitedOffset !== undefined) replica.awaitCommit(rounds.awaitedOffset);
-  }
-
-  /** While replicas owe an answer to a fast stream, doors need not wake this thread: that answer will, and what has come by then is one round. */
-  gather(isWanted: boolean): void {
-    if (!this.isOn) return;
-    const [{ offset }, released] = [this.#parts.feed.history, this.primary?.commitOffset ?? Infinity];
-    if (released !== this.#released) [this.#releasedBefore, this.#released] = [this.#released, released];
-    this.#host.logControl.setStreamPolled(isWanted && offset > released && offset - this.#releasedBefore >= gatheringBytes);
   }
 
   /** Resolves with whether the reply to a command of the main thread may leave, once `outcome` has and all that it has seen is committed. */

@@ -135,7 +135,7 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   feedWaitingBytesMax: [kb, 16 * kb],
   syncWaitingBytesMax: [0, 16 * kb],
   streamFilePieceBytes: [kb],
-  gatheringBytes: [64, kb],
+  roundsInFlightMax: [1, 3],
   primaryWaitingBytesMax: [4 * kb, 64 * kb],
   primaryReadBytes: [kb, 16 * kb],
   receivedPieceBytes: [256, 16 * kb],
