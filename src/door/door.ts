@@ -246,6 +246,11 @@ export class Door {
     return { session, receive: (bytes) => this.#turn.receive(session, bytes, 0, bytes.length) };
   }
 
+  /** Takes bytes of such a client, and does at once what would be left for the end of the turn. */
+  receiveInTurn(session: Session, bytes: Uint8Array): void {
+    this.#turn.receiveInTurn(session, bytes);
+  }
+
   /** Has files read for shards that have values on disk. `resumeElsewhere` is told of the clients of other doors that may go on. */
   readFor(reads: ColdReads, resumeElsewhere: (position: number) => void): void {
     this.#turn.coldReads = reads;

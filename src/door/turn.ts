@@ -7,6 +7,7 @@
  * A read that has only had direct commands answered leaves nothing for the end of the turn, which is then left out.
  * A wake-up from a worker or the log thread starts a turn of its own.
  */
+import { assert } from '../base/assert.ts';
 import { maxWaitingInputBytes, pacedBytes } from '../base/capacities.ts';
 import { callAt } from '../base/clock.ts';
 import { Figure } from '../channel/door-figures.ts';
@@ -125,6 +126,16 @@ export class Turn {
     this.#checks.dropAll();
     session.lastInteractionMs = this.#parts.services.noteArrival();
     this.#take(session, bytes, start, end);
+  }
+
+  /** The same with the end of the turn, which saves going through the event loop. No command may be under way. */
+  receiveInTurn(session: Session, bytes: Uint8Array): void {
+    assert(!this.#isRunning, 'a turn does not begin within another');
+    this.#isRunning = true;
+    this.#parts.control.doorPlans(this.#links.door);
+    this.receive(session, bytes, 0, bytes.length);
+    this.#run();
+    this.#rest();
   }
 
   #take(session: Session, bytes: Uint8Array, start: number, end: number): void {

@@ -8,6 +8,11 @@ export function encodeRequest(...words: readonly (string | Uint8Array)[]): Buffe
 
 /** The same for more words than a call can have arguments. */
 export function encodeWords(words: readonly (string | Uint8Array)[]): Buffer {
+  if (words.length <= 16 && words.every(isPlainText)) {
+    let text = `*${words.length}\r\n`;
+    for (const word of words) text += `$${word.length}\r\n${word}\r\n`;
+    return Buffer.from(text, 'latin1');
+  }
   const parts = words.flatMap((word) => {
     const bytes = typeof word === 'string' ? bytesOf(word) : word;
     return [Buffer.from(`$${bytes.length}\r\n`), bytes, lineEnd];
@@ -16,6 +21,11 @@ export function encodeWords(words: readonly (string | Uint8Array)[]): Buffer {
 }
 
 const lineEnd = Buffer.from('\r\n');
+
+/** Whether a word is a short text in ASCII, as those are with which nodes answer each other all the time. */
+function isPlainText(word: string | Uint8Array): word is string {
+  return typeof word === 'string' && word.length <= 64 && /^[ -~]*$/.test(word);
+}
 
 function bytesOf(text: string): Buffer {
   return text.isWellFormed() ? Buffer.from(text) : encodeText(text, { encoding: 'utf8', hasMark: false });

@@ -15,7 +15,7 @@ export async function applyPiece({ pool, stats }: Pick<Host, 'pool' | 'stats'>, 
   // Values may name keys of other shards, as those of time series do.
   const hasLinks = pool.control.settings[Setting.linksCrossSlots] === 1;
   if (routing === undefined || !client.takesRoutings || (hasLinks && (routing.flags & followsLinks) !== 0)) {
-    await inSlices(bytes, parsedBytesMax, (slice) => client.feed(slice));
+    await inSlices(bytes, parsedBytesMax, (slice) => client.feedInTurn(slice));
   } else {
     await client.feedRouted(routing, bytes);
     stats.countCalls(selectId, routing.selects, 0);

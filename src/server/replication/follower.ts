@@ -7,7 +7,7 @@
  *   handshake    says who it is
  */
 import { resolve } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import { streamCopiedBytesMax } from '../../base/capacities.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
@@ -373,6 +373,8 @@ export class Follower {
         } finally {
           await taken;
         }
+        // A piece may be done without a turn of the event loop.
+        if (piece?.isQuestion === false) await nextTurn();
       }
     }
   }
@@ -453,7 +455,7 @@ export class Follower {
   #acknowledge(connection: PrimaryConnection, offset = this.#parts.history.offset): void {
     this.#acknowledgedOffset = offset;
     const { sync, host: { persistence: { isLogging } } } = this.#parts;
-    sync?.reach.advance();
+    sync?.reach.advance(true);
     const words = ['REPLCONF', 'ACK', String(offset), ...(isLogging ? ['FACK', String(this.#synced.at(offset))] : [])];
     if (sync === undefined) connection.send(...words);
     else sync.reach.whenRecorded(() => connection.isOpen && connection.send(...words));

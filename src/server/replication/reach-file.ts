@@ -8,10 +8,13 @@
  * The first line keeps the oldest checkpoint, and the next two those that were last synced. Of the rest, line n takes every 2^n-th checkpoint,
  * so that there are some of every age.
  *
- * Changes happen in the background, in the order of their calls, and reject with errors of the file system.
+ * Changes but `tryWriteNow` happen in the background, in the order of their calls, and reject with errors of the
+ * file system.
  */
+import { writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
+import { writeInteger } from '../../base/decimal.ts';
 import { ignoreSystemError, removeFile, replaceFile } from '../../base/durable-file.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
@@ -30,6 +33,9 @@ export interface Checkpoint extends Extent {
 const fileName = 'replication.reach';
 const firstRotatingLine = 3;
 const lineCount = 32;
+const lineFeed = 0x0a;
+/** Where the text of a line begins behind a checksum of eight digits. */
+const textAt = 9;
 
 export class ReachFile {
   /** Whether the file takes checkpoints: from `rewrite` on, until that fails or the file is closed. */
@@ -40,6 +46,8 @@ export class ReachFile {
   #file: FileHandle | undefined;
   /** A write that has not begun. A newer checkpoint takes the place of its own. */
   #waiting: { checkpoint: Checkpoint; readonly written: Promise<void> } | undefined;
+  /** The changes and syncs that have not ended. */
+  #busyCount = 0;
   #writeCount = 0;
   #syncCount = 0;
 
@@ -69,13 +77,14 @@ export class ReachFile {
     void this.close();
     this.isOpen = true;
     const { generation, reach: { origin }, lengths } = checkpoint;
-    return this.#changes.use(async () => {
+    return this.#change(async () => {
       const lines = this.#lines = Array.from({ length: lineCount }, (_, i) => this.#lines[i])
         .map((line) => (line?.generation === generation && line.reach.origin === origin ? line : undefined));
       lines[0] ??= checkpoint;
       lines[this.#nextSyncedLine()] = checkpoint;
       try {
-        await replaceFile(this.#path, lines.map((line) => printLine(line, lengths.length)).join(''));
+        const text = Buffer.concat(lines.map((line) => printLine(line, lengths.length))).toString('latin1');
+        await replaceFile(this.#path, text);
         this.#file = await fileSystem().open(this.#path, 'r+');
       } catch (error) {
         this.isOpen = false;
@@ -88,30 +97,42 @@ export class ReachFile {
   write(checkpoint: Checkpoint): Promise<void> {
     const waiting = this.#waiting ??= {
       checkpoint,
-      written: this.#changes.use((): Promise<void> => {
+      written: this.#change((): Promise<void> => {
         if (this.#waiting === waiting) this.#waiting = undefined;
-        const count = this.#writeCount = (this.#writeCount + 1) | 0;
-        const index = Math.min(lineCount - 1, firstRotatingLine + 31 - Math.clz32((count & -count) || 1));
-        return this.#writeLine(index, waiting.checkpoint);
+        return this.#writeLine(this.#nextRotatingLine(), waiting.checkpoint);
       }),
     };
     waiting.checkpoint = checkpoint;
     return waiting.written;
   }
 
+  /** Adds a checkpoint in this thread, unless other work on the file is under way. Returns whether it has. */
+  tryWriteNow(checkpoint: Checkpoint): boolean {
+    if (this.#file === undefined || this.#busyCount > 0) return false;
+    const index = this.#nextRotatingLine();
+    const bytes = printLine(checkpoint, checkpoint.lengths.length);
+    this.#lines[index] = checkpoint;
+    try {
+      return writeSync(this.#file.fd, bytes, 0, bytes.length, index * bytes.length) === bytes.length;
+    } catch (error) {
+      ignoreSystemError(error);
+      return false;
+    }
+  }
+
   /** Adds a checkpoint whose logs are synced, and resolves with whether it is on the disk. No write waits for that. */
   async sync(checkpoint: Checkpoint): Promise<boolean> {
-    await this.#changes.use(() => this.#writeLine(this.#nextSyncedLine(), checkpoint));
+    await this.#change(() => this.#writeLine(this.#nextSyncedLine(), checkpoint));
     if (this.#file === undefined) return false;
     const file = await fileSystem().open(this.#path, 'r+');
-    await file.datasync().finally(() => file.close());
+    await this.#whileBusy(file.datasync()).finally(() => file.close());
     return true;
   }
 
   close(): Promise<void> {
     this.isOpen = false;
     this.#waiting = undefined;
-    return this.#changes.use(async () => {
+    return this.#change(async () => {
       await this.#file?.close().catch(ignoreSystemError);
       this.#file = undefined;
     });
@@ -119,11 +140,30 @@ export class ReachFile {
 
   remove(): Promise<void> {
     void this.close();
-    return this.#changes.use(async () => {
+    return this.#change(async () => {
       this.#lines = [];
       const isAbsent = await fileSystem().stat(this.#path).then(() => false, ({ code }) => code === 'ENOENT');
       if (!isAbsent) await removeFile(this.#path);
     });
+  }
+
+  #change(action: () => Promise<void>): Promise<void> {
+    return this.#whileBusy(this.#changes.use(action));
+  }
+
+  #whileBusy(work: Promise<void>): Promise<void> {
+    this.#busyCount++;
+    work.then(this.#endWork, this.#endWork);
+    return work;
+  }
+
+  readonly #endWork = (): void => {
+    this.#busyCount--;
+  };
+
+  #nextRotatingLine(): number {
+    const count = this.#writeCount = (this.#writeCount + 1) | 0;
+    return Math.min(lineCount - 1, firstRotatingLine + 31 - Math.clz32((count & -count) || 1));
   }
 
   #nextSyncedLine(): number {
@@ -132,7 +172,7 @@ export class ReachFile {
 
   async #writeLine(index: number, checkpoint: Checkpoint): Promise<void> {
     if (this.#file === undefined) return;
-    const bytes = Buffer.from(printLine(checkpoint, checkpoint.lengths.length), 'latin1');
+    const bytes = printLine(checkpoint, checkpoint.lengths.length);
     this.#lines[index] = checkpoint;
     for (let done = 0; done < bytes.length;) {
       done += (await this.#file.write(bytes, done, bytes.length - done, index * bytes.length + done)).bytesWritten;
@@ -154,12 +194,17 @@ function offsetBetween(last: Checkpoint, next: Checkpoint | undefined, found: Ex
   return Math.min(offsetMax, offset + Math.floor(share * effectShare * Math.max(0, sum(gains))));
 }
 
-function printLine(checkpoint: Checkpoint | undefined, shardCount: number): string {
-  const width = 255 + 16 * shardCount;
-  if (checkpoint === undefined) return `${' '.repeat(width)}\n`;
+function printLine(checkpoint: Checkpoint | undefined, shardCount: number): Buffer {
+  const bytes = Buffer.allocUnsafe(256 + 16 * shardCount).fill(' ');
+  bytes[bytes.length - 1] = lineFeed;
+  if (checkpoint === undefined) return bytes;
   const { reach, floor, isIntact, generation, lostBaseBytes, lengths } = checkpoint;
-  const text = `${printReach(reach)} ${floor === undefined ? '-' : printReach(floor)} ${isIntact ? 'intact' : 'cut'} ${generation} ${lostBaseBytes} ${lengths.join(' ')}`;
-  return `${`${checksumOf(text)} ${text}`.padEnd(width)}\n`;
+  const head = `${printReach(reach)} ${floor === undefined ? '-' : printReach(floor)} ${isIntact ? 'intact' : 'cut'}`;
+  let end = textAt + bytes.write(`${head} ${generation} ${lostBaseBytes}`, textAt, 'latin1');
+  for (let shard = 0; shard < lengths.length; shard++) end = writeInteger(bytes, end + 1, lengths[shard]!);
+  const gap = textAt - 1 - bytes.write(checksumOf(bytes, textAt, end), 'latin1');
+  if (gap > 0) bytes.copyWithin(textAt - gap, textAt, end + gap);
+  return bytes;
 }
 
 function parseLine(line: string): Checkpoint | undefined {
@@ -167,15 +212,18 @@ function parseLine(line: string): Checkpoint | undefined {
   const [reachWord = '', floorWord = '', state, ...numbers] = words;
   const [generation = 0, lostBaseBytes = 0, ...lengths] = numbers.map(Number);
   const reach = parseReach(reachWord);
-  if (reach === undefined || checksum !== checksumOf(words.join(' '))) return undefined;
+  const text = Buffer.from(words.join(' '), 'latin1');
+  if (reach === undefined || checksum !== checksumOf(text, 0, text.length)) return undefined;
   return { reach, floor: parseReach(floorWord), isIntact: state === 'intact', generation, lostBaseBytes, lengths };
 }
 
 /** FNV-1a. */
-function checksumOf(text: string): string {
-  let hash = 0x81_1c_9d_c5;
-  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01_00_01_93);
-  return (hash >>> 0).toString(16);
+function checksumOf(bytes: Uint8Array, start: number, end: number): string {
+  let hash = 0x81_1c_9d_c5 | 0;
+  for (let i = start; i < end; i++) hash = Math.imul(hash ^ bytes[i]!, 0x01_00_01_93);
+  const low = (hash & 0xffff).toString(16);
+  // V8 is slow to print a number beyond 31 bits.
+  return hash >>> 16 === 0 ? low : (hash >>> 16).toString(16) + low.padStart(4, '0');
 }
 
 function sum(numbers: readonly number[]): number {

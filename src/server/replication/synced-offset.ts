@@ -21,6 +21,8 @@ export class SyncedOffset {
    * executed.
    */
   at(offset: number): number {
+    // Until an earlier moment is on the disk, no later one is.
+    if (this.#unsynced !== undefined && !this.#isKept(this.#unsynced)) return this.#synced;
     const now = { offset, lengths: this.#logs.map(({ written, progress }) => progress.lengthAt(written)) };
     this.#unsynced ??= now;
     const kept = [now, this.#unsynced].find((moment) => this.#isKept(moment));

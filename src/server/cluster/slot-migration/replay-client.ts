@@ -57,6 +57,12 @@ export class ReplayClient {
     await this.#settle();
   }
 
+  /** The same for a caller within no command, who lets the event loop run itself. Mostly it is done within the call. */
+  feedInTurn(bytes: Uint8Array): Promise<void> {
+    this.#door.receiveInTurn(this.#session, bytes);
+    return this.#settle();
+  }
+
   /** Whether `feedRouted` may be used now. Monitors have to be shown each command by the door. */
   get takesRoutings(): boolean {
     return !this.#door.monitors.areSome && this.#door.links.batches.takesWordsEverywhere;

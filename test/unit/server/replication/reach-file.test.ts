@@ -30,6 +30,28 @@ it.each([
   expect([recalled?.reach.offset, recalled?.isIntact]).toEqual([offset, isIntact]);
 });
 
+it('takes a checkpoint within the call, unless other work on the file is under way', async () => {
+  const dir = await written();
+  const file = new ReachFile(dir);
+  const opened = file.rewrite(checkpoint(100));
+  expect(file.tryWriteNow(checkpoint(101))).toBe(false);
+  await opened;
+  // Some of these have a checksum of fewer digits.
+  for (let count = 102; count < 200; count++) {
+    expect(file.tryWriteNow(checkpoint(count))).toBe(true);
+    expect(new ReachFile(dir).recall(extent(10 * count, 0))?.isIntact).toBe(false);
+    expect(readFileSync(`${dir}/replication.reach`, 'latin1')).toContain(lineOf(count));
+  }
+  await file.close();
+});
+
+/** Returns the line of a checkpoint, as all releases have written it. */
+function lineOf(count: number): string {
+  const text = `a1/1/2/${20 * count} - intact 3 0 ${10 * count} ${10 * count}`;
+  const hash = Buffer.from(text).reduce((sum, byte) => Math.imul(sum ^ byte, 0x1000193), 0x811c9dc5);
+  return `${`${(hash >>> 0).toString(16)} ${text}`.padEnd(287)}\n`;
+}
+
 it('passes over a line that is torn', async () => {
   const dir = await written();
   const path = `${dir}/replication.reach`;
