@@ -58,13 +58,16 @@ export class ReplyReader {
     }
   }
 
-  /** Reads an integer, which is exact up to 2^53, and beyond that as a double has it. */
+  /** Reads an integer, as the double that is nearest to it. */
   #integer(): number {
     const bytes = this.#bytes;
     const isNegative = bytes[this.#at] === MINUS;
     if (isNegative) this.#at++;
+    const from = this.#at;
     let value = 0;
-    for (; bytes[this.#at] !== CR; this.#at++) value = value * 10 + bytes[this.#at]! - DIGIT_ZERO;
+    for (; bytes[this.#at] !== CR; this.#at++) value = value * 10 + (bytes[this.#at]! - DIGIT_ZERO);
+    // Beyond 2^53, each step of the loop may have rounded.
+    if (value > Number.MAX_SAFE_INTEGER) value = Number(textOfBytes(bytes, from, this.#at - from));
     this.#at += 2;
     return isNegative ? -value : value;
   }
