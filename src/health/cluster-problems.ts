@@ -53,12 +53,16 @@ function memberProblem(member: Member, members: readonly Member[]): Problem | fa
   if (isReached(member)) return false;
   const { id, address, flags, primaryId, slotCount } = member;
   const role = flags.includes('slave') ? 'replica' : flags.includes('witness') ? 'witness' : 'primary';
-  const [code, summary] = flags.includes('fail') ? ['node-failed', `the ${role} ${address} has failed`]
-    : flags.includes('noaddr') ? ['node-without-address', `the address of the ${role} ${id.slice(0, 8)} is not known`]
+  // A node loses its address when another one answers there.
+  const hasAddress = !flags.includes('noaddr');
+  const name = hasAddress ? address : id.slice(0, 8);
+  const [code, summary] = flags.includes('fail') ? ['node-failed', `the ${role} ${name} has failed`]
+    : !hasAddress ? ['node-without-address', `the address of the ${role} ${name} is not known`]
       : ['node-unreachable', `the ${role} ${address} does not answer`];
   if (slotCount === 0) {
     const primary = members.find((other) => other.id === primaryId);
-    const detail = primary === undefined ? 'It has no slots. Start it again, or remove it from the cluster.' : `${primary.address} has one replica less.`;
+    const remedy = hasAddress ? 'Start it again, or remove it from the cluster.' : `Remove ${id} from the cluster.`;
+    const detail = primary === undefined ? `It has no slots. ${remedy}` : `${primary.address} has one replica less.`;
     return { ...problem(code, 'warning', summary, detail), nodeId: id };
   }
   const hasReplica = members.some((other) => other.primaryId === id && isReached(other));

@@ -18,6 +18,11 @@ export function joinProblems(problems: readonly LocatedProblem[], starved: reado
       ? kept.filter(({ code }) => absences.test(code))
       : starved.filter(({ node }) => node === problem.replica);
   const ranked = worstFirst(kept).flatMap((problem) => [...causesOf(problem), problem]);
-  const alike = Map.groupBy(ranked, ({ scope, node, summary }) => `${scope === 'node' ? node : ''} ${summary}`);
-  return Array.from(alike.values(), ([first]) => first!);
+  return Array.from(Map.groupBy(ranked, identityOf).values(), ([first]) => first!);
+}
+
+/** Members may report the same problem of another member with different figures. */
+function identityOf({ scope, node, code, nodeId, summary }: LocatedProblem): string {
+  if (scope === 'group' && nodeId !== undefined) return `${code} ${nodeId}`;
+  return `${scope === 'node' ? node : ''} ${summary}`;
 }

@@ -53,6 +53,15 @@ test.each([
   expect(health.problems[0]?.detail ?? '').toContain(detail);
 });
 
+test('a failed node that has lost its address is named by its id', () => {
+  const id = 'c0ffee'.padEnd(40, '1');
+  const nodes = `${[me, second, third, `${id} :0@0 master,fail,noaddr - 0 0 1 disconnected`].join('\n')}\n`;
+  const health = healthOf({ info: well.join('\r\n'), cluster: { info: 'cluster_state:ok\r\n', nodes } });
+  expect(health.problems).toMatchObject([
+    { summary: 'the primary c0ffee11 has failed', detail: `It has no slots. Remove ${id} from the cluster.` },
+  ]);
+});
+
 test('a node that is forming a cluster says what it waits for', () => {
   const cluster = { info: 'cluster_state:fail\r\ncluster_forming_status:waiting for nodes: 5 of 6 are here\r\n', nodes: line('0', 'myself,master', 'connected') };
   expect(healthOf({ info: well.join('\r\n'), cluster }).problems[0]).toMatchObject({ scope: 'node', summary: 'the cluster is not formed: waiting for nodes: 5 of 6 are here' });
