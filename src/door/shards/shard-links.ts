@@ -158,8 +158,9 @@ export class ShardLinks {
   /** Whether direct commands have left something for the end of the turn, or upkeep is due at this uptime. */
   needsTurn({ uptimeMs }: { readonly uptimeMs: number }): boolean {
     if (this.hasUnpublished) return true;
-    const dueMs = this.#upkeep?.dueMs ?? Infinity;
-    return this.#hasExecuted && (uptimeMs >= dueMs || (this.#mayHaveGrown && this.control.memory.isLimited));
+    // With `?.` V8 would box the time.
+    const isDue = this.#upkeep !== undefined && uptimeMs >= this.#upkeep.dueMs;
+    return this.#hasExecuted && (isDue || (this.#mayHaveGrown && this.control.memory.isLimited));
   }
 
   /** Whether there is so much that shards should begin before the door reads further clients. */
