@@ -201,13 +201,11 @@ describe('calls that wait for a disk', () => {
     'group/state-file': 3, 'persistence/damaged-files': 6, 'persistence/dump-age': 1, 'replication/copy': 1,
     'replication/kept-history': 3, 'replication/reach-file': 1,
   };
-  /** A replica's main thread writes the logs itself, and their checkpoint right behind them. The import counts too. */
-  const allowed = { ...atStart, 'replication/reach-file': atStart['replication/reach-file'] + 2 };
 
   it('are not made by the main thread of a node that serves: it uses base/durable-file.ts, or runJob', () => {
     const counts = sources.filter(({ path }) => !elsewhere.some((start) => path.startsWith(`src/${start}`)))
       .map(({ path, code }) => [path.replaceAll(/^src\/server\/|\.ts$/g, ''), code.match(blocking)?.length]);
-    expect(Object.fromEntries(counts.filter(([, count]) => count !== undefined))).toEqual(allowed);
+    expect(Object.fromEntries(counts.filter(([, count]) => count !== undefined))).toEqual(atStart);
   });
 });
 

@@ -455,7 +455,7 @@ export class Follower {
   #acknowledge(connection: PrimaryConnection, offset = this.#parts.history.offset): void {
     this.#acknowledgedOffset = offset;
     const { sync, host: { persistence: { isLogging } } } = this.#parts;
-    sync?.reach.advance(true);
+    sync?.reach.advance();
     const words = ['REPLCONF', 'ACK', String(offset), ...(isLogging ? ['FACK', String(this.#synced.at(offset))] : [])];
     if (sync === undefined) connection.send(...words);
     else sync.reach.whenRecorded(() => connection.isOpen && connection.send(...words));

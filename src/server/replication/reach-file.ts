@@ -8,10 +8,8 @@
  * The first line keeps the oldest checkpoint, and the next two those that were last synced. Of the rest, line n takes every 2^n-th checkpoint,
  * so that there are some of every age.
  *
- * Changes but `tryWriteNow` happen in the background, in the order of their calls, and reject with errors of the
- * file system.
+ * Changes happen in the background, in the order of their calls, and reject with errors of the file system.
  */
-import { writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeInteger } from '../../base/decimal.ts';
@@ -46,8 +44,6 @@ export class ReachFile {
   #file: FileHandle | undefined;
   /** A write that has not begun. A newer checkpoint takes the place of its own. */
   #waiting: { checkpoint: Checkpoint; readonly written: Promise<void> } | undefined;
-  /** The changes and syncs that have not ended. */
-  #busyCount = 0;
   #writeCount = 0;
   #syncCount = 0;
 
@@ -77,7 +73,7 @@ export class ReachFile {
     void this.close();
     this.isOpen = true;
     const { generation, reach: { origin }, lengths } = checkpoint;
-    return this.#change(async () => {
+    return this.#changes.use(async () => {
       const lines = this.#lines = Array.from({ length: lineCount }, (_, i) => this.#lines[i])
         .map((line) => (line?.generation === generation && line.reach.origin === origin ? line : undefined));
       lines[0] ??= checkpoint;
@@ -97,7 +93,7 @@ export class ReachFile {
   write(checkpoint: Checkpoint): Promise<void> {
     const waiting = this.#waiting ??= {
       checkpoint,
-      written: this.#change((): Promise<void> => {
+      written: this.#changes.use((): Promise<void> => {
         if (this.#waiting === waiting) this.#waiting = undefined;
         return this.#writeLine(this.#nextRotatingLine(), waiting.checkpoint);
       }),
@@ -106,33 +102,19 @@ export class ReachFile {
     return waiting.written;
   }
 
-  /** Adds a checkpoint in this thread, unless other work on the file is under way. Returns whether it has. */
-  tryWriteNow(checkpoint: Checkpoint): boolean {
-    if (this.#file === undefined || this.#busyCount > 0) return false;
-    const index = this.#nextRotatingLine();
-    const bytes = printLine(checkpoint, checkpoint.lengths.length);
-    this.#lines[index] = checkpoint;
-    try {
-      return writeSync(this.#file.fd, bytes, 0, bytes.length, index * bytes.length) === bytes.length;
-    } catch (error) {
-      ignoreSystemError(error);
-      return false;
-    }
-  }
-
   /** Adds a checkpoint whose logs are synced, and resolves with whether it is on the disk. No write waits for that. */
   async sync(checkpoint: Checkpoint): Promise<boolean> {
-    await this.#change(() => this.#writeLine(this.#nextSyncedLine(), checkpoint));
+    await this.#changes.use(() => this.#writeLine(this.#nextSyncedLine(), checkpoint));
     if (this.#file === undefined) return false;
     const file = await fileSystem().open(this.#path, 'r+');
-    await this.#whileBusy(file.datasync()).finally(() => file.close());
+    await file.datasync().finally(() => file.close());
     return true;
   }
 
   close(): Promise<void> {
     this.isOpen = false;
     this.#waiting = undefined;
-    return this.#change(async () => {
+    return this.#changes.use(async () => {
       await this.#file?.close().catch(ignoreSystemError);
       this.#file = undefined;
     });
@@ -140,26 +122,12 @@ export class ReachFile {
 
   remove(): Promise<void> {
     void this.close();
-    return this.#change(async () => {
+    return this.#changes.use(async () => {
       this.#lines = [];
       const isAbsent = await fileSystem().stat(this.#path).then(() => false, ({ code }) => code === 'ENOENT');
       if (!isAbsent) await removeFile(this.#path);
     });
   }
-
-  #change(action: () => Promise<void>): Promise<void> {
-    return this.#whileBusy(this.#changes.use(action));
-  }
-
-  #whileBusy(work: Promise<void>): Promise<void> {
-    this.#busyCount++;
-    work.then(this.#endWork, this.#endWork);
-    return work;
-  }
-
-  readonly #endWork = (): void => {
-    this.#busyCount--;
-  };
 
   #nextRotatingLine(): number {
     const count = this.#writeCount = (this.#writeCount + 1) | 0;

@@ -154,11 +154,8 @@ export class ReachKeeper {
     this.#isCounting = false;
   }
 
-  /**
-   * Notes that all of the stream that is counted has been executed. `mayBlock` is for a replica, whose thread has just
-   * written the logs too. A primary's keeps the leases, and must not hang on a disk.
-   */
-  advance(mayBlock = false): void {
+  /** Notes that all of the stream that is counted has been executed. */
+  advance(): void {
     const { offset, isExact } = this.#history;
     const start = this.#lineage?.start;
     const hasMoved = this.#isCounting && isExact && (offset !== this.reach?.offset || start!.term !== this.reach.term || start!.origin !== this.reach.origin);
@@ -169,7 +166,7 @@ export class ReachKeeper {
     const waiting = this.#unwritten?.generation === now.generation ? this.#unwritten : now;
     const ready = [now, waiting].find((checkpoint) => logLengths.has(checkpoint, 'consumed'));
     this.#unwritten = ready === now || now.generation !== logLengths.generation ? undefined : ready === undefined ? waiting : now;
-    if (ready !== undefined) this.#write(ready, mayBlock);
+    if (ready !== undefined) this.#write(ready);
   }
 
   /** Syncs a checkpoint, which on a primary becomes the floor as far as it is committed. `commitOffset` is -1 on all others. */
@@ -228,13 +225,12 @@ export class ReachKeeper {
   }
 
   /** The first checkpoint of a term or a generation is synced at once. If the file cannot be written, that is tried again each second. */
-  #write(checkpoint: Checkpoint, mayBlock = false): void {
+  #write(checkpoint: Checkpoint): void {
     const former = this.#written;
     const isFirst = former?.generation !== checkpoint.generation || former.reach.term !== checkpoint.reach.term || former.reach.origin !== checkpoint.reach.origin;
     this.#written = checkpoint;
     this.#lookCount = 0;
     if (!isFirst && !this.#file.isOpen) return;
-    if (mayBlock && !isFirst && !this.#host.disk.isSlow && this.#file.tryWriteNow(checkpoint)) return;
     const work = isFirst ? this.#file.rewrite(checkpoint) : this.#file.write(checkpoint);
     if (work === this.#lastWork) return;
     this.#lastWork = work;

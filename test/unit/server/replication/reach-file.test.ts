@@ -30,15 +30,13 @@ it.each([
   expect([recalled?.reach.offset, recalled?.isIntact]).toEqual([offset, isIntact]);
 });
 
-it('takes a checkpoint within the call, unless other work on the file is under way', async () => {
+it('writes the lines that earlier releases read', async () => {
   const dir = await written();
   const file = new ReachFile(dir);
-  const opened = file.rewrite(checkpoint(100));
-  expect(file.tryWriteNow(checkpoint(101))).toBe(false);
-  await opened;
+  await file.rewrite(checkpoint(100));
   // Some of these have a checksum of fewer digits.
   for (let count = 102; count < 200; count++) {
-    expect(file.tryWriteNow(checkpoint(count))).toBe(true);
+    await file.write(checkpoint(count));
     expect(new ReachFile(dir).recall(extent(10 * count, 0))?.isIntact).toBe(false);
     expect(readFileSync(`${dir}/replication.reach`, 'latin1')).toContain(lineOf(count));
   }
