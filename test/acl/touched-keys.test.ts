@@ -5,6 +5,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { Judge, Denial } from '../../src/acl/judge.ts';
 import { readUser } from '../../src/acl/user-lines.ts';
+import { Call } from '../../src/commands/call/call.ts';
 import { findKeys, KeyList } from '../../src/commands/table/keys.ts';
 import { CommandIndex } from '../../src/commands/server/command-index.ts';
 import { Place, placeOf, type RunnableCommand } from '../../src/commands/table/table.ts';
@@ -23,8 +24,12 @@ const judge = new Judge();
 const readingNotes = new Set(['pfcount', 'pfdebug', 'xreadgroup']);
 const reader = readUser(['reader', 'on', '+@all', '%R~*'], true);
 const find = Keyspace.prototype.find;
+const findStored = Call.prototype.findStored;
 
-afterEach(() => { Keyspace.prototype.find = find; });
+afterEach(() => {
+  Keyspace.prototype.find = find;
+  Call.prototype.findStored = findStored;
+});
 
 test.each(Object.keys(families))('commands of the family %s touch the keys that they name', (family) => {
   const bench = new CommandBench();
@@ -33,6 +38,10 @@ test.each(Object.keys(families))('commands of the family %s touch the keys that 
   Keyspace.prototype.find = function look(this: Keyspace, db, slot, key, offset, length) {
     touched.add(textOf(key, offset, length));
     return find.call(this, db, slot, key, offset, length);
+  };
+  Call.prototype.findStored = function look(this: Call, keyspace, slot, i) {
+    touched.add(textOf(this.bytes, this.offset(i), this.length(i)));
+    return findStored.call(this, keyspace, slot, i);
   };
   const wrong: object[] = [];
   const [succeeded, whole] = [new Set<string>(), new Set<string>()];
