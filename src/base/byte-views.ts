@@ -6,7 +6,7 @@
  * a door's input, a chunk of output and a shard's memory are.
  */
 const views = new WeakMap<Uint8Array, DataView>();
-/** A shorter array is taken for a single key, whose view is not kept. */
+/** A shorter array is taken for a single key, whose view is not kept unless the array comes again. */
 const keptBytesMin = 256;
 const nothing = new Uint8Array(0);
 const nothingView = new DataView(nothing.buffer);
@@ -14,9 +14,17 @@ const nothingView = new DataView(nothing.buffer);
 export function viewOf(bytes: Uint8Array): DataView {
   const known = views.get(bytes);
   if (known !== undefined) return known;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (bytes.length >= keptBytesMin) views.set(bytes, view);
+  return bytes.length >= keptBytesMin ? keepView(bytes) : makeView(bytes);
+}
+
+function keepView(bytes: Uint8Array): DataView {
+  const view = makeView(bytes);
+  views.set(bytes, view);
   return view;
+}
+
+function makeView(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** Finds views, and that of the same array as before in a few instructions. */
@@ -36,7 +44,7 @@ export class ViewCache {
     const known = views.get(bytes);
     const isWorthIt = known !== undefined || bytes === this.#candidate;
     this.#candidate = isWorthIt ? nothing : bytes;
-    return isWorthIt ? this.#take(bytes, known ?? viewOf(bytes)) : undefined;
+    return isWorthIt ? this.#take(bytes, known ?? keepView(bytes)) : undefined;
   }
 
   /** Lets the last array be collected. */
