@@ -72,9 +72,10 @@ test("a replica's lack of CPU time comes before the wait for it, whether or not 
   expect(joinProblems([waiting, ...starved], starved)).toEqual([starved[0], waiting, starved[1]]);
 });
 
+const report = (node: string, nodeId: string, seconds: number) =>
+  ({ node, nodeId, code: 'slow-link', level: 'slow', scope: 'group', summary: `${seconds} s`, detail: '' }) as const;
+
 test('a slow link that several members report with different times is one problem', () => {
-  const report = (node: string, nodeId: string, seconds: number) =>
-    ({ node, nodeId, code: 'slow-link', level: 'slow', scope: 'group', summary: `${seconds} s`, detail: '' }) as const;
   const reports = [report('a', 'c', 7), report('b', 'c', 9), report('a', 'b', 8)];
   expect(joinProblems(reports)).toEqual([reports[0], reports[2]]);
 });
