@@ -317,6 +317,18 @@ describe('add, remove and restart', () => {
     expect(await succeeds('remove', [a.name, spare.name])).toContain('is in no cluster');
   });
 
+  test('rebalance moves nothing if a node would refuse the functions', async () => {
+    await a.call('FUNCTION', 'LOAD', library);
+    await b.call('FUNCTION', 'LOAD', library);
+    await spare.call('FUNCTION', 'FLUSH');
+    await spare.call('CONFIG', 'SET', 'min-replicas-to-write', '1');
+    await succeeds('add', [a.name, spare.name]);
+    expect(await refusal('rebalance', [a.name, '--by', 'slots'])).toContain('refuses writes, and so the functions of');
+    expect((await spare.line()).slots).toEqual([]);
+    await spare.call('CONFIG', 'SET', 'min-replicas-to-write', '0');
+    await succeeds('remove', [a.name, spare.name]);
+  });
+
   test.runIf(isLong)('a replica that is down keeps a restart from beginning, and can be removed', async () => {
     await succeeds('add', [a.name, '--replica', spare.name, '--of', b.name]);
     const { id, primaryId } = await spare.line();

@@ -4,7 +4,7 @@ import { formatAmount, formatKeys, plural } from '../amounts.ts';
 import { rangesOf } from '../slot-ranges.ts';
 import { CommandError } from '../usage.ts';
 import type { Fleet } from './fleet.ts';
-import { copyFunctions } from './functions.ts';
+import { copyFunctions, missingLibraries } from './functions.ts';
 import { answers, isPrimary, lacksReplicas, memberOf, refuseSilentOwner } from './members.ts';
 import type { Member, Peer } from './members.ts';
 import { findMigrating, moveAtomically, movesAtomically } from './move-atomically.ts';
@@ -64,6 +64,15 @@ export function chooseMoves(
     }
   }
   return ordered;
+}
+
+/** Throws CommandError if a node would refuse the functions that have to come with its slots. */
+export async function refuseUnloadableFunctions(fleet: Fleet, moves: readonly Move[]): Promise<void> {
+  for (const { from, to } of moves) {
+    if (!lacksReplicas(to) || (await missingLibraries(fleet, from, to)).length === 0) continue;
+    const refusal = `${to.name} refuses writes, and so the functions of ${from.name}, until it has more replicas`;
+    throw new CommandError(`${refusal}: give it some with "tessera cluster add --replica"`);
+  }
 }
 
 export function moveStep({ from, to, slots }: Move, sizes: SlotSizes): Step {

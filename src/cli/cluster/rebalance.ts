@@ -7,7 +7,9 @@ import type { Measure, RebalanceTask } from './requests.ts';
 import type { Fleet } from './fleet.ts';
 import { answers, isPrimary, isReplica } from './members.ts';
 import type { Member } from './members.ts';
-import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } from './move-slots.ts';
+import {
+  chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep, refuseUnloadableFunctions,
+} from './move-slots.ts';
 import type { Move } from './move-slots.ts';
 import { weightOf } from './plan-slots.ts';
 import type { Plan } from './report.ts';
@@ -32,6 +34,7 @@ export async function planRebalance(fleet: Fleet, { measure, tolerance, sampleMs
   const noise = measure === 'memory' ? noiseBytes : 0;
   const distribution = { weights, receivers: primaries.map(({ id }) => id), tolerance, noise };
   const moves = chooseMoves(members, distribution, sizes, reunions);
+  await refuseUnloadableFunctions(fleet, [...reunions, ...moves]);
   const shares = primaries.map((primary) => shareOf(primary, [...reunions, ...moves], weights));
   for (const { node, before, after } of shares) fleet.report.progress(`  ${node}  ${measure} ${formats[measure](before)} -> ${formats[measure](after)}`);
   noteHeavySlot(fleet, weights, primaries.length, measure);

@@ -16,7 +16,9 @@ import {
   answers, awaitsTerm, findNamed, hasSlots, isInNoCluster, isPrimary, isReplica, refuseSilentOwner, silenceText,
 } from './members.ts';
 import type { Member, Peer } from './members.ts';
-import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } from './move-slots.ts';
+import {
+  chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep, refuseUnloadableFunctions,
+} from './move-slots.ts';
 import type { Plan, Step } from './report.ts';
 import { measureSizes, noiseBytes } from './slot-weights.ts';
 
@@ -44,6 +46,7 @@ export async function planRemove(fleet: Fleet, { names }: RemoveTask, isDryRun: 
   const late = leavers.filter((leaver) => !early.includes(leaver));
   const distribution = { weights: sizes.bytes, receivers, tolerance, noise: noiseBytes, isDraining: true };
   const moves = chooseMoves(present, distribution, sizes);
+  await refuseUnloadableFunctions(fleet, moves);
   const assignments = placeOrphans(members.filter(stays));
   noteRisks(fleet, members, stays, assignments);
   return {
