@@ -51,13 +51,16 @@ async function synced(cause: () => Promise<unknown>): Promise<void> {
 
 test('nothing is saved by an empty replica, nor by one that has only fallen behind', async () => {
   await write('A');
-  await synced(() =>
-    writer.pipeline([
+  await synced(async () => {
+    // Otherwise it may be back before the write has arrived.
+    process.kill(replica.pid, 'SIGSTOP');
+    await writer.pipeline([
       ['CLIENT', 'KILL', 'TYPE', 'replica'],
       ['SET', 'key', 'B'.repeat(4_000_000)],
       ['DEL', 'key'],
-    ]),
-  );
+    ]);
+    process.kill(replica.pid, 'SIGCONT');
+  });
   expect(savedValues()).toEqual([]);
 });
 
@@ -83,4 +86,32 @@ test('later files take the place of earlier ones, but not of one with much more 
     await synced(() => reader.call('REPLICAOF', '127.0.0.1', primary.address.port));
   }
   expect(savedValues()).toEqual(['C', 'E', 'F']);
+});
+
+test('data that was loaded by a sync whose AOF rewrite failed is saved too, and only if it is at risk', async () => {
+  await reader.call('CONFIG', 'SET', 'appendonly', 'yes');
+  const persistence = async () => String(await reader.call('INFO', 'persistence'));
+  await until('the AOF is written', async () => /in_progress:0\s+aof_rewrite_scheduled:0/.test(await persistence()));
+  const isLinked = async () => String(await reader.call('INFO', 'replication')).includes('master_link_status:up');
+  // The rewrite that fails removes this with its other leftovers.
+  const obstacle = join(replica.dir, 'appendonlydir', 'temp-tessera.layout');
+  const other = await startTessera({ shards: 1, config });
+  await (await connect(other)).call('SET', 'key', 'H'.repeat(100));
+  const failAt = async (server: Server) => {
+    const failureCount = () => replica.log.split(`${server.address.port} ended`).length;
+    const count = failureCount();
+    mkdirSync(obstacle);
+    await reader.call('REPLICAOF', '127.0.0.1', server.address.port);
+    await until('the sync has failed', () => failureCount() > count);
+  };
+  await write('G');
+  await failAt(other);
+  expect([await reader.call('GETRANGE', 'key', 0, 0), savedValues().at(-1)]).toEqual(['H', 'G']);
+  await reader.call('REPLICAOF', '127.0.0.1', primary.address.port);
+  await write('G');
+  await until('the sync has ended', isLinked);
+  expect(savedValues().slice(-2)).toEqual(['G', 'H']);
+
+  await synced(() => failAt(other));
+  expect(savedValues().slice(-2)).toEqual(['H', 'G']);
 });

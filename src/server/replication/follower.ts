@@ -269,6 +269,7 @@ export class Follower {
   /** Returns why a full sync may lose data. The archive saves what it replaces by its own rule. */
   #risk(loss: Loss | undefined): Risk | undefined {
     const { host: { cluster }, primary, history, sync } = this.#parts;
+    if (this.#loadedId === this.#next.id) return undefined;
     if (sync?.lineage !== undefined) return riskOf(sync.reach.reach, sync.lineage, cluster !== undefined);
     // Without an exact history, clients may have changed the data under this id while the node led.
     const isShared = history.id === this.#next.id && (history.isExact || this.upSinceMs > 0);
@@ -304,6 +305,8 @@ export class Follower {
 
   /** The history of the data set that follows. */
   #next = { id: '', offset: 0 };
+  /** The history of the data set that was last loaded, also if the rest of that sync has failed. */
+  #loadedId: string | undefined;
   #isSyncUnfinished = false;
 
   async #sync(connection: PrimaryConnection, risk: Risk | undefined): Promise<void> {
@@ -329,6 +332,8 @@ export class Follower {
         // The files keep their checkpoints until they are replaced.
         beforeOtherData: () => sync?.reach.drop(),
       });
+      this.#loadedId = next.id;
+      replacement.aside.state = 'untried';
       const db = placeAtEnd === undefined ? streamDatabaseOf(file.head) : Number(placeAtEnd['repl-stream-db'] ?? 0);
       const offset = Number(placeAtEnd?.['repl-offset'] ?? next.offset);
       await host.persistence.rebase();
