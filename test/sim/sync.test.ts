@@ -1,6 +1,6 @@
 /** Synchronous replication in simulated clusters, and that each of its safety rules is needed. `npm run sim:core -- --sync --runs 1000` tries more seeds. */
 import { expect, test, vi } from 'vitest';
-import { encode, registerOf } from '../../src/cluster/sync/register.ts';
+import { encode, parseStatement, registerOf } from '../../src/cluster/sync/register.ts';
 import { isLong, sized } from '../support/long-run.ts';
 import { introduce, startFormed } from './formation.ts';
 import { firstMoved } from './moving-node.ts';
@@ -96,6 +96,24 @@ test('a primary bids anew when a keeper that it needs has promised its epoch to 
   witness.start();
   await pass(world, 8000);
   expect(registerOf(primary.state, shardId).roster!.keepers).toEqual([[primary, replica, witness].map(({ node }) => node.myself.id).toSorted()]);
+});
+
+test('a primary whose bids are all contested waits longer after each', async () => {
+  const { world, primary, replica } = await inSyncWithWitness();
+  const [epochs, writerId] = [new Set<bigint>(), replica.node.myself.id];
+  const receive = primary.receive.bind(primary);
+  vi.spyOn(primary, 'receive').mockImplementation((link, message) => {
+    const statement = message.kind === 'module' ? parseStatement(message.payload) : undefined;
+    if (message.kind !== 'module' || statement === undefined) return receive(link, message);
+    epochs.add(statement.register.epoch);
+    const register = { ...statement.register, writerId };
+    return receive(link, { ...message, payload: encode({ ...statement, register }) });
+  });
+  // The roster has to change.
+  replica.crash();
+  await pass(world, 16_000);
+  // Pauses of 0.5 to 1, 1 to 2, 2 to 4 and 4 to 8 seconds follow the first epoch.
+  expect(epochs.size).toBeOneOf([5, 6]);
 });
 
 test.runIf(isLong).each(syncVariants)('a cluster of nodes of which each $name loses an acknowledged write', async ({ invariant, nodeClass, shownBy = 1 }) => {

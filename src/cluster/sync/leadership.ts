@@ -24,8 +24,11 @@ import { choiceAfterRestart, copiesToLeadWith, isAsynchronous } from './restart.
 import type { SyncState, Tenure } from './sync-state.ts';
 
 const tellAgainMs = 200;
-/** How long a primary waits for another node's bid to succeed, at least and at most twice that. */
-const yieldMs = 500;
+/**
+ * How long a primary waits for another node's bid to succeed, at least and at most twice that. It doubles with each bid
+ * in a row that has ended in vain, since on slow links or disks each of two nodes would cut the other's short.
+ */
+const [yieldMsMin, yieldMsMax] = [500, 8000];
 
 /** Takes all steps that are due. */
 export function advance(core: CoreContext, sync: SyncState): void {
@@ -74,7 +77,8 @@ function isVain(core: CoreContext, sync: SyncState): boolean {
 function endBid(core: CoreContext, sync: SyncState): void {
   if (core.candidacy?.epoch === sync.epoch) core.candidacy = undefined;
   sync.epoch = 0n;
-  sync.yieldsUntilMs = core.uptimeMs() + yieldMs + core.random.below(yieldMs);
+  sync.yieldMs = Math.min(yieldMsMax, Math.max(yieldMsMin, 2 * sync.yieldMs));
+  sync.yieldsUntilMs = core.uptimeMs() + sync.yieldMs + core.random.below(sync.yieldMs);
 }
 
 /** Whether a primary leaves time to another node's bid: for a manual failover, and anew after each step of the bid. */
@@ -82,7 +86,7 @@ function isYielding(core: CoreContext, sync: SyncState): boolean {
   const [register, nowMs] = [myRegister(core), core.uptimeMs()];
   const hasProgressed = nowMs < sync.yieldsUntilMs && register.epoch === sync.yieldedTo?.epoch &&
     compareRosters(register.roster, sync.yieldedTo.roster) > 0;
-  if (hasProgressed) sync.yieldsUntilMs += yieldMs;
+  if (hasProgressed) sync.yieldsUntilMs += sync.yieldMs;
   sync.yieldedTo = register;
   return nowMs < sync.yieldsUntilMs || (core.manual?.isPaused === true && register.writerId !== core.me.id);
 }
@@ -102,7 +106,10 @@ function writeNext(core: CoreContext, sync: SyncState): boolean {
     return false;
   }
   const tenure = sync.tenure ??= beginTenure(core, sync, roster);
-  if (roster.version > 0) noteCommitted(core, tenure, roster);
+  if (roster.version > 0) {
+    noteCommitted(core, tenure, roster);
+    sync.yieldMs = 0;
+  }
   const { id: primaryId, configEpoch } = core.me;
   const next = { ...roster, primaryId, configEpoch, copies: tenure.copies, keepers: nextKeepers(core, roster), holding: printHolding(core.state) };
   const isSame = (['configEpoch', 'copies', 'keepers', 'holding'] as const).every((field) => String(next[field]) === String(roster[field]));

@@ -48,6 +48,8 @@ export class SyncState {
   beganMs: number | undefined;
   /** The uptime before which a primary leaves the register to another node that has asked for it. */
   yieldsUntilMs = 0;
+  /** The least time for which it last did so; 0 once a roster of its own is committed. */
+  yieldMs = 0;
   /** The register when this primary last considered a bid. */
   yieldedTo: Register | undefined;
   /** The last statement of each node about this shard. */
