@@ -20,7 +20,13 @@ export interface FormingInfo {
   readonly replacing?: string;
 }
 
-export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: FormingInfo, inSyncIds?: readonly string[]): string {
+/** What a node with `sync-replication yes` tells of its replica set (sync/term.ts). */
+export interface TermInfo {
+  readonly inSyncIds: readonly string[];
+  readonly voterCount: number;
+}
+
+export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: FormingInfo, term?: TermInfo): string {
   const { state, health } = table;
   return [
     `cluster_state:${health.up ? 'ok' : 'fail'}`,
@@ -35,8 +41,8 @@ export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: F
     ...messages('sent', counts.sentByType),
     ...messages('received', counts.receivedByType),
     `total_cluster_links_buffer_limit_exceeded:${counts.linksOverLimit}`,
-    ...witnessLines(table),
-    ...(inSyncIds === undefined ? [] : [`cluster_in_sync:${inSyncIds.join()}`]),
+    ...witnessLines(table, term),
+    ...(term === undefined ? [] : [`cluster_in_sync:${term.inSyncIds.join()}`]),
     ...(forming === undefined ? [] : [`cluster_forming_status:${forming.status}`]),
     ...(forming?.replacing ? [`cluster_replacing_status:${forming.replacing}`] : []),
     ...(forming?.plan === undefined ? [] : [`cluster_forming_plan:${forming.plan}`]),
@@ -51,10 +57,14 @@ function myEpoch({ state }: SlotTable): bigint {
   return (state.nodes.get(me.primaryId) ?? me).configEpoch;
 }
 
-function witnessLines({ state }: SlotTable): string[] {
+function witnessLines({ state }: SlotTable, term: TermInfo | undefined): string[] {
   const ids = witnessesOf(state).map(({ id }) => id);
   if (ids.length === 0) return [];
-  return [`cluster_witnesses:${ids.join()}`, `cluster_voting_witness:${votingWitness(state)?.id ?? ''}`, `cluster_voters:${votersOf(state).length}`];
+  return [
+    `cluster_witnesses:${ids.join()}`,
+    `cluster_voting_witness:${votingWitness(state)?.id ?? ''}`,
+    `cluster_voters:${Math.min(votersOf(state).length, term?.voterCount ?? Infinity)}`,
+  ];
 }
 
 function messages(direction: string, byType: ReadonlyMap<string, number>): string[] {

@@ -392,7 +392,8 @@ export class ClusterNode {
   infoText(): string {
     const sentByType = this.#core.sentByType();
     const receivedByType = this.#core.receivedByType();
-    const text = clusterInfoText(this.#table, { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit }, this.forming, this.term?.inSyncIds);
+    const counts = { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit };
+    const text = clusterInfoText(this.#table, counts, this.forming, this.term);
     const splits = splitShards(this.state, (id) => this.isRedis(id)).map((ids) => ids.join('+')).join();
     const all = splits === '' ? text : `${text}cluster_split_shards:${splits}\r\n`;
     const canVote = this.#gate.refusal === undefined;

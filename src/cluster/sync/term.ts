@@ -45,6 +45,11 @@ export class Term {
     return (this.#committed ?? rosterOf(state, state.myId))?.copies.filter(isAlive).map(nameInCopyId) ?? [];
   }
 
+  /** The number of voters on which a failover of this primary rests. New ones count once they keep its roster. */
+  get voterCount(): number {
+    return Math.min(...this.#committed?.keepers.map((list) => list.length) ?? []);
+  }
+
   /** Follows a step of the core. `isSaved`: the registers are on disk. Returns whether the slot table has to be made anew. */
   follow(isSaved: boolean): boolean {
     const { tenure } = this.#sync;

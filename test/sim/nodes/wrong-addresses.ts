@@ -62,8 +62,6 @@ function* awaitVoters(world: World): Task {
       return count >= 3 ? undefined : `${node.name} counts ${count} voters`;
     });
   }
-  // A synchronous primary then moves its roster to these voters. Until that is done, it alone keeps it.
-  if (world.plan.witnessCount > 0 && world.plan.isSynchronous) yield* world.sleep(world.plan.timeoutMs);
 }
 
 function* writeProbe(world: World, pairs: readonly Pair[], group: string): Task<Probe> {
