@@ -72,7 +72,10 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_T
 # from the threads that execute commands. They compile a function for good only after ten thousand calls: before, much of it would
 # soon be compiled again, since long scripts come to new paths for a while.
 # The request path is many small functions, so V8 may inline more than it would. It keeps adding their offsets as 32-bit
-# integers: its feedback for sums of up to 53 bits costs several instructions each.
+# integers: its feedback for sums of up to 53 bits costs several instructions each. Most loops there run once or twice,
+# so peeling and unrolling them would only make the compiler take half as long again.
+# V8 takes a thread that allocates nothing for idle, and would collect its heap several times over (base/old-garbage.ts
+# asks for a collection when one is worth it).
 read -r options < "$root/src/node-options.txt"
 # shellcheck disable=SC2086
 exec "$node" $options "$main" "$@"
