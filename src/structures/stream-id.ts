@@ -161,8 +161,9 @@ export function msAt(i32: Int32Array, at: number): number {
 }
 
 /** Compares two words as unsigned integers. */
+/** The difference itself may be no small integer, for which V8 would compile the callers again. */
 function compareUnsigned(a: number, b: number): number {
-  return (a >>> 0) - (b >>> 0);
+  return a === b ? 0 : a >>> 0 < b >>> 0 ? -1 : 1;
 }
 
 /** Returns the word with its bytes from `count` on taken from `filling`, most significant first. */

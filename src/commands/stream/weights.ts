@@ -24,7 +24,7 @@ export function weighAdd(call: Call): number {
     if (call.is(i, maxlenWord) || call.is(i, minidWord)) excess = Math.max(excess, excessOf(call, i));
     else asksGroups ||= call.is(i, delrefWord) || call.is(i, ackedWord);
   }
-  return asksGroups && excess > 0 ? excess * elementsOfGroups(call) : excess / entriesPerElement;
+  return asksGroups && excess > 0 ? excess * elementsOfGroups(call) : Math.ceil(excess / entriesPerElement);
 }
 
 /** Bounds XDELEX and XACKDEL, which may ask each group about each id. */

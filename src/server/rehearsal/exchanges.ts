@@ -25,6 +25,8 @@ const keyCount = 160;
 const memberCount = 250;
 /** The ranking has so many times as many members, which fill several segments of a table and chunks of a snapshot. */
 const rankingFactor = 16;
+/** The stream is full from the start, so its nodes are trimmed before V8 has optimized that code. */
+const addEvent = ['XADD', 'events', 'MAXLEN', '~', 100, '*', 'type', 'click', 'body', 'x'.repeat(200)];
 /** The sizes of strings, with the rare ones once. */
 const valueSizes = [1, 8, 20, 40, 100, 100, 300, 400, 400, 700, 700, 1500, 1500, 3000, 6000];
 
@@ -55,13 +57,17 @@ export class Exchanges {
   fill(): Exchange[] {
     const members = Array.from({ length: memberCount }, (_, i) => `member:${i}`);
     const rank = (_: unknown, i: number): Exchange =>
-      this.of(['ZADD', 'ranking', ...members.flatMap((member) => [this.#below(1e6), `${i || ''}${member}`])]);
+      this.of(['ZADD', 'ranking', ...members.flatMap((member) => [this.#below(1e6) / 2, `${i || ''}${member}`])]);
     return [
       this.of(['SCRIPT', 'LOAD', counter]),
       this.of(['SET', 'cache:huge', 'x'.repeat(70_000)]),
       ...Array.from({ length: rankingFactor }, rank),
+      // Whole nodes of a tree are joined and freed only in large collections.
+      this.of(['ZREMRANGEBYRANK', 'ranking', 0, 2 * memberCount]),
+      this.of(...members.map(() => ['ZPOPMIN', 'ranking'])),
       this.of(['SADD', 'seen', ...members], ['HSET', 'index', 'user', 'x'.repeat(100)]),
       this.of(['XGROUP', 'CREATE', 'events', 'readers', '$', 'MKSTREAM'], ['RPUSH', 'feed', ...members]),
+      this.of(...members.map(() => addEvent)),
     ];
   }
 
@@ -157,7 +163,6 @@ export class Exchanges {
   }
 
   #queues(): (() => Command[])[] {
-    const event = ['type', 'click', 'body', 'x'.repeat(200)];
     const group = ['GROUP', 'readers', 'one', 'COUNT', 20];
     const job = (queue: string): Command[] => [
       [this.#pick(['LPUSH', 'RPUSH']), queue, 'x'.repeat(300)],
@@ -168,7 +173,7 @@ export class Exchanges {
       ]),
     ];
     return [
-      ...times(4, () => [['XADD', 'events', 'MAXLEN', '~', 300, '*', ...event]]),
+      ...times(4, () => [addEvent]),
       () => [['XREADGROUP', ...group, 'NOACK', 'STREAMS', 'events', '>']],
       () => [
         ['XREVRANGE', 'events', '+', '-', 'COUNT', 5],
