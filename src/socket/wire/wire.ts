@@ -302,7 +302,8 @@ export class Wire implements ConnectionWire {
 
   #take(completion: Completion): void {
     const { purpose, position, result, hasMore } = completion;
-    this.#isPlain = false;
+    // A saturated door has a marker in most turns.
+    if (purpose !== Purpose.marker || this.#delay.isMarkerAwaited) this.#isPlain = false;
     if (purpose === Purpose.loop) return this.#loop.wake();
     if (purpose === Purpose.timer) return this.#loop.ring();
     if (purpose === Purpose.bell) {
