@@ -8,6 +8,8 @@
 const views = new WeakMap<Uint8Array, DataView>();
 /** A shorter array is taken for a single key, whose view is not kept unless the array comes again. */
 const keptBytesMin = 256;
+/** A longer array is let go as soon as another has come. */
+const formerBytesMax = 2 ** 21;
 const nothing = new Uint8Array(0);
 const nothingView = new DataView(nothing.buffer);
 
@@ -31,11 +33,15 @@ function makeView(bytes: Uint8Array): DataView {
 export class ViewCache {
   #bytes: Uint8Array = nothing;
   #view: DataView = nothingView;
+  /** The array before, since a script or a transaction takes turns with the input in which it came. */
+  #formerBytes: Uint8Array = nothing;
+  #formerView: DataView = nothingView;
   /** The last array for which `ofRepeated` has had no view. */
   #candidate: Uint8Array = nothing;
 
   of(bytes: Uint8Array): DataView {
-    return bytes === this.#bytes ? this.#view : this.#take(bytes, viewOf(bytes));
+    if (bytes === this.#bytes) return this.#view;
+    return this.#take(bytes, bytes === this.#formerBytes ? this.#formerView : viewOf(bytes));
   }
 
   /** Returns undefined for an array without a view, unless it was also the last such array. */
@@ -49,10 +55,15 @@ export class ViewCache {
 
   /** Lets the last array be collected. */
   clear(): void {
-    this.#take((this.#candidate = nothing), nothingView);
+    this.#bytes = this.#formerBytes = this.#candidate = nothing;
+    this.#view = this.#formerView = nothingView;
   }
 
   #take(bytes: Uint8Array, view: DataView): DataView {
+    if (this.#bytes.length <= formerBytesMax) {
+      this.#formerBytes = this.#bytes;
+      this.#formerView = this.#view;
+    }
     this.#bytes = bytes;
     return (this.#view = view);
   }

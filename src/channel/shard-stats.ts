@@ -10,63 +10,64 @@
 import { type Reason, reasonCount } from './reasons.ts';
 
 export const Counter = {
+  // Most commands count in the first six, which share a cache line.
   commandsProcessed: 0,
-  expiredKeys: 1,
+  /** Changes to keys, as commands count them. A command that has changed something and counts nothing has made one. */
+  changes: 1,
   keyspaceHits: 2,
   keyspaceMisses: 3,
-  batches: 4,
-  /** Bytes of JavaScript heap in use in the thread. */
-  heapUsedBytes: 5,
-  gcPauseMaxMs: 6,
-  gcPauseTotalMs: 7,
-  gcCount: 8,
-  expireCycleUs: 9,
-  expiredTimeCapReached: 10,
-  leases: 11,
-  /** The percentage of keys whose time is over, among those with an expiry that active expiry meets. It is smoothed. */
-  expiredStalePercent: 12,
-  /** Fields of hashes that have expired. */
-  expiredFields: 13,
-  /** Reads from clients' sockets, and writes to them. */
-  socketReads: 14,
-  socketWrites: 15,
-  /** Clients closed for client-query-buffer-limit and client-output-buffer-limit. */
-  queryLimitClosures: 16,
-  outputLimitClosures: 17,
-  /** Passwords and users that were wrong. */
-  refusedLogins: 18,
-  evictedKeys: 19,
-  /** Commands that the client's user may not execute, and those with keys or channels that they may not use. */
-  refusedCommands: 20,
-  refusedKeys: 21,
-  refusedChannels: 22,
-  /** Changes to keys, as commands count them. A command that has changed something and counts nothing has made one. */
-  changes: 23,
-  /** The share of the last second for which the thread was busy. */
-  busyPercent: 24,
-  /** Clients closed for maxmemory-clients. */
-  evictedClients: 25,
-  /** Clients whose certificate names nobody who is a user and on. */
-  refusedCertificates: 26,
-  refusedDatabases: 27,
-  /** Values from files and primaries that contradicted themselves and were put right, and those without elements, which were left out. */
-  mendedValues: 28,
-  emptyValues: 29,
-  /** Bytes that came from the primary, and that were sent to replicas: data sets and streams. */
-  replicationBytesIn: 30,
-  replicationBytesOut: 31,
-  /** The keys and the fields that the expiry cycle found, rather than a command. */
-  activelyExpiredKeys: 32,
-  activelyExpiredFields: 33,
-  /** What clients have given to RESTORE, each of which is checked whole. */
-  checkedPayloads: 34,
-  /** The resident bytes of the thread's JavaScript heap, used or not, and the bytes of the buffers that only this thread has. */
-  heapResidentBytes: 35,
-  bufferBytes: 36,
-  /** The resident bytes of the shard's lanes and logs. */
-  ringBytes: 37,
   /** The time for which commands have held the shard's lock. */
-  heldUs: 38,
+  heldUs: 4,
+  leases: 5,
+  expiredKeys: 6,
+  batches: 7,
+  /** Bytes of JavaScript heap in use in the thread. */
+  heapUsedBytes: 8,
+  gcPauseMaxMs: 9,
+  gcPauseTotalMs: 10,
+  gcCount: 11,
+  expireCycleUs: 12,
+  expiredTimeCapReached: 13,
+  /** The percentage of keys whose time is over, among those with an expiry that active expiry meets. It is smoothed. */
+  expiredStalePercent: 14,
+  /** Fields of hashes that have expired. */
+  expiredFields: 15,
+  /** Reads from clients' sockets, and writes to them. */
+  socketReads: 16,
+  socketWrites: 17,
+  /** Clients closed for client-query-buffer-limit and client-output-buffer-limit. */
+  queryLimitClosures: 18,
+  outputLimitClosures: 19,
+  /** Passwords and users that were wrong. */
+  refusedLogins: 20,
+  evictedKeys: 21,
+  /** Commands that the client's user may not execute, and those with keys or channels that they may not use. */
+  refusedCommands: 22,
+  refusedKeys: 23,
+  refusedChannels: 24,
+  /** The share of the last second for which the thread was busy. */
+  busyPercent: 25,
+  /** Clients closed for maxmemory-clients. */
+  evictedClients: 26,
+  /** Clients whose certificate names nobody who is a user and on. */
+  refusedCertificates: 27,
+  refusedDatabases: 28,
+  /** Values from files and primaries that contradicted themselves and were put right, and those without elements, which were left out. */
+  mendedValues: 29,
+  emptyValues: 30,
+  /** Bytes that came from the primary, and that were sent to replicas: data sets and streams. */
+  replicationBytesIn: 31,
+  replicationBytesOut: 32,
+  /** The keys and the fields that the expiry cycle found, rather than a command. */
+  activelyExpiredKeys: 33,
+  activelyExpiredFields: 34,
+  /** What clients have given to RESTORE, each of which is checked whole. */
+  checkedPayloads: 35,
+  /** The resident bytes of the thread's JavaScript heap, used or not, and the bytes of the buffers that only this thread has. */
+  heapResidentBytes: 36,
+  bufferBytes: 37,
+  /** The resident bytes of the shard's lanes and logs. */
+  ringBytes: 38,
   /** Commands of a primary's stream, which `commandsProcessed` leaves out. */
   replicatedCommands: 39,
   /** Those among `commandsProcessed` that another node has executed. */

@@ -38,8 +38,8 @@ export class DirectReply implements ReplySink {
     const start = output.collectedBytes;
     this.#pool = output.pool;
     this.#chunk = start > startMax ? output.pool.take(smallBytes) : undefined;
-    const { bytes } = this.#chunk ?? output.open();
-    writer.bytes = bytes;
+    const { bytes, view } = this.#chunk ?? output.open();
+    writer.use(bytes, view);
     writer.pos = this.start = start > startMax ? 0 : start;
     writer.end = bytes.length;
   }
@@ -49,7 +49,7 @@ export class DirectReply implements ReplySink {
     copyUnshared(chunk.bytes, this.start, writer.bytes, this.start, this.length);
     if (this.#chunk !== undefined) this.#pool!.giveBack(this.#chunk);
     this.#chunk = chunk;
-    writer.bytes = chunk.bytes;
+    writer.use(chunk.bytes, chunk.view);
     writer.end = chunk.bytes.length;
   }
 

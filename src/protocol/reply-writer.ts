@@ -99,6 +99,17 @@ export class ReplyWriter {
     this.#view = undefined;
   }
 
+  /** Sets `bytes`, for a caller that has their view. */
+  use(bytes: Uint8Array, view: DataView | undefined): void {
+    this.#bytes = bytes;
+    this.#view = view;
+  }
+
+  /** The view of `bytes`, if they have been written to. */
+  get knownView(): DataView | undefined {
+    return this.#view;
+  }
+
   ok(): void {
     this.#fiveBytes(SIMPLE, type('O'), type('K'));
   }
@@ -140,7 +151,7 @@ export class ReplyWriter {
     const view = (this.#view ??= viewOf(this.#bytes));
     const pos = writeNumberLine(view, this.pos, BULK, length | 0);
     if (length > WORDS_MOST_BYTES && this.isUnshared) copyUnshared(this.bytes, pos, source, offset, length);
-    else this.#copier.copy(this.#bytes, pos, source, offset, length);
+    else this.#copier.copy(this.#bytes, pos, source, offset, length, view);
     this.pos = writeLineEnd(view, pos + length);
   }
 

@@ -314,7 +314,7 @@ export class CommandCaller {
   #answer(run: ScriptRun, isInShard: boolean): void {
     const call = this.#call;
     const { reply } = call;
-    const { bytes, pos, end, sink, resp } = reply;
+    const { bytes, knownView, pos, end, sink, resp } = reply;
     const start = this.journal.isRecording ? this.#replies.length : 0;
     reply.bytes = this.#replies.bytes;
     reply.pos = start;
@@ -329,7 +329,7 @@ export class CommandCaller {
       this.fatal = thrown;
       throw thrown;
     } finally {
-      reply.bytes = bytes;
+      reply.use(bytes, knownView);
       reply.pos = pos;
       reply.end = end;
       reply.sink = sink;

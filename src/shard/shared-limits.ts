@@ -3,13 +3,20 @@ import { Setting, type Control } from '../channel/control.ts';
 import { type ValueLimits, valueLimits } from '../keyspace/value-limits.ts';
 import { sharePlainBytes } from '../structures/node-fill.ts';
 
+/** All shards' limits inherit these getters. With their own, V8 would look each up in a hash table. */
+const readers: object = {};
+for (const [i, name] of Object.keys(valueLimits).entries()) {
+  const setting = Setting.valueLimits + i;
+  Object.defineProperty(readers, name, {
+    get(this: Pick<Control, 'settings'>) {
+      return this.settings[setting];
+    },
+  });
+}
+
 export function sharedLimits({ settings }: Control): ValueLimits {
-  const limits = {};
   followPlainBytes(settings);
-  for (const [i, name] of Object.keys(valueLimits).entries()) {
-    Object.defineProperty(limits, name, { get: () => settings[Setting.valueLimits + i]! });
-  }
-  return limits as ValueLimits;
+  return Object.assign(Object.create(readers) as ValueLimits, { settings });
 }
 
 /** This one limit is the thread's, and not a keyspace's. */

@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 export interface Chunk {
   /** It is no Buffer, so that the code which writes replies sees one kind of array. */
   readonly bytes: Uint8Array;
+  readonly view: DataView;
   /** The number of bytes in use, once nothing more is added. */
   used: number;
   /** For the wire: the address, whole and in two halves. Memory of this size is outside V8's heap, so that stays. */
@@ -99,7 +100,8 @@ export class ChunkPool {
     const bytes = new Uint8Array(Buffer.allocUnsafeSlow(byteCount).buffer, 0, byteCount);
     const address = this.#addressOf?.(bytes) ?? 0n;
     const [addressLow, addressHigh] = [Number(BigInt.asIntN(32, address)), Number(address >> 32n)];
-    return { bytes, used: 0, address, addressLow, addressHigh, views: [], lastView: undefined };
+    const view = new DataView(bytes.buffer, 0, byteCount);
+    return { bytes, view, used: 0, address, addressLow, addressHigh, views: [], lastView: undefined };
   }
 }
 

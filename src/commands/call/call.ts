@@ -357,8 +357,7 @@ export class Call {
     this.participants = count === 0 ? this.#ownShards : this.#heldShards;
     while (this.#heldShards.length > 0) this.#isHeld[this.#heldShards.pop()!] = 0;
     empty(this.#heldKeyspaces);
-    for (let i = 0; i < count; i++) this.#heldShards.push(index[at + i]!);
-    for (let i = 0; i < count; i++) this.#isHeld[this.#heldShards[i]!] = 1;
+    for (let i = 0; i < count; i++) this.#isHeld[(this.#heldShards[i] = index[at + i]!)] = 1;
   }
 
   /** The keyspaces this command may use, its own first. */
@@ -368,8 +367,9 @@ export class Call {
       this.#ownKeyspaces[0] = this.#ownKeyspace;
       return this.#ownKeyspaces;
     }
-    for (let i = this.#heldKeyspaces.length; i < participants.length; i++) this.#heldKeyspaces.push(this.#keyspaces[participants[i]!]!);
-    return this.#heldKeyspaces;
+    const held = this.#heldKeyspaces;
+    for (let i = held.length; i < participants.length; i++) held[i] = this.#keyspaces[participants[i]!]!;
+    return held;
   }
 
   /** The live entry of key argument `i` for reading (counts a hit or a miss, touches the access clock), or 0. */
