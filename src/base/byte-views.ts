@@ -41,7 +41,7 @@ export class ViewCache {
 
   of(bytes: Uint8Array): DataView {
     if (bytes === this.#bytes) return this.#view;
-    return this.#take(bytes, bytes === this.#formerBytes ? this.#formerView : viewOf(bytes));
+    return this.take(bytes, bytes === this.#formerBytes ? this.#formerView : viewOf(bytes));
   }
 
   /** Returns undefined for an array without a view, unless it was also the last such array. */
@@ -50,7 +50,7 @@ export class ViewCache {
     const known = views.get(bytes);
     const isWorthIt = known !== undefined || bytes === this.#candidate;
     this.#candidate = isWorthIt ? nothing : bytes;
-    return isWorthIt ? this.#take(bytes, known ?? keepView(bytes)) : undefined;
+    return isWorthIt ? this.take(bytes, known ?? keepView(bytes)) : undefined;
   }
 
   /** Lets the last array be collected. */
@@ -59,7 +59,8 @@ export class ViewCache {
     this.#view = this.#formerView = nothingView;
   }
 
-  #take(bytes: Uint8Array, view: DataView): DataView {
+  /** Makes an array the last one. */
+  take(bytes: Uint8Array, view: DataView): DataView {
     if (this.#bytes.length <= formerBytesMax) {
       this.#formerBytes = this.#bytes;
       this.#formerView = this.#view;

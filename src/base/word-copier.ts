@@ -18,15 +18,19 @@ export class WordCopier {
   readonly #sources = new ViewCache();
   readonly #targets = new ViewCache();
 
-  /** `view` is that of `target`, if the caller has it. */
-  copy(target: Uint8Array, to: number, source: Uint8Array, from: number, length: number, view?: DataView): void {
+  /** Tells the view of the next target, which saves looking it up. */
+  expect(target: Uint8Array, view: DataView): void {
+    this.#targets.take(target, view);
+  }
+
+  copy(target: Uint8Array, to: number, source: Uint8Array, from: number, length: number): void {
     if (length < LEAST_BYTES) {
       for (let i = 0; i < length; i++) target[to + i] = source[from + i]!;
     } else if (length > ALIKE_MOST_BYTES && isForNative(to + target.byteOffset, from + source.byteOffset, length)) {
       copyBytes(target, to, source, from, length);
     } else {
       const sourceView = this.#sources.ofRepeated(source);
-      const targetView = view ?? this.#targets.ofRepeated(target);
+      const targetView = this.#targets.ofRepeated(target);
       if (sourceView === undefined || targetView === undefined) copyBytes(target, to, source, from, length);
       else copyWords(targetView, to, sourceView, from, length);
     }

@@ -390,8 +390,7 @@ export class ClusterNode {
   }
 
   infoText(): string {
-    const sentByType = this.#core.sentByType();
-    const receivedByType = this.#core.receivedByType();
+    const [sentByType, receivedByType] = [this.#core.sentByType(), this.#core.receivedByType()];
     const counts = { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit };
     const text = clusterInfoText(this.#table, counts, this.forming, this.term);
     const splits = splitShards(this.state, (id) => this.isRedis(id)).map((ids) => ids.join('+')).join();

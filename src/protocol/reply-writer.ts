@@ -101,8 +101,10 @@ export class ReplyWriter {
 
   /** Sets `bytes`, for a caller that has their view. */
   use(bytes: Uint8Array, view: DataView | undefined): void {
+    if (bytes === this.#bytes) return;
     this.#bytes = bytes;
     this.#view = view;
+    if (view !== undefined) this.#copier.expect(bytes, view);
   }
 
   /** The view of `bytes`, if they have been written to. */
@@ -151,7 +153,7 @@ export class ReplyWriter {
     const view = (this.#view ??= viewOf(this.#bytes));
     const pos = writeNumberLine(view, this.pos, BULK, length | 0);
     if (length > WORDS_MOST_BYTES && this.isUnshared) copyUnshared(this.bytes, pos, source, offset, length);
-    else this.#copier.copy(this.#bytes, pos, source, offset, length, view);
+    else this.#copier.copy(this.#bytes, pos, source, offset, length);
     this.pos = writeLineEnd(view, pos + length);
   }
 
