@@ -88,16 +88,18 @@ export class StuckShards {
   }
 
   #hasMoved(): boolean {
-    return (
-      this.#watched.length === 0 || this.#watched.some(({ shard, progress }) => progress !== this.#progressOf(shard))
-    );
+    // The work may have ended just before its progress was noted, which then never changes.
+    const hasMoved = (work: Watched): boolean => work.progress !== this.#progressOf(work.shard) || !this.#isLeft(work);
+    return this.#watched.length === 0 || this.#watched.some(hasMoved);
   }
+
+  readonly #isLeft = ({ shard, end }: Pick<Watched, 'shard' | 'end'>): boolean =>
+    ((end - this.#control.sequence.headOf(shard)) | 0) > 0;
 
   /** Later work is watched only once the earlier is done, or else its progress would hide a shard that stands still. */
   #watchAnew(): void {
     const { sequence, shardCount } = this.#control;
-    const isLeft = ({ shard, end }: Pick<Watched, 'shard' | 'end'>): boolean =>
-      ((end - sequence.headOf(shard)) | 0) > 0;
+    const isLeft = this.#isLeft;
     let left: readonly Pick<Watched, 'shard' | 'end'>[] = this.#watched.filter(isLeft);
     if (left.length === 0) {
       left = Array.from({ length: shardCount }, (_, shard) => ({ shard, end: sequence.tailOf(shard) })).filter(isLeft);

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { awake, setSleeper, Sleep, sleep, StateWord } from '../../../src/base/sleep.ts';
 import { Control } from '../../../src/channel/control.ts';
 import { StuckShards } from '../../../src/server/threads/stuck-shards.ts';
@@ -125,4 +125,14 @@ const slowThings: Record<string, (rig: Rig) => (() => void) | void> = {
 test.each(Object.keys(slowThings))('no shard is stuck behind %s', (name) => {
   const rig = new Rig();
   expect([rig.after(60, slowThings[name]!(rig) ?? undefined), rig.lines]).toEqual([[], []]);
+});
+
+test('work that ends while the monitor begins to watch it is not stuck', () => {
+  const rig = new Rig();
+  const { sequence, locks } = rig.control;
+  vi.spyOn(locks, 'longCount').mockImplementationOnce(() => {
+    sequence.pop(1);
+    return 0;
+  });
+  expect([rig.after(10), sequence.isEmpty(1), rig.lines]).toEqual([[], true, []]);
 });
