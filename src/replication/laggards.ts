@@ -49,10 +49,17 @@ export class Laggards {
     return dropped;
   }
 
-  /** Whether a replica that takes `delayMs` may be waited for. One that is needed always may. */
+  /**
+   * Whether a replica that takes `delayMs` may be waited for. One that is needed always may. One that was dropped has to
+   * keep up for a timeout, since a single pause of the others makes it look quick enough.
+   */
   admits(name: string, delayMs: number, field: Field): boolean {
     const limitMs = this.#limitMs(name, field);
-    const isBarred = this.#ticks < (this.#histories.get(name)?.barredUntilTick ?? 0);
+    const history = this.#histories.get(name);
+    if (history !== undefined && history.dropCount > 0 && delayMs > limitMs) {
+      history.barredUntilTick = Math.max(history.barredUntilTick, this.#ticks + timeoutTicks);
+    }
+    const isBarred = this.#ticks < (history?.barredUntilTick ?? 0);
     return limitMs === Infinity || (delayMs <= limitMs && !isBarred);
   }
 

@@ -45,6 +45,18 @@ it('a dropped replica stays out twice as long each time, unless it is needed', (
   expect(laggards.admits('b', 400, fieldOf({ a: 2 }))).toBe(false);
 });
 
+it('a dropped replica returns only when it has kept up for a timeout', () => {
+  const laggards = new Laggards(1000);
+  const answers = (count: number, delayMs: number, otherMs: number): boolean[] =>
+    Array.from({ length: count }, () => {
+      laggards.tick(fieldOf({ a: otherMs }));
+      return laggards.admits('b', delayMs, fieldOf({ a: otherMs }));
+    });
+  droppedIn(laggards, fieldOf({ a: 2, b: 400 }));
+  expect([...answers(50, 400, 2), ...answers(3, 400, 100), ...answers(1, 400, 2)]).not.toContain(true);
+  expect(answers(timeoutTicks, 2, 2).indexOf(true)).toBe(timeoutTicks - 1);
+});
+
 it('a replica that answers notes at once is as slow as its acknowledgements, while it owes some', () => {
   const time = new AnswerTime();
   time.noteAnswered(1);
