@@ -67,14 +67,17 @@ function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {
 function ofReplication(info: Fields, rejections: readonly string[]): Finding[] {
   const primary = `${info.get('master_host')}:${info.get('master_port')}`;
   const isClosed = rejections.includes('MASTERDOWN');
-  const state = info.get('master_sync_in_progress') === '1' ? `This replica is in a full sync with ${primary}.` : `This replica is not connected to ${primary}.`;
+  const isSyncing = info.get('master_sync_in_progress') === '1';
+  const summary = `the link to the primary is down${isSyncing ? ' until a full sync ends' : ''}`;
+  const state = `This replica is ${isSyncing ? 'in a full sync with' : 'not connected to'} ${primary}.`;
   // A member of a group passes commands on without this link, and is reported if it is not in sync or loads its files.
   const loadsFiles = info.get('loading') === '1' && info.get('master_total_sync_attempts') === '0';
   const needsLink = !info.has('group_state') && !loadsFiles;
   return [
-    info.get('master_link_status') === 'down' && needsLink && problem('primary-link-down', isClosed ? 'down' : 'error', 'the link to the primary is down',
+    info.get('master_link_status') === 'down' && needsLink && problem('primary-link-down', isClosed ? 'down' : 'error',
+      summary,
       `${state} ${isClosed ? 'Clients get MASTERDOWN (replica-serve-stale-data).' : 'Its data may be old.'}`
-      + (info.get('master_sync_in_progress') === '1' ? '' : ` ${linkAdvice}`)),
+      + (isSyncing ? '' : ` ${linkAdvice}`)),
     info.has('sync_waits_for_save') && problem('replaced-data-unsaved', 'error',
       'a full sync waits, since the data that it would replace cannot be saved',
       'The primary may lack this data. Make room for a snapshot in dir; the log has the error.'),

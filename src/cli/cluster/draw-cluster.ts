@@ -50,7 +50,9 @@ function headLine({ state, isWell, nodes, slotsAssigned, slotsCovered, epoch }: 
   const [count, word] = state === 'down' ? [slotsAssigned, ''] : [slotsCovered, ' covered'];
   const slots = count === SLOT_COUNT ? `all ${SLOT_COUNT} slots` : `${count} of ${SLOT_COUNT} slots${word}`;
   const facts = [slots, `${plural(countOf('primary'), 'primary', 'primaries')}${replicas}${witnesses}`, `epoch ${epoch}`];
-  const [style, words] = isWell ? (['green', 'ok'] as const) : headWords[state];
+  // The nodes call the cluster ok until the node timeout is over, and always without cluster-require-full-coverage.
+  const trouble = state === 'ok' && slotsCovered < slotsAssigned ? (['red', 'partly down'] as const) : headWords[state];
+  const [style, words] = isWell ? (['green', 'ok'] as const) : trouble;
   return paintParts([[style, '●'], ' Cluster ', [style, words], ['dim', ` · ${facts.join(' · ')}`]], paint);
 }
 
@@ -93,6 +95,7 @@ function versionLines({ nodes }: ClusterView, { width, paint }: Canvas): string[
 /** Says how far a replica is behind, and whether it is the next to lead. */
 function copyCell({ figures, lagBytes, isNext, isInSync }: NodeView): StretchCell {
   if (figures?.isLinked === undefined) return '';
+  if (figures.isSyncing) return ['yellow', 'in a full sync'];
   if (!figures.isLinked) return ['red', 'not connected to its primary'];
   if (isInSync === false) return ['yellow', 'not in sync'];
   const lag: Part = isInSync === true ? ['dim', 'in sync'] : lagBytes === undefined || lagBytes === 0 ? ['dim', 'up to date'] : ['yellow', `${formatAmount(lagBytes)} behind`];

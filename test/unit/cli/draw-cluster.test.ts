@@ -86,6 +86,16 @@ describe('drawCluster', () => {
     expect(rows).toEqual(['up to date, next to lead', '2.00K behind', 'up to date', 'not connected to its primary']);
   });
 
+  it('tells of a full sync, and of slots whose node is gone before the cluster has failed it', () => {
+    const drawing = draw(sampleCluster([
+      primary(7000, '0-8191'),
+      { port: 7002, primaryPort: 7000, info: [...copy(0, 'down'), 'master_sync_in_progress:1'] },
+      { port: 7001, slots: '8192-16383', flags: 'master,noaddr', failure: 'another node answers' },
+    ]), 100);
+    expect(drawing).toContain('● Cluster partly down · 8192 of 16384 slots covered');
+    expect(drawing).toMatch(/replica .* in a full sync\n[^]*the link to the primary is down until a full sync ends/);
+  });
+
   it('shows slots that nobody has, and not each of many ranges', async () => {
     const holes = sampleCluster([
       { port: 7000, slots: '0-5460', info: tesseraInfo([[61_200, 4_100_000, 118], [60_900, 4_080_000, 124]]) },
