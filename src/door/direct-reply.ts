@@ -49,7 +49,7 @@ export class DirectReply implements ReplySink {
     copyUnshared(chunk.bytes, this.start, writer.bytes, this.start, this.length);
     if (this.#chunk !== undefined) this.#pool!.giveBack(this.#chunk);
     this.#chunk = chunk;
-    writer.use(chunk.bytes, chunk.view);
+    writer.bytes = chunk.bytes;
     writer.end = chunk.bytes.length;
   }
 

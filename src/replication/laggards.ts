@@ -50,8 +50,8 @@ export class Laggards {
   }
 
   /**
-   * Whether a replica that takes `delayMs` may be waited for. One that is needed always may. One that was dropped has to
-   * keep up for a timeout, since a single pause of the others makes it look quick enough.
+   * Whether a replica that takes `delayMs` may be waited for. One that is needed always may. One that was dropped has
+   * to keep up for a timeout, since a single pause of the others makes it look quick enough.
    */
   admits(name: string, delayMs: number, field: Field): boolean {
     const limitMs = this.#limitMs(name, field);

@@ -305,7 +305,7 @@ export class Follower {
 
   /** The history of the data set that follows. */
   #next = { id: '', offset: 0 };
-  /** The history of the data set that was last loaded, also if the rest of that sync has failed. */
+  /** The history of the data set that is in memory while the sync that has loaded it is not complete. */
   #loadedId: string | undefined;
   #isSyncUnfinished = false;
 
@@ -338,6 +338,7 @@ export class Follower {
       const offset = Number(placeAtEnd?.['repl-offset'] ?? next.offset);
       await host.persistence.rebase();
       history.replace(next.id, offset, db);
+      this.#loadedId = undefined;
       sync?.takeCopy();
       this.#synced = new SyncedOffset(host.pool.effectLogs);
       feed.begin();
