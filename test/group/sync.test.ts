@@ -97,7 +97,8 @@ it('does not wait for a replica that is not eligible, nor for one outside the gr
   for (const { pid } of [third, outsider]) process.kill(pid, 'SIGSTOP');
   const reply = await ask(primary, 'SET', 'a', '3').finally(() => { for (const { pid } of [third, outsider]) process.kill(pid, 'SIGCONT'); });
   expect(reply).toBe('OK');
-  const refusal = `ERR ${nameOf(third)} is not in sync, since it has sync-eligible no, is leaving, or has a failing disk`;
+  const causes = 'has sync-eligible no, is leaving, or has a failing disk';
+  const refusal = `ERR ${nameOf(third)} is not in sync, since it ${causes}`;
   expect(await ask(primary, 'GROUP', 'FAILOVER', nameOf(third))).toEqual(new ReplyError(refusal));
   await until('the outsider has the write', async () => await ask(outsider, 'GET', 'a') === '3');
   expect(outsider.log).not.toContain('answered with an error');
