@@ -99,6 +99,8 @@ describe.runIf(hasRedis())('blessed keys', () => {
   /** What the Tessera with three shards does over several of them is a transaction for the others. */
   beforeAll(async () => {
     [redis, replica, primary] = members as [Member, Member, Member];
+    // Random commands have left the clients in other databases.
+    for (const { client } of members) await client.call('SELECT', 0);
     await followFrayed(primary, new Random(seed));
     mend(true);
     for (const { client } of [redis, replica]) {

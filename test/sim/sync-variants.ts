@@ -66,16 +66,16 @@ class GrantsEarly extends SyncNode {
 const withoutWords = (pattern: RegExp): typeof SyncNode => hearing(({ holding }) => ({ holding: holding.split(' ').filter((word) => !pattern.test(word)).join(' ') }));
 
 const broken: readonly [name: string, nodeClass: typeof SyncNode, shownBy: number][] = [
-  ['stands out of sync', hearing(({ copies }, node) => ({ copies: [...new Set([...copies, node.copyId()])] })), 3],
+  ['stands out of sync', hearing(({ copies }, node) => ({ copies: [...new Set([...copies, node.copyId()])] })), 12],
   ['asks no keepers', hearing((_, node) => ({ keepers: [[node.lastId]] })), 6],
-  ['drops replicas alone', DropsReplicasAlone, 1],
+  ['drops replicas alone', DropsReplicasAlone, 6],
   ['keeps its copy id', KeepsItsCopyId, 2],
   ['breaks its promise', BreaksItsPromise, 72],
-  ['forgets its registers', ForgetsItsRegisters, 2],
+  ['forgets its registers', ForgetsItsRegisters, 52],
   ['takes slots early', TakesSlotsEarly, 143],
-  ['grants early', GrantsEarly, 21],
-  ['inherits no migrations', withoutWords(/=/), 3],
-  ['inherits no marks', withoutWords(/[<>]/), 12],
+  ['grants early', GrantsEarly, 70],
+  ['inherits no migrations', withoutWords(/=/), 75],
+  ['inherits no marks', withoutWords(/[<>]/), 24],
 ];
 
 export const syncVariants: readonly Variant[] = broken.map(([name, nodeClass, shownBy]) => ({ name, invariant: 'acknowledged', nodeClass, shownBy }));
