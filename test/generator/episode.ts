@@ -37,10 +37,16 @@ export function makeEpisode(seed: number, commandCount: number, family?: string)
 
 /** Performs the commands on an empty server and gives the reply bytes. */
 export async function perform(client: RespClient, commands: readonly Command[]): Promise<Buffer[]> {
-  await client.pipelineRaw([['FLUSHALL'], ['SELECT', 0]]);
-  const replies: Buffer[] = [];
+  return (await performInStep([client], commands))[0]!;
+}
+
+/** The same on several servers. None gets ahead by more than a pipeline, or their times to live would differ. */
+export async function performInStep(clients: readonly RespClient[], commands: readonly Command[]): Promise<Buffer[][]> {
+  await Promise.all(clients.map((client) => client.pipelineRaw([['FLUSHALL'], ['SELECT', 0]])));
+  const replies = clients.map((): Buffer[] => []);
   for (let from = 0; from < commands.length; from += PIPELINE_MAX) {
-    replies.push(...(await client.pipelineRaw(commands.slice(from, from + PIPELINE_MAX).map(toBytes))));
+    const pipeline = commands.slice(from, from + PIPELINE_MAX).map(toBytes);
+    await Promise.all(clients.map(async (client, i) => replies[i]!.push(...(await client.pipelineRaw(pipeline)))));
   }
   return replies;
 }
@@ -49,7 +55,7 @@ export async function perform(client: RespClient, commands: readonly Command[]):
 export async function findMismatch(
   reference: RespClient, subject: RespClient, commands: readonly Command[], ignored?: string,
 ): Promise<Mismatch | undefined> {
-  const [wanted, given] = await Promise.all([perform(reference, commands), perform(subject, commands)]);
+  const [wanted, given] = (await performInStep([reference, subject], commands)) as [Buffer[], Buffer[]];
   const index = commands.findIndex((command, i) => command[0]!.toUpperCase() !== ignored && !agree(command, wanted[i]!, given[i]!));
   if (index >= 0) return { index, text: describeMismatch(commands[index]!, wanted[index]!, given[index]!) };
   const [expected, actual] = await Promise.all([readDataset(reference), readDataset(subject)]);

@@ -1,6 +1,9 @@
 /** src/launch.sh in trees of its own, with programs in Node's place that tell how they were called. Real Nodes are tried by node-versions.ts. */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync, copyFileSync, mkdirSync, readFileSync, readdirSync, realpathSync, rmSync, symlinkSync, utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -51,11 +54,7 @@ function prepareFetch(root: string, script = 'echo fetched'): string {
 const loaderError = 'echo libatomic.so.1 is missing >&2; exit 127';
 
 /** The options with which Node itself is started. */
-const nodeOptions = [
-  '--disable-sigusr1', '--disable-warning=ExperimentalWarning', '--min-semi-space-size=1', '--max-semi-space-size=8', '--heap-growing-percent=50',
-  '--no-compilation-cache', '--no-flush-bytecode', '--expose-gc', '--v8-pool-size=0',
-  '--invocation-count-for-turbofan=10000',
-];
+const nodeOptions = readFileSync(new URL('../../src/node-options.txt', import.meta.url), 'utf8').trim().split(' ');
 
 function makeTree(main: 'src/main.ts' | 'dist/src/main.js', root = realpathSync(makeTempDir('tree'))): string {
   mkdirSync(join(root, 'src'), { recursive: true });
