@@ -33,11 +33,6 @@ const PURPOSE_COUNT = 8;
 /** A large block of class n has up to 2^n pages, and one of the last class any number. */
 const RUN_CLASSES = 16;
 const LEAST_FALLBACK_BYTES = 2 ** 30;
-/**
- * Arenas lie next to each other. If their size were a power of two, the same page of each would compete for one set of
- * the processor's TLB.
- */
-const STAGGER_BYTES = 37 * PAGE_BYTES;
 /** Room for a slab of every class. */
 const SPARE_BYTES = 2 ** 24;
 const MOST_BYTES = 2 ** 34;
@@ -362,7 +357,7 @@ function bytesOfLargestClass(bits: number): number {
 }
 
 function reserve(initialBytes: number, maxBytes: number): WasmMemory {
-  let maxPages = Math.ceil(Math.min(MOST_BYTES - STAGGER_BYTES, maxBytes) / PAGE_BYTES);
+  let maxPages = Math.ceil(Math.min(MOST_BYTES, maxBytes) / PAGE_BYTES);
   for (;;) {
     const headerPages = firstPageOf(maxPages);
     maxPages = Math.max(maxPages, headerPages);

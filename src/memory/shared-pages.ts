@@ -18,8 +18,7 @@ import {
 import { BIN_COUNT, binOf } from './size-classes.ts';
 import { bufferOf, expectLargeOffsets, type WasmMemory } from './wasm-memory.ts';
 
-/** The first 4 MB of an arena stay without huge pages, since such a page takes memory as a whole. */
-const hugeFromPages = 64;
+const hugeFromPages = 1024;
 
 export class SharedPages {
   /** What other threads are given to attach to the arena. */
@@ -143,10 +142,6 @@ export class SharedPages {
     if (!this.#reach(top + pages)) return 0;
     this.i32[TOP_PAGE] = top + pages;
     if (this.i32[TOUCHED_PAGES]! < top + pages) this.i32[TOUCHED_PAGES] = top + pages;
-    if (this.i32[HUGE] === 0 && top + pages > this.i32[FIRST_PAGE]! + hugeFromPages) {
-      this.i32[HUGE] = top;
-      wantHugePages(this.buffer, top * PAGE_BYTES);
-    }
     return this.#handOut(top, pages);
   }
 
@@ -233,6 +228,11 @@ export class SharedPages {
     if (!tryGrow(this.memory, goal - capacity) && !tryGrow(this.memory, pages - capacity)) return false;
     this.#makeViews();
     this.i32[CAPACITY_PAGES] = this.#viewPages;
+    // Small arenas stay without huge pages, since such a page takes memory as a whole.
+    if (this.i32[HUGE] === 0 && goal - this.i32[SKIPPED_PAGES]! > hugeFromPages) {
+      this.i32[HUGE] = capacity;
+      wantHugePages(this.buffer, capacity * PAGE_BYTES);
+    }
     return true;
   }
 

@@ -259,8 +259,8 @@ describe('a full arena', () => {
       return new real.Memory(descriptor);
     } });
     const arena = Arena.create({ initialBytes: MIB, maxBytes: 2 ** 34 });
-    expect(asked.map((bytes) => bytes / 65_536)).toEqual([2 ** 18 - 37, 2 ** 17 - 19, 2 ** 16 - 10, 2 ** 15 - 5]);
-    expect(arena.maxBytes).toBe(asked.at(-1));
+    expect(asked).toEqual([2 ** 34, 2 ** 33, 2 ** 32, 2 ** 31]);
+    expect(arena.maxBytes).toBe(2 ** 31);
   });
 
   test.runIf(process.platform === 'linux')('reserves no more address space than it may grow to', () => {
