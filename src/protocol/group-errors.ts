@@ -80,10 +80,6 @@ export function notInSync(name: string): string {
   return `ERR ${name} is not in sync`;
 }
 
-export function notEligible(name: string): string {
-  return `${notInSync(name)}, since it has sync-eligible no, is leaving, or has a failing disk`;
-}
-
 export function cannotElect(name: string): string {
   return `ERR ${name} cannot be elected, since members cannot write their votes to disk`;
 }

@@ -97,9 +97,7 @@ it('does not wait for a replica that is not eligible, nor for one outside the gr
   for (const { pid } of [third, outsider]) process.kill(pid, 'SIGSTOP');
   const reply = await ask(primary, 'SET', 'a', '3').finally(() => { for (const { pid } of [third, outsider]) process.kill(pid, 'SIGCONT'); });
   expect(reply).toBe('OK');
-  const causes = 'has sync-eligible no, is leaving, or has a failing disk';
-  const refusal = `ERR ${nameOf(third)} is not in sync, since it ${causes}`;
-  expect(await ask(primary, 'GROUP', 'FAILOVER', nameOf(third))).toEqual(new ReplyError(refusal));
+  expect(await ask(primary, 'GROUP', 'FAILOVER', nameOf(third))).toEqual(new ReplyError(`ERR ${nameOf(third)} is not in sync`));
   await until('the outsider has the write', async () => await ask(outsider, 'GET', 'a') === '3');
   expect(outsider.log).not.toContain('answered with an error');
   await outsider.kill();

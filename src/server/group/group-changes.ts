@@ -75,8 +75,6 @@ export class GroupChanges {
       if (name !== '' && !members.some((other) => other.name === name)) return errors.notMember(name);
       const successor = members.filter((other) => other.role === 'replica' && other.isInSync && other.isReachable && (name === '' || other.name === name))
         .toSorted((one, other) => Number(hasGoodDisk(other)) - Number(hasGoodDisk(one)) || (one.lagBytes ?? Infinity) - (other.lagBytes ?? Infinity))[0];
-      const isBarred = members.some((other) => other.name === name && other.isEligible === false);
-      if (successor === undefined && isBarred) return errors.notEligible(name);
       if (successor === undefined) return name === '' ? errors.noSuccessor : errors.notInSync(name);
       if (successor.canVote === false || !canElect(members)) return errors.cannotElect(successor.name);
       return await this.#handTo(successor.name);
