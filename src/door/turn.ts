@@ -151,8 +151,7 @@ export class Turn {
       else this.#settle(session);
       if (timed === undefined) return;
       timer.noteTaken(timed);
-      if (timed.isAnswered && this.#checks.arePlain) this.#parts.soon(this.#endTiming);
-      else this.plan();
+      this.plan();
     } catch (error) {
       this.#checks.dropAll();
       this.#parts.defects.ofRequest(session, error);
@@ -169,8 +168,6 @@ export class Turn {
     this.#goOn(session);
     return this.plan();
   }
-
-  readonly #endTiming = (): void => this.#parts.timer.endTurn();
 
   readonly #onPlanned = (): void => {
     this.#isPlanned = false;
