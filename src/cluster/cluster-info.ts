@@ -9,6 +9,8 @@ export interface BusCounts {
   readonly receivedByType: ReadonlyMap<string, number>;
   /** The number of links that were cut because their send buffer outgrew its limit. */
   readonly linksOverLimit: number;
+  /** The round trip to each node whose link is slow, by its id. */
+  readonly slowLinksMs?: ReadonlyMap<string, number>;
 }
 
 /** What a node tells of forming a cluster (forming/formation.ts). */
@@ -28,6 +30,7 @@ export interface TermInfo {
 
 export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: FormingInfo, term?: TermInfo): string {
   const { state, health } = table;
+  const slowLinks = Array.from(counts.slowLinksMs ?? [], ([id, ms]) => `${id}=${ms}`).join();
   return [
     `cluster_state:${health.up ? 'ok' : 'fail'}`,
     `cluster_slots_assigned:${health.slotsAssigned}`,
@@ -41,6 +44,7 @@ export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: F
     ...messages('sent', counts.sentByType),
     ...messages('received', counts.receivedByType),
     `total_cluster_links_buffer_limit_exceeded:${counts.linksOverLimit}`,
+    ...(slowLinks === '' ? [] : [`cluster_slow_links:${slowLinks}`]),
     ...witnessLines(table, term),
     ...(term === undefined ? [] : [`cluster_in_sync:${term.inSyncIds.join()}`]),
     ...(forming === undefined ? [] : [`cluster_forming_status:${forming.status}`]),

@@ -391,8 +391,8 @@ export class ClusterNode {
 
   infoText(): string {
     const [sentByType, receivedByType] = [this.#core.sentByType(), this.#core.receivedByType()];
-    const counts = { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit };
-    const text = clusterInfoText(this.#table, counts, this.forming, this.term);
+    const links = { linksOverLimit: this.#bus.linksOverLimit, slowLinksMs: this.#core.slowLinksMs() };
+    const text = clusterInfoText(this.#table, { sentByType, receivedByType, ...links }, this.forming, this.term);
     const splits = splitShards(this.state, (id) => this.isRedis(id)).map((ids) => ids.join('+')).join();
     const all = splits === '' ? text : `${text}cluster_split_shards:${splits}\r\n`;
     const canVote = this.#gate.refusal === undefined;

@@ -3,6 +3,7 @@ import { SLOT_COUNT } from '../base/crc16.ts';
 import type { Fields } from './info-fields.ts';
 import { type Member, membersOf } from './members.ts';
 import type { Level, Problem } from './problem.ts';
+import { slowBusProblems } from './slow-links.ts';
 
 /** `info` has the fields of CLUSTER INFO, and `nodes` is the text of CLUSTER NODES. */
 export function clusterProblems(info: Fields, nodes: string): Problem[] {
@@ -25,6 +26,7 @@ export function clusterProblems(info: Fields, nodes: string): Problem[] {
       && problem('witness-without-vote', 'warning', 'the witness does not vote, as when a member is no Tessera or a second witness', 'Its log names the node.'),
     ...splitShardsIn(info).map((ids) => splitProblem(members.filter(({ id }) => ids.includes(id)))),
     ...members.map((member) => memberProblem(member, members)),
+    ...slowBusProblems(info, members.filter(isReached)),
   ].filter((found) => found !== false);
 }
 

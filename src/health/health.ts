@@ -10,6 +10,7 @@ import { type Fields, fieldsOf } from './info-fields.ts';
 import { nodeProblems } from './node-problems.ts';
 import { levels, needsRepair, type Problem } from './problem.ts';
 import { latencyProblems, requestLatencyOf } from './request-latency.ts';
+import { slowReplicaProblems } from './slow-links.ts';
 import { stuckProblems } from './stuck-problems.ts';
 
 export interface HealthFacts {
@@ -46,6 +47,7 @@ export function healthOf({ info, cluster, before }: HealthFacts): Health {
     ...latencyProblems(requestLatencyOf(fields, before)),
     ...stuckProblems(fields),
     ...nodeProblems(fields),
+    ...slowReplicaProblems(fields),
     ...(archive === undefined ? [] : archiveProblems(archive)),
     ...(group === undefined ? [] : groupProblems(group)),
     ...(cluster === undefined ? [] : clusterProblems(fieldsOf(cluster.info), cluster.nodes)),

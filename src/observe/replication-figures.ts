@@ -61,6 +61,15 @@ export interface ReplicaFigures {
   readonly owedBytes: number;
   /** Whether it takes only a snapshot. Monitors are not told of it, since they would miss a replica when it ends. */
   readonly isBackup?: boolean;
+  /** Set while it is slow to answer. */
+  readonly slowness?: Slowness | undefined;
+}
+
+export interface Slowness {
+  readonly delayMs: number;
+  /** Whether replies wait for the replica, and whether it calls its disk slow. */
+  readonly isAwaited: boolean;
+  readonly hasSlowDisk: boolean;
 }
 
 /** Returns the whole seconds since a replica last acknowledged. */

@@ -1,4 +1,4 @@
-/** Measures how long a synchronous replica takes to answer: the notes of its primary, and the stream. */
+/** Measures how long a replica takes to answer: the stream, and the notes of a synchronous primary. */
 export class AnswerTime {
   /** The time that the last note has taken. */
   noteMs = Infinity;
@@ -27,6 +27,10 @@ export class AnswerTime {
 
   /** Infinity until it has answered a note. */
   delayMs(nowMs: number): number {
-    return Math.max(this.noteMs, this.#offsetMs, nowMs - (this.#timed?.sinceMs ?? nowMs));
+    return Math.max(this.noteMs, this.streamDelayMs(nowMs));
+  }
+
+  streamDelayMs(nowMs: number): number {
+    return Math.max(this.#offsetMs, nowMs - (this.#timed?.sinceMs ?? nowMs));
   }
 }

@@ -5,6 +5,7 @@
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import type { Health } from '../../health/health.ts';
 import { needsRepair } from '../../health/problem.ts';
+import { isSlowLinkOrDisk } from '../../health/slow-links.ts';
 import { isWitness } from '../replies.ts';
 import type { NodeLine } from '../replies.ts';
 import type { NodeFigures } from './node-figures.ts';
@@ -78,6 +79,8 @@ export interface ClusterView {
   readonly slotsWithoutNode: readonly SlotRange[];
   readonly moves: readonly Move[];
   readonly problems: readonly string[];
+  /** Slow links and disks. They need no repair. */
+  readonly warnings: readonly string[];
 }
 
 /** Why a node with the flag `noaddr` cannot be asked. */
@@ -107,6 +110,8 @@ export function viewCluster(collected: Collected): ClusterView {
     state, slotsAssigned, slotsCovered: slotsAssigned - countSlots(slotsLost), epoch,
     nodes, slotsWithoutNode,
     moves: movesOf(collected), problems,
+    warnings: nodes.flatMap(({ address, health }) =>
+      (health?.problems ?? []).filter(isSlowLinkOrDisk).map(({ summary }) => `${address}: ${summary}`)),
   };
 }
 

@@ -40,6 +40,7 @@ export function drawCluster(view: ClusterView, canvas: Canvas): string[] {
   return [
     headLine(view, canvas.paint), '', ...slotTable(view, canvas), ...versionLines(view, canvas), ...zoneLines(view, canvas), ...loadTable(view, canvas),
     ...moveTable(view, canvas), ...problemLines(view.problems, canvas.paint),
+    ...warningLines(view.warnings, canvas.paint),
   ];
 }
 
@@ -175,6 +176,11 @@ function moveTable({ moves }: ClusterView, { width, paint }: Canvas): string[] {
     { title: 'SLOTS ON THE MOVE' }, { title: 'FROM' }, { title: 'TO' }, { title: 'STAGE' },
   ], moves.map(({ slots, from, to, stage }) =>
     [shortened(rangesText(slots)), from, to, [stage.startsWith('open') ? 'red' : 'yellow', stage]]), width, paint)];
+}
+
+export function warningLines(warnings: readonly string[], paint: Paint, notes: readonly string[] = []): string[] {
+  const lines = [...warnings.map((text) => `  ${paint('yellow', 'Warning')}: ${text}`), ...notes];
+  return lines.length === 0 ? [] : ['', ...lines];
 }
 
 export function problemLines(problems: readonly string[], paint: Paint): string[] {

@@ -1,6 +1,6 @@
 /** Draws a group for a terminal: who leads, who is in sync, the lag, and each member's load. */
 import { formatAmount, formatCount, plural } from '../amounts.ts';
-import { problemLines } from '../cluster/draw-cluster.ts';
+import { problemLines, warningLines } from '../cluster/draw-cluster.ts';
 import { type Column, type Part, paintParts, type StretchCell, tableLines } from '../table.ts';
 import type { Terminal } from '../terminal.ts';
 import type { GroupStatus, MemberStatus } from './collect-group.ts';
@@ -14,8 +14,7 @@ const columns: readonly Column[] = [
 export function drawGroup(status: GroupStatus, { width, paint }: Pick<Terminal, 'width' | 'paint'>): string[] {
   const rows = status.members.toSorted((a, b) => roles.indexOf(a.role) - roles.indexOf(b.role)).map(rowOf);
   const hasZones = status.members.some(({ figures }) => figures?.zone !== undefined);
-  const remarks = [...status.warnings.map((text) => `  ${paint('yellow', 'Warning')}: ${text}`), ...status.differences.map((text) => `  Note: ${text}`)];
-  const notes = remarks.length === 0 ? [] : ['', ...remarks];
+  const notes = warningLines(status.warnings, paint, status.differences.map((text) => `  Note: ${text}`));
   return [paintParts(headLine(status), paint), '', ...tableLines(hasZones ? [...columns, { title: 'ZONE' }] : columns, rows, width, paint), ...problemLines(status.problems, paint), ...notes];
 }
 

@@ -2,9 +2,10 @@
 import { healthOf } from '../../health/health.ts';
 import { fieldsOf, rowsNamed } from '../../health/info-fields.ts';
 import { needsRepair } from '../../health/problem.ts';
+import { isSlowLinkOrDisk } from '../../health/slow-links.ts';
 import { formatAmount, formatCount, plural } from '../amounts.ts';
 import { addressText } from '../cluster/cluster-view.ts';
-import { problemLines } from '../cluster/draw-cluster.ts';
+import { problemLines, warningLines } from '../cluster/draw-cluster.ts';
 import { figuresOf, type NodeFigures } from '../cluster/node-figures.ts';
 import { type Column, paintParts, type StretchCell, tableLines } from '../table.ts';
 import type { Terminal } from '../terminal.ts';
@@ -20,6 +21,8 @@ export interface ServerStatus {
   readonly replicas: readonly { readonly address: string; readonly lagBytes: number | null }[];
   readonly figures: NodeFigures;
   readonly problems: readonly string[];
+  /** Slow links and disks. They need no repair. */
+  readonly warnings: readonly string[];
 }
 
 const columns: readonly Column[] = [
@@ -36,7 +39,8 @@ export function serverStatusOf(address: string, infoText: string): ServerStatus 
   }));
   const problems = health.problems.filter(({ level }) => needsRepair(level)).map(({ summary }) => summary);
   const primary = info.get('role') === 'slave' ? addressText(info.get('master_host') ?? '', Number(info.get('master_port'))) : null;
-  return { address, isReady: health.isReady, isWell: health.isWell, primary, replicas, figures, problems };
+  const warnings = health.problems.filter(isSlowLinkOrDisk).map(({ summary }) => summary);
+  return { address, isReady: health.isReady, isWell: health.isWell, primary, replicas, figures, problems, warnings };
 }
 
 export function drawServer(status: ServerStatus, { width, paint }: Pick<Terminal, 'width' | 'paint'>): string[] {
@@ -49,5 +53,6 @@ export function drawServer(status: ServerStatus, { width, paint }: Pick<Terminal
     ...replicas.map((replica) => [replica.address, 'replica', replica.lagBytes === null ? 'full sync' : formatAmount(replica.lagBytes)]),
   ];
   const head = paintParts([[style, '●'], ` ${title} `, [style, state], ['dim', ` · ${fact}`]], paint);
-  return [head, '', ...tableLines(columns, rows, width, paint), ...problemLines(problems, paint)];
+  const remarks = [...problemLines(problems, paint), ...warningLines(status.warnings, paint)];
+  return [head, '', ...tableLines(columns, rows, width, paint), ...remarks];
 }

@@ -26,7 +26,7 @@ import { beginFailover, notePaused } from './manual-failover.ts';
 import type { FailoverKind } from './manual-failover.ts';
 import { hearSetSlot, resetPrimaryMarks, settleMarks } from './open-slots.ts';
 import type { CoreLink, Output } from './output.ts';
-import { asSeen } from './peer.ts';
+import { asSeen, slowLinksOf } from './peer.ts';
 import { receive } from './receive.ts';
 import { updateServing } from './serving.ts';
 import { obstacleToTaking } from './taking.ts';
@@ -220,6 +220,10 @@ export class ClusterCore {
   memberLinks(): Readonly<CoreLink>[] {
     return [...this.#core.peers.values()].flatMap(({ outLink, inLink }) =>
       [outLink, inLink].flatMap((id) => this.#core.links.get(id) ?? []));
+  }
+
+  slowLinksMs(): Map<string, number> {
+    return slowLinksOf(this.#core.peers);
   }
 
   sentByType(): Map<MessageKind, number> {

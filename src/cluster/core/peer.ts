@@ -2,6 +2,9 @@
 import type { ClusterState } from '../state.ts';
 import type { NodeInfo } from '../node-info.ts';
 
+/** A link is slow if so many pongs in a row have each taken so long. A pause or a restart delays only one. */
+const [slowPongsMin, slowRoundTripMs] = [3, 250];
+
 /** Times are milliseconds since 1970; 0 for never. */
 export interface Peer {
   id: string;
@@ -11,6 +14,8 @@ export interface Peer {
   pongReceivedMs: number;
   /** When the last ping was sent that the node has answered. */
   answeredPingMs: number;
+  /** How long its last pongs have taken, the newest first. */
+  roundTripsMs: readonly number[];
   dataReceivedMs: number;
   /** When the node was last heard, by the clock that nobody sets. A new node counts as heard. */
   heardAtUptimeMs: number;
@@ -43,11 +48,23 @@ export interface Peer {
 export function newPeer({ id, pingSentMs, pongReceivedMs, replicationOffset }: NodeInfo, nowMs: number, heardAtUptimeMs: number): Peer {
   return {
     id, knownSinceMs: nowMs, pingSentMs, pongReceivedMs, dataReceivedMs: 0, heardAtUptimeMs, failedSinceMs: 0,
-    replicationOffset: BigInt(replicationOffset), answeredPingMs: 0, noAddressTicks: 0,
+    replicationOffset: BigInt(replicationOffset), answeredPingMs: 0, roundTripsMs: [], noAddressTicks: 0,
     hasHadReplicas: false, orphanedSinceMs: 0, needsMeet: false, takesExtensions: false, tellsShardId: false, shardIdTrials: 0,
     takesLightHeader: false, pongFlags: undefined, outLink: 0, inLink: 0,
     reports: new Map(),
   };
+}
+
+/** Notes a pong to the ping that waits. */
+export function noteRoundTrip(peer: Peer, nowMs: number): void {
+  if (peer.pingSentMs !== 0) peer.roundTripsMs = [nowMs - peer.pingSentMs, ...peer.roundTripsMs].slice(0, slowPongsMin);
+}
+
+/** Returns the round trip to each node whose link is slow, by its id. */
+export function slowLinksOf(peers: ReadonlyMap<string, Peer>): Map<string, number> {
+  const slow = [...peers.values()].filter(({ roundTripsMs, outLink }) =>
+    outLink !== 0 && roundTripsMs.filter((ms) => ms >= slowRoundTripMs).length === slowPongsMin);
+  return new Map(slow.map(({ id, roundTripsMs }) => [id, Math.round(Math.min(...roundTripsMs))]));
 }
 
 /** Returns `state` with what is seen in place of what is kept, which is how the CLUSTER commands show it. */

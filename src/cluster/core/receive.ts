@@ -21,6 +21,7 @@ import type { CoreLink } from './output.ts';
 import { correctClaim, disownReplicas, follow, resolveCollision, takeClaim } from './ownership.ts';
 import { voteIfDue } from './vote.ts';
 import { answerToWitness, noteWitnessFlags } from './witness.ts';
+import { noteRoundTrip } from './peer.ts';
 
 export function receive(core: CoreContext, link: CoreLink, message: BusMessage): void {
   core.count(core.received, message.kind);
@@ -121,6 +122,7 @@ function takePong(core: CoreContext, id: string, { messageFlags }: MessageHeader
   const peer = core.peer(id);
   peer.pongFlags = messageFlags;
   peer.pongReceivedMs = core.nowMs;
+  noteRoundTrip(peer, core.nowMs);
   peer.answeredPingMs = peer.pingSentMs || peer.answeredPingMs;
   peer.pingSentMs = 0;
   const node = nodeOf(core.state, id);

@@ -29,6 +29,7 @@ export function replicationFields(context: ReplicationContext): readonly Field[]
     ...(goodCount === undefined ? [] : [['min_slaves_good_slaves', goodCount] as const]),
     ...replicas.map((replica, i) =>
       [`slave${i}`, `ip=${replica.ip},port=${replica.port},state=${replica.state},offset=${replica.offset},lag=${lagSeconds(replica, nowMs)}`] as const),
+    ...(source.groupObserver === undefined ? slowReplicaFields(replicas) : []),
     ['master_failover_state', failover],
     ['master_replid', history.id],
     ['master_replid2', history.formerId],
@@ -52,6 +53,14 @@ function linkOf({ source, replication: { following }, nowMs }: ReplicationContex
     upSinceMs: isLoading ? 0 : nowMs - roleMs, downMs: 0, attempts: { total: 0, current: 0 }, loss: undefined,
     payload: undefined,
   };
+}
+
+function slowReplicaFields(replicas: ReplicationFigures['replicas']): readonly Field[] {
+  return replicas.flatMap(({ ip, port, slowness }, i) => {
+    if (slowness === undefined) return [];
+    const causes = `awaited=${Number(slowness.isAwaited)},slow_disk=${Number(slowness.hasSlowDisk)}`;
+    return [[`slow_replica${i}`, `ip=${ip},port=${port},delay_ms=${Math.round(slowness.delayMs)},${causes}`] as const];
+  });
 }
 
 function backlogFields(backlog: ReplicationFigures['backlog']): readonly Field[] {

@@ -1,6 +1,6 @@
 /** A replica of this node: its address, how much it was sent, and how much it has said that it has. */
 import type { Session } from '../../door/clients/session.ts';
-import type { ReplicaFigures } from '../../observe/replication-figures.ts';
+import type { ReplicaFigures, Slowness } from '../../observe/replication-figures.ts';
 import { AnswerTime } from '../../replication/answer-time.ts';
 import type { Host } from '../host.ts';
 
@@ -37,6 +37,9 @@ export class Replica {
   leasedAtMs = -Infinity;
   hasSlowDisk = false;
   readonly answerTime = new AnswerTime();
+  /** For how many seconds in a row it has been slow to answer, and how slow (slow-replicas.ts). */
+  slowSeconds = 0;
+  slowness: Slowness | undefined;
   /** The note that it gets when it has been sent the stream up to `position`. */
   note: { readonly position: number; readonly bytes: Uint8Array } | undefined;
   /** The offset of whose commit it wants to know at once. */
@@ -95,6 +98,6 @@ export class Replica {
     const { ip, port, acknowledged: offset, acknowledgedMs } = this;
     const state = this.state === 'new' ? 'wait_bgsave' : this.state === 'loading' ? 'online' : this.state;
     const owedBytes = this.session.connection.output.pendingBytes;
-    return { ip, port, owedBytes, state, offset, acknowledgedMs, isBackup: this.wantsDataOnly };
+    return { ip, port, owedBytes, state, offset, acknowledgedMs, isBackup: this.wantsDataOnly, slowness: this.slowness };
   }
 }

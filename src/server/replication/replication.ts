@@ -28,6 +28,7 @@ import { logDirectory, takeHistory } from './kept-history.ts';
 import { Role } from './role.ts';
 import { beginAtPlace, type PlaceOptions } from './saved-place.ts';
 import { ShardStream } from './shard-stream.ts';
+import { findSlowReplicas } from './slow-replicas.ts';
 import { StreamEnd } from './stream-end.ts';
 import type { ArchivePart, StreamReader, StreamSource } from './stream-source.ts';
 import { type SyncHost, SyncReplication } from './sync-replication.ts';
@@ -177,6 +178,7 @@ export class Replication implements Commands, StreamSource {
     this.#failover.look();
     this.#intake.everySecond();
     this.sync.everySecond();
+    findSlowReplicas(this.#feed, this.sync.primary, this.#host.clock.uptimeMs());
     const isReceiving = this.follower?.isConnected === true && nowMs - this.follower.heardMs < 1000;
     this.#diskHandOver.watchPrimary(this.sync.replica, isReceiving || this.follower?.isBusy === true);
     this.#diskHandOver.everySecond(this.sync.primary).catch(this.#host.onFault);
@@ -289,6 +291,7 @@ export class Replication implements Commands, StreamSource {
     replica.acknowledged = Math.max(replica.acknowledged, offset);
     replica.synced = Math.max(replica.synced, synced ?? 0);
     replica.acknowledgedMs = this.#host.clock.now();
+    replica.answerTime.noteAcknowledged(this.#host.clock.uptimeMs(), replica.acknowledged);
     // This first message after the data set asks for the stream that follows.
     if (replica.state === 'loading') this.#intake.goOnline(replica);
     this.sync.primary?.acknowledge(replica);

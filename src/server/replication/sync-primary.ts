@@ -108,6 +108,11 @@ export class SyncPrimary {
     return this.#host.config.values['sync-replication'] !== 'no' && this.#inSync.has(copyId);
   }
 
+  /** A replica that takes so long to answer is called slow. */
+  get slowMs(): number {
+    return slowShare * this.#term.timeoutMs;
+  }
+
   /** Returns how long a replica takes to answer; 0 if that is not known. */
   delayMsOf(name: string): number {
     const replica = this.#replicas().find(({ syncName, copyId }) => syncName === name && copyId !== '');
@@ -172,7 +177,6 @@ export class SyncPrimary {
 
   acknowledge(replica: Replica): void {
     this.#replicaTimer.noteAcknowledged(replica);
-    replica.answerTime.noteAcknowledged(this.#host.clock.uptimeMs(), replica.acknowledged);
     if (this.#inSync.acknowledge(replica.copyId, replica.acknowledged)) this.#store();
     this.#hooks.onProgress();
     this.tellCommit();

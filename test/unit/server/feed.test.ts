@@ -5,6 +5,7 @@ import type { Session } from '../../../src/door/clients/session.ts';
 import type { History } from '../../../src/replication/history.ts';
 import { Feed } from '../../../src/server/replication/feed.ts';
 import { Replica, type SendingHost } from '../../../src/server/replication/replica.ts';
+import { findSlowReplicas } from '../../../src/server/replication/slow-replicas.ts';
 
 /** Returns a feed whose only replica is online, and what is done to the replica's connection. */
 function feedWithReplica(pauses: string[] = []) {
@@ -80,4 +81,16 @@ test('both sides of a sync from a file stay connected while it is written and lo
   expect(done).toEqual(['\n']);
   feed.everySecond(200_000, false);
   expect(done).toEqual(['\n', 'closed']);
+});
+
+test.each([[0, undefined], [900, undefined], [3000, 2500]])('a replica %i ms away is called slow: %s', (delayMs, shownMs) => {
+  const { feed, replica } = feedWithReplica();
+  replica.usesPsync = true;
+  // The stream grows by a byte a millisecond, and the replica acknowledges once a second.
+  for (let nowMs = 10_000; nowMs < 30_000; nowMs += 500) {
+    feed.history.offset = nowMs;
+    if (nowMs % 1000 === 0) findSlowReplicas(feed, undefined, nowMs);
+    else replica.answerTime.noteAcknowledged(nowMs, (replica.acknowledged = nowMs - delayMs));
+  }
+  expect(replica.figures().slowness?.delayMs).toBe(shownMs);
 });

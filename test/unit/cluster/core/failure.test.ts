@@ -265,3 +265,16 @@ describe('pings', () => {
     expect(ping.gossip.find(({ nodeId }) => nodeId === idOf('e'))!.flags).toBe(NodeFlag.primary | NodeFlag.maybeFailed);
   });
 });
+
+test('a link is slow from its third late pong in a row, until one is in time', () => {
+  const play = new Play(five());
+  const slowAfter = (delayMs: number): [string, number][] => {
+    while (!pass(play, 100, 'bcd').includes('e <- ping'));
+    pass(play, delayMs, 'bcd');
+    play.backFrom('e', 'pong', mine('e'));
+    return [...play.core.slowLinksMs()];
+  };
+  play.pass(100, 'bcde');
+  play.backFrom('e', 'pong', mine('e'));
+  expect([400, 300, 500, 100].map(slowAfter)).toEqual([[], [], [[idOf('e'), 300]], []]);
+});
