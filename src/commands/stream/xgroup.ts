@@ -7,12 +7,12 @@ import { HeadWord } from '../../keyspace/streams/stream-head.ts';
 import * as errors from '../../protocol/errors.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
 import { StreamId } from '../../structures/stream-id.ts';
+import { handledElement } from '../call/weights.ts';
 import { logVerbatim, noteChange } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
 import { oneKey } from '../table/key-specs.ts';
-import { Extent } from '../call/extent-kinds.ts';
 import { createStream } from './create-stream.ts';
 import { logGroupId, logSeen } from './group-effects.ts';
 import { isCharacter, readId, readIdOrEdge } from './stream-ids.ts';
@@ -54,13 +54,13 @@ export const xgroup = containerRow('xgroup', {
   since: '5.0.0', summary: 'Holds the commands about groups of consumers.', syntax: 'XGROUP', complexity: 'As of the subcommand',
   subcommands: [
     shardRow('create', {
-      arity: -5, flags: ['write', 'denyoom'], keys: oneKey('RW insert', KEY_AT), extent: Extent.all,
+      arity: -5, flags: ['write', 'denyoom'], keys: oneKey('RW insert', KEY_AT), weigh: weighLookUp,
       since: '5.0.0', summary: 'Makes a group of consumers.',
       syntax: 'XGROUP CREATE key group <id | $> [MKSTREAM] [ENTRIESREAD entries-read]',
       execute: create,
     }),
     shardRow('createconsumer', {
-      arity: 5, flags: ['write', 'denyoom'], keys: oneKey('RW insert', KEY_AT), extent: Extent.all,
+      arity: 5, flags: ['write', 'denyoom'], keys: oneKey('RW insert', KEY_AT), weigh: weighLookUp,
       since: '6.2.0', summary: 'Makes a consumer of a group.', syntax: 'XGROUP CREATECONSUMER key group consumer',
       execute: createConsumer,
     }),
@@ -77,7 +77,7 @@ export const xgroup = containerRow('xgroup', {
     }),
     helpRow('XGROUP', '5.0.0', xgroupHelp),
     shardRow('setid', {
-      arity: -5, flags: ['write'], keys: oneKey('RW update', KEY_AT), extent: Extent.all,
+      arity: -5, flags: ['write'], keys: oneKey('RW update', KEY_AT), weigh: weighLookUp,
       since: '5.0.0', summary: 'Sets the id behind which a group is given new entries.',
       syntax: 'XGROUP SETID key group <id | $> [ENTRIESREAD entries-read]',
       execute: setId,
@@ -114,6 +114,11 @@ function createGroup(call: Call, head: number, { entriesRead }: GroupSettings): 
     if (entry !== 0) keyspace.remove(call.db, call.slotOf(KEY_AT), entry);
     throw error;
   }
+}
+
+/** These subcommands look a group or a consumer up, and touch no entry. */
+function weighLookUp(): number {
+  return handledElement;
 }
 
 function setId(call: Call): void {
