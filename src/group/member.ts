@@ -102,7 +102,7 @@ export class Member {
   }
 
   get hasMajority(): boolean {
-    return this.voters().length >= majorityOf(this.members);
+    return this.#votersStates().length >= majorityOf(this.members);
   }
 
   /** Whether it has no vote to give now: it saves its state, or has voted for another that is still a candidate. */
@@ -140,6 +140,11 @@ export class Member {
       .filter((status): status is Status => status?.kept !== undefined);
   }
 
+  /** Returns only what they have saved, which each step asks for. */
+  #votersStates(): Kept[] {
+    return this.members.flatMap((name) => (name === this.#parts.name ? this : this.statusOf(name))?.kept ?? []);
+  }
+
   candidates(): Candidates {
     const mayBeUp = (name: string): boolean => this.isStarting || this.statusOf(name) !== undefined || this.#parts.isLoading(name);
     return candidatesOf(this.kept!.roster, this.voters(), mayBeUp);
@@ -175,7 +180,8 @@ export class Member {
   /** Whether a majority has this member's roster, and knows of no later epoch. */
   get isRosterStored(): boolean {
     const { epoch, roster } = this.kept!;
-    return this.voters().filter(({ kept }) => kept!.epoch === epoch && compareRosters(kept!.roster, roster) === 0).length >= majorityOf(roster.members);
+    const same = this.#votersStates().filter((kept) => kept.epoch === epoch && compareRosters(kept.roster, roster) === 0);
+    return same.length >= majorityOf(roster.members);
   }
 
   /** Notes that the elected primary serves. */
@@ -353,7 +359,7 @@ export class Member {
       if (!isPrimary(this.role)) return undefined;
     }
     // Without the disks of the others no successor could be elected either.
-    if (!this.#isSaving && this.#canMajoritySave()) this.#waitedTicks = 0;
+    if (this.#waitedTicks !== 0 && !this.#isSaving && this.#canMajoritySave()) this.#waitedTicks = 0;
     if (this.hasMajority && this.#waitedTicks < storingTicksMax + 2 * this.#savedTicks) return undefined;
     const reason = this.#isSaving && this.hasMajority ? 'its disk does not answer' : 'no majority answers';
     this.#parts.logger.warning(`This member is no longer the primary: ${reason}`);

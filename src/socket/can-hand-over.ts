@@ -2,7 +2,13 @@
 import { Socket } from 'node:net';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 
+let canHandOver: boolean | undefined;
+
 export function canHandOverSockets(): boolean {
+  return (canHandOver ??= tryHandOver());
+}
+
+function tryHandOver(): boolean {
   const socket = new Socket();
   const { port1 } = new MessageChannel();
   try {

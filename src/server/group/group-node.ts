@@ -28,6 +28,7 @@ import { SettingsKeeper } from './settings-keeper.ts';
 import { SlowLinks } from './slow-links.ts';
 import { writeStateFile } from './state-file.ts';
 import { TransientMember } from './transient-member.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node. */
@@ -293,14 +294,14 @@ export class GroupNode implements Group {
   #holdings(): Holdings {
     const { config: { values }, pool } = this.#host;
     const { history, sync } = this.#replication;
-    const hasKeys = pool.keyspaces.some((keyspace) => Array.from({ length: keyspace.databaseCount }, (_, db) => keyspace.keyCount(db)).some((count) => count > 0));
+    const hasKeys = this.#seat.hasServed || pool.keyspaces.some(hasAnyKey);
     return {
       copyId: values.witness ? '' : sync.copy.id,
       isEligible: values['sync-eligible'] && !this.changes.isLeaving && !this.#hasFailingDisk(),
       cannotVote: this.#disk.hasFailed,
       cannotWrite: cannotWrite(this.#host),
       offset: history.isExact ? history.offset : -1,
-      hasKeys: hasKeys || this.#seat.hasServed || this.#replication.replacement.hasUnloadedKeys,
+      hasKeys: hasKeys || this.#replication.replacement.hasUnloadedKeys,
       isFromLog: sync.copy.isFromLog,
       evidence: values.witness ? { ...sync.evidence, floor: this.#floor } : sync.evidence,
       wantsSettings: values['group-settings'],
@@ -459,4 +460,9 @@ export class GroupNode implements Group {
     }
     if (others.length < member.members.length) Object.assign(this.#host.config.values, { group: member.members.map(addressOf) });
   }
+}
+
+function hasAnyKey(keyspace: Keyspace): boolean {
+  for (let db = 0; db < keyspace.databaseCount; db++) if (keyspace.keyCount(db) > 0) return true;
+  return false;
 }
