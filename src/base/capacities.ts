@@ -89,6 +89,8 @@ export const movedClientBytesMax = 64 * 1024;
 export const movedClientsMax = 100;
 /** The size of its commands from which on a pipeline for other nodes takes no more. */
 export const forwardedBytesMax = 1024 * 1024;
+/** The same on a client's own link to the primary of a group, with the memory that keeps track of the commands. */
+export const relayedBytesMax = 8 * 1024 * 1024;
 /** Whenever so many bytes have come for a client from other nodes, the door writes them and applies its limits. */
 export const forwardedReportBytes = 64 * 1024;
 /** Replies of other nodes wait for the end of the turn while a client's output is shorter than this. */
@@ -213,13 +215,17 @@ export const syncWaitingBytesMax = 1024 * 1024;
 export const streamFilePieceBytes = 128 * 1024;
 /** While so many rounds wait for replicas, further writes gather for the next (server/replication/group-commit.ts). */
 export const roundsInFlightMax = 2;
+/** They do behind a single round that has so many bytes of the stream. */
+export const busyRoundBytes = 2048;
 /** A replica stops reading from its primary while so many bytes wait. */
 export const primaryWaitingBytesMax = 4 * 1024 * 1024;
 /** The memory for one read from a primary. Less than an eighth of that is copied out of it. */
 export const primaryReadBytes = 256 * 1024;
 /** A piece of a primary's stream ends behind the command with which it becomes longer than this. */
 export const receivedPieceBytes = 2 * 1024 * 1024;
-/** The first size of the memory for these pieces. */
+/** The most bytes that are executed in the turn that has read them, without waiting in the connection. */
+export const receivedAtOnceBytesMax = 256 * 1024;
+/** The first size of the memory for pieces. */
 export const receivedFirstBytes = 64 * 1024;
 /** Memory for them beyond this, which larger transactions have needed, is given back. */
 export const receivedKeptBytes = 16 * 1024 * 1024;

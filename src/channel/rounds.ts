@@ -2,9 +2,11 @@
  * The rounds in which replies leave under synchronous replication. A door stamps what shards have answered with the open round. The main thread
  * closes that round, and releases it once replicas have all that was executed until then (server/replication/round-keeper.ts).
  *
- * Reads need no round if their shards have changed nothing since a round that is committed, and the lease holds.
+ * Reads need no round if the lease holds, and their shards or their slots (slot-changes.ts) have changed nothing since
+ * a round that is committed.
  *
  *   line 0          int32 [0] 1 = in use   [1] the open round   [2] 1 = something has its stamp   [3] the last one released
+ *                   [4] 1 = a round has been committed under the present lease
  *   line 1          float64 [0] see `isVoid`   [1] the uptime at which the lease ends
  *   a line a shard  int32 [0] counts its changes   [1] that count in the last round that was committed
  *
@@ -14,12 +16,14 @@ import type { Clock } from '../base/clock.ts';
 import { firstCount } from '../base/head-start.ts';
 import { floatsOver, type Layout } from './layout.ts';
 import { OrderedFloats, readAfterAtomic } from './memory-order.ts';
+import { SlotChanges } from './slot-changes.ts';
 
-const [onWord, openWord, wantedWord, releasedWord] = [0, 1, 2, 3];
+const [onWord, openWord, wantedWord, releasedWord, hasCommitWord] = [0, 1, 2, 3, 4];
 const lineWords = 16;
 const [voidPlace, leaseEnd] = [0, 1];
 
 export class Rounds {
+  readonly slots: SlotChanges;
   readonly #i32: Int32Array;
   readonly #floats: OrderedFloats;
   readonly #shardCount: number = 0;
@@ -28,6 +32,7 @@ export class Rounds {
     this.#i32 = layout.words(changesWord(shardCount));
     this.#floats = new OrderedFloats(floatsOver(this.#i32).subarray(lineWords / 2));
     this.#shardCount = shardCount;
+    this.slots = new SlotChanges(layout, shardCount);
   }
 
   get isOn(): boolean {
@@ -40,6 +45,11 @@ export class Rounds {
     if (this.isOn) Atomics.add(this.#i32, changesWord(shard), 1);
   }
 
+  /** Returns how often a shard has changed, for the holder of its lock. */
+  changeCountOf(shard: number): number {
+    return this.#i32[changesWord(shard)]!;
+  }
+
   // Doors.
 
   /** Returns a round that is released, if all that these shards have is committed and nobody else can have been elected; else 0. */
@@ -49,6 +59,16 @@ export class Rounds {
       if (Atomics.load(this.#i32, word) !== Atomics.load(this.#i32, word + 1)) return 0;
     }
     return clock.uptimeMs() < this.#floats.get(leaseEnd) ? Atomics.load(this.#i32, releasedWord) : 0;
+  }
+
+  /** Whether the lease holds, so that `isCommitted` counts. */
+  trustsSlots(clock: Pick<Clock, 'uptimeMs'>): boolean {
+    return clock.uptimeMs() < this.#floats.get(leaseEnd) && Atomics.load(this.#i32, hasCommitWord) === 1;
+  }
+
+  /** Whether the last change of an entry of `slots` is committed. One that is 2^31 changes old counts as new. */
+  isCommitted(entry: number, shard: number): boolean {
+    return ((this.slots.countOf(entry) - readAfterAtomic(this.#i32, changesWord(shard) + 1)) | 0) <= 0;
   }
 
   /** Returns the open round. The caller has to wake the main thread. */
@@ -75,6 +95,10 @@ export class Rounds {
     Atomics.store(this.#i32, onWord, 1);
   }
 
+  get isWanted(): boolean {
+    return Atomics.load(this.#i32, wantedWord) === 1;
+  }
+
   /** Closes the open round and returns it; 0 if nothing has been stamped since the last call. */
   close(): number {
     return Atomics.exchange(this.#i32, wantedWord, 0) === 0 ? 0 : Atomics.add(this.#i32, openWord, 2);
@@ -96,6 +120,11 @@ export class Rounds {
   }
 
   commit(changeCounts: readonly number[]): void {
+    this.#setCommitted(changeCounts);
+    if (changeCounts.length > 0 && this.#i32[hasCommitWord] === 0) Atomics.store(this.#i32, hasCommitWord, 1);
+  }
+
+  #setCommitted(changeCounts: readonly number[]): void {
     for (let shard = 0; shard < changeCounts.length; shard++) {
       const word = changesWord(shard) + 1;
       if (this.#i32[word] !== changeCounts[shard]) Atomics.store(this.#i32, word, changeCounts[shard]!);
@@ -105,7 +134,10 @@ export class Rounds {
   /** Sets until when this node may give clients data. With 0 it may not, and afterwards nothing counts as committed before the next round. */
   setLease(untilMs: number): void {
     if (untilMs === this.#floats.getOwn(leaseEnd)) return;
-    if (this.#floats.getOwn(leaseEnd) === 0) this.commit(this.changeCounts().map((count) => count - 1));
+    if (!this.hasLease) {
+      Atomics.store(this.#i32, hasCommitWord, 0);
+      this.#setCommitted(this.changeCounts().map((count) => count - 1));
+    }
     this.#floats.set(leaseEnd, untilMs);
   }
 

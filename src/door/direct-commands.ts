@@ -61,7 +61,10 @@ export class DirectCommands {
       return Reason.longScript;
     }
     this.#links.noteDirect(command);
-    const isGated = replies.batch?.hasGatedDirect === true || !this.#links.gate.letsLeave(command, shards);
+    const { gate } = this.#links;
+    const isGated =
+      replies.batch?.hasGatedDirect === true ||
+      !(gate.letsLeave(command, shards) || gate.seesOnlyCommitted(command, request));
     if (isGated || listens || replies.batch !== undefined) this.#joinBatch(session, shards[0]!, isGated);
     if ((command.end & RunEnd.blocked) === 0) this.#reply.deliver(replies, output);
     else this.#keepBlocked(output);

@@ -9,7 +9,7 @@ import type { ScriptStore } from '../channel/script-store.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
 import type { RequestLimits } from '../protocol/request-limits.ts';
 import type { Request } from '../protocol/request.ts';
-import type { Connection, ConnectionKind } from '../socket/connection.ts';
+import type { Connection } from '../socket/connection.ts';
 import { DirectConnection } from '../socket/direct-connection.ts';
 import { Agenda } from './agenda.ts';
 import { Checks, type NumberedReads } from './checks.ts';
@@ -239,16 +239,21 @@ export class Door {
   }
 
   /** Opens the session of a client within this process, which is served while the data is loaded. */
-  acceptInternal(socket: Socket, kind: ConnectionKind = 'unix'): { session: Session; receive: (bytes: Uint8Array) => void } {
-    const connection = new DirectConnection(socket, kind, 'internal');
+  acceptInternal(socket: Socket): { session: Session; receive: (bytes: Uint8Array) => void } {
+    const connection = new DirectConnection(socket, 'unix', 'internal');
     const session = this.sessions.openInternal(connection, Math.floor(this.clock.now()));
     connection.start(session);
-    return { session, receive: (bytes) => this.#turn.receive(session, bytes, 0, bytes.length) };
+    return { session, receive: (bytes) => this.receive(session, bytes) };
   }
 
-  /** Takes bytes of such a client, and does at once what would be left for the end of the turn. */
-  receiveInTurn(session: Session, bytes: Uint8Array): void {
-    this.#turn.receiveInTurn(session, bytes);
+  /** Takes bytes of such a client. */
+  receive(session: Session, bytes: Uint8Array): void {
+    this.#turn.receive(session, bytes, 0, bytes.length);
+  }
+
+  /** The same, and does at once what would be left for the end of the turn. */
+  receiveInTurn(session: Session, bytes: Uint8Array, start: number, end: number): void {
+    this.#turn.receiveInTurn(session, bytes, start, end);
   }
 
   /** Has files read for shards that have values on disk. `resumeElsewhere` is told of the clients of other doors that may go on. */
@@ -333,7 +338,8 @@ export class Door {
   push(session: Session, bytes: Uint8Array, length = bytes.length): void {
     try {
       session.replies.push(bytes, length);
-      this.resume(session);
+      // The output of a stand-in collects nothing.
+      if (session.standIn === undefined) this.resume(session);
     } catch (error) {
       this.#defects.ofReply(session, error);
     }

@@ -140,10 +140,11 @@ export class Router {
   }
 
   /** Whether a command is queued for speed, with the other commands of its pipeline for the same shard. */
-  #isGrouped({ replies }: Session, { id, at, next }: Request, shards: readonly number[]): boolean {
+  #isGrouped({ replies, who }: Session, { id, at, next }: Request, shards: readonly number[]): boolean {
     const links = this.#links;
     const { bytesBehind } = this;
-    if (bytesBehind === 0) replies.ungroupedCount = 0;
+    // A primary's stream is routed to the workers where grouping pays (replication/stream-router.ts).
+    if (bytesBehind === 0 || who.isPrimary) replies.ungroupedCount = 0;
     else if (shards.length > 1 || isScript(id)) replies.keepDirect();
     else if (replies.ungroupedCount > 0) replies.ungroupedCount--;
     else if (bytesBehind >= (next - at) * deepPipeline * links.count) return (links.hasPipelines = true);

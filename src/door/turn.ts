@@ -129,11 +129,11 @@ export class Turn {
   }
 
   /** The same with the end of the turn, which saves going through the event loop. No command may be under way. */
-  receiveInTurn(session: Session, bytes: Uint8Array): void {
+  receiveInTurn(session: Session, bytes: Uint8Array, start: number, end: number): void {
     assert(!this.#isRunning, 'a turn does not begin within another');
     this.#isRunning = true;
     this.#parts.control.doorPlans(this.#links.door);
-    this.receive(session, bytes, 0, bytes.length);
+    this.receive(session, bytes, start, end);
     this.#run();
     this.#rest();
   }
@@ -181,7 +181,7 @@ export class Turn {
     const putsOff = this.#putsRepliesFirst;
     this.#putsRepliesFirst = false;
     services.beforeTurn();
-    if (!putsOff) this.#links.publish();
+    if (!putsOff) this.#links.publish(true);
     this.#parts.control.doorLooks(this.#links.door);
     this.#takeReplies();
     const owesAnswer = this.#parts.rollCall.look();

@@ -9,7 +9,7 @@
  */
 import { assert, assertsAll } from '../base/assert.ts';
 import {
-  forwardedBytesMax, forwardedDeferredBytes, forwardedLocalBytesMax, forwardedReportBytes,
+  forwardedBytesMax, forwardedDeferredBytes, forwardedLocalBytesMax, forwardedReportBytes, relayedBytesMax,
 } from '../base/capacities.ts';
 import type { Forwarded } from '../door/clients/forwarded.ts';
 import type { Session } from '../door/clients/session.ts';
@@ -18,7 +18,7 @@ import { BufferSink } from '../protocol/buffer-sink.ts';
 import { slotMoving } from '../protocol/forward-errors.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { Request } from '../protocol/request.ts';
-import { isReadOf, writeRequest } from './command.ts';
+import { isReadOf, isWrite, writeRequest } from './command.ts';
 import { Exchange } from './exchange.ts';
 import { selectId } from './group/places.ts';
 import type { Link, Loss, Waiter } from './link.ts';
@@ -35,7 +35,7 @@ export interface PipelineParts extends ForwarderParts {
   readonly pool: Pipeline[];
 }
 
-const pooledCountMax = 256;
+const [pooledCountMax, pooledEntriesMax] = [256, 1024];
 /** About what a command takes beside its bytes. */
 const entryBytes = 128;
 
@@ -72,6 +72,8 @@ export class Pipeline implements Forwarded, Waiter {
   readonly #kept = new ReplyWriter(this.#sink);
   readonly #entries: Entry[] = [];
   #count = 0;
+  /** The commands that count against the client's window. Writes on its own link do not: their replies are short. */
+  #windowCount = 0;
   #settledCount = 0;
   #deliveredCount = 0;
   #unreportedBytes = 0;
@@ -110,7 +112,8 @@ export class Pipeline implements Forwarded, Waiter {
 
   /** Whether a further command may be sent on a link before the others are answered. Without a link, whether it may on any. */
   takes(id: number, link?: Link): boolean {
-    const hasRoom = this.#isSmooth && this.#count < this.session!.replies.window && this.requestBytes < forwardedBytesMax;
+    const roomBytes = this.isRelayed ? relayedBytesMax - this.#count * entryBytes : forwardedBytesMax;
+    const hasRoom = this.#isSmooth && this.#windowCount < this.session!.replies.window && this.requestBytes < roomBytes;
     return hasRoom && ((link !== undefined && link === this.link) || (!this.#hasWrites && isReadOf[id] === 1));
   }
 
@@ -202,6 +205,7 @@ export class Pipeline implements Forwarded, Waiter {
 
   #newEntry(id: number, slot: number): Entry {
     const entry = this.#entries[this.#count] ??= new Entry();
+    if (!this.isRelayed || !isWrite(id)) this.#windowCount++;
     entry.id = id;
     entry.slot = slot;
     entry.isSilent = this.session!.modes.isSilent;
@@ -255,12 +259,14 @@ export class Pipeline implements Forwarded, Waiter {
       if (!isAnswered) Object.assign(session, { closing: true, failure: undefined });
       if (this.#observer !== undefined) door.waiting.end(session);
       if (isAnswered && this.sequel !== undefined) door.waiting.begin(session, Wait.turn, this.sequel);
-      session.replies.endForwarded(isAnswered, this.#count);
+      session.replies.endForwarded(isAnswered, this.#windowCount);
       door.resume(session);
     }
     orphans.bytes -= this.#orphanBytes;
     this.session = this.link = this.blocked = this.sequel = this.#observer = undefined;
     this.#count = this.#settledCount = this.#deliveredCount = this.#unreportedBytes = this.#orphanBytes = this.requestBytes = this.earlyBytes = 0;
+    this.#windowCount = 0;
+    if (this.#entries.length > pooledEntriesMax) this.#entries.length = pooledEntriesMax;
     this.#hasWrites = this.#hasExchanges = false;
     this.#isSmooth = true;
     this.#sink.clear();

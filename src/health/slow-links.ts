@@ -18,9 +18,17 @@ export function slowReplicaProblems(info: Fields): Problem[] {
 
 /** Finds the nodes whose pongs are late, in this node's CLUSTER INFO. */
 export function slowBusProblems(info: Fields, members: readonly Member[]): Problem[] {
-  const delaysMs = new Map(info.get('cluster_slow_links')?.split(',').map((link) => link.split('=') as [string, string]));
-  return members.filter(({ id }) => delaysMs.has(id)).map(({ id, address }) =>
-    slowLink(`the node ${address}`, Number(delaysMs.get(id)), 'Failovers and slot migrations take longer.'));
+  const delaysMs = new Map(
+    info
+      .get('cluster_slow_links')
+      ?.split(',')
+      .map((link) => link.split('=') as [string, string]),
+  );
+  return members
+    .filter(({ id }) => delaysMs.has(id))
+    .map(({ id, address }) =>
+      slowLink(`the node ${address}`, Number(delaysMs.get(id)), 'Failovers and slot migrations take longer.'),
+    );
 }
 
 /** Whether `status` shows a problem as a warning, though it needs no repair. */

@@ -2,6 +2,7 @@
  * The length of a shard's log is the number of bytes that were appended to it since its generation began. A compaction does not change it, since
  * the manifest says how many bytes the base replaces. So files that are shorter than they once were can be told by their lengths.
  */
+import { fence, readAfterAtomic } from '../channel/memory-order.ts';
 import { type EffectLog, LogWord } from '../effects/effect-log.ts';
 import type { Files } from './files.ts';
 import { searchLines } from './increment-check.ts';
@@ -73,15 +74,25 @@ export class LogLengths {
 
   /** Returns the extent that the files have once all effects so far are in them, and so all that the replication stream has. */
   now(): Extent {
-    const lengths = this.#logs.map(({ head, progress }, shard) => progress.lengthAt(head) + this.#surplus[shard]!);
-    return { ...this.#start, lengths };
+    const lengths = this.#surplus.slice();
+    fence();
+    for (let shard = 0; shard < lengths.length; shard++) {
+      const { words, progress } = this.#logs[shard]!;
+      lengths[shard]! += progress.lengthAt(readAfterAtomic(words, LogWord.head));
+    }
+    return { generation: this.generation, lengths, lostBaseBytes: this.#start.lostBaseBytes };
   }
 
   /** Whether an extent that `now` has returned is published for the files, in the page cache, or on the disk. */
   has({ generation, lengths }: Extent, stage: 'written' | 'consumed' | 'durable'): boolean {
-    return generation === this.generation && this.#logs.every((log, shard) => {
-      const length = stage === 'durable' ? log.progress.durableLength : log.progress.lengthAt(log[stage]);
-      return length + this.#surplus[shard]! >= lengths[shard]!;
-    });
+    if (generation !== this.generation) return false;
+    const word = stage === 'written' ? LogWord.written : LogWord.consumed;
+    fence();
+    for (let shard = 0; shard < this.#logs.length; shard++) {
+      const { words, progress } = this.#logs[shard]!;
+      const length = stage === 'durable' ? progress.durableLength : progress.lengthAt(readAfterAtomic(words, word));
+      if (length + this.#surplus[shard]! < lengths[shard]!) return false;
+    }
+    return true;
   }
 }

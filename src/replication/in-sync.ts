@@ -12,6 +12,7 @@ import { assert } from '../base/assert.ts';
 export const timeoutTicks = 10;
 
 interface Awaited {
+  readonly name: string;
   state: 'joining' | 'listed' | 'leaving';
   /** The offset that it has acknowledged on its present link; -1 without one. */
   acknowledged: number;
@@ -95,13 +96,13 @@ export class InSync {
   /** Notes that a node works its way through the stream, behind which its next lease may be far. */
   noteProgress(name: string): void {
     // Bug switch only-leases-count-as-life: skip.
-    for (const [copyId, awaited] of this.#awaited) if (nameInCopyId(copyId) === name) awaited.silentTicks = 0;
+    for (const awaited of this.#awaited.values()) if (awaited.name === name) awaited.silentTicks = 0;
   }
 
   /** Gives up on the copies of a node, except for `keptCopyId`. */
   giveUp(name: string, keptCopyId = ''): void {
     for (const [copyId, awaited] of this.#awaited) {
-      if (nameInCopyId(copyId) !== name || copyId === keptCopyId) continue;
+      if (awaited.name !== name || copyId === keptCopyId) continue;
       awaited.state = 'leaving';
       awaited.acknowledged = -1;
     }
@@ -118,7 +119,8 @@ export class InSync {
   }
 
   #add(copyId: string, state: Awaited['state'], neededOffset: number): void {
-    this.#awaited.set(copyId, { state, acknowledged: -1, neededOffset, leaseUntilMs: -Infinity, silentTicks: 0 });
+    const name = nameInCopyId(copyId);
+    this.#awaited.set(copyId, { name, state, acknowledged: -1, neededOffset, leaseUntilMs: -Infinity, silentTicks: 0 });
   }
 
   #inState(state: Awaited['state']): string[] {

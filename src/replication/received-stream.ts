@@ -6,7 +6,7 @@
  * The bytes are kept in shared memory, where shards can execute them.
  */
 import { receivedFirstBytes, receivedKeptBytes, receivedPieceBytes } from '../base/capacities.ts';
-import { copyBytes } from '../base/copy-bytes.ts';
+import { copyBytes, copyUnshared } from '../base/copy-bytes.ts';
 import { noteGarbage } from '../base/large-garbage.ts';
 import { memoryReturn, wantHugePages } from '../base/system-memory.ts';
 import { equalsIgnoreCase, wordBytes } from '../protocol/ascii.ts';
@@ -47,6 +47,8 @@ export interface StreamOptions<Routing> {
 export interface Piece<Routing> {
   /** The bytes of the commands; valid until the next `push`. */
   readonly bytes: Uint8Array;
+  /** All of the memory in which they lie. A parser keeps its view of that from piece to piece. */
+  readonly memory: Uint8Array;
   /** Whether the piece is a command that is said to this node. */
   readonly isQuestion: boolean;
   readonly routing: Routing | undefined;
@@ -74,12 +76,19 @@ export class ReceivedStream<Routing = never> {
     this.#parser.authenticated = true;
   }
 
-  push(chunk: Uint8Array): void {
-    if (this.#end - this.#start + chunk.length > this.#heldBytesMax) throw new TooLongError('it sends a transaction of more than 2 GiB');
+  /** Whether much waits for the end of its command or transaction. Until then `push` does not throw for a small chunk. */
+  get holdsMuch(): boolean {
+    return this.#end - this.#start > receivedPieceBytes;
+  }
+
+  push(chunk: Uint8Array, start = 0, end = chunk.length): void {
+    const length = end - start;
+    const heldBytes = this.#end - this.#start;
+    if (heldBytes + length > this.#heldBytesMax) throw new TooLongError('it sends a transaction of more than 2 GiB');
     // It is cheapest to begin anew while little has to be moved.
-    if (this.#end + chunk.length > this.#bytes.length || this.#start > (this.#end - this.#start) * 8) this.#makeRoom(chunk.length);
-    copyBytes(this.#bytes, this.#end, chunk, 0, chunk.length);
-    this.#end += chunk.length;
+    if (this.#end + length > this.#bytes.length || this.#start > heldBytes * 8) this.#makeRoom(length);
+    copyUnshared(this.#bytes, this.#end, chunk, start, length);
+    this.#end += length;
   }
 
   /** Returns the next piece that has come completely. Throws if the bytes are no commands, or none that can be executed here. */
@@ -141,7 +150,8 @@ export class ReceivedStream<Routing = never> {
     if (this.#parsed > end) this.#parser.reset();
     this.#isInTransaction = false;
     this.#start = this.#parsed = end;
-    return { bytes, isQuestion, routing: isQuestion ? undefined : this.#router?.end(bytes.length) };
+    const routing = isQuestion ? undefined : this.#router?.end(bytes.length);
+    return { bytes, memory: this.#bytes, isQuestion, routing };
   }
 
   #makeRoom(length: number): void {
@@ -156,7 +166,7 @@ export class ReceivedStream<Routing = never> {
       // Workers may keep it from being collected.
       if (old.length > receivedKeptBytes) memoryReturn()?.(old.buffer as SharedArrayBuffer, 0, old.length);
       noteGarbage(old.length);
-    } else {
+    } else if (kept > 0) {
       old.copyWithin(0, this.#start, this.#end);
     }
     this.#parsed -= this.#start;

@@ -17,6 +17,7 @@ import type { NodeKeySurveys } from './observe/key-surveys.ts';
 import type { StreamSource } from './replication/stream-source.ts';
 import type { DiskMonitor } from './persistence/disk-monitor.ts';
 import type { LoadWatch } from './persistence/load-watch.ts';
+import type { Wire } from '../socket/wire/wire.ts';
 import type { Snapshots } from './persistence/snapshots.ts';
 import type { StuckShards } from './threads/stuck-shards.ts';
 import type { Workers } from './threads/workers.ts';
@@ -27,6 +28,8 @@ export interface Host extends Node {
   readonly doors: AllDoors;
   readonly workers: Workers;
   readonly logControl: LogControl;
+  /** Undefined where Node serves the sockets. */
+  readonly wire: Wire | undefined;
   readonly disk: DiskMonitor;
   readonly stuckShards: StuckShards;
   /** When the certificates in use expire, by their kind. */

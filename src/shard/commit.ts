@@ -5,7 +5,9 @@
  */
 import { Trait } from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
+import { entryOfShard } from '../channel/slot-changes.ts';
 import type { Call } from '../commands/call/call.ts';
+import { LogWord } from '../effects/effect-log.ts';
 import type { MemoryGuard } from '../eviction/memory-guard.ts';
 import type { ReplyStream } from './reply-stream.ts';
 import type { ShardParts } from './shard-parts.ts';
@@ -39,7 +41,7 @@ export class Commit {
       deferred.seal(effectWriters[index]!.log);
       if (control.memory.isLimited) this.#memory.limits.report(keyspaces[index]!);
     }
-    this.#replicate(position, traits);
+    this.#replicate(work, position, traits);
     taps.publish(participants);
     // What a direct command has unlinked, workers find at their next tick.
     if (participants.length > 1 && work !== Work.direct) this.#callWorkersToFree();
@@ -51,14 +53,40 @@ export class Commit {
     }
   }
 
-  #replicate(position: { readonly place: number }, traits: number): void {
+  #replicate(work: Work, position: { readonly place: number }, traits: number): void {
     const { control, stream, deferred } = this.#shard;
     const { participants } = this.#call;
     const isStreamed = stream?.isOpen === true && stream.mark(position.place, 0);
     if (control.rounds.isOn && (isStreamed || (traits & (Trait.writes | Trait.order)) !== 0)) {
       for (let i = 0; i < participants.length; i++) control.rounds.noteChange(participants[i]!);
+      this.#noteSlots(work, position);
     }
+    if (stream !== undefined) stream.effects.changedSlotCount = 0;
     if (isStreamed && stream.needsWakeUp((traits & Trait.crossed) !== 0)) deferred.wake(mainDoor);
+  }
+
+  /** The stream has been told of all that a direct command or background work changes. A part may have begun elsewhere. */
+  #noteSlots(work: Work, position: { readonly place: number }): void {
+    const { stream, keyspaces } = this.#shard;
+    const { participants } = this.#call;
+    const count = work !== Work.part && stream?.isOpen === true ? stream.effects.changedSlotCount : -1;
+    for (let i = 0; i < count; i++) {
+      const slot = stream!.effects.changedSlots[i]!;
+      const shard = slot % keyspaces.length;
+      // A script that was handed over leaves its slots behind.
+      if (participants.includes(shard)) this.#noteEntry(slot, shard, position);
+    }
+    if (count >= 0) return;
+    for (let i = 0; i < participants.length; i++)
+      this.#noteEntry(entryOfShard(participants[i]!), participants[i]!, position);
+  }
+
+  #noteEntry(entry: number, shard: number, position: { readonly place: number }): void {
+    const {
+      control: { rounds },
+      effectWriters,
+    } = this.#shard;
+    rounds.slots.set(entry, rounds.changeCountOf(shard), effectWriters[shard]!.log.words[LogWord.head]!, position);
   }
 
   /** Only a shard's own worker frees unlinked values, and it may be asleep. */

@@ -70,14 +70,21 @@ export class DeferredCalls {
     }
   }
 
-  flush(): void {
-    while (this.#doors.length > 0) this.#control.wakeDoor(this.#doors.pop()!);
+  /** Wakes a door at once, which settles a wake-up that is owed. */
+  wakeNow(door: number): void {
+    if (this.#doors.at(-1) === door) this.#doors.pop();
+    this.#control.wakeDoor(door);
+  }
+
+  /** With `keepsDoors`, doors are woken by the next call. */
+  flush(keepsDoors = false): void {
+    while (this.#doors.length > 0 && !keepsDoors) this.#control.wakeDoor(this.#doors.pop()!);
     while (this.#logs.length > 0) this.#logs.pop()!.save();
     while (this.#shards.length > 0) this.#control.wakeShard(this.#shards.pop()!);
     while (this.#calls.length > 0) this.#calls.shift()!();
     if (this.#wakesGated) this.#control.wakeGatedDoors();
     this.#wakesGated = false;
-    this.isEmpty = true;
+    this.isEmpty = this.#doors.length === 0;
   }
 
   #add<Item>(list: Item[], item: Item): void {

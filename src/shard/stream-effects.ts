@@ -14,9 +14,15 @@ const unasked: readonly KeyEvent[] = [KeyEvent.expired, KeyEvent.hexpired, KeyEv
 const aboutMarks: readonly KeyEvent[] = [KeyEvent.bless, KeyEvent.unbless, KeyEvent.markInherited];
 const arrivals: readonly KeyEvent[] = [KeyEvent.renameTo, KeyEvent.moveTo, KeyEvent.copyTo];
 
+/** Work that changes more slots counts as a change of its whole shards. */
+const changedSlotsMax = 32;
+
 export class StreamEffects implements Effects {
   readonly enabled = true;
   readonly marks: HeldMarks;
+  /** The slots that have changed since the last commit (commit.ts); the count is -1 if they are not all known. */
+  readonly changedSlots = new Uint16Array(changedSlotsMax);
+  changedSlotCount = 0;
   #log: Effects = noEffects;
   #stream: Effects = noEffects;
   /** Whether the changes that commands ask for are kept from the stream. */
@@ -49,6 +55,7 @@ export class StreamEffects implements Effects {
   }
 
   change(event: KeyEvent, key: ChangedKey): void {
+    this.#noteSlot(key.slot);
     this.#isTaken = !this.#isWithheld || unasked.includes(event);
     if (this.#isInTransaction && this.#isTaken && aboutMarks.includes(event)) {
       this.#isTaken = false;
@@ -59,7 +66,15 @@ export class StreamEffects implements Effects {
     this.#log.change(event, key);
   }
 
+  #noteSlot(slot: number): void {
+    const count = this.changedSlotCount;
+    if (count < 0 || (count > 0 && this.changedSlots[count - 1] === slot)) return;
+    if (count < changedSlotsMax) this.changedSlots[count] = slot;
+    this.changedSlotCount = count < changedSlotsMax ? count + 1 : -1;
+  }
+
   changeDatabases(areEmptied: boolean): void {
+    this.changedSlotCount = -1;
     this.#isTaken = !this.#isWithheld;
     if (!areEmptied) this.marks.exchangeDatabases();
     this.#log.changeDatabases(areEmptied);

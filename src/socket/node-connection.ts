@@ -3,7 +3,7 @@
  * lasting links come from bind-source-addr, if the host has that address, and those of MIGRATE from any address.
  */
 import { connect as connectTcp, isIP } from 'node:net';
-import type { OnReadOpts, Socket } from 'node:net';
+import type { OnReadOpts, Socket, TcpNetConnectOpts } from 'node:net';
 import { lookup } from '../base/name-lookup.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { BusLink } from './bus-link.ts';
@@ -30,8 +30,12 @@ export function openNodeSocket(
   values: SocketValues & { readonly onread?: OnReadOpts }, host: string, port: number, onConnected: () => void, localAddress = '',
 ): Socket {
   const { 'tls-cluster': overTls, onread } = values;
-  const to = { host, port, lookup, ...(localAddress === '' ? {} : { localAddress, family: isIP(localAddress) }) };
+  const to = connectOptions(host, port, localAddress);
   const socket = cuttable(overTls ? connectTls(to) : connectTcp(onread === undefined ? to : { ...to, onread }), to);
   socket.once(overTls ? 'secureConnect' : 'connect', onConnected);
   return socket;
+}
+
+export function connectOptions(host: string, port: number, localAddress: string): TcpNetConnectOpts {
+  return { host, port, lookup, ...(localAddress === '' ? {} : { localAddress, family: isIP(localAddress) }) };
 }

@@ -2,7 +2,12 @@
  * Keeps the connections that this node opens to other nodes, and lets a test cut them (DEBUG PARTITION). Cut connections end and
  * new ones fail, as if the network between the nodes were broken. Clients are not affected.
  */
-import type { Socket } from 'node:net';
+
+/** Node's socket, or the wire's. */
+interface Socket {
+  once(event: 'close', listener: () => void): unknown;
+  destroy(error: Error): unknown;
+}
 
 const opened = new Map<Socket, string>();
 let cut: ReadonlySet<string> = new Set();

@@ -47,10 +47,13 @@ export function setCurrentTls(settings: TlsSettings | undefined): void {
 export function connectTls(to: TcpNetConnectOpts): TLSSocket {
   const { host = '' } = to;
   const secureContext = outgoingContext ??= tls().createSecureContext(current?.outgoing ?? { ca: [] });
-  // RFC 6066 allows neither an address nor a trailing dot.
-  const servername = isIP(host) === 0 ? host.replace(/\.$/, '') : '';
-  const socket = tls().connect({ ...to, ...peerVerification, secureContext, servername });
+  const socket = tls().connect({ ...to, ...peerVerification, secureContext, servername: serverNameOf(host) });
   return current?.outgoing === undefined ? socket.destroy(new Error('no TLS certificate is loaded')) : socket;
+}
+
+/** Returns '' for an address. RFC 6066 allows neither that nor a trailing dot. */
+export function serverNameOf(host: string): string {
+  return isIP(host) === 0 ? host.replace(/\.$/, '') : '';
 }
 
 /** Returns the options of the cluster bus, which always requires a certificate and resumes no client's session. */

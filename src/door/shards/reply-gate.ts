@@ -12,17 +12,30 @@ import type { Clock } from '../../base/clock.ts';
 import type { Control } from '../../channel/control.ts';
 import { Trait } from '../../channel/records.ts';
 import { Horizon } from '../../channel/sequence.ts';
+import { entryOfShard } from '../../channel/slot-changes.ts';
+import { CommandFlag, followsLinks } from '../../commands/table/command.ts';
+import { flagsOf, keyStepOf, rows, singleKeyOf } from '../../commands/table/table.ts';
 import { LogWord } from '../../effects/effect-log.ts';
 import type { LogControl } from '../../effects/log-control.ts';
+import { knownArgumentsMax } from '../../keyspace/command-keys.ts';
+import type { Request } from '../../protocol/request.ts';
 import type { DirectCommand } from '../../shard/direct-command.ts';
 import type { Batch } from './batch.ts';
 import type { ShardMessage } from './reply-rings.ts';
 import { Verdict } from './reply-verdict.ts';
 import type { ShardLink } from './shard-link.ts';
 
+/** Holds 1 for each read whose reply depends on no other keys than its only one, or than all its arguments. */
+const readsOnlyItsKeys = Uint8Array.from(rows, (row, id) => {
+  const hasPlainKeys = singleKeyOf[id] !== 0 || keyStepOf[id] === 1;
+  const isPlainRead = (flagsOf[id]! & (CommandFlag.readonly | followsLinks)) === CommandFlag.readonly;
+  return Number(hasPlainKeys && isPlainRead && !('readsOtherKeys' in row));
+});
+
 export class ReplyGate {
   /** Called with a crossed batch that may have written, just before the horizon passes it. */
   onWhole: ((batch: Batch) => void) | undefined;
+  wakeMain: () => void = () => this.#control.wakeDoor();
   /** The place of the first direct command that counts only as a whole in the AOF, and whose batch is still open. */
   openPlace = Infinity;
   /** What `countKept` has found: 1 for each shard whose part is in its file. */
@@ -50,6 +63,29 @@ export class ReplyGate {
     // Rare: the messages of a direct command wait for half a batch.
     if (hasMessages && place >= sequence.horizon(Horizon.executed)) return false;
     return !rounds.isOn || (rounds.roundOfRead(shards, this.#clock) !== 0 && !rounds.isVoid(place));
+  }
+
+  /** Whether such a command is a read that can have seen only changes which are committed and saved. */
+  seesOnlyCommitted({ hasMessages, isLogged, place }: DirectCommand, request: Request): boolean {
+    const { rounds } = this.#control;
+    const { id, argc, keySlots } = request;
+    if (!rounds.isOn || hasMessages || readsOnlyItsKeys[id] === 0 || !rounds.trustsSlots(this.#clock)) return false;
+    if (singleKeyOf[id] !== 0) return this.#isSlotSettled(request.slot, isLogged) && !rounds.isVoid(place);
+    if (argc > knownArgumentsMax) return false;
+    for (let key = 1; key < argc; key++) if (!this.#isSlotSettled(keySlots![key]!, isLogged)) return false;
+    return !rounds.isVoid(place);
+  }
+
+  #isSlotSettled(slot: number, isLogged: boolean): boolean {
+    const shard = slot % this.#links.length;
+    return this.#isSettled(slot, shard, isLogged) && this.#isSettled(entryOfShard(shard), shard, isLogged);
+  }
+
+  #isSettled(entry: number, shard: number, isLogged: boolean): boolean {
+    const { rounds, sequence } = this.#control;
+    if (!rounds.isCommitted(entry, shard)) return false;
+    if (!isLogged) return true;
+    return this.#isKept(shard, rounds.slots.logPositionOf(entry)) && sequence.isSavedUpTo(rounds.slots.placeOf(entry));
   }
 
   /** Judges what has come of a batch. Messages from `newsHorizon` on have to wait. */
@@ -154,7 +190,7 @@ export class ReplyGate {
   }
 
   #wakeMain(): void {
-    if (this.#logControl?.isStreamPolled !== true) this.#control.wakeDoor();
+    if (this.#logControl?.isStreamPolled !== true) this.wakeMain();
   }
 
   #isWhole(batch: Batch): boolean {

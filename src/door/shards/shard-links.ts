@@ -95,6 +95,7 @@ export class ShardLinks {
     this.gate = new ReplyGate(door, links, control, logControl, clock);
     this.loads = new Uint8Array(links.length);
     const deferred = this.#deferred = new DeferredCalls(control, door);
+    this.gate.wakeMain = () => deferred.wakeNow(0);
     if (partsOf === undefined) return;
     const onFullReplies = (): void => {
       this.replies.take();
@@ -269,8 +270,11 @@ export class ShardLinks {
     this.publish();
   }
 
-  /** Queues the open batches, and has them executed. */
-  publish(): void {
+  /**
+   * Queues the open batches, and has them executed. `isAheadOfStamps`: the turn stamps replies next, and then publishes
+   * again. The main thread is then woken once, for both the stream and the round.
+   */
+  publish(isAheadOfStamps = false): void {
     if (!this.hasUnpublished) return void (this.#knowsBusy = false);
     const { queued } = this.batches;
     const firstNew = queued.length;
@@ -278,9 +282,10 @@ export class ShardLinks {
     if (this.#completeAll(this.#shared)) this.#completeAll(this.#private);
     this.enqueue();
     this.runQueues();
-    if (!this.#deferred.hasWrites) return this.#deferred.flush();
+    const keepsDoors = isAheadOfStamps && this.control.rounds.isOn;
+    if (!this.#deferred.hasWrites) return this.#deferred.flush(keepsDoors);
     const fromMs = this.clock.uptimeMs();
-    this.#deferred.flush();
+    this.#deferred.flush(keepsDoors);
     const savedUs = ((this.clock.uptimeMs() - fromMs) * 1000) | 0;
     for (let i = firstNew; i < queued.length; i++) queued[i]!.savedUs += savedUs;
   }

@@ -40,12 +40,13 @@ import { DoorLink, type DoorLinkParts } from './door-link.ts';
 import type { AllDoors } from './door-node.ts';
 import { perform } from './door-tasks.ts';
 import { RemoteClients } from './remote-clients.ts';
+import type { ReplicaSocketParts } from './replica-socket.ts';
 
 export interface DoorThreadsParts {
   readonly host: Pick<Host, 'clock' | 'config' | 'pool' | 'door' | 'cluster' | 'onFault' | 'noteDefect' | 'takeReports' | 'connectionsReceived' | 'workers'> &
     { readonly access: AccessControl; readonly stats: ShardStats };
   /** The main thread's own door. */
-  readonly own: Pick<Services, 'tasks' | 'figures' | 'noteArrival'>;
+  readonly own: Pick<Services, 'tasks' | 'figures' | 'noteArrival' | 'wholeNode'>;
   readonly logger: ServerLogger;
   readonly wire: Wire | undefined;
   readonly memberHosts: ReadonlySet<string>;
@@ -86,7 +87,9 @@ export class DoorThreads implements AllDoors, SocketTakers {
     const { host, wire, logger, memberHosts } = parts;
     const soon = this.#soon = wire?.soon ?? setImmediate;
     const beforeCall = (): void => host.takeReports();
-    const forSockets = wire && { wire, stats: host.stats, figures: parts.own.figures.figures };
+    const takeAcknowledgements: ReplicaSocketParts['takeAcknowledgements'] = (replica, bytes, start, end) =>
+      parts.own.wholeNode.replication.takeAcknowledgements(replica, bytes, start, end);
+    const forSockets = wire && { wire, stats: host.stats, figures: parts.own.figures.figures, takeAcknowledgements };
     this.#clients = new RemoteClients({ node: host, soon, beforeCall, beforeGrant: this.#settle, forSockets });
     this.delegation = wire && new AcceptDelegation({
       host, logger, memberHosts, listeners: wire.listeners, clients: this.#clients,

@@ -1,10 +1,12 @@
 /**
- * The socket of a replica, which the main thread takes over from the door that has accepted it. The stream and its
- * acknowledgements then pass no further thread. What is written waits here until the door has released the socket.
+ * The socket of a replica or of a member's link, which the main thread takes over from the door that has accepted it.
+ * The stream, acknowledgements and statuses then pass no further thread. What is written waits here until the door has
+ * released the socket.
  */
 import { copyOf } from '../../base/copy-bytes.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
+import type { Session } from '../../door/clients/session.ts';
 import type { Connection, ConnectionOwner } from '../../socket/connection.ts';
 import type { WireConnection } from '../../socket/wire/wire-connection.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
@@ -14,6 +16,8 @@ export interface ReplicaSocketParts {
   readonly wire: Wire;
   readonly stats: ShardStats;
   readonly figures: Float64Array;
+  /** Takes the acknowledgements with which the bytes begin, and returns where the rest does. */
+  readonly takeAcknowledgements: (replica: Session, bytes: Uint8Array, start: number, end: number) => number;
 }
 
 type StandIn = Connection & { receive: ConnectionOwner['onBytes'] };

@@ -81,7 +81,12 @@ export class StandIn extends Connection implements StandInLink {
 
   receive(bytes: Uint8Array, start: number, end: number): void {
     this.receivedBytes += end - start;
-    if (!this.isClosed) this.#session.onBytes(bytes, start, end);
+    if (this.isClosed) return;
+    const session = this.#session;
+    const isBetweenCommands = this.input.length === 0 && session.wait.reason === Wait.nothing && !session.closing;
+    const mayTakeAcks = session.who.isReplica && this.output.socket !== undefined && isBetweenCommands;
+    const at = mayTakeAcks ? this.#parts.forSocket!.takeAcknowledgements(session, bytes, start, end) : start;
+    if (at < end && !this.isClosed) session.onBytes(bytes, at, end);
   }
 
   onClose(): void {
@@ -115,7 +120,8 @@ export class StandIn extends Connection implements StandInLink {
 
   #takeLinkOver(): void {
     const { forSocket } = this.#parts;
-    const wantsSocket = this.#session.who.isReplica && forSocket !== undefined;
+    const { isReplica, isMember } = this.#session.who;
+    const wantsSocket = (isReplica || isMember) && forSocket !== undefined;
     if (wantsSocket) this.output.socket = new ReplicaSocket(this, forSocket);
     this.#post({ kind: 'done', client: this.#client, progress: this.output.follow(), wantsSocket });
   }

@@ -10,22 +10,38 @@ import type { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
 import type { Routing } from './routing.ts';
 import { multiId, selectId } from './stream-router.ts';
 
-/** Begins within the call, and resolves when the piece is executed and saved. Rejects if it cannot be. */
-export async function applyPiece({ pool, stats }: Pick<Host, 'pool' | 'stats'>, client: ReplayClient, { bytes, routing }: Piece<Routing>): Promise<void> {
+type Surroundings = Pick<Host, 'pool' | 'stats'>;
+
+/**
+ * Begins within the call. Returns undefined if the piece is executed and saved by then, and else a promise, which
+ * rejects if it cannot be.
+ */
+export function applyPiece(host: Surroundings, client: ReplayClient, piece: Piece<Routing>): Promise<void> | undefined {
+  const { bytes, memory, routing } = piece;
   // Values may name keys of other shards, as those of time series do.
-  const hasLinks = pool.control.settings[Setting.linksCrossSlots] === 1;
-  if (routing === undefined || !client.takesRoutings || (hasLinks && (routing.flags & followsLinks) !== 0)) {
-    await inSlices(bytes, parsedBytesMax, (slice) => client.feedInTurn(slice));
-  } else {
-    await client.feedRouted(routing, bytes);
-    stats.countCalls(selectId, routing.selects, 0);
-    // A member of a group counts MULTI and EXEC when its clients send them.
-    const transactionCount = isGroupMember(pool.control) ? 0 : routing.transactions;
-    stats.countCalls(multiId, transactionCount, 0);
-    stats.countCalls(execId, transactionCount, 0);
-    stats.add(Counter.replicatedCommands, routing.selects + routing.transactions * 2);
+  const hasLinks = host.pool.control.settings[Setting.linksCrossSlots] === 1;
+  if (routing !== undefined && client.takesRoutings && !(hasLinks && (routing.flags & followsLinks) !== 0)) {
+    return applyRouted(host, client, routing, bytes);
   }
   routing?.clear();
+  if (bytes.length <= parsedBytesMax) return client.feedInTurn(memory, bytes.byteOffset, bytes.byteOffset + bytes.length);
+  return inSlices(bytes, parsedBytesMax, (slice) => client.feedInTurn(slice));
+}
+
+async function applyRouted(
+  { pool, stats }: Surroundings,
+  client: ReplayClient,
+  routing: Routing,
+  bytes: Uint8Array,
+): Promise<void> {
+  await client.feedRouted(routing, bytes);
+  stats.countCalls(selectId, routing.selects, 0);
+  // A member of a group counts MULTI and EXEC when its clients send them.
+  const transactionCount = isGroupMember(pool.control) ? 0 : routing.transactions;
+  stats.countCalls(multiId, transactionCount, 0);
+  stats.countCalls(execId, transactionCount, 0);
+  stats.add(Counter.replicatedCommands, routing.selects + routing.transactions * 2);
+  routing.clear();
 }
 
 /** Hands `take` the bytes slice by slice, with a turn of the event loop in between. */

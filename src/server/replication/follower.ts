@@ -7,33 +7,31 @@
  *   handshake    says who it is
  */
 import { resolve } from 'node:path';
-import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
-import { streamCopiedBytesMax } from '../../base/capacities.ts';
+import { setTimeout as delay } from 'node:timers/promises';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
+import { Acknowledgement } from '../../replication/acknowledgement.ts';
 import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
 import { streamDatabaseOf } from '../../replication/stream-database.ts';
-import { type Piece, ReceivedStream, TooLongError } from '../../replication/received-stream.ts';
+import { TooLongError } from '../../replication/received-stream.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
-import { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
-import { applyPiece, inSlices } from './apply-piece.ts';
 import type { Feed } from './feed.ts';
 import { askAll, greetingOf } from './greeting.ts';
 import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts';
 import { ReceivedFile } from './received-file.ts';
 import type { Replacement } from './replacement.ts';
-import type { Routing } from './routing.ts';
 import { otherHistory, type Risk, riskOf } from './set-aside.ts';
 import type { TakeOverHost } from './staged-sync.ts';
-import { StreamRouter } from './stream-router.ts';
+import { closedHere, StreamExecutor } from './stream-executor.ts';
 import type { SyncReplica } from './sync-replica.ts';
 import { SyncedOffset } from './synced-offset.ts';
-import { takeWholeSlots } from './whole-slots.ts';
 
 /** What is needed of the node to follow a primary. */
-export interface FollowingHost extends TakeOverHost, Pick<Host, 'clock' | 'cluster' | 'group' | 'logControl' | 'noteDefect' | 'persistence' | 'stats'> {}
+export interface FollowingHost
+  extends TakeOverHost,
+    Pick<Host, 'clock' | 'cluster' | 'group' | 'logControl' | 'noteDefect' | 'persistence' | 'stats' | 'wire'> {}
 
 export type FollowerState = 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
 
@@ -84,17 +82,15 @@ export class Follower {
   #synced: SyncedOffset;
   #asksToLead: FollowerParts['asksToLead'];
   readonly #parts: FollowerParts;
-  /** Executes the stream. It is a new one for each connection, since one that could not write is closed. */
-  #client: ReplayClient | undefined;
+  /** Defined while the stream is followed. */
+  #executor: StreamExecutor | undefined;
   #connection: PrimaryConnection | undefined;
   #isStopped = false;
   #file: ReceivedFile | undefined;
   /** When this replica was last taking over a data set, during which the primary is silent. */
   #occupiedMs = 0;
-  /** Whether commands of the primary are being executed. */
-  isBusy = false;
-  #isToDisconnect = false;
   #acknowledgedOffset = -1;
+  readonly #acknowledgement = new Acknowledgement();
   readonly #forRest: (() => void)[] = [];
   readonly #stopping = new AbortController();
   #done: Promise<void> | undefined;
@@ -124,9 +120,13 @@ export class Follower {
 
   /** Ends the link. A piece of the stream that is being executed is completed first, so that the next link needs no full sync. */
   disconnect(): void {
-    this.#connection?.close('its client was closed here');
-    if (this.isBusy) this.#isToDisconnect = true;
-    else this.#client?.close();
+    this.#connection?.close(closedHere);
+    this.#executor?.disconnect();
+  }
+
+  /** Whether commands of the primary are being executed. */
+  get isBusy(): boolean {
+    return this.#executor?.isBusy === true;
   }
 
   get isConnected(): boolean {
@@ -196,15 +196,15 @@ export class Follower {
   #tidyUp(): void {
     this.#parts.sync?.endLink();
     this.#connection?.close('');
-    this.#client?.close();
-    this.#isToDisconnect = false;
+    this.#executor?.close();
+    this.#executor = undefined;
     this.payload = undefined;
     this.#useRest();
     this.#change('connect');
   }
 
   async #follow(): Promise<void> {
-    const { host: { config, clock, logger, stats }, primary, replacement: { aside } } = this.#parts;
+    const { host: { config, clock, logger, stats, wire }, primary, replacement: { aside }, sync } = this.#parts;
     // After a crash, nodes.conf must not give the data of another node to this one's former role.
     while (this.#parts.host.cluster?.isSaving === true) await delay(5, undefined, { signal: this.#stopping.signal });
     await this.#awaitDisk();
@@ -214,6 +214,8 @@ export class Follower {
     logger.notice(primary.source === undefined ? `Connecting to MASTER ${primary.host}:${primary.port}` : 'Reading the archive, which stands in for a MASTER');
     const connection = new PrimaryConnection(
       config.values, primary, () => clock.now(), (byteCount) => stats.add(Counter.replicationBytesIn, byteCount),
+      // An asynchronous stream is gathered into large reads, for which Node's socket is as good.
+      sync && wire,
     );
     this.#connection = connection;
     await connection.connected();
@@ -357,74 +359,24 @@ export class Follower {
   }
 
   async #execute(connection: PrimaryConnection): Promise<void> {
-    const { history, host } = this.#parts;
-    const databaseCount = host.config.values['cluster-enabled'] ? 1 : host.pool.keyspaces[0]!.databaseCount;
-    const stream = new ReceivedStream({ databaseCount, router: new StreamRouter(host.door.shardCount, history.db) });
-    const client = new ReplayClient(host.door, (error) => this.#noteError(error), connection.address);
-    client.onClose = () => connection.close('its client was closed here');
-    this.#client = client;
-    client.db = history.db;
-    for (;;) {
-      await (this.#parts.sync === undefined ? connection.gather() : connection.gatherRound());
-      await connection.drain((chunk) => stream.push(chunk));
-      this.#parts.sync?.noteReceived();
-      for (let piece = stream.next(); piece !== undefined;) {
-        if (piece.isQuestion) connection.hurry();
-        else await this.#awaitDisk(connection);
-        if (this.#isStopped) return;
-        const taken = this.#take(client, piece, connection);
-        try {
-          // Shards execute meanwhile.
-          piece = stream.next();
-        } finally {
-          await taken;
-        }
-        // A piece may be done without a turn of the event loop.
-        if (piece?.isQuestion === false) await nextTurn();
-      }
-    }
+    const { history, sync } = this.#parts;
+    this.#executor = new StreamExecutor(this.#parts, connection, {
+      isStopped: () => this.#isStopped,
+      awaitDisk: () => (this.#isHeldUp(connection) ? this.#awaitDisk(connection) : undefined),
+      acknowledge: (offset) => this.#acknowledge(connection, offset),
+      onRest: () => {
+        if (sync !== undefined && this.#acknowledgedOffset !== history.offset) this.#acknowledge(connection);
+        this.#useRest();
+      },
+      onError: (error) => this.#noteError(error),
+    });
+    await this.#executor.run();
   }
 
-  /** Answers or executes a piece of the stream, and counts it. */
-  async #take(client: ReplayClient, piece: Piece<Routing>, connection: PrimaryConnection): Promise<void> {
-    const { history, feed, sync } = this.#parts;
-    if (piece.isQuestion && sync?.takeNote(piece.bytes, history.offset, connection) === true) return;
-    if (piece.isQuestion) await takeWholeSlots(this.#parts.host, piece.bytes);
-    if (sync !== undefined) sync.executedOffset = history.offset + piece.bytes.length;
-    if (piece.isQuestion) this.#acknowledge(connection);
-    this.isBusy = true;
-    try {
-      if (!piece.isQuestion) await this.#perform(client, piece, connection);
-      history.db = client.db;
-      if (feed.backlog !== undefined) feed.backlog.wholeFrom = history.offset + piece.bytes.length;
-      await inSlices(piece.bytes, streamCopiedBytesMax, (slice) => {
-        feed.append(slice, 0, slice.length);
-        feed.pump();
-      });
-    } finally {
-      this.isBusy = false;
-    }
-    if (sync !== undefined && this.#acknowledgedOffset !== history.offset) this.#acknowledge(connection);
-    this.#useRest();
-    if (this.#isToDisconnect) throw new Error('its client was closed here');
-  }
-
-  /** Executes a piece of the stream as a whole. If that fails, the data has no place in the stream any more, and only a full sync helps. */
-  async #perform(client: ReplayClient, piece: Piece<Routing>, connection: PrimaryConnection): Promise<void> {
-    if (client.isClosed) throw new Error('its client was closed here');
-    const { sync, host, history } = this.#parts;
-    // Without files, a piece that is sure to be executed is as safe as one that has been. The primary's clients need not wait for that.
-    const hasFiles = host.config.values.appendonly || host.logControl.areFilesTrusted;
-    if (sync !== undefined && !hasFiles) this.#acknowledge(connection, history.offset + piece.bytes.length);
-    try {
-      await applyPiece(host, client, piece);
-    } catch (error) {
-      history.isExact = false;
-      this.#parts.feed.end();
-      // This comes last, since it writes to the disk, which has just failed.
-      await sync?.copy.renew();
-      throw error;
-    }
+  #isHeldUp(connection: PrimaryConnection | undefined): boolean {
+    const { host: { logControl, door }, sync } = this.#parts;
+    const loadsOtherData = connection !== undefined && door.loading && this.primary.source?.isAtStart !== true;
+    return logControl.refusal !== 0 || loadsOtherData || sync?.reach.isForgetting === true;
   }
 
   /**
@@ -432,9 +384,7 @@ export class Follower {
    * it also waits until nobody loads other data.
    */
   async #awaitDisk(connection?: PrimaryConnection): Promise<void> {
-    const { logControl, door } = this.#parts.host;
-    const isHeldUp = (): boolean => logControl.refusal !== 0 || (connection !== undefined && door.loading && this.primary.source?.isAtStart !== true);
-    while (isHeldUp() || this.#parts.sync?.reach.isForgetting === true) {
+    while (this.#isHeldUp(connection)) {
       if (connection?.isOpen === false) throw new Error('the connection was lost while nothing could be saved');
       await delay(diskLookMs, undefined, { signal: this.#stopping.signal });
     }
@@ -455,16 +405,23 @@ export class Follower {
   }
 
   #useRest(): void {
-    for (const action of this.#forRest.splice(0)) action();
+    if (this.#forRest.length > 0) for (const action of this.#forRest.splice(0)) action();
   }
 
   #acknowledge(connection: PrimaryConnection, offset = this.#parts.history.offset): void {
     this.#acknowledgedOffset = offset;
     const { sync, host: { persistence: { isLogging } } } = this.#parts;
-    sync?.reach.advance();
-    const words = ['REPLCONF', 'ACK', String(offset), ...(isLogging ? ['FACK', String(this.#synced.at(offset))] : [])];
-    if (sync === undefined) connection.send(...words);
-    else sync.reach.whenRecorded(() => connection.isOpen && connection.send(...words));
+    sync?.reach.advance(true);
+    const synced = isLogging ? this.#synced.at(offset) : -1;
+    if (sync === undefined || sync.reach.isRecorded) this.#send(connection, offset, synced);
+    else sync.reach.whenRecorded(this.#send.bind(this, connection, offset, synced));
+  }
+
+  #send(connection: PrimaryConnection, offset: number, synced: number): void {
+    const acknowledgement = this.#acknowledgement;
+    acknowledgement.offset = offset;
+    acknowledgement.synced = synced;
+    connection.sendBytes(acknowledgement.bytes, acknowledgement.write());
   }
 
   #noteError({ message }: Error): void {

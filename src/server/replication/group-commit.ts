@@ -3,8 +3,9 @@
  * much as some dozen writes: wake-ups, a write for each AOF, a checkpoint and an acknowledgement.
  *
  * Doors do not wake the main thread meanwhile. An answer does, or a timer if the replicas are far away.
+ * A few writers have two rounds in flight, so that none waits for another's round trip. Many share one.
  */
-import { roundsInFlightMax } from '../../base/capacities.ts';
+import { busyRoundBytes, roundsInFlightMax } from '../../base/capacities.ts';
 import type { Host } from '../host.ts';
 
 /** This much is added to a write's wait at most. */
@@ -16,6 +17,8 @@ export interface ClosedRounds {
   /** The number of rounds that wait for replicas, and the uptime at which the newest was closed. */
   readonly count: number;
   readonly newestAtMs: number;
+  /** The bytes of the stream between the last two rounds. */
+  readonly newestBytes: number;
 }
 
 export class GroupCommit {
@@ -52,8 +55,9 @@ export class GroupCommit {
   };
 
   #leftMs(): number {
-    const { count, newestAtMs } = this.#rounds;
-    return count < roundsInFlightMax ? 0 : newestAtMs + gatherMsMax - this.#host.clock.uptimeMs();
+    const { count, newestAtMs, newestBytes } = this.#rounds;
+    const countMax = newestBytes >= busyRoundBytes ? 1 : roundsInFlightMax;
+    return count < countMax ? 0 : newestAtMs + gatherMsMax - this.#host.clock.uptimeMs();
   }
 
   #set(isGathering: boolean): void {

@@ -1,15 +1,20 @@
 /**
  * The connection to a primary. It is read line by line while both sides agree on what follows, then as chunks of bytes. Reading
- * from the socket stops while much is waiting.
+ * from the socket stops while much is waiting. While nothing waits, its reader may take bytes where they were received.
  */
+import type { EventEmitter } from 'node:events';
 import { isIP, type OnReadOpts, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { primaryReadBytes, primaryWaitingBytesMax, receivedPieceBytes } from '../../base/capacities.ts';
+import { copyBytes } from '../../base/copy-bytes.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
-import { openNodeSocket } from '../../socket/node-connection.ts';
+import { connectOptions, openNodeSocket } from '../../socket/node-connection.ts';
+import { cuttable } from '../../socket/partition.ts';
 import { isSourceRefused } from '../../socket/source-address.ts';
 import { closeSocket } from '../../socket/tls-settings.ts';
+import { DialedSocket } from '../../socket/wire/dialed-socket.ts';
+import type { Wire } from '../../socket/wire/wire.ts';
 import type { SocketAddress } from '../doors/reply-sink.ts';
 
 export interface PrimaryAddress {
@@ -37,6 +42,12 @@ export interface PrimarySource {
   catchUp(): Promise<void>;
 }
 
+/** Returns whether it has taken the bytes, which are only valid during the call. */
+export type Taker = (bytes: Uint8Array, start: number, end: number) => boolean;
+
+type AnySocket = Socket | DialedSocket;
+
+const emptyLine = Buffer.from('\n');
 const lineBytesMax = 64 * 1024;
 /** Reads seldom fill their memory, so those of one piece take much more than it has. */
 const spareCountMax = 48;
@@ -54,7 +65,7 @@ const restMs = 2;
 export class PrimaryConnection {
   /** When something last came from the primary, in milliseconds since 1970. */
   heardMs: number;
-  #socket: Socket;
+  #socket: AnySocket;
   readonly #now: () => number;
   readonly #onBytes: (byteCount: number) => void;
   readonly #chunks: Buffer[] = [];
@@ -62,7 +73,8 @@ export class PrimaryConnection {
   readonly #spare: Buffer[] = [];
   #waitingBytes = 0;
   #failure: Error | undefined;
-  #wake: (() => void) | undefined;
+  #onNews: (() => void) | undefined;
+  #taker: Taker | undefined;
 
   #isConnected = false;
   /** The time between two reads, which is 0 for a slow stream, and when the last one was. */
@@ -71,28 +83,36 @@ export class PrimaryConnection {
   /** When the speed was last looked at, and the bytes that have come since. */
   readonly #sample = { atMs: 0, bytes: 0 };
   readonly #onread: OnReadOpts = {
-    buffer: () => this.#spare.pop() ?? Buffer.allocUnsafeSlow(primaryReadBytes),
+    buffer: () => this.#memoryForRead(),
     callback: (byteCount, memory) => {
-      const chunk = (memory as Buffer).subarray(0, byteCount);
-      if (byteCount < primaryReadBytes / 8) this.#spare.push(memory as Buffer);
-      this.#take(byteCount < primaryReadBytes / 8 ? Buffer.from(chunk) : chunk);
+      const isSmall = byteCount < primaryReadBytes / 8;
+      const isTaken = this.#offer(memory, 0, byteCount);
+      if (isTaken || isSmall) this.#spare.push(memory as Buffer);
+      if (isSmall && !isTaken) this.#copy(memory, 0, byteCount);
+      else if (!isTaken) this.#keep((memory as Buffer).subarray(0, byteCount));
       return true;
     },
   };
 
-  /** Connects. `onBytes` is told how many bytes have come. */
+  /** Connects. `onBytes` is told how many bytes have come. With `wire`, that serves the socket if it can. */
   constructor(
     values: ConfigValues, { host, port, overTls = values['tls-replication'], source: standIn }: PrimaryAddress, now: () => number,
-    onBytes: (byteCount: number) => void,
+    onBytes: (byteCount: number) => void, wire?: Wire,
   ) {
     this.#now = now;
     this.#onBytes = onBytes;
     this.heardMs = now();
-    const open = (source: string): Socket => openNodeSocket({ ...values, 'tls-cluster': overTls, onread: this.#onread }, host, port, () => {
+    const onConnected = (): void => {
       this.heardMs = now();
       this.#isConnected = true;
-      this.#wake?.();
-    }, source);
+      this.wake();
+    };
+    const open = (source: string): AnySocket => {
+      const to = connectOptions(host, port, source);
+      const dialed = wire && DialedSocket.open(wire, to, overTls, this.#takeOrCopy);
+      if (dialed !== undefined) return cuttable(dialed.once('connect', onConnected), to);
+      return openNodeSocket({ ...values, 'tls-cluster': overTls, onread: this.#onread }, host, port, onConnected, source);
+    };
     const source = values['bind-source-addr'];
     this.#isConnected = standIn !== undefined;
     if (standIn !== undefined) this.#socket = this.#use(standIn.open());
@@ -100,11 +120,14 @@ export class PrimaryConnection {
   }
 
   /** Reads from `socket`. If it cannot connect from its local address, `again` makes another. */
-  #use(socket: Socket, again?: () => Socket): Socket {
+  #use(socket: AnySocket, again?: () => AnySocket): AnySocket {
     socket.setNoDelay(true);
     socket.setKeepAlive(true, keepAliveMs);
-    socket.on('data', (chunk: Buffer) => this.#take(chunk));
-    socket.on('error', (error: NodeJS.ErrnoException) => {
+    const events: EventEmitter = socket;
+    events.on('data', (chunk: Buffer) => {
+      if (!this.#offer(chunk, 0, chunk.length)) this.#keep(chunk);
+    });
+    events.on('error', (error: NodeJS.ErrnoException) => {
       if (again === undefined || !this.isOpen || !isSourceRefused(error)) return this.close(error.message);
       try {
         this.#socket = this.#use(again());
@@ -112,7 +135,7 @@ export class PrimaryConnection {
         this.close((failure as Error).message);
       }
     });
-    socket.on('close', () => {
+    events.on('close', () => {
       if (this.#socket === socket) this.close('the connection was lost');
     });
     return socket;
@@ -122,6 +145,10 @@ export class PrimaryConnection {
   get address(): SocketAddress {
     const { remoteAddress, remotePort, localAddress, localPort } = this.#socket;
     return { remoteAddress, remotePort, localAddress, localPort };
+  }
+
+  get isOnWire(): boolean {
+    return this.#socket instanceof DialedSocket;
   }
 
   get isOpen(): boolean {
@@ -136,8 +163,9 @@ export class PrimaryConnection {
   /** Closes the connection. Whoever is reading gets an error with the text `reason`. */
   close(reason: string): void {
     this.#failure ??= new Error(reason);
-    closeSocket(this.#socket);
-    this.#wake?.();
+    if (this.#socket instanceof DialedSocket) this.#socket.destroy();
+    else closeSocket(this.#socket);
+    this.wake();
   }
 
   send(...words: readonly string[]): void {
@@ -152,9 +180,16 @@ export class PrimaryConnection {
     this.#socket.uncork();
   }
 
+  /** Sends the first `length` of these bytes, which the caller may then change. */
+  sendBytes(bytes: Uint8Array, length: number): void {
+    if (!this.isOpen) return;
+    if (this.#socket instanceof DialedSocket) this.#socket.write(bytes, length);
+    else this.#socket.write(Buffer.from(bytes.subarray(0, length)));
+  }
+
   /** Sends a sign of life while this server has no time for the primary. */
   sendEmptyLine(): void {
-    if (this.isOpen) this.#socket.write('\n');
+    if (this.isOpen) this.#socket.write(emptyLine);
   }
 
   /** Resolves with the next line that is not empty, without its end. Rejects when the connection ends. */
@@ -202,6 +237,34 @@ export class PrimaryConnection {
     } while (this.hasMore);
   }
 
+  /**
+   * Offers `taker` all bytes as they come. Resolves when it has refused some, which then wait, or after `wake`. Rejects
+   * if the connection has ended.
+   */
+  async offerTo(taker: Taker): Promise<void> {
+    if (this.hasMore) return;
+    if (this.isOpen) this.#taker = taker;
+    await this.#news();
+  }
+
+  get isOffering(): boolean {
+    return this.#taker !== undefined;
+  }
+
+  /** Lets the reader go on. */
+  wake(): void {
+    this.#taker = undefined;
+    this.#onNews?.();
+  }
+
+  /** Whether the stream is so fast that it is worth gathering. */
+  isFast(): boolean {
+    const sample = this.#sample;
+    const sampledMs = Math.abs(this.#now() - sample.atMs);
+    if (sampledMs >= sampleMs) this.#beginSample(sample.bytes / sampledMs);
+    return this.#gatherMs > 0;
+  }
+
   /** Takes the memory of a chunk for later reads. No part of it may be in use, or have been given back. */
   recycle({ buffer }: Buffer): void {
     const isWanted = buffer.byteLength === primaryReadBytes && this.#spare.length < spareCountMax;
@@ -210,9 +273,8 @@ export class PrimaryConnection {
 
   /** Lets the kernel collect bytes for a moment if the stream is fast, and this server is not behind. */
   async gather(): Promise<void> {
-    const [sample, nowMs] = [this.#sample, this.#now()];
-    if (Math.abs(nowMs - sample.atMs) >= sampleMs) this.#beginSample(sample.bytes / Math.abs(nowMs - sample.atMs));
-    const leftMs = Math.ceil(Math.min(this.#gatherMs, this.#gatheredMs + this.#gatherMs - nowMs));
+    const dueInMs = this.isFast() ? this.#gatheredMs + this.#gatherMs - this.#now() : 0;
+    const leftMs = Math.ceil(Math.min(this.#gatherMs, dueInMs));
     if (leftMs > 0 && this.#waitingBytes < gatheredBytes()) {
       this.#socket.pause();
       await delay(leftMs);
@@ -256,16 +318,37 @@ export class PrimaryConnection {
 
   async #news(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
-    await new Promise<void>((resolve) => { this.#wake = resolve; });
+    await new Promise<void>((resolve) => { this.#onNews = resolve; });
   }
 
-  #take(chunk: Buffer): void {
+  /** Counts bytes that have come, and returns whether the reader has taken them. */
+  #offer(bytes: Uint8Array, start: number, end: number): boolean {
     this.heardMs = this.#now();
-    this.#onBytes(chunk.length);
-    this.#sample.bytes += chunk.length;
+    this.#onBytes(end - start);
+    this.#sample.bytes += end - start;
+    return this.#taker?.(bytes, start, end) === true;
+  }
+
+  readonly #takeOrCopy = (bytes: Uint8Array, start: number, end: number): void => {
+    if (!this.#offer(bytes, start, end)) this.#copy(bytes, start, end);
+  };
+
+  #copy(bytes: Uint8Array, start: number, end: number): void {
+    const length = end - start;
+    const fitsRead = length >= primaryReadBytes / 8 && length <= primaryReadBytes;
+    const chunk = fitsRead ? this.#memoryForRead().subarray(0, length) : Buffer.allocUnsafe(length);
+    copyBytes(chunk, 0, bytes, start, length);
+    this.#keep(chunk);
+  }
+
+  #memoryForRead(): Buffer {
+    return this.#spare.pop() ?? Buffer.allocUnsafeSlow(primaryReadBytes);
+  }
+
+  #keep(chunk: Buffer): void {
     this.#chunks.push(chunk);
     this.#waitingBytes += chunk.length;
     if (this.#waitingBytes >= primaryWaitingBytesMax) this.#socket.pause();
-    this.#wake?.();
+    this.wake();
   }
 }

@@ -10,6 +10,7 @@
  *
  * Changes happen in the background, in the order of their calls, and reject with errors of the file system.
  */
+import { writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeInteger } from '../../base/decimal.ts';
@@ -19,7 +20,8 @@ import { OneAtATime } from '../../base/one-at-a-time.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import type { Extent } from '../../persistence/log-lengths.ts';
 import { readTextFile } from '../../persistence/text-file.ts';
-import { compareReaches, nowhereIn, parseReach, printReach, type Reach } from '../../replication/reach.ts';
+import { compareReaches, nowhereIn, parseReach, type Reach } from '../../replication/reach.ts';
+import type { Wire } from '../../socket/wire/wire.ts';
 
 export interface Checkpoint extends Extent {
   readonly reach: Reach;
@@ -31,7 +33,8 @@ export interface Checkpoint extends Extent {
 const fileName = 'replication.reach';
 const firstRotatingLine = 3;
 const lineCount = 32;
-const lineFeed = 0x0a;
+const [lineFeed, space, slash] = [0x0a, 0x20, 0x2f];
+const hexDigits = '0123456789abcdef';
 /** Where the text of a line begins behind a checksum of eight digits. */
 const textAt = 9;
 
@@ -40,14 +43,19 @@ export class ReachFile {
   isOpen = false;
   readonly #changes = new OneAtATime();
   readonly #path: string;
+  readonly #kernel: Pick<Wire, 'writeFile'> | undefined;
   #lines: (Checkpoint | undefined)[] = [];
   #file: FileHandle | undefined;
   /** A write that has not begun. A newer checkpoint takes the place of its own. */
   #waiting: { checkpoint: Checkpoint; readonly written: Promise<void> } | undefined;
+  /** The memory of the line that is being written. */
+  #line: Uint8Array = new Uint8Array(0);
   #writeCount = 0;
   #syncCount = 0;
 
-  constructor(directory: string) {
+  /** `kernel` writes without Node's thread pool, if it can. */
+  constructor(directory: string, kernel?: Pick<Wire, 'writeFile'>) {
+    this.#kernel = kernel;
     this.#path = join(directory, fileName);
   }
 
@@ -79,7 +87,7 @@ export class ReachFile {
       lines[0] ??= checkpoint;
       lines[this.#nextSyncedLine()] = checkpoint;
       try {
-        const text = Buffer.concat(lines.map((line) => printLine(line, lengths.length))).toString('latin1');
+        const text = Buffer.concat(lines.map((line) => printLine(line, newLine(lengths.length)))).toString('latin1');
         await replaceFile(this.#path, text);
         this.#file = await fileSystem().open(this.#path, 'r+');
       } catch (error) {
@@ -100,6 +108,19 @@ export class ReachFile {
     };
     waiting.checkpoint = checkpoint;
     return waiting.written;
+  }
+
+  /** Does as `write` does within the call. Returns false if another change is under way, or the write has failed. */
+  writeNow(checkpoint: Checkpoint): boolean {
+    if (this.#file === undefined || !this.#changes.isFree) return false;
+    const index = this.#nextRotatingLine();
+    const bytes = this.#setLine(index, checkpoint);
+    try {
+      return writeSync(this.#file.fd, bytes, 0, bytes.length, index * bytes.length) === bytes.length;
+    } catch (error) {
+      ignoreSystemError(error);
+      return false;
+    }
   }
 
   /** Adds a checkpoint whose logs are synced, and resolves with whether it is on the disk. No write waits for that. */
@@ -138,10 +159,17 @@ export class ReachFile {
     return 1 + (this.#syncCount++ % 2);
   }
 
+  #setLine(index: number, checkpoint: Checkpoint): Uint8Array {
+    const shardCount = checkpoint.lengths.length;
+    if (this.#line.length !== lineBytes(shardCount)) this.#line = newLine(shardCount);
+    this.#lines[index] = checkpoint;
+    return printLine(checkpoint, this.#line);
+  }
+
   async #writeLine(index: number, checkpoint: Checkpoint): Promise<void> {
     if (this.#file === undefined) return;
-    const bytes = printLine(checkpoint, checkpoint.lengths.length);
-    this.#lines[index] = checkpoint;
+    const bytes = this.#setLine(index, checkpoint);
+    if (await this.#kernel?.writeFile(this.#file.fd, index * bytes.length, bytes)) return;
     for (let done = 0; done < bytes.length;) {
       done += (await this.#file.write(bytes, done, bytes.length - done, index * bytes.length + done)).bytesWritten;
     }
@@ -162,17 +190,49 @@ function offsetBetween(last: Checkpoint, next: Checkpoint | undefined, found: Ex
   return Math.min(offsetMax, offset + Math.floor(share * effectShare * Math.max(0, sum(gains))));
 }
 
-function printLine(checkpoint: Checkpoint | undefined, shardCount: number): Buffer {
-  const bytes = Buffer.allocUnsafe(256 + 16 * shardCount).fill(' ');
+function lineBytes(shardCount: number): number {
+  return 256 + 16 * shardCount;
+}
+
+function newLine(shardCount: number): Uint8Array {
+  const bytes = new Uint8Array(lineBytes(shardCount)).fill(space);
   bytes[bytes.length - 1] = lineFeed;
+  return bytes;
+}
+
+/** Prints a checkpoint over an empty or an earlier line, which it returns. */
+function printLine(checkpoint: Checkpoint | undefined, bytes: Uint8Array): Uint8Array {
   if (checkpoint === undefined) return bytes;
   const { reach, floor, isIntact, generation, lostBaseBytes, lengths } = checkpoint;
-  const head = `${printReach(reach)} ${floor === undefined ? '-' : printReach(floor)} ${isIntact ? 'intact' : 'cut'}`;
-  let end = textAt + bytes.write(`${head} ${generation} ${lostBaseBytes}`, textAt, 'latin1');
-  for (let shard = 0; shard < lengths.length; shard++) end = writeInteger(bytes, end + 1, lengths[shard]!);
-  const gap = textAt - 1 - bytes.write(checksumOf(bytes, textAt, end), 'latin1');
-  if (gap > 0) bytes.copyWithin(textAt - gap, textAt, end + gap);
-  return bytes;
+  let end = putText(bytes, putReach(bytes, textAt, reach), ' ');
+  end = floor === undefined ? putText(bytes, end, '-') : putReach(bytes, end, floor);
+  end = putNumber(bytes, putText(bytes, end, isIntact ? ' intact' : ' cut'), space, generation);
+  end = putNumber(bytes, end, space, lostBaseBytes);
+  for (let shard = 0; shard < lengths.length; shard++) end = putNumber(bytes, end, space, lengths[shard]!);
+  const checksum = checksumOf(bytes, textAt, end);
+  const digitCount = Math.max(1, 8 - (Math.clz32(checksum) >> 2));
+  for (let i = 0; i < digitCount; i++) bytes[i] = hexDigits.charCodeAt((checksum >>> ((digitCount - 1 - i) * 4)) & 15);
+  bytes[digitCount] = space;
+  const gap = textAt - 1 - digitCount;
+  if (gap > 0) bytes.copyWithin(textAt - gap, textAt, end);
+  return bytes.fill(space, end - gap, bytes.length - 1);
+}
+
+/** Writes what `printReach` returns. */
+function putReach(bytes: Uint8Array, at: number, { origin, since, term, offset }: Reach): number {
+  const end = putNumber(bytes, putText(bytes, at, origin), slash, since);
+  return putNumber(bytes, putNumber(bytes, end, slash, term), slash, offset);
+}
+
+function putNumber(bytes: Uint8Array, at: number, separator: number, number: number): number {
+  bytes[at] = separator;
+  // A cluster's epochs have 64 bits.
+  return Number.isSafeInteger(number) ? writeInteger(bytes, at + 1, number) : putText(bytes, at + 1, String(number));
+}
+
+function putText(bytes: Uint8Array, at: number, text: string): number {
+  for (let i = 0; i < text.length; i++) bytes[at + i] = text.charCodeAt(i);
+  return at + text.length;
 }
 
 function parseLine(line: string): Checkpoint | undefined {
@@ -181,17 +241,15 @@ function parseLine(line: string): Checkpoint | undefined {
   const [generation = 0, lostBaseBytes = 0, ...lengths] = numbers.map(Number);
   const reach = parseReach(reachWord);
   const text = Buffer.from(words.join(' '), 'latin1');
-  if (reach === undefined || checksum !== checksumOf(text, 0, text.length)) return undefined;
+  if (reach === undefined || checksum !== (checksumOf(text, 0, text.length) >>> 0).toString(16)) return undefined;
   return { reach, floor: parseReach(floorWord), isIntact: state === 'intact', generation, lostBaseBytes, lengths };
 }
 
 /** FNV-1a. */
-function checksumOf(bytes: Uint8Array, start: number, end: number): string {
+function checksumOf(bytes: Uint8Array, start: number, end: number): number {
   let hash = 0x81_1c_9d_c5 | 0;
   for (let i = start; i < end; i++) hash = Math.imul(hash ^ bytes[i]!, 0x01_00_01_93);
-  const low = (hash & 0xffff).toString(16);
-  // V8 is slow to print a number beyond 31 bits.
-  return hash >>> 16 === 0 ? low : (hash >>> 16).toString(16) + low.padStart(4, '0');
+  return hash;
 }
 
 function sum(numbers: readonly number[]): number {

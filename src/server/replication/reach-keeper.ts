@@ -5,6 +5,9 @@
  * A checkpoint is written for each acknowledgement, once the logs have what it names, and one is synced each second. One that is missing only
  * makes the files claim less, so failures to write are passed over. An acknowledgement waits for the write of its
  * checkpoint, unless the disk is stalled or has failed, or a long command keeps the logs from being written.
+ *
+ * A replica's main thread writes the checkpoint itself whenever it has just written the logs itself. A primary's must
+ * never wait for the disk, since it keeps the leases.
  */
 import { ignoreSystemError } from '../../base/durable-file.ts';
 import type { LogLengths } from '../../persistence/log-lengths.ts';
@@ -18,7 +21,7 @@ import { logDirectory } from './kept-history.ts';
 import { type Checkpoint, ReachFile } from './reach-file.ts';
 
 /** What is needed of the node. */
-export type ReachHost = Pick<Host, 'config' | 'disk' | 'logControl' | 'logger' | 'onFault' | 'persistence'> & {
+export type ReachHost = Pick<Host, 'config' | 'disk' | 'logControl' | 'logger' | 'onFault' | 'persistence' | 'wire'> & {
   readonly persistence: {
     readonly found?: LoadedLogs | undefined;
     readonly logLengths?: LogLengths | undefined;
@@ -66,7 +69,7 @@ export class ReachKeeper {
     this.#onRecorded = onRecorded;
     this.#host = host;
     this.#history = history;
-    this.#file = new ReachFile(logDirectory(host.config.values));
+    this.#file = new ReachFile(logDirectory(host.config.values), host.wire);
   }
 
   /** As in `Evidence`. */
@@ -80,6 +83,11 @@ export class ReachKeeper {
     if (!this.#awaitsLogs()) return offset;
     this.#planLook();
     return Math.min(offset, this.#written?.reach.offset ?? -1);
+  }
+
+  /** Whether no checkpoint is being written. */
+  get isRecorded(): boolean {
+    return this.#writes.length === 0;
   }
 
   /** Calls `acknowledge` once the checkpoints so far are written, unless a later call has superseded it. */
@@ -154,19 +162,19 @@ export class ReachKeeper {
     this.#isCounting = false;
   }
 
-  /** Notes that all of the stream that is counted has been executed. */
-  advance(): void {
+  /** Notes that all of the stream that is counted has been executed. `mayWait`: the caller is a replica. */
+  advance(mayWait = false): void {
     const { offset, isExact } = this.#history;
     const start = this.#lineage?.start;
     const hasMoved = this.#isCounting && isExact && (offset !== this.reach?.offset || start!.term !== this.reach.term || start!.origin !== this.reach.origin);
-    if (hasMoved) this.reach = { ...start!, offset };
+    if (hasMoved) this.reach = { origin: start!.origin, term: start!.term, since: start!.since, offset };
     const { logLengths } = this.#host.persistence;
     if (logLengths === undefined || !(hasMoved || this.#unwritten !== undefined)) return;
     const now = hasMoved ? this.#checkpoint() : this.#unwritten!;
     const waiting = this.#unwritten?.generation === now.generation ? this.#unwritten : now;
-    const ready = [now, waiting].find((checkpoint) => logLengths.has(checkpoint, 'consumed'));
+    const ready = logLengths.has(now, 'consumed') ? now : logLengths.has(waiting, 'consumed') ? waiting : undefined;
     this.#unwritten = ready === now || now.generation !== logLengths.generation ? undefined : ready === undefined ? waiting : now;
-    if (ready !== undefined) this.#write(ready);
+    if (ready !== undefined) this.#write(ready, mayWait);
   }
 
   /** Syncs a checkpoint, which on a primary becomes the floor as far as it is committed. `commitOffset` is -1 on all others. */
@@ -174,14 +182,14 @@ export class ReachKeeper {
     const { persistence: { logLengths }, onFault } = this.#host;
     if (this.#host.disk.isStalled && this.#writes.length > 0) this.#endWrites(this.#writes.length);
     if (logLengths === undefined) return void this.#file.close();
-    const isRecorded = this.#file.isOpen && this.#written?.generation === logLengths.generation;
-    if (!isRecorded) {
+    const isKept = this.#file.isOpen && this.#written?.generation === logLengths.generation;
+    if (!isKept) {
       void this.#file.close();
       this.#written = undefined;
       this.#unwritten ??= this.reach && this.#checkpoint();
     }
     this.advance();
-    if (!isRecorded || !this.#file.isOpen || this.#isSyncing) return undefined;
+    if (!isKept || !this.#file.isOpen || this.#isSyncing) return undefined;
     const ready = [this.#written, this.#unsynced].find((checkpoint) => checkpoint !== undefined && logLengths.has(checkpoint, 'durable'));
     if (ready !== undefined || this.#unsynced?.generation !== logLengths.generation) this.#unsynced = this.#written;
     if (ready !== undefined && (ready.reach !== this.#synced?.reach || !isSame(this.floor, this.#synced.floor))) this.#sync({ ...ready, floor: this.floor }, commitOffset).catch(onFault);
@@ -221,16 +229,18 @@ export class ReachKeeper {
   }
 
   #checkpoint(): Checkpoint {
-    return { ...this.#host.persistence.logLengths!.now(), reach: this.reach!, floor: this.floor, isIntact: this.isIntact };
+    const { generation, lengths, lostBaseBytes } = this.#host.persistence.logLengths!.now();
+    return { generation, lengths, lostBaseBytes, reach: this.reach!, floor: this.floor, isIntact: this.isIntact };
   }
 
   /** The first checkpoint of a term or a generation is synced at once. If the file cannot be written, that is tried again each second. */
-  #write(checkpoint: Checkpoint): void {
+  #write(checkpoint: Checkpoint, mayWait = false): void {
     const former = this.#written;
     const isFirst = former?.generation !== checkpoint.generation || former.reach.term !== checkpoint.reach.term || former.reach.origin !== checkpoint.reach.origin;
     this.#written = checkpoint;
     this.#lookCount = 0;
     if (!isFirst && !this.#file.isOpen) return;
+    if (mayWait && !isFirst && this.#isDiskQuick(former, checkpoint) && this.#file.writeNow(checkpoint)) return;
     const work = isFirst ? this.#file.rewrite(checkpoint) : this.#file.write(checkpoint);
     if (work === this.#lastWork) return;
     this.#lastWork = work;
@@ -238,6 +248,12 @@ export class ReachKeeper {
     if (!disk.isStalled) this.#writes.push({ work, formerOffset: isFirst ? -1 : former.reach.offset });
     void disk.track(work).catch(ignoreSystemError)
       .then(() => this.#endWrites(this.#writes.findIndex((write) => write.work === work) + 1));
+  }
+
+  /** Whether the logs have just been written without the log thread, and nothing is known to hold a write up. */
+  #isDiskQuick(former: Checkpoint, { lengths }: Checkpoint): boolean {
+    const hasGrown = lengths.some((length, shard) => length > former.lengths[shard]!);
+    return hasGrown && this.isRecorded && !this.#isSyncing && this.#host.logControl.keeper.isLent;
   }
 
   #endWrites(count: number): void {

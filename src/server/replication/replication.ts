@@ -11,6 +11,7 @@ import type { FailoverRequest, Replication as Commands, ReplicaFacts } from '../
 import type { Session } from '../../door/clients/session.ts';
 import { goodReplicaCount, type ReplicationFigures } from '../../observe/replication-figures.ts';
 import * as errors from '../../protocol/replication-errors.ts';
+import { Acknowledgement } from '../../replication/acknowledgement.ts';
 import { History } from '../../replication/history.ts';
 import { placeIn } from '../../replication/place.ts';
 import type { Host } from '../host.ts';
@@ -51,6 +52,7 @@ export class Replication implements Commands, StreamSource {
   readonly #diskHandOver: DiskHandOver;
   readonly #wholeSlots: WholeSlots;
   readonly #promotions: Incidents;
+  readonly #acknowledgement = new Acknowledgement();
   /** Whether the node has been linked to a primary since it last led. */
   #hasFollowed = false;
   #heardMs = 0;
@@ -167,7 +169,9 @@ export class Replication implements Commands, StreamSource {
     groupCommit.endIfDue();
     this.#wholeSlots.pump();
     this.slotMarks.pump();
-    if (!groupCommit.isGathering || this.#role.stream?.isFilling === true) this.#role.stream?.pump();
+    // To close a round takes the stream in.
+    const isTaken = groupCommit.isGathering ? this.#role.stream?.isFilling !== true : this.sync.isRoundDue;
+    if (!isTaken) this.#role.stream?.pump();
     this.sync.pump();
     this.#feed.pump();
     if (this.sync.primary !== undefined) groupCommit.beginIfBusy();
@@ -297,6 +301,19 @@ export class Replication implements Commands, StreamSource {
     this.sync.primary?.acknowledge(replica);
     for (const callback of this.#waiting) callback();
     this.#failover.look();
+  }
+
+  /** Takes a synchronous replica's acknowledgements, without a turn of the door. Returns where other commands begin. */
+  takeAcknowledgements(client: Session, bytes: Uint8Array, start: number, end: number): number {
+    const read = this.#acknowledgement;
+    let at = start;
+    while (at < end && this.sync.primary !== undefined) {
+      const next = read.read(bytes, at, end);
+      if (next < 0) break;
+      at = next;
+      this.acknowledge(client, read.offset, Math.max(0, read.synced));
+    }
+    return at;
   }
 
   takeLease(client: Client, sentAtMs: number, copyId: string): void {

@@ -20,6 +20,9 @@ interface ClosedRound {
 export class RoundKeeper {
   /** The number of times that replies were voided. */
   voidCount = 0;
+  /** The bytes of the stream between the last two rounds whose offsets are known. */
+  newestBytes = 0;
+  #newestOffset = 0;
   readonly #host: Surroundings;
   readonly #rounds: Rounds;
   readonly #closed: ClosedRound[] = [];
@@ -57,7 +60,10 @@ export class RoundKeeper {
     const changeCounts = this.#rounds.hasLease ? this.#rounds.changeCounts() : [];
     const closed = { round, changeCounts, atMs: this.#host.clock.uptimeMs(), offset: Infinity };
     this.#closed.push(closed);
-    findEnd((offset) => { closed.offset = offset; });
+    findEnd((offset) => {
+      this.newestBytes = offset - this.#newestOffset;
+      this.#newestOffset = closed.offset = offset;
+    });
   }
 
   /**
@@ -108,7 +114,7 @@ export class RoundKeeper {
     const { door, pool: { control } } = this.#host;
     assert(!this.#rounds.isReleased(round), 'rounds are released once and in order');
     this.#rounds.release(round);
-    door.planTurn();
+    if (door.links.batches.queued.length + door.links.replies.messages.length > 0) door.planTurn();
     control.wakeGatedDoors();
     while (this.#waiting.length > 0 && this.#rounds.isReleased(this.#waiting[0]!.round)) this.#waiting.shift()!.resolve();
   }

@@ -18,7 +18,8 @@ export function findSlowReplicas(feed: Feed, primary: SyncPrimary | undefined, n
     const delayMs = isSynchronous
       ? primary.delayMsOf(replica.syncName)
       : answerTime.streamDelayMs(nowMs) - acknowledgementMs;
-    replica.slowSeconds = delayMs >= (isSynchronous ? primary.slowMs : asynchronousSlowMs) ? replica.slowSeconds + 1 : 0;
+    replica.slowSeconds =
+      delayMs >= (isSynchronous ? primary.slowMs : asynchronousSlowMs) ? replica.slowSeconds + 1 : 0;
     const isAwaited = feed.isAwaited(replica);
     replica.slowness = replica.slowSeconds < slowSecondsMin ? undefined : { delayMs, isAwaited, hasSlowDisk };
   }

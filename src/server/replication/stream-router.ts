@@ -34,6 +34,8 @@ const [shortHead, shortHeadMask] = [0x0a0d002a, ~0xff00];
 
 export class StreamRouter implements Router<Routing> {
   readonly #shardCount: number = 0;
+  readonly #commandsMin: number = 0;
+  readonly #bytesMin: number = 0;
   readonly #homes = new KeyHomes();
   /** One piece is parsed while the one before is executed. */
   #routing = new Routing(0);
@@ -47,8 +49,10 @@ export class StreamRouter implements Router<Routing> {
   #transaction = -1;
   readonly #before = { db: 0, inRow: 0, selects: 0, end: 0, isRoutable: true };
 
-  /** `db` is selected where the stream begins. */
-  constructor(shardCount: number, db: number) {
+  /** `db` is selected where the stream begins. `factor` raises the least that is worth routing. */
+  constructor(shardCount: number, db: number, factor = 1) {
+    this.#commandsMin = routedCommandsMin * factor;
+    this.#bytesMin = routedBytesMin * factor;
     this.#shardCount = shardCount;
     this.#db = db;
   }
@@ -117,7 +121,7 @@ export class StreamRouter implements Router<Routing> {
 
   add(request: Request, offset: number): boolean {
     const isBetween = this.#transaction < 0;
-    if (!this.#isRoutable && isBetween && this.#inRow >= routedCommandsMin) return false;
+    if (!this.#isRoutable && isBetween && this.#inRow >= this.#commandsMin) return false;
     const id = idOf(request);
     const home = id >= 0 && (isRoutable[id] === 1 || id === publishId) ? this.#homeOf(request, id) : -1;
     if (home >= 0) {
@@ -126,7 +130,7 @@ export class StreamRouter implements Router<Routing> {
       return true;
     }
     if (this.#follows(request, id)) return true;
-    if (this.#isRoutable && (isBetween ? this.#inRow : this.#before.inRow) >= routedCommandsMin) return false;
+    if (this.#isRoutable && (isBetween ? this.#inRow : this.#before.inRow) >= this.#commandsMin) return false;
     this.#isRoutable = false;
     this.#inRow = 0;
     return true;
@@ -138,7 +142,7 @@ export class StreamRouter implements Router<Routing> {
       routing.count = this.#transaction;
       ({ db: this.#db, inRow: this.#inRow, selects: routing.selects, end: routing.end, isRoutable: this.#isRoutable } = this.#before);
     }
-    if (!this.#isRoutable || this.#inRow === 0 || (this.#inRow < routedCommandsMin && length < routedBytesMin)) return undefined;
+    if (!this.#isRoutable || this.#inRow === 0 || (this.#inRow < this.#commandsMin && length < this.#bytesMin)) return undefined;
     routing.db = this.#db;
     this.#routing = this.#other;
     return (this.#other = routing);

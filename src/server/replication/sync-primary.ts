@@ -166,7 +166,7 @@ export class SyncPrimary {
     if (!this.#inSync.has(copyId) && this.#mayJoin(replica)) this.#inSync.join(copyId, this.#feed.history.offset);
     this.#inSync.renewLease(copyId, sentAtMs + timeoutMs * leaseShare);
     this.#store();
-    this.acknowledge(replica);
+    this.acknowledge(replica, true);
   }
 
   /** Notes that replies wait for the stream so far. */
@@ -175,10 +175,11 @@ export class SyncPrimary {
     for (const replica of replicas) if (this.#stored.includes(replica.copyId)) this.#replicaTimer.noteAwaited(replica, history.offset);
   }
 
-  acknowledge(replica: Replica): void {
+  acknowledge(replica: Replica, hasNewLease = false): void {
+    const committed = this.#inSync.commitOffset;
     this.#replicaTimer.noteAcknowledged(replica);
     if (this.#inSync.acknowledge(replica.copyId, replica.acknowledged)) this.#store();
-    this.#hooks.onProgress();
+    if (hasNewLease || this.#inSync.commitOffset !== committed) this.#hooks.onProgress();
     this.tellCommit();
   }
 

@@ -163,6 +163,11 @@ export class SyncReplication {
     this.#closeFormerClients();
   }
 
+  /** Whether this node's next `pump` closes a round as the primary, unless writes gather. */
+  get isRoundDue(): boolean {
+    return this.primary !== undefined && this.#host.pool.control.rounds.isWanted;
+  }
+
   /** Closes the open round, and releases what is committed. */
   pump(): void {
     if (!this.isOn) return;
@@ -171,6 +176,7 @@ export class SyncReplication {
     const rounds = this.#rounds;
     this.#host.pool.control.rounds.setLease(primary?.leaseUntilMs ?? (replica.isLinked ? Infinity : 0));
     if (!this.groupCommit.isGathering) rounds.close(primary === undefined ? this.#findReplicaEnd : this.#parts.findEnd);
+    if (primary !== undefined) this.#parts.feed.pump();
     if (primary !== undefined) this.reach.advance();
     this.#brake.look();
     if (rounds.awaitedOffset === undefined) return;
@@ -199,7 +205,7 @@ export class SyncReplication {
   /** The turn ends the gathering if nothing is owed any more, as when a replica has been given up. */
   #onProgress(): void {
     this.pump();
-    this.#host.door.planTurn();
+    if (this.groupCommit.isGathering) this.#host.door.planTurn();
   }
 
   /** Writes that were taken up while enough replicas were in sync are not acknowledged with fewer. */

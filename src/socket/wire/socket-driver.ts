@@ -19,7 +19,7 @@ export const Purpose = {
   bell: 5,
   /** The time of `wakeAfter` is over. */
   timer: 6,
-  /** A part of a file was read, or cannot be. */
+  /** A part of a file was read or written, or cannot be. */
   file: 7,
   /** A connection waits to be accepted. */
   listeners: 8,
@@ -80,6 +80,8 @@ export interface SocketDriver {
   forget?(socket: number): void;
   /** Reads up to `fileBytesMax` bytes of a file, which nobody gets. Absent where only threads could do that. */
   readFile?(position: number, file: number, offset: number, length: number): void;
+  /** Writes to a file, for which the kernel may need a thread of its own. Absent where `readFile` is. */
+  writeFile?(position: number, file: number, offset: number, piece: Piece): void;
   /** Tells when the descriptor is readable: the next time, or each time that it becomes so. */
   watch(purpose: number, descriptor: number, isForGood: boolean): void;
   /** Ends the next wait after so many milliseconds. */

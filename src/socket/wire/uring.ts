@@ -13,7 +13,7 @@ import { type MappedMemory, mapAnonymous, mapMemory } from './mapped-memory.ts';
 import { type Completion, fileBytesMax, type Piece, Purpose, type ReceiveBuffers, type SocketDriver } from './socket-driver.ts';
 
 /** The operations, by their numbers in the kernel. */
-const Operation = { pollAdd: 6, timeout: 11, cancel: 14, read: 22, send: 26, receive: 27 } as const;
+const Operation = { pollAdd: 6, timeout: 11, cancel: 14, read: 22, write: 23, send: 26, receive: 27 } as const;
 
 /** Flags of an operation, which stand in the second byte of its first word. */
 const bufferSelect = 1 << 13;
@@ -176,6 +176,15 @@ export class Uring implements SocketDriver {
     words[at + 4] = Number(BigInt.asIntN(32, this.#unread.address));
     words[at + 5] = Number(this.#unread.address >> 32n);
     words[at + 6] = length;
+  }
+
+  writeFile(position: number, file: number, offset: number, piece: Piece): void {
+    const at = this.#push(Operation.write, file, Purpose.file, position);
+    const words = this.#operations;
+    words[at + 2] = offset;
+    words[at + 4] = piece.addressLow;
+    words[at + 5] = piece.addressHigh;
+    words[at + 6] = piece.length;
   }
 
   watch(purpose: number, descriptor: number, isForGood: boolean): void {

@@ -46,9 +46,9 @@ export class Wire implements ConnectionWire {
   /** The connections that are closed as soon as the kernel has no more to do with them. */
   readonly #ending = new Set<WireConnection>();
   readonly #planned: (() => void)[] = [];
-  /** What is to be called for each read of a file, by its position. */
-  readonly #onFileRead: ((() => void) | undefined)[] = [];
-  readonly #freeReads: number[] = [];
+  /** What is to be called for each read or write of a file, by its position. */
+  readonly #onFileDone: (((result: number) => void) | undefined)[] = [];
+  readonly #freeFilePositions: number[] = [];
   /** Reads that the driver has not been told of: to begin one takes longer than to answer a client, so replies go first. */
   readonly #newReads: (() => void)[] = [];
   #listeners: WireListeners | undefined;
@@ -191,10 +191,34 @@ export class Wire implements ConnectionWire {
    */
   readFile(file: number, offset: number, length: number, done: () => void): boolean {
     if (this.#driver.readFile === undefined || length > fileBytesMax) return false;
-    const position = this.#freeReads.pop() ?? this.#onFileRead.length;
-    this.#onFileRead[position] = done;
+    const position = this.#awaitFile(() => done());
     this.#newReads.push(() => this.#driver.readFile!(position, file, offset, length));
     return true;
+  }
+
+  /**
+   * Has the kernel write a few bytes into a file, for which this thread never waits. Resolves with whether all were
+   * written. Returns undefined if the driver does not do that.
+   */
+  writeFile(file: number, offset: number, bytes: Uint8Array): Promise<boolean> | undefined {
+    if (this.#driver.writeFile === undefined) return undefined;
+    const { length } = bytes;
+    const chunk = this.chunks.take(length);
+    chunk.bytes.set(bytes);
+    return new Promise((resolve) => {
+      const position = this.#awaitFile((result) => {
+        this.chunks.giveBack(chunk);
+        resolve(result === length);
+      });
+      const { addressLow, addressHigh } = chunk;
+      this.#driver.writeFile!(position, file, offset, { addressLow, addressHigh, length, isPatient: true });
+    });
+  }
+
+  #awaitFile(done: (result: number) => void): number {
+    const position = this.#freeFilePositions.pop() ?? this.#onFileDone.length;
+    this.#onFileDone[position] = done;
+    return position;
   }
 
   /** Has the kernel begin with all that was asked for. */
@@ -316,7 +340,7 @@ export class Wire implements ConnectionWire {
     }
     if (purpose === Purpose.listeners) return this.#accept();
     if (purpose === Purpose.nothing) return undefined;
-    if (purpose === Purpose.file) return this.#endRead(position);
+    if (purpose === Purpose.file) return this.#endFile(position, result);
     const connection = this.#connections[position];
     assert(connection !== undefined, 'a position is not given away before the kernel is done with it');
     if (purpose === Purpose.attempt) this.#takeShort(position, result);
@@ -330,11 +354,11 @@ export class Wire implements ConnectionWire {
     return this.#acceptWaiting();
   }
 
-  #endRead(position: number): void {
-    const done = this.#onFileRead[position]!;
-    this.#onFileRead[position] = undefined;
-    this.#freeReads.push(position);
-    done();
+  #endFile(position: number, result: number): void {
+    const done = this.#onFileDone[position]!;
+    this.#onFileDone[position] = undefined;
+    this.#freeFilePositions.push(position);
+    done(result);
   }
 
   #takeReceived({ position, result, hasMore, buffer }: Completion): void {

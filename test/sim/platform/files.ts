@@ -237,6 +237,9 @@ function fileHandle(descriptor: number) {
   const writeFile = (data: Uint8Array | AsyncIterable<Uint8Array>): Promise<void> =>
     (data instanceof Uint8Array ? use((fd) => writeAll(fd, data)) : running().realm.inside.each(data, writeFile));
   return {
+    get fd() {
+      return isClosed ? -1 : descriptor;
+    },
     writeFile,
     write: (bytes: Uint8Array, offset?: number, length?: number, position?: number) => use(
       (fd) => ({ bytesWritten: writeAtOnce(fd, bytes, offset, length, position) }),

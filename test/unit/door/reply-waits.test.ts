@@ -1,5 +1,5 @@
 /** What replies wait for, and what they must not wait for: the AOF, replicas and busy shards. */
-import { expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { doorAsStreamReader, StreamLog } from '../../../src/effects/stream-log.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
 import { InternalClient } from '../../../src/server/doors/internal-client.ts';
@@ -109,4 +109,82 @@ it('a replay lets the event loop run', async () => {
   setImmediate(turn);
   const reply = await new InternalClient(rig.door, { isReplaying: true }).execute(encodeRequest('DEL', a, b));
   expect([reply, turn.mock.calls.length]).toEqual([0, 1]);
+});
+
+describe('beside a write that is not committed', () => {
+  /** Returns a primary with committed keys, of which `written` and `other` are in one shard. */
+  async function primary(options = {}) {
+    const { rig, sync, a: written, b } = open(options);
+    const { control, logControl } = rig;
+    const { rounds } = control;
+    const other = rig.keyOf(0, 1);
+    const logs = rig.logs.map(() => StreamLog.create(2 ** 23, logControl, doorAsStreamReader(control)).handle);
+    rig.node.openStream({ number: 1, logs, doorLogs: [] });
+    rounds.turnOn();
+    rounds.setLease(Infinity);
+    const send = async (...lines: string[]) => {
+      const client = rig.connect();
+      client.send(...lines);
+      await rig.drain();
+      return client;
+    };
+    const commit = async () => {
+      const round = rounds.close();
+      rounds.commit(rounds.changeCounts());
+      if (round !== 0) rounds.release(round);
+      rig.door.planTurn();
+      await rig.drain();
+    };
+    await send(`MSET ${written} 1 ${other} 2 ${b} 3`);
+    await sync();
+    await commit();
+    return { rig, send, commit, sync, written, other, b };
+  }
+
+  it.each(['INCR KEY', 'MULTI\r\nINCR KEY\r\nEXEC', 'RENAME KEY {KEY}2'])(
+    'a read waits only if it names the slot of %j',
+    async (write) => {
+      const { send, commit, written, other, b } = await primary();
+      await send(write.replaceAll('KEY', written));
+      const reads = [`GET ${other}`, `MGET ${b} ${other}`, `GET ${written}`, `MGET ${other} ${written}`, 'DBSIZE'];
+      const clients = [];
+      for (const read of reads) clients.push(await send(read));
+      expect(clients.map(({ received }) => received !== '')).toEqual([true, true, false, false, false]);
+      await commit();
+      expect(clients.filter(({ received }) => received === '')).toEqual([]);
+    },
+  );
+
+  it.each([
+    ['FLUSHDB', () => 'FLUSHDB'],
+    ['a deep pipeline', (key: string) => Array<string>(100).fill(`INCR ${key}`).join('\r\n')],
+    [
+      'a write of many slots',
+      (key: string) => `MSET ${key} 1 ${Array.from({ length: 40 }, (_, i) => `k${i} 1`).join(' ')}`,
+    ],
+  ])('all reads of the shard wait behind %s', async (_, write) => {
+    const { send, written, other } = await primary();
+    await send(write(written));
+    expect((await send(`GET ${other}`)).received).toBe('');
+  });
+
+  it('a read waits for the AOF of its slot, though replicas have the write', async () => {
+    const { send, commit, sync, written, other } = await primary({ logged: true });
+    await send(`INCR ${written}`);
+    await commit();
+    const clients = [await send(`GET ${other}`), await send(`GET ${written}`)];
+    expect(clients.map(({ received }) => received)).toEqual(['$1\r\n2\r\n', '']);
+    await sync();
+    await commit();
+    expect(clients[1]!.received).toBe('$1\r\n2\r\n');
+  });
+
+  it.each([
+    ['has ended', [1]],
+    ['is new, before its first round', [0, Infinity]],
+  ])('no read leaves if the lease %s', async (_, leases) => {
+    const { rig, send, other } = await primary();
+    for (const untilMs of leases) rig.control.rounds.setLease(untilMs);
+    expect((await send(`GET ${other}`)).received).toBe('');
+  });
 });

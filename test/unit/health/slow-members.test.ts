@@ -44,8 +44,10 @@ test('outside a group, status names the slow replicas of a primary, and stays ok
     '  Warning: the link to the replica a:1 is slow: an answer takes 400 ms',
     '  Warning: the disk of the replica b:2 is slow: an answer takes 900 ms',
   ]);
-  expect(healthOf({ info }).problems.map(({ detail }) => detail.split('.')[0]))
-    .toEqual(['Writes wait for it', 'Writes go on without it, and its data is old']);
+  expect(healthOf({ info }).problems.map(({ detail }) => detail.split('.')[0])).toEqual([
+    'Writes wait for it',
+    'Writes go on without it, and its data is old',
+  ]);
 });
 
 test('a slow link of the cluster bus is named, unless its node has failed', () => {
@@ -54,7 +56,10 @@ test('a slow link of the cluster bus is named, unless its node has failed', () =
     'b 127.0.0.1:2@12 master - 0 0 2 connected',
     'c 127.0.0.1:3@13 master,fail - 0 0 3 connected',
   ].join('\n');
-  const { problems } = healthOf({ info: '', cluster: { info: 'cluster_state:ok\r\ncluster_slow_links:b=320,c=500', nodes } });
+  const { problems } = healthOf({
+    info: '',
+    cluster: { info: 'cluster_state:ok\r\ncluster_slow_links:b=320,c=500', nodes },
+  });
   expect(problems.map(({ summary }) => summary)).toEqual([
     'the link to the node 127.0.0.1:2 is slow: an answer takes 320 ms',
     'the primary 127.0.0.1:3 has failed',

@@ -6,8 +6,10 @@
 import type { Socket } from 'node:net';
 import type { Door } from '../../../door/door.ts';
 import type { Session } from '../../../door/clients/session.ts';
+import { addressesOf } from '../../../socket/peer-address.ts';
 import type { Routing } from '../../replication/routing.ts';
-import { ReplySink, type SocketAddress } from '../../doors/reply-sink.ts';
+import type { SocketAddress } from '../../doors/reply-sink.ts';
+import { ReplayConnection } from './replay-connection.ts';
 
 /** How the answer to a write begins that was not executed because the logs cannot be written. */
 const unsaved = 'MISCONF ';
@@ -15,8 +17,9 @@ const unsaved = 'MISCONF ';
 export class ReplayClient {
   readonly #door: Door;
   readonly #session: Session;
-  readonly #receive: (bytes: Uint8Array) => void;
-  readonly #replies: ReplySink;
+  readonly #connection: ReplayConnection;
+  /** The text of the first error that ends the feeding. */
+  #failure = '';
   /** Called when the client is closed, by whomever. */
   onClose: () => void = () => {};
   #done: (() => void) | undefined;
@@ -28,22 +31,21 @@ export class ReplayClient {
    */
   constructor(door: Door, onError?: (error: Error) => void, primary?: SocketAddress) {
     this.#door = door;
-    const judge = onError && ((error: Error): void => {
-      if (error.message.startsWith(unsaved)) this.#replies.failure ||= error.message;
-      else onError(error);
-    });
-    const onReply = judge === undefined ? () => {} : (reply: unknown) => {
-      if (Array.isArray(reply)) for (const part of reply) if (part instanceof Error) judge(part);
-    };
-    this.#replies = new ReplySink(onReply, judge);
-    Object.assign(this.#replies, primary);
-    const { session, receive } = door.acceptInternal(this.#replies as unknown as Socket, primary === undefined ? 'unix' : 'tcp');
+    const addresses = addressesOf({ ...primary } as Socket, primary === undefined ? 'unix' : 'tcp', 'internal');
+    const connection = (this.#connection = new ReplayConnection(addresses, {
+      isAnswered: () => session.replies.isSettled && !session.wait.isAlone,
+      onError: (error, isInner) => {
+        if (onError !== undefined && !error.message.startsWith(unsaved)) onError(error);
+        else if (onError !== undefined || !isInner) this.#failure ||= error.message;
+      },
+      onProgress: () => this.#look(),
+      onClose: () => this.onClose(),
+    }));
+    const session: Session = door.sessions.openInternal(connection, Math.floor(door.clock.now()));
+    connection.owner = session;
     session.who.isReplaying = true;
     session.who.isPrimary = primary !== undefined;
-    this.#replies.once('close', () => this.onClose());
-    this.#replies.onWrite = () => this.#look();
     this.#session = session;
-    this.#receive = receive;
   }
 
   /**
@@ -51,16 +53,17 @@ export class ReplayClient {
    * cannot be written.
    */
   async feed(bytes: Uint8Array): Promise<void> {
-    this.#receive(bytes);
+    this.#door.receive(this.#session, bytes);
     // The commands may be executed at once, and the caller's loop has to let the event loop run.
     if (this.#isSettled) await new Promise((resolve) => { setImmediate(resolve); });
     await this.#settle();
   }
 
   /** The same for a caller within no command, who lets the event loop run itself. Mostly it is done within the call. */
-  feedInTurn(bytes: Uint8Array): Promise<void> {
-    this.#door.receiveInTurn(this.#session, bytes);
-    return this.#settle();
+  feedInTurn(bytes: Uint8Array, start = 0, end = bytes.length): Promise<void> | undefined {
+    this.#door.receiveInTurn(this.#session, bytes, start, end);
+    const hasFailed = this.#failure !== '' || this.#door.writeRefusal !== '' || this.isClosed;
+    return this.#isSettled && !hasFailed ? undefined : this.#settle();
   }
 
   /** Whether `feedRouted` may be used now. Monitors have to be shown each command by the door. */
@@ -83,13 +86,13 @@ export class ReplayClient {
         if (this.#session.replies.isSettled) this.#look();
       });
     }
-    const failure = this.#replies.failure || this.#door.writeRefusal;
+    const failure = this.#failure || this.#door.writeRefusal;
     if (failure !== '') throw new Error(failure);
-    if (this.#replies.destroyed) throw new Error('what was received cannot be written');
+    if (this.isClosed) throw new Error('what was received cannot be written');
   }
 
   get isClosed(): boolean {
-    return this.#replies.destroyed;
+    return this.#connection.isClosed;
   }
 
   /** The database that the last command selected. */
@@ -102,7 +105,7 @@ export class ReplayClient {
   }
 
   close(): void {
-    this.#replies.destroy();
+    this.#connection.closeNow();
     this.#done?.();
   }
 
@@ -110,7 +113,7 @@ export class ReplayClient {
   get #isSettled(): boolean {
     const { replies, wait: { held }, isTouched, connection } = this.#session;
     const isPutOff = replies.hasHadItsTurn && connection.input.length > 0;
-    return this.#replies.destroyed || (replies.isSettled && held === undefined && !isTouched && !isPutOff);
+    return this.isClosed || (replies.isSettled && held === undefined && !isTouched && !isPutOff);
   }
 
   /** Looks whether everything is executed. Called after replies, when the session may still send more of what it has. */

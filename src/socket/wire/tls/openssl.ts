@@ -21,6 +21,13 @@ export function takeError(): string {
   return text.toString('latin1', 0, text.indexOf(0));
 }
 
+/** Returns why a session has refused its peer's certificate, or ''. */
+export function certificateError(session: bigint): string {
+  const ssl = openSsl();
+  const code = ssl.SSL_get_verify_result(session);
+  return code === 0 ? '' : (linuxFfi()!.toString(ssl.X509_verify_cert_error_string(BigInt(code))) ?? '');
+}
+
 /** Returns the result of a function that gives 0 if it fails, and throws in that case. */
 export function checked<Result extends number | bigint>(result: Result): Result {
   if (result <= 0) throw new Error(takeError() || 'OpenSSL has failed');
@@ -68,20 +75,26 @@ function open(ffi: Ffi) {
     SSL_CTX_set_verify: { arguments: [pointer, 'int32', 'pointer'], return: 'void' },
     SSL_CTX_use_PrivateKey: sets,
     SSL_CTX_use_certificate: sets,
-    SSL_accept: getsNumber,
+    SSL_ctrl: { arguments: [pointer, 'int32', 'int64', 'pointer'], return: 'int32' },
+    SSL_do_handshake: getsNumber,
     SSL_free: acts,
     SSL_get0_peer_certificate: getsPointer,
     SSL_get_error: { arguments: [pointer, 'int32'], return: 'int32' },
     SSL_get_rbio: getsPointer,
+    SSL_get_verify_result: getsNumber,
     SSL_get_wbio: getsPointer,
     SSL_new: getsPointer,
     SSL_read: copies,
+    SSL_set_accept_state: acts,
     SSL_set_bio: { arguments: [pointer, 'pointer', 'pointer'], return: 'void' },
+    SSL_set_connect_state: acts,
     SSL_shutdown: getsNumber,
     SSL_write: copies,
+    TLS_client_method: getsPointer,
     TLS_server_method: getsPointer,
     X509_STORE_add_cert: sets,
     X509_free: acts,
+    X509_verify_cert_error_string: getsPointer,
     i2d_X509_bio: sets,
   }).functions;
 }

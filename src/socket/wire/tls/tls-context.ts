@@ -2,6 +2,7 @@
  * Makes OpenSSL's context (SSL_CTX) of the same options from which Node makes its own (tls-settings.ts). Node's cannot be used: it calls
  * back into objects of the thread that made it. This one has no callbacks, so its connections can go on in any thread.
  */
+import type { SecureContextOptions } from 'node:tls';
 import { crypto } from '../../../base/lazy-modules.ts';
 import type { TlsSettings } from '../../tls-settings.ts';
 import { checked, newMemoryBio, openSsl, takeError } from './openssl.ts';
@@ -19,13 +20,25 @@ const [verifyPeer, failWithoutCertificate] = [1, 2];
 /** Without such a name OpenSSL resumes no session of a client that has a certificate. */
 const sessionContext = 'tessera';
 
+type Options = Pick<TlsSettings, 'options'>;
+
 /** Returns the context, which the caller has to free. Its connections keep it for as long as they need it. Throws what OpenSSL objects to. */
 export function newTlsContext(settings: TlsSettings): bigint {
+  return newContext(openSsl().TLS_server_method(0n), settings, (context) => setSessions(context, settings));
+}
+
+/** The same for connections to other nodes, which have to show a certificate of a known authority. */
+export function newClientContext(outgoing: SecureContextOptions): bigint {
+  return newContext(openSsl().TLS_client_method(0n), { options: { ...outgoing, requestCert: true } });
+}
+
+function newContext(method: bigint, settings: Options, setMore?: (context: bigint) => void): bigint {
   const ssl = openSsl();
-  const context = checked(ssl.SSL_CTX_new(ssl.TLS_server_method(0n)));
+  const context = checked(ssl.SSL_CTX_new(method));
   try {
     // The ciphers come before the certificates, since their list may set the security level by which those are checked.
-    for (const set of [setProtocols, setCiphers, setIdentity, setAuthorities, setSessions]) set(context, settings);
+    for (const set of [setProtocols, setCiphers, setIdentity, setAuthorities]) set(context, settings);
+    setMore?.(context);
     return context;
   } catch (error) {
     ssl.SSL_CTX_free(context);
@@ -33,7 +46,7 @@ export function newTlsContext(settings: TlsSettings): bigint {
   }
 }
 
-function setProtocols(context: bigint, { options }: TlsSettings): void {
+function setProtocols(context: bigint, { options }: Options): void {
   const ssl = openSsl();
   const { SSL_OP_CIPHER_SERVER_PREFERENCE: serverOrder } = crypto().constants;
   checked(ssl.SSL_CTX_ctrl(context, Control.minVersion, versions[options.minVersion!], 0n));
@@ -43,11 +56,12 @@ function setProtocols(context: bigint, { options }: TlsSettings): void {
   ssl.SSL_CTX_ctrl(context, Control.mode, releaseBuffers, 0n);
 }
 
-function setCiphers(context: bigint, { options: { ciphers, dhparam } }: TlsSettings): void {
+function setCiphers(context: bigint, { options: { ciphers, dhparam } }: Options): void {
   const ssl = openSsl();
   const { suites, older = [] } = Object.groupBy(ciphers!.split(':'), (name) => (/^!?TLS_/.test(name) ? 'suites' : 'older'));
   if (suites !== undefined) checked(ssl.SSL_CTX_set_ciphersuites(context, suites.join(':')));
   checked(ssl.SSL_CTX_set_cipher_list(context, older.join(':')));
+  if (dhparam === undefined) return;
   if (dhparam === 'auto') {
     checked(ssl.SSL_CTX_ctrl(context, Control.autoDh, 1n, 0n));
     return;
@@ -57,7 +71,7 @@ function setCiphers(context: bigint, { options: { ciphers, dhparam } }: TlsSetti
   });
 }
 
-function setIdentity(context: bigint, { options: { cert, key, passphrase = '' } }: TlsSettings): void {
+function setIdentity(context: bigint, { options: { cert, key, passphrase = '' } }: Options): void {
   const ssl = openSsl();
   eachCertificate(cert as string, (certificate, index) => {
     checked(index === 0 ? ssl.SSL_CTX_use_certificate(context, certificate) : ssl.SSL_CTX_ctrl(context, Control.chainCertificate, 1n, certificate));
@@ -71,7 +85,7 @@ function setIdentity(context: bigint, { options: { cert, key, passphrase = '' } 
 }
 
 /** As in Redis, the certificate request names no authorities. Java refuses a handshake message above 32 KB. */
-function setAuthorities(context: bigint, { options: { ca, requestCert, rejectUnauthorized } }: TlsSettings): void {
+function setAuthorities(context: bigint, { options: { ca, requestCert, rejectUnauthorized } }: Options): void {
   const ssl = openSsl();
   for (const text of ca as string[]) {
     eachCertificate(text, (certificate) => {

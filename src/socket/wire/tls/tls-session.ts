@@ -5,12 +5,14 @@
  *
  * All of it is outside the JavaScript heap, so another thread can go on with it by its `address`, even in the middle of a record.
  */
-import { checked, newMemoryBio, openSsl, takeError } from './openssl.ts';
+import { certificateError, checked, newMemoryBio, openSsl, takeError } from './openssl.ts';
 
 /** The most plain bytes in a record. */
 export const recordBytes = 16 * 1024;
 /** Results of SSL_get_error. */
 const [wantsInput, peerHasEnded] = [2, 6];
+/** The command of SSL_ctrl that sets the name for SNI. */
+const setServerName = 55;
 
 export class TlsSession {
   readonly address: bigint;
@@ -24,11 +26,20 @@ export class TlsSession {
   readonly #incoming: bigint;
   readonly #outgoing: bigint;
 
-  /** Returns the address of a new session. */
+  /** Returns the address of a new session with a client. */
   static open(context: bigint): bigint {
     const ssl = openSsl();
     const address = checked(ssl.SSL_new(context));
     ssl.SSL_set_bio(address, newMemoryBio(), newMemoryBio());
+    ssl.SSL_set_accept_state(address);
+    return address;
+  }
+
+  /** The same with a server, whose name may be ''. */
+  static openAsClient(context: bigint, serverName: string): bigint {
+    const address = TlsSession.open(context);
+    openSsl().SSL_set_connect_state(address);
+    if (serverName !== '') openSsl().SSL_ctrl(address, setServerName, 0n, serverName);
     return address;
   }
 
@@ -48,7 +59,12 @@ export class TlsSession {
 
   /** Goes on with the handshake as far as the input allows. Returns whether it is complete. */
   shakeHands(): boolean {
-    return this.#outcome(this.#ssl.SSL_accept(this.address)) > 0;
+    return this.#outcome(this.#ssl.SSL_do_handshake(this.address)) > 0;
+  }
+
+  /** Puts the fault of the peer's certificate in the place of `failure`, if there is one. */
+  explainFailure(): void {
+    if (this.failure !== undefined) this.failure = certificateError(this.address) || this.failure;
   }
 
   /** Decrypts one record into memory of `recordBytes`. Returns its length, or 0 if no whole one is there. */

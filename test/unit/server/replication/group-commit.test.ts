@@ -6,7 +6,7 @@ import { GroupCommit } from '../../../../src/server/replication/group-commit.ts'
 function open() {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const rounds = { count: 0, newestAtMs: -Infinity };
+  const rounds = { count: 0, newestAtMs: -Infinity, newestBytes: 100 };
   const state = { isPolled: false };
   const turn = (): void => {
     commit.endIfDue();
@@ -31,6 +31,13 @@ test('two rounds leave at once, and further writes share the one behind the next
   rounds.count = 0;
   turn();
   expect([rounds.count, state.isPolled]).toEqual([1, false]);
+});
+
+test('behind a round of many writes, all further ones gather', () => {
+  const { rounds, state, turn } = open();
+  rounds.newestBytes = 10_000;
+  for (let i = 0; i < 20; i++) turn();
+  expect([rounds.count, state.isPolled]).toEqual([1, true]);
 });
 
 test('a turn that releases a round while writes gather is followed by another at once', () => {

@@ -43,6 +43,28 @@ it('writes the lines that earlier releases read', async () => {
   await file.close();
 });
 
+it('writes at once only while no other change is under way, and leaves nothing of a longer line', async () => {
+  const dir = await written();
+  const file = new ReachFile(dir);
+  const rewritten = file.rewrite(checkpoint(100));
+  expect(file.writeNow(checkpoint(101))).toBe(false);
+  await rewritten;
+  for (const count of [123_456_789, 102, 103]) {
+    expect(file.writeNow(checkpoint(count))).toBe(true);
+    expect(readFileSync(`${dir}/replication.reach`, 'latin1')).toContain(lineOf(count));
+  }
+  await file.close();
+});
+
+it('writes by itself what the kernel has not', async () => {
+  const dir = await written();
+  const file = new ReachFile(dir, { writeFile: () => Promise.resolve(false) });
+  await file.rewrite(checkpoint(100));
+  await file.write(checkpoint(101));
+  expect(readFileSync(`${dir}/replication.reach`, 'latin1')).toContain(lineOf(101));
+  await file.close();
+});
+
 /** Returns the line of a checkpoint, as all releases have written it. */
 function lineOf(count: number): string {
   const text = `a1/1/2/${20 * count} - intact 3 0 ${10 * count} ${10 * count}`;

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { closeSync, openSync, readdirSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it } from 'vitest';
@@ -9,6 +9,7 @@ import { fileBytesMax, type SocketDriver } from '../../../../src/socket/wire/soc
 import { Wire } from '../../../../src/socket/wire/wire.ts';
 import { sized } from '../../../support/long-run.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
+import { behaveAsDialer } from './dialing-behaviour.ts';
 import { listenOn, until } from './wire-rig.ts';
 
 const megabyte = 2 ** 20;
@@ -208,6 +209,17 @@ function behaveAsWire(wire: Wire): void {
     await sleep(300);
     expect(wire.turnCount - turns).toBeLessThan(60);
   });
+
+  it.runIf(wire.driverName === 'io_uring')('writes into a file, and tells when it cannot', async () => {
+    const path = `${makeTempDir()}/file`;
+    writeFileSync(path, 'abcdef');
+    const [writable, readable] = [openSync(path, 'r+'), openSync(path, 'r')];
+    const results = await Promise.all([writable, readable].map((file) => wire.writeFile(file, 2, Buffer.from('XY'))));
+    for (const file of [writable, readable]) closeSync(file);
+    expect([results, readFileSync(path, 'utf8')]).toEqual([[true, false], 'abXYef']);
+  });
+
+  behaveAsDialer(wire);
 }
 
 function randomBytes(random: Random, length: number): Buffer {
