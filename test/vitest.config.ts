@@ -58,7 +58,8 @@ export default defineConfig({
     // Projects add their own to these.
     exclude: leftOut,
     // With the same options all processes share one compile cache.
-    execArgv: [...execArgv, ...sized(smallSizeArgv, [])],
+    // Without `gc`, Lua's limit of memory would count what earlier files have left in a shared process.
+    execArgv: [...execArgv, '--expose-gc', ...sized(smallSizeArgv, [])],
     // Tests wait for conditions, and these waits end first, with words. A busy machine takes many times as long as an idle one.
     testTimeout: sized(180_000, 600_000),
     hookTimeout: 180_000,
