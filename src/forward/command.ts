@@ -1,7 +1,9 @@
 /** Commands as they are sent to other nodes. */
 import { Extent } from '../commands/call/extent-kinds.ts';
 import { CommandFlag, type ShardCommand } from '../commands/table/command.ts';
-import { extentOf, flagsOf, rows } from '../commands/table/table.ts';
+import { optionAt } from '../commands/table/key-uses.ts';
+import { extentOf, flagsOf, fullNames, rows } from '../commands/table/table.ts';
+import { wordBytes } from '../protocol/ascii.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Request } from '../protocol/request.ts';
@@ -26,6 +28,20 @@ export interface Command {
 export const isReadOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.readonly) === 0 ? 0 : 1));
 export const laneOf: readonly Lane[] = Array.from(extentOf, (extent, id) => (extent >= Extent.script ? Lane.script : isReadOf[id] === 1 ? Lane.read : Lane.write));
 const isBlocking = Uint8Array.from(rows, (row, id) => Number('mayWait' in row || (flagsOf[id]! & CommandFlag.blocking) !== 0));
+
+/** The writes with which data is loaded. Their replies are short whatever the keys hold. */
+const loading = new Set([
+  'set', 'setex', 'psetex', 'setnx', 'mset', 'msetnx', 'append', 'setrange', 'setbit', 'incr', 'incrby', 'decr',
+  'decrby', 'hset', 'hmset', 'hsetnx', 'hincrby', 'hdel', 'lpush', 'rpush', 'ltrim', 'sadd', 'srem', 'zadd', 'zincrby',
+  'zrem', 'xadd', 'xack', 'xdel', 'pfadd', 'geoadd', 'restore', 'del', 'unlink', 'expire', 'pexpire', 'expireat',
+  'pexpireat', 'json.set', 'ts.add', 'bf.add',
+]);
+const isLoading = Uint8Array.from(fullNames, (name) => Number(loading.has(name)));
+const getOption = [wordBytes('get')];
+
+export function hasShortReply(request: Request): boolean {
+  return isLoading[request.id] === 1 && optionAt(request, getOption) === 0;
+}
 
 export function commandOf(id: number, words: readonly Uint8Array[]): Command {
   return { bytes: encodeWords(words), replyCount: 1, isRead: isReadOf[id] === 1, lane: laneOf[id]! };

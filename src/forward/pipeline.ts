@@ -18,7 +18,7 @@ import { BufferSink } from '../protocol/buffer-sink.ts';
 import { slotMoving } from '../protocol/forward-errors.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { Request } from '../protocol/request.ts';
-import { isReadOf, isWrite, writeRequest } from './command.ts';
+import { hasShortReply, isReadOf, writeRequest } from './command.ts';
 import { Exchange } from './exchange.ts';
 import { selectId } from './group/places.ts';
 import type { Link, Loss, Waiter } from './link.ts';
@@ -72,7 +72,7 @@ export class Pipeline implements Forwarded, Waiter {
   readonly #kept = new ReplyWriter(this.#sink);
   readonly #entries: Entry[] = [];
   #count = 0;
-  /** The commands that count against the client's window. Writes on its own link do not: their replies are short. */
+  /** The commands that count against the client's window. On its own link, those with short replies do not. */
   #windowCount = 0;
   #settledCount = 0;
   #deliveredCount = 0;
@@ -126,6 +126,7 @@ export class Pipeline implements Forwarded, Waiter {
   add(request: Request, link: Link): void {
     const { output } = link;
     const entry = this.#newEntry(request.id, request.slot);
+    if (!this.isRelayed || !hasShortReply(request)) this.#windowCount++;
     const start = output.pos;
     writeRequest(output, request);
     this.requestBytes += output.pos - start;
@@ -151,6 +152,7 @@ export class Pipeline implements Forwarded, Waiter {
   /** Adds a command whose reply an exchange gives to `answer`. Returns its number. */
   reserve(id: number): number {
     this.#newEntry(id, -1);
+    this.#windowCount++;
     this.#hasExchanges = this.#hasWrites = true;
     return this.#count++;
   }
@@ -205,7 +207,6 @@ export class Pipeline implements Forwarded, Waiter {
 
   #newEntry(id: number, slot: number): Entry {
     const entry = this.#entries[this.#count] ??= new Entry();
-    if (!this.isRelayed || !isWrite(id)) this.#windowCount++;
     entry.id = id;
     entry.slot = slot;
     entry.isSilent = this.session!.modes.isSilent;

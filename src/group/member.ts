@@ -180,7 +180,7 @@ export class Member {
   /** Whether a majority has this member's roster, and knows of no later epoch. */
   get isRosterStored(): boolean {
     const { epoch, roster } = this.kept!;
-    const same = this.#votersStates().filter((kept) => kept.epoch === epoch && compareRosters(kept.roster, roster) === 0);
+    const same = this.#votersStates().filter((kept) => kept.epoch === epoch && !compareRosters(kept.roster, roster));
     return same.length >= majorityOf(roster.members);
   }
 

@@ -76,7 +76,7 @@ export class ReceivedStream<Routing = never> {
     this.#parser.authenticated = true;
   }
 
-  /** Whether much waits for the end of its command or transaction. Until then `push` does not throw for a small chunk. */
+  /** Whether much waits for the end of a command or transaction. Until then `push` never throws for a small chunk. */
   get holdsMuch(): boolean {
     return this.#end - this.#start > receivedPieceBytes;
   }

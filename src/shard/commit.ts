@@ -65,7 +65,7 @@ export class Commit {
     if (isStreamed && stream.needsWakeUp((traits & Trait.crossed) !== 0)) deferred.wake(mainDoor);
   }
 
-  /** The stream has been told of all that a direct command or background work changes. A part may have begun elsewhere. */
+  /** The stream was told of all that a direct command or background work changes. A part may have begun elsewhere. */
   #noteSlots(work: Work, position: { readonly place: number }): void {
     const { stream, keyspaces } = this.#shard;
     const { participants } = this.#call;

@@ -208,6 +208,18 @@ describe.each<[string, number]>([['replica', 1], ...longOnly<[string, number]>([
     await until('the whole reply has come', () => readBytes > bytes);
   });
 
+  test.each(['GETEX large', 'SET large x NX GET'])('holds back a pipeline of %s for a slow client', async (line) => {
+    const [valueBytes, count] = [100_000, 4000];
+    await direct.call('SET', 'large', Buffer.alloc(valueBytes));
+    await client.call('CLIENT', 'SETNAME', 'slow');
+    client.socket.pause();
+    client.write(`${line}\r\n`.repeat(count));
+    await until('replies wait', async () => await waitingOn(entry) > 0);
+    await until('the primary has answered', async () => await waitingOn(primary!) === 0);
+    expect(await waitingOn(entry)).toBeLessThan((valueBytes * count) / 10);
+    client.socket.destroy();
+  });
+
   test('goes on with a reply behind a message that leaves in one large write', async () => {
     const bytes = 1100 * 1024;
     await client.call('HELLO', 3);

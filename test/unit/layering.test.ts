@@ -207,7 +207,8 @@ describe('calls that wait for a disk', () => {
   it('are not made by the main thread of a node that serves: it uses base/durable-file.ts, or runJob', () => {
     const counts = sources.filter(({ path }) => !elsewhere.some((start) => path.startsWith(`src/${start}`)))
       .map(({ path, code }) => [path.replaceAll(/^src\/server\/|\.ts$/g, ''), code.match(blocking)?.length]);
-    expect(Object.fromEntries(counts.filter(([, count]) => count !== undefined))).toEqual({ ...atStart, ...behindLogs });
+    const found = Object.fromEntries(counts.filter(([, count]) => count !== undefined));
+    expect(found).toEqual({ ...atStart, ...behindLogs });
   });
 });
 

@@ -24,7 +24,8 @@ export function applyPiece(host: Surroundings, client: ReplayClient, piece: Piec
     return applyRouted(host, client, routing, bytes);
   }
   routing?.clear();
-  if (bytes.length <= parsedBytesMax) return client.feedInTurn(memory, bytes.byteOffset, bytes.byteOffset + bytes.length);
+  const { byteOffset, length } = bytes;
+  if (length <= parsedBytesMax) return client.feedInTurn(memory, byteOffset, byteOffset + length);
   return inSlices(bytes, parsedBytesMax, (slice) => client.feedInTurn(slice));
 }
 

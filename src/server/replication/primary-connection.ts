@@ -111,7 +111,8 @@ export class PrimaryConnection {
       const to = connectOptions(host, port, source);
       const dialed = wire && DialedSocket.open(wire, to, overTls, this.#takeOrCopy);
       if (dialed !== undefined) return cuttable(dialed.once('connect', onConnected), to);
-      return openNodeSocket({ ...values, 'tls-cluster': overTls, onread: this.#onread }, host, port, onConnected, source);
+      const settings = { ...values, 'tls-cluster': overTls, onread: this.#onread };
+      return openNodeSocket(settings, host, port, onConnected, source);
     };
     const source = values['bind-source-addr'];
     this.#isConnected = standIn !== undefined;

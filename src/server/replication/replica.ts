@@ -95,9 +95,9 @@ export class Replica {
   }
 
   figures(): ReplicaFigures {
-    const { ip, port, acknowledged: offset, acknowledgedMs } = this;
+    const { ip, port, acknowledged: offset, acknowledgedMs, slowness } = this;
     const state = this.state === 'new' ? 'wait_bgsave' : this.state === 'loading' ? 'online' : this.state;
     const owedBytes = this.session.connection.output.pendingBytes;
-    return { ip, port, owedBytes, state, offset, acknowledgedMs, isBackup: this.wantsDataOnly, slowness: this.slowness };
+    return { ip, port, owedBytes, state, offset, acknowledgedMs, isBackup: this.wantsDataOnly, slowness };
   }
 }

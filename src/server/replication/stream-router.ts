@@ -142,7 +142,8 @@ export class StreamRouter implements Router<Routing> {
       routing.count = this.#transaction;
       ({ db: this.#db, inRow: this.#inRow, selects: routing.selects, end: routing.end, isRoutable: this.#isRoutable } = this.#before);
     }
-    if (!this.#isRoutable || this.#inRow === 0 || (this.#inRow < this.#commandsMin && length < this.#bytesMin)) return undefined;
+    const isShort = this.#inRow < this.#commandsMin && length < this.#bytesMin;
+    if (!this.#isRoutable || this.#inRow === 0 || isShort) return undefined;
     routing.db = this.#db;
     this.#routing = this.#other;
     return (this.#other = routing);

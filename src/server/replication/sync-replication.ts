@@ -74,7 +74,7 @@ export class SyncReplication {
     this.#brake = new WriteBrake(host, parts.feed);
     parts.feed.isAwaited = (replica) => this.primary?.awaits(replica) === true;
     this.copy = new Copy(host.config, host.logControl);
-    this.reach = new ReachKeeper(host, parts.feed.history, () => this.primary && this.pump());
+    this.reach = new ReachKeeper(host, parts.feed.history, () => this.primary && this.#onProgress());
     this.replica = new SyncReplica(host, this.copy, this.reach, {
       onProgress: () => this.pump(),
       onLink: () => (this.replica.isLinked ? parts.tellDoor() : this.#withdraw()),
@@ -202,7 +202,7 @@ export class SyncReplication {
     this.#host.pool.control.wakeGatedDoors();
   };
 
-  /** The turn ends the gathering if nothing is owed any more, as when a replica has been given up. */
+  /** The turn ends the gathering if nothing is owed any more, as when a replica is given up or a checkpoint written. */
   #onProgress(): void {
     this.pump();
     if (this.groupCommit.isGathering) this.#host.door.planTurn();

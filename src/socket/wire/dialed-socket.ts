@@ -75,8 +75,7 @@ export class DialedSocket extends EventEmitter implements ConnectionOwner {
   }
 
   #shakeHands(connection: TlsConnection): void {
-    const isComplete = connection.tls.shakeHands();
-    connection.tls.explainFailure();
+    const isComplete = connection.tls.shakeHandsWithServer();
     connection.followTls();
     if (!isComplete || connection.isClosed) return;
     connection.onHandshakeBytes = undefined;

@@ -83,7 +83,9 @@ test('both sides of a sync from a file stay connected while it is written and lo
   expect(done).toEqual(['\n', 'closed']);
 });
 
-test.each([[0, undefined], [900, undefined], [3000, 2500]])('a replica %i ms away is called slow: %s', (delayMs, shownMs) => {
+const distances: [number, number?][] = [[0, undefined], [900, undefined], [3000, 2500]];
+
+test.each(distances)('a replica %i ms away is called slow: %s', (delayMs, shownMs) => {
   const { feed, replica } = feedWithReplica();
   replica.usesPsync = true;
   // The stream grows by a byte a millisecond, and the replica acknowledges once a second.

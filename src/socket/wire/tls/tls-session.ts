@@ -62,9 +62,12 @@ export class TlsSession {
     return this.#outcome(this.#ssl.SSL_do_handshake(this.address)) > 0;
   }
 
-  /** Puts the fault of the peer's certificate in the place of `failure`, if there is one. */
-  explainFailure(): void {
+  /** The same as a client. OpenSSL verifies nothing if the server has chosen an anonymous cipher suite. */
+  shakeHandsWithServer(): boolean {
+    const isComplete = this.shakeHands();
     if (this.failure !== undefined) this.failure = certificateError(this.address) || this.failure;
+    else if (isComplete && this.peerCertificate() === undefined) this.#fail('the server has shown no certificate');
+    return isComplete && this.failure === undefined;
   }
 
   /** Decrypts one record into memory of `recordBytes`. Returns its length, or 0 if no whole one is there. */
@@ -92,7 +95,7 @@ export class TlsSession {
     return length;
   }
 
-  /** Returns the client's certificate in DER, if it has shown one. A handshake is only complete if that was verified. */
+  /** Returns the peer's certificate in DER, if it has shown one. A handshake is only complete if that was verified. */
   peerCertificate(): Buffer | undefined {
     const ssl = this.#ssl;
     const certificate = ssl.SSL_get0_peer_certificate(this.address);

@@ -26,11 +26,17 @@ export function behaveAsDialer(wire: Wire): void {
     return { connection, port };
   }
 
+  async function trust(caFile: string, more = {}) {
+    const { certFile, keyFile } = certificates();
+    const files = { 'tls-cert-file': certFile, 'tls-key-file': keyFile, 'tls-ca-cert-file': caFile };
+    const values = { ...defaultValues(), ...files, 'tls-replication': true, ...more };
+    setCurrentTls((await loadTls(values, Date.now())).settings);
+  }
+
   /** Returns a server that asks for a certificate, and sends back what it gets. `caFile` is whom the dialer trusts. */
   async function tlsServer(caFile = certificates().caFile) {
     const { certFile, keyFile } = certificates();
-    const files = { 'tls-cert-file': certFile, 'tls-key-file': keyFile, 'tls-ca-cert-file': caFile };
-    setCurrentTls((await loadTls({ ...defaultValues(), ...files, 'tls-replication': true }, Date.now())).settings);
+    await trust(caFile);
     const [cert, key, ca] = [certFile, keyFile, certificates().caFile].map((path) => readFileSync(path));
     return createTlsServer({ cert, key, ca, requestCert: true }, (socket) => socket.on('error', () => {}).pipe(socket));
   }
@@ -57,6 +63,14 @@ export function behaveAsDialer(wire: Wire): void {
   it('refuses a server of an unknown authority, and says why', async () => {
     const { connection } = await dial(await tlsServer(certificates().clientCertFile), true);
     await expect(connection.connected()).rejects.toThrow(/self-signed certificate|unable to /);
+  });
+
+  it('refuses a server without a certificate, although tls-ciphers allows anonymous suites', async () => {
+    const ciphers = 'aNULL:@SECLEVEL=0';
+    await trust(certificates().caFile, { 'tls-ciphers': ciphers });
+    const server = createTlsServer({ ciphers, maxVersion: 'TLSv1.2' }, (socket) => socket.on('error', () => {}));
+    const { connection } = await dial(server, true);
+    await expect(connection.connected()).rejects.toThrow('the server has shown no certificate');
   });
 
   it('ends a dialed connection with the server, and with a partition', async () => {
