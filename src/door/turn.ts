@@ -151,7 +151,8 @@ export class Turn {
       else this.#settle(session);
       if (timed === undefined) return;
       timer.noteTaken(timed);
-      this.plan();
+      if (timed.isAnswered && this.#checks.arePlain) this.#parts.soon(this.#endTiming);
+      else this.plan();
     } catch (error) {
       this.#checks.dropAll();
       this.#parts.defects.ofRequest(session, error);
@@ -168,6 +169,8 @@ export class Turn {
     this.#goOn(session);
     return this.plan();
   }
+
+  readonly #endTiming = (): void => this.#parts.timer.endTurn();
 
   readonly #onPlanned = (): void => {
     this.#isPlanned = false;

@@ -106,6 +106,7 @@ export async function openServer(
   });
   await tls.open();
   groupMembership.files.checkTls = (read) => tls.check(read);
+  groupMembership.files.tlsRefusal = () => tls.refusal;
   await listeners.open({ ...values });
   const http = new HttpPort(node, services.guard.access, server.activity);
   await http.open();

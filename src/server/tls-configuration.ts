@@ -68,6 +68,11 @@ export class TlsConfiguration {
     this.#install = install;
   }
 
+  /** Why the node would refuse the certificate that it has in force; else ''. */
+  get refusal(): string {
+    return this.#loaded?.refusal ?? '';
+  }
+
   /** Loads the first settings, and follows CONFIG SET from then on. Rejects with ListenError. */
   async open(): Promise<void> {
     const { config, logger, clock } = this.#host;

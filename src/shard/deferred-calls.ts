@@ -78,7 +78,7 @@ export class DeferredCalls {
 
   /** With `keepsDoors`, doors are woken by the next call. */
   flush(keepsDoors = false): void {
-    while (this.#doors.length > 0 && !keepsDoors) this.#control.wakeDoor(this.#doors.pop()!);
+    if (!keepsDoors) while (this.#doors.length > 0) this.#control.wakeDoor(this.#doors.pop()!);
     while (this.#logs.length > 0) this.#logs.pop()!.save();
     while (this.#shards.length > 0) this.#control.wakeShard(this.#shards.pop()!);
     while (this.#calls.length > 0) this.#calls.shift()!();

@@ -15,6 +15,8 @@ export interface LoadedTls {
   readonly expiriesMs: ReadonlyMap<string, number>;
   /** Reasons why connections would fail although OpenSSL accepts the settings, as lines for the log. */
   readonly problems: readonly string[];
+  /** The one of them that says that a member would refuse its own certificate; else ''. */
+  readonly refusal: string;
 }
 
 /** The input of one load, and its findings so far. */
@@ -74,8 +76,9 @@ export async function loadTls(values: ConfigValues, nowMs: number): Promise<Load
     userField: values['tls-auth-clients-user'],
     handshakesPerTurn: values['max-new-tls-connections-per-cycle'],
   };
-  await tryHandshakes(load, settings, common);
-  return { settings, expiriesMs, problems };
+  const refusal = await tryHandshakes(load, settings, common);
+  if (refusal !== '') problems.push(refusal);
+  return { settings, expiriesMs, problems, refusal };
 }
 
 function hasTlsClients(values: ConfigValues): boolean {
@@ -194,19 +197,23 @@ async function loadAuthorities({ values, nowMs, expiriesMs, problems }: Load): P
 /**
  * Clients may trust other authorities than the node does, so the trial client accepts any certificate. Members of a
  * group or cluster connect to each other in both directions, so a member also has to accept itself.
+ * Resolves with the reason why it does not, or with ''.
  */
-async function tryHandshakes(load: Load, settings: TlsSettings, common: SecureContextOptions): Promise<void> {
+async function tryHandshakes(load: Load, settings: TlsSettings, common: SecureContextOptions): Promise<string> {
   const { values, problems } = load;
   const { options, outgoing } = settings;
-  if (!acceptsTls(values)) return;
+  if (!acceptsTls(values)) return '';
   const anyClient = { ...common, ca: [], rejectUnauthorized: false };
   const failure = await handshakeFailure({ ...options, ca: [], requestCert: false }, anyClient);
   if (failure !== undefined) problems.push(`A trial TLS handshake with a client failed: ${failure}`);
   const isMember = hasTlsBus(values) || (values['tls-replication'] && values.group.length > 0);
-  if (failure !== undefined || !isMember || outgoing === undefined) return;
+  if (failure !== undefined || !isMember || outgoing === undefined) return '';
   const incoming = hasTlsBus(values) ? busOptions(settings) : options;
   const refusal = await handshakeFailure(incoming, { ...outgoing, ...peerVerification });
-  if (refusal !== undefined) problems.push(`A trial TLS handshake between members failed: ${refusal}`);
+  if (refusal === undefined) return '';
+  // Node adds advice about its own options behind a semicolon.
+  const advice = 'Check tls-cert-file against tls-ca-cert-file';
+  return `A trial TLS handshake between members failed: ${refusal.split(';')[0]}. ${advice}`;
 }
 
 function expiryMs({ validTo }: X509Certificate): number {

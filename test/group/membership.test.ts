@@ -1,4 +1,5 @@
 /** How a group begins, and how its members change. */
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -95,6 +96,28 @@ it.runIf(isLong)('has members talk over TLS, and log in as a user of their own; 
     writeFileSync(path, original);
   }
   expect(await dryRun()).toContain('restart the primary');
+});
+
+it('warns of a member whose certificate the others refuse, and does not make it the primary', async () => {
+  const ports = await claimPorts(3);
+  const { certFile, keyFile, caFile } = certificates();
+  const foreign = join(makeTempDir(), 'foreign.crt');
+  execFileSync('openssl', ['req', '-x509', '-key', keyFile, '-subj', '/CN=other', '-out', foreign]);
+  const files = { 'tls-key-file': keyFile, 'tls-ca-cert-file': caFile };
+  const config = { ...never, ...files, 'tls-replication': 'yes', 'tls-auth-clients': 'no', group: listOf(ports) };
+  const dirs = ports.map(() => makeTempDir());
+  const start = (i: number, cert = certFile) =>
+    startTessera({ shards: 1, config: { ...config, dir: dirs[i]!, 'tls-port': `${ports[i]}`, 'tls-cert-file': cert } });
+  const members = await Promise.all([start(0), start(1), start(2)]);
+  const seen = async () => (await viewOf(members[0]!)).members;
+  await until('all are in sync', async () => (await seen()).every(({ isInSync }) => isInSync));
+  await members[2].stop();
+  members[2] = await start(2, foreign);
+  const errorAt = async (i: number) => /tls_files_error:(.*)/.exec(String(await ask(members[i]!, 'INFO', 'group')))![1];
+  await until('the member warns', async () => await errorAt(2) !== '');
+  expect([await errorAt(0), await errorAt(2)]).toEqual(['', expect.stringContaining('against tls-ca-cert-file')]);
+  const unfit = async () => (await seen()).filter(({ isEligible }) => !isEligible).map(({ name }) => name);
+  await expect.poll(unfit).toEqual([nameAt(ports[2]!)]);
 });
 
 it('opens the file of format 1, also as an editor saves it', async () => {

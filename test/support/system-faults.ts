@@ -56,7 +56,13 @@ const source = `
   }
   int fdatasync(int file) { return fsync(file); }
   ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t at) {
-    if (access("main-thread-aborts", F_OK) == 0 && !hasInPath(file, ".aof")) notOnMain();
+    // A replica writes its checkpoint right behind its AOF.
+    static _Thread_local int isBehindAof;
+    if (access("main-thread-aborts", F_OK) == 0) {
+      int isAof = hasInPath(file, ".aof");
+      if (!isAof && !(isBehindAof && hasInPath(file, "replication.reach"))) notOnMain();
+      isBehindAof = isAof;
+    }
     hang("writes-hang");
     return REAL(pwrite64)(file, bytes, count, at);
   }

@@ -234,6 +234,7 @@ export class GroupNode implements Group {
     if (status === undefined) return undefined;
     if (this.#timer !== undefined && this.#hear(status) === '' && this.#links.has(status.name)) {
       this.#links.get(status.name)!.wake();
+      this.files.wasDialed = true;
       const { peerAddress } = client.connection;
       this.#parts.hosts.add(peerAddress.slice(0, peerAddress.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1'));
     }
@@ -294,10 +295,11 @@ export class GroupNode implements Group {
   #holdings(): Holdings {
     const { config: { values }, pool } = this.#host;
     const { history, sync } = this.#replication;
+    const isUnfit = this.changes.isLeaving || this.#hasFailingDisk() || this.files.isUntrusted;
     const hasKeys = this.#seat.hasServed || pool.keyspaces.some(hasAnyKey);
     return {
       copyId: values.witness ? '' : sync.copy.id,
-      isEligible: values['sync-eligible'] && !this.changes.isLeaving && !this.#hasFailingDisk(),
+      isEligible: values['sync-eligible'] && !isUnfit,
       cannotVote: this.#disk.hasFailed,
       cannotWrite: cannotWrite(this.#host),
       offset: history.isExact ? history.offset : -1,

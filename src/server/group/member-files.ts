@@ -58,6 +58,10 @@ const secondsPerReading = 5;
 export class MemberFiles implements GroupFiles {
   /** Resolves with the reason why the TLS files of a configuration cannot be used; else with ''. */
   checkTls: (values: ConfigValues) => Promise<string> = () => Promise.resolve('');
+  /** Returns why the member would refuse its own certificate; else ''. */
+  tlsRefusal: () => string = () => '';
+  /** Whether another member has connected to this one, which proves that it accepts the certificate all the same. */
+  wasDialed = false;
   tlsError = '';
   readonly #host: Surroundings;
   readonly #group: Membership;
@@ -176,7 +180,12 @@ export class MemberFiles implements GroupFiles {
       this.#noteApplied(names);
       if (names.length > 0 && this.#hasPrimary()) await this.#declare('record', names);
     });
-    this.tlsError = await this.checkTls(this.#reading.values);
+    this.tlsError = await this.checkTls(this.#reading.values) || (this.isUntrusted ? this.tlsRefusal() : '');
+  }
+
+  /** Whether the others cannot connect to this member, so that it would have no replicas as the primary. */
+  get isUntrusted(): boolean {
+    return !this.wasDialed && this.tlsRefusal() !== '';
   }
 
   report(): FilesReport | undefined {

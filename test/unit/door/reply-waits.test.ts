@@ -111,36 +111,36 @@ it('a replay lets the event loop run', async () => {
   expect([reply, turn.mock.calls.length]).toEqual([0, 1]);
 });
 
-describe('beside a write that is not committed', () => {
-  /** Returns a primary with committed keys, of which `written` and `other` are in one shard. */
-  async function primary(options = {}) {
-    const { rig, sync, a: written, b } = open(options);
-    const { control, logControl } = rig;
-    const { rounds } = control;
-    const other = rig.keyOf(0, 1);
-    const logs = rig.logs.map(() => StreamLog.create(2 ** 23, logControl, doorAsStreamReader(control)).handle);
-    rig.node.openStream({ number: 1, logs, doorLogs: [] });
-    rounds.turnOn();
-    rounds.setLease(Infinity);
-    const send = async (...lines: string[]) => {
-      const client = rig.connect();
-      client.send(...lines);
-      await rig.drain();
-      return client;
-    };
-    const commit = async () => {
-      const round = rounds.close();
-      rounds.commit(rounds.changeCounts());
-      if (round !== 0) rounds.release(round);
-      rig.door.planTurn();
-      await rig.drain();
-    };
-    await send(`MSET ${written} 1 ${other} 2 ${b} 3`);
-    await sync();
-    await commit();
-    return { rig, send, commit, sync, written, other, b };
-  }
+/** Returns a primary with committed keys, of which `written` and `other` are in one shard. */
+async function primary(options = {}) {
+  const { rig, sync, a: written, b } = open(options);
+  const { control, logControl } = rig;
+  const { rounds } = control;
+  const other = rig.keyOf(0, 1);
+  const logs = rig.logs.map(() => StreamLog.create(2 ** 23, logControl, doorAsStreamReader(control)).handle);
+  rig.node.openStream({ number: 1, logs, doorLogs: [] });
+  rounds.turnOn();
+  rounds.setLease(Infinity);
+  const send = async (...lines: string[]) => {
+    const client = rig.connect();
+    client.send(...lines);
+    await rig.drain();
+    return client;
+  };
+  const commit = async () => {
+    const round = rounds.close();
+    rounds.commit(rounds.changeCounts());
+    if (round !== 0) rounds.release(round);
+    rig.door.planTurn();
+    await rig.drain();
+  };
+  await send(`MSET ${written} 1 ${other} 2 ${b} 3`);
+  await sync();
+  await commit();
+  return { rig, send, commit, sync, written, other, b };
+}
 
+describe('beside a write that is not committed', () => {
   it.each(['INCR KEY', 'MULTI\r\nINCR KEY\r\nEXEC', 'RENAME KEY {KEY}2'])(
     'a read waits only if it names the slot of %j',
     async (write) => {

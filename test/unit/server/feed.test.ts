@@ -83,7 +83,7 @@ test('both sides of a sync from a file stay connected while it is written and lo
   expect(done).toEqual(['\n', 'closed']);
 });
 
-const distances: [number, number?][] = [[0, undefined], [900, undefined], [3000, 2500]];
+const distances: [number, number | undefined][] = [[0, undefined], [900, undefined], [3000, 2500]];
 
 test.each(distances)('a replica %i ms away is called slow: %s', (delayMs, shownMs) => {
   const { feed, replica } = feedWithReplica();

@@ -12,6 +12,23 @@ import { setCurrentTls } from '../../../../src/socket/tls-settings.ts';
 import type { Wire } from '../../../../src/socket/wire/wire.ts';
 import { certificates } from '../../../support/certificates.ts';
 
+async function trust(caFile: string, more = {}) {
+  const { certFile, keyFile } = certificates();
+  const files = { 'tls-cert-file': certFile, 'tls-key-file': keyFile, 'tls-ca-cert-file': caFile };
+  const values = { ...defaultValues(), ...files, 'tls-replication': true, ...more };
+  setCurrentTls((await loadTls(values, Date.now())).settings);
+}
+
+/** Returns a server that asks for a certificate, and sends back what it gets. `caFile` is whom the dialer trusts. */
+async function tlsServer(caFile = certificates().caFile) {
+  const { certFile, keyFile } = certificates();
+  await trust(caFile);
+  const [cert, key, ca] = [certFile, keyFile, certificates().caFile].map((path) => readFileSync(path));
+  return createTlsServer({ cert, key, ca, requestCert: true }, (socket) => socket.on('error', () => {}).pipe(socket));
+}
+
+const plainServer = () => createServer((socket) => socket.on('error', () => {}).pipe(socket));
+
 export function behaveAsDialer(wire: Wire): void {
   async function dial(server: Server, overTls: boolean, host = '127.0.0.1') {
     await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -25,23 +42,6 @@ export function behaveAsDialer(wire: Wire): void {
     expect(connection.isOnWire).toBe(true);
     return { connection, port };
   }
-
-  async function trust(caFile: string, more = {}) {
-    const { certFile, keyFile } = certificates();
-    const files = { 'tls-cert-file': certFile, 'tls-key-file': keyFile, 'tls-ca-cert-file': caFile };
-    const values = { ...defaultValues(), ...files, 'tls-replication': true, ...more };
-    setCurrentTls((await loadTls(values, Date.now())).settings);
-  }
-
-  /** Returns a server that asks for a certificate, and sends back what it gets. `caFile` is whom the dialer trusts. */
-  async function tlsServer(caFile = certificates().caFile) {
-    const { certFile, keyFile } = certificates();
-    await trust(caFile);
-    const [cert, key, ca] = [certFile, keyFile, certificates().caFile].map((path) => readFileSync(path));
-    return createTlsServer({ cert, key, ca, requestCert: true }, (socket) => socket.on('error', () => {}).pipe(socket));
-  }
-
-  const plainServer = () => createServer((socket) => socket.on('error', () => {}).pipe(socket));
 
   it.each([false, true])('dials, and takes more than may wait; over TLS: %s', async (overTls) => {
     const { connection } = await dial(overTls ? await tlsServer() : plainServer(), overTls);
