@@ -109,13 +109,17 @@ export class Compaction {
     const { usedBytes, reservedBytes } = this.#arena;
     const lower = settings[Setting.defragThresholdLower]!;
     if (settings[Setting.defrag] !== 1 || (reservedBytes - usedBytes) * 100 <= usedBytes * lower) return 0;
+    // This bound is much cheaper to find than the fragmentation of all shards.
+    const { keyspaces } = this.#parts;
+    const unusedBytes = keyspaces.reduce((sum, { arena }) => sum + arena.reservedBytes - arena.usedBytes, 0);
+    if (unusedBytes < settings[Setting.defragIgnoredBytes]!) return 0;
     const uptimeMs = this.#parts.clock.uptimeMs();
     const { fragmentedBytes } = this.#arena;
     if (uptimeMs < this.#pauseEndMs && fragmentedBytes < this.#state[State.foundBytes]! + smallGainBytes) return 0;
     const stuckBytes = uptimeMs < this.#state[State.stuckUntilMs]! ? this.#state[State.stuckBytes]! : 0;
     const fragmentation = ((fragmentedBytes - stuckBytes) * 100) / usedBytes;
     if (fragmentation <= lower) return 0;
-    if (this.#parts.keyspaces.reduce((sum, { arena }) => sum + arena.fragmentedBytes, 0) < settings[Setting.defragIgnoredBytes]!) return 0;
+    if (keyspaces.reduce((sum, { arena }) => sum + arena.fragmentedBytes, 0) < settings[Setting.defragIgnoredBytes]!) return 0;
     const urgency = Math.min(1, (fragmentation - lower) / Math.max(0, settings[Setting.defragThresholdUpper]! - lower));
     const least = settings[Setting.defragPercentMin]!;
     return Math.round(least + urgency * Math.max(0, settings[Setting.defragPercentMax]! - least));
