@@ -2,7 +2,7 @@ apiVersion: v2
 name: tessera
 description: A Redis server that uses every core, alone, as a group that loses no acknowledged write, or as a cluster
 type: application
-version: 1.0.0-rc.2
-appVersion: 1.0.0-rc.2
+version: 1.0.0-rc.3
+appVersion: 1.0.0-rc.3
 kubeVersion: '>=1.27.0-0'
 keywords: [redis, valkey, database, cache]
