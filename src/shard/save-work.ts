@@ -20,8 +20,6 @@ const savedBytesPerElementMin = 8;
  * take as long, and commands over several shards would wait for it all the same.
  */
 const savedBytesMax = 4 * 2 ** 20;
-/** The largest key that a door evicts during a snapshot, beside the work of its command. */
-const evictedBytesMax = 32 * 1024;
 /** Keys that expire within this time may be over when the command is executed. */
 const soonMs = 100;
 /** A smaller key counts for each command that writes it, which keeps the list of the others short. */
@@ -32,6 +30,7 @@ export class SaveWork {
   readonly #request = new Request();
   /** The shard and the entry of each large key that has been counted. A snapshot saves a key only once. */
   readonly #counted: number[] = [];
+  readonly #oneShard = [0];
 
   constructor(taps: ThreadTaps) {
     this.#taps = taps;
@@ -55,7 +54,9 @@ export class SaveWork {
 
   /** Whether a door may evict a key of a shard that has a snapshot open, which saves the key first. */
   admitsEviction(keyspace: Keyspace, entry: number): boolean {
-    return bytesToSave(keyspace, entry) <= evictedBytesMax && this.#taps.admitDoor(keyspace.shard);
+    if (!this.#taps.admitDoor(keyspace.shard)) return false;
+    this.#oneShard[0] = keyspace.shard;
+    return this.#elementsFor(bytesToSave(keyspace, entry), this.#oneShard) <= shortElements;
   }
 
   readonly #ofCommand = (call: Call): number => {
@@ -70,11 +71,16 @@ export class SaveWork {
       if (!(error instanceof UndeclaredKeyError)) throw error;
       return Infinity;
     }
+    return this.#elementsFor(bytes, call.participants);
+  };
+
+  /** The one limit: short work saves as much as the logs have room for, within the bounds above. */
+  #elementsFor(bytes: number, shards: readonly number[]): number {
     if (bytes === 0) return 0;
     if (bytes > savedBytesMax) return Infinity;
-    const roomPerElement = Math.floor(this.#taps.roomToSave(call.participants) / shortElements);
+    const roomPerElement = Math.floor(this.#taps.roomToSave(shards) / shortElements);
     return Math.ceil(bytes / Math.max(savedBytesPerElementMin, roomPerElement));
-  };
+  }
 
   #mayChangeOtherKeys(call: Call): boolean {
     const { changesOtherDatabases, readsOtherKeys } = rows[call.id] as ShardCommand;
