@@ -1,10 +1,6 @@
 /** Measures the share of the time for which this thread has used a processor. */
 const usPerMs = 1000;
 
-/** The CPU time that is left out, and what `usedUs` returns while that grows. */
-let uncountedUs = 0;
-let pausedAtUs: number | undefined;
-
 export class BusyShare {
   #usedUs = usedUs();
   #atMs: number;
@@ -23,22 +19,7 @@ export class BusyShare {
   }
 }
 
-/** Leaves the thread's CPU time during `work` out of its load. */
-export async function uncounted<Result>(work: () => Promise<Result>): Promise<Result> {
-  const fromUs = (pausedAtUs = usedUs());
-  try {
-    return await work();
-  } finally {
-    uncountedUs = threadUs() - fromUs;
-    pausedAtUs = undefined;
-  }
-}
-
 export function usedUs(): number {
-  return pausedAtUs ?? threadUs() - uncountedUs;
-}
-
-function threadUs(): number {
   const { user, system } = process.threadCpuUsage();
   return user + system;
 }

@@ -45,7 +45,7 @@ export function limitsWithin(machine: Pick<HostLimits, 'cores' | 'memoryBytes'>,
   ].map(([quotaUs, periodUs]) => Number(quotaUs) / Number(periodUs));
   const quota = least(quotas);
   // Node counts the quota in already, but rounds it down.
-  const coreQuota = Math.min(quota, (machine.cores === Math.floor(quota) && allowedCpuCount(read)) || machine.cores);
+  const coreQuota = Math.min(quota, (machine.cores === Math.floor(quota) && allowedCpus(read).length) || machine.cores);
   return {
     coreQuota,
     cores: Math.max(1, Math.round(coreQuota)),
@@ -86,11 +86,11 @@ function memoryGroups(read: ReadText): { readonly directory: string; readonly li
     .filter(({ limitBytes }) => limitBytes < Number.MAX_SAFE_INTEGER);
 }
 
-/** Returns the number of CPUs on which the process may run; 0 if the system does not tell. */
-function allowedCpuCount(read: ReadText): number {
+/** Returns the numbers of the CPUs on which the process may run; none if the system does not tell. */
+export function allowedCpus(read: ReadText): number[] {
   const list = /^Cpus_allowed_list:(.*)/m.exec(read('/proc/self/status'))?.[1] ?? '';
-  const ranges = [...list.matchAll(/(\d+)(?:-(\d+))?/g)];
-  return ranges.reduce((sum, [, first, last = first]) => sum + Number(last) - Number(first) + 1, 0);
+  return [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>
+    Array.from({ length: Number(last) - Number(first) + 1 }, (_, i) => Number(first) + i));
 }
 
 /**

@@ -23,17 +23,13 @@ export const Figure = {
   /** What counts for maxmemory-clients. */
   clientBytes: 13,
   busyPercent: 14,
-  /** The CPU time of all threads that the door has had, less their waits for locks. */
-  busyMs: 15,
+  /** The share of the last tenth of a second for which the door has not slept (server/doors/door-load.ts). */
+  awakeShare: 15,
   /** 1 while the door has a thread that is not parked. */
   isRunning: 16,
   /** The age of the oldest unanswered request among those that are timed, and the Cause that it waits for. */
   oldestRequestUs: 17,
   oldestRequestCause: 18,
-  /** 1 if V8 has compiled much for the door in the last tenth of a second. */
-  isCompiling: 19,
-  /** 1 if requests have queued at the door in that time. */
-  hasQueue: 20,
 } as const;
 export type Figure = (typeof Figure)[keyof typeof Figure];
 

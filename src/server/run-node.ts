@@ -1,4 +1,5 @@
 /** Runs a node from its first log line to its ordered stop: the log, the supervisor, signals and the pid file. */
+import { flushCompileCache } from 'node:module';
 import { resolve } from 'node:path';
 import type { Piscina } from 'piscina';
 import { hostLimits } from '../base/host-limits.ts';
@@ -67,6 +68,8 @@ class NodeProcess {
     stopOnSignals({
       stop: (signal) => this.#stopFor(signal), isLoading: () => this.#opened === undefined,
     }, this.#logger);
+    // Node would write its compile cache at the exit, so a start after a crash would find none.
+    flushCompileCache();
     try {
       this.#opened = await openServer(
         this.#config, threads, this.#logger, { onFault, onLoading: () => this.#notePid(), requestStop: (forced) => this.#stop(forced) },

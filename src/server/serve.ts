@@ -16,7 +16,7 @@ import { addressSpaceWarnings, tooLittleAddressSpace } from './address-space.ts'
 import { openFilesMax, tooFewFiles } from './descriptor-limit.ts';
 import { fitToNode, fitToWitness } from './node-limits.ts';
 import { doorThreadCount } from './doors/door-count.ts';
-import { rehearses } from './rehearsal/rehearsal-time.ts';
+import { rehearses } from './rehearsal/rehearsal-length.ts';
 import { sizeFilePool } from './threads/file-pool.ts';
 import { startPrepared } from './threads/start-thread.ts';
 import { workersAtRest } from './threads/thread-rule.ts';

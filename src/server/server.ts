@@ -40,7 +40,7 @@ import { NodeIndexes } from './node-indexes.ts';
 import { DiskMonitor } from './persistence/disk-monitor.ts';
 import { Persistence } from './persistence/persistence.ts';
 import { rejectionsOf } from './observe/rejections.ts';
-import { rehearses } from './rehearsal/rehearsal-time.ts';
+import { rehearses } from './rehearsal/rehearsal-length.ts';
 import { Replication } from './replication/replication.ts';
 import { ScriptQuestions } from './script-questions.ts';
 import { Services } from './doors/services.ts';

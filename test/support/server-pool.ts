@@ -13,7 +13,6 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { defaultValues } from '../../src/config/options.ts';
-import { commandsMax } from '../../src/server/rehearsal/rehearse-for.ts';
 import { atProcessExit, fileEndings } from './at-exit.ts';
 import { claimPort } from './free-port.ts';
 import { RespClient } from './resp-client.ts';
@@ -147,7 +146,7 @@ async function startMember(kind: string, shards: number, doors: string): Promise
   const { port } = server.address;
   try {
     return await withClient(port, async (client) => {
-      await endRehearsals(server, Number(doors));
+      await checkRehearsals(server, Number(doors));
       await configure(client, { loglevel: defaultValues().loglevel });
       return { server, kind, port, newSettings: await readSettings(client), newState: await readState(client, dir) };
     });
@@ -159,20 +158,9 @@ async function startMember(kind: string, shards: number, doors: string): Promise
   }
 }
 
-/**
- * Sends each door commands on data, as its first clients would. Otherwise its rehearsal would go on for seconds of CPU
- * time. Throws if one has met an error or a broken assertion, which the server only logs.
- */
-async function endRehearsals(server: Server, doorCount: number): Promise<void> {
+/** Throws if a rehearsal has met an error or a broken assertion, which the server only logs. */
+async function checkRehearsals(server: Server, doorCount: number): Promise<void> {
   const outcomes = (): string[] => server.log.match(/^.*"(Rehearsed"|The rehearsal has failed).*(?=\n)/gm) ?? [];
-  const reads = Array.from({ length: commandsMax }, () => ['GET', 'none']);
-  // A new connection goes to the door that has the fewest, so each is kept open until the others have been served.
-  const useDoors = (count: number): Promise<void> =>
-    withClient(server.address.port, async (client) => {
-      await client.pipeline(reads);
-      if (count > 1) await useDoors(count - 1);
-    });
-  await useDoors(doorCount);
   await until('each door has ended its rehearsal', () => outcomes().length >= doorCount);
   const failure = outcomes().find((line) => !line.includes('"problems":[]'));
   if (failure !== undefined) throw new Error(`a rehearsal has gone wrong: ${failure}`);

@@ -20,7 +20,6 @@ test.runIf(isLinux)("a group's write waits for less than half of the questions t
 
 test.runIf(isLinux && hasReference())("greetings take at most five times Redis's CPU time", async () => {
   const config = { 'cluster-enabled': 'yes', 'cluster-announce-ip': '127.0.0.1' };
-  // Greetings do not end a rehearsal, whose CPU time would count as theirs.
   const threads = { 'io-threads': '16', 'io-threads-always-active': 'no', rehearsal: 'no' };
   const ours = await startTessera({ shards: 16, asOperatorsDo: true, config: { ...config, ...threads } });
   const servers = [ours, await startReference({ config })];

@@ -1,70 +1,62 @@
-/** Measures a door's load for server/threads/thread-rule.ts, in the door's thread. */
+/**
+ * Measures the one signal of a door's load, in the door's thread: the share of the time for which it has not slept.
+ *
+ * CPU time alone would leave out what a hypervisor or another process takes from a saturated door. So the clock counts
+ * too, for the turns that follow each other without a sleep (socket/wire/wire.ts). Both are lower bounds.
+ */
 import { performance } from 'node:perf_hooks';
 import { usedUs } from '../../base/busy-share.ts';
-import { CodeGrowth } from '../../base/code-growth.ts';
-import { Figure } from '../../channel/door-figures.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
 
-/**
- * A door that has a turn for each request is three quarters busy at under half of its highest rate, since larger turns
- * cost less for each. Requests queue only when it hardly sleeps, or finds many in a turn.
- */
-const [sleeplessShare, queuedReadsMin] = [0.93, 12];
+/** From this share of its time on, a door is limited by locks. Further doors would only wait for them too. */
+const lockWaitShareMax = 0.25;
 
 /** What a door has done up to some moment, or between two. */
-export interface DoorWork {
+export interface DoorTimes {
   readonly elapsedMs: number;
   readonly cpuMs: number;
+  readonly awakeMs: number;
   readonly lockWaitMs: number;
-  readonly readCount: number;
-  readonly turnCount: number;
 }
 
-export function hasQueue({ elapsedMs, cpuMs, readCount, turnCount }: DoorWork): boolean {
-  return readCount > 0 && (cpuMs >= elapsedMs * sleeplessShare || readCount >= turnCount * queuedReadsMin);
+export function awakeShare({ elapsedMs, cpuMs, awakeMs, lockWaitMs }: DoorTimes): number {
+  const ms = Math.max(cpuMs, awakeMs);
+  const workedMs = lockWaitMs > ms * lockWaitShareMax ? Math.max(0, ms - lockWaitMs) : ms;
+  return Math.min(1, workedMs / Math.max(1, elapsedMs));
 }
 
 export class DoorLoad {
-  readonly #figures: Float64Array;
   readonly #stats: ShardStats;
-  readonly #wire: Wire | undefined;
-  readonly #codeGrowth = new CodeGrowth();
-  #total: DoorWork;
+  readonly #wire: Pick<Wire, 'awakeMs'> | undefined;
+  #total: DoorTimes;
 
-  constructor(figures: Float64Array, stats: ShardStats, wire: Wire | undefined) {
-    this.#figures = figures;
+  constructor(stats: ShardStats, wire: Pick<Wire, 'awakeMs'> | undefined) {
     this.#stats = stats;
     this.#wire = wire;
     this.#total = this.#read();
   }
 
-  /** Publishes the load since the last call. */
-  sample(): void {
+  /** Returns the share since the last call. */
+  measure(): number {
     const [before, now] = [this.#total, this.#read()];
+    this.#total = now;
     // CONFIG RESETSTAT sets counters back.
-    const growth = (name: keyof DoorWork): number => Math.max(0, now[name] - before[name]);
-    const work = {
+    const growth = (name: keyof DoorTimes): number => Math.max(0, now[name] - before[name]);
+    return awakeShare({
       elapsedMs: growth('elapsedMs'),
       cpuMs: growth('cpuMs'),
+      awakeMs: growth('awakeMs'),
       lockWaitMs: growth('lockWaitMs'),
-      readCount: growth('readCount'),
-      turnCount: growth('turnCount'),
-    };
-    this.#total = now;
-    // Spinning for a lock is no work: further doors would only spin too.
-    this.#figures[Figure.busyMs]! += Math.max(0, work.cpuMs - work.lockWaitMs);
-    this.#figures[Figure.isCompiling] = Number(this.#codeGrowth.isCompiling());
-    this.#figures[Figure.hasQueue] = Number(hasQueue(work));
+    });
   }
 
-  #read(): DoorWork {
+  #read(): DoorTimes {
     return {
       elapsedMs: performance.now(),
       cpuMs: usedUs() / 1000,
+      awakeMs: this.#wire?.awakeMs ?? performance.eventLoopUtilization().active,
       lockWaitMs: this.#stats.get(Counter.lockWaitUs) / 1000,
-      readCount: this.#stats.get(Counter.socketReads),
-      turnCount: this.#wire?.turnCount ?? performance.nodeTiming.uvMetricsInfo.loopCount,
     };
   }
 }

@@ -78,7 +78,6 @@ export class DoorThread {
   readonly #mailbox: Mailbox<ToMain, ToDoor>;
   readonly #calls: TaskCalls;
   readonly #answered: Int32Array;
-  readonly #busyShare = new BusyShare(this.#clock.uptimeMs());
   readonly #message = new Message();
   readonly #stopped = Promise.withResolvers<void>();
 
@@ -162,13 +161,14 @@ export class DoorThread {
   /** Serves until the letter `stop`. */
   async run(): Promise<void> {
     let ticks = 0;
-    const load = new DoorLoad(this.#services.figures.figures, this.stats, this.#wire);
-    const timer = setInterval(() => this.#tick(load, ++ticks % (1000 / tickMs) === 0), tickMs);
+    const load = new DoorLoad(this.stats, this.#wire);
+    const busyShare = new BusyShare(this.#clock.uptimeMs());
+    const timer = setInterval(() => this.#tick(load, busyShare, ++ticks % (1000 / tickMs) === 0), tickMs);
     this.#mailbox.post({ kind: 'ready', bell: this.#wire?.bell });
     await this.#stopped.promise;
     clearInterval(timer);
     this.#mailbox.close();
-    this.#services.figures.figures.fill(0, Figure.largestInputBytes, Figure.busyMs);
+    this.#services.figures.figures.fill(0, Figure.largestInputBytes, Figure.isRunning);
   }
 
   #read(letter: ToDoor): void {
@@ -242,18 +242,18 @@ export class DoorThread {
     Atomics.notify(this.#answered, 0);
   }
 
-  #tick(load: DoorLoad, isSecond: boolean): void {
+  #tick(load: DoorLoad, busyShare: BusyShare, isSecond: boolean): void {
     noteAlive();
     const clock = this.#clock;
     const services = this.#services;
     lookAtAlarms();
-    load.sample();
+    services.figures.figures[Figure.awakeShare] = load.measure();
     if (!services.hasView) return;
     services.tick();
     services.main.pump();
     collectYoungGarbage();
     if (!isSecond) return;
-    services.figures.figures[Figure.busyPercent] = this.#busyShare.measure(clock.uptimeMs());
+    services.figures.figures[Figure.busyPercent] = busyShare.measure(clock.uptimeMs());
     services.everySecond(clock.now());
   }
 }

@@ -30,7 +30,7 @@ import type { TlsSettings } from '../../socket/tls-settings.ts';
 import { type AcceptedSocket, isAccepted } from '../../socket/wire/accepted-socket.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
 import type { Host } from '../host.ts';
-import { rehearsalMs } from '../rehearsal/rehearsal-time.ts';
+import { rehearsalLength } from '../rehearsal/rehearsal-length.ts';
 import type { Services } from './services.ts';
 import type { Movers, MoveOutcome } from '../threads/movers.ts';
 import { isStartFailure } from '../threads/start-failures.ts';
@@ -200,7 +200,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
     const link = new DoorLink(startThread('door'), {
       task: {
         door, shards: memory, values: host.config.values, stats: this.stats[door - 1]!.buffer,
-        rehearsalMs: rehearsalMs(host.config.values, this.#running.length === 0),
+        rehearsal: rehearsalLength(host.config.values, this.#running.length === 0),
         loggerPort: logger.portFor(`door ${door - 1}`), driver: wire?.driverName, bell: this.#bells[door], acceptQueue: wire?.listeners.queue.handle,
       },
       mailbox: {

@@ -5,6 +5,7 @@ import { freeStartGarbage } from '../../base/thread-start.ts';
 import { watchGarbageCollection } from '../../channel/gc-watch.ts';
 import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import { openDoorWire } from '../open-wire.ts';
+import type { RehearsalLength } from '../rehearsal/rehearsal-length.ts';
 import { rehearseFor } from '../rehearsal/rehearse-for.ts';
 import { type DoorTask, DoorThread } from './door-thread.ts';
 
@@ -13,8 +14,8 @@ export interface DoorThreadTask extends DoorTask {
   readonly driver: SocketDriver['name'] | undefined;
   /** The bell of the last thread that this door has had. */
   readonly bell: number | undefined;
-  /** The longest time for which the door rehearses before it is ready. */
-  readonly rehearsalMs: number;
+  /** How long the door rehearses before it is ready; undefined if it does not. */
+  readonly rehearsal: RehearsalLength | undefined;
 }
 
 /** A large script of a job queue takes some 30 ms to compile. */
@@ -34,8 +35,8 @@ export async function runDoor(task: DoorThreadTask): Promise<void> {
   }
   freeStartGarbage();
   const model = { values, commandNames: shards.commandNames, control, wire };
-  const endRehearsal = await rehearseFor(task.rehearsalMs, model, thread, logger);
-  if (task.rehearsalMs > 0) door.links.direct?.prepareScripts(scriptsMsMax);
+  await rehearseFor(task.rehearsal, model, logger);
+  if (task.rehearsal !== undefined) door.links.direct?.prepareScripts(scriptsMsMax);
   watchGarbageCollection(thread.stats);
   // The main thread may be waiting for an answer, where it hears of nothing else.
   process.on('exit', () => {
@@ -46,6 +47,5 @@ export async function runDoor(task: DoorThreadTask): Promise<void> {
   setSleeper(door.links.asSleeper());
   await thread.run();
   setSleeper(undefined);
-  await endRehearsal?.();
   if (thread.isIdle) await wire?.close();
 }

@@ -32,22 +32,18 @@ const valueSizes = [1, 8, 20, 40, 100, 100, 300, 400, 400, 700, 700, 1500, 1500,
 
 export class Exchanges {
   readonly #random = new Random(1);
-  readonly #names: ReadonlyMap<string, string>;
   readonly #isCluster: boolean;
   readonly #counterDigest = crypto().hash('sha1', counter, 'hex');
   /** The hash tag of the keys in hand, in a cluster. */
   #tag = 0;
 
-  /** `names` are those of rename-command. */
-  constructor(names: ReadonlyMap<string, string>, isCluster: boolean) {
-    this.#names = names;
+  constructor(isCluster: boolean) {
     this.#isCluster = isCluster;
   }
 
   of(...commands: readonly Command[]): Exchange {
-    const requests = commands.map(([name, ...rest]) => {
-      const given = this.#names.get(String(name).toLowerCase()) ?? String(name);
-      const words = given === '' ? ['PING'] : [given, ...rest.map(String)];
+    const requests = commands.map((command) => {
+      const words = command.map(String);
       return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
     });
     return { bytes: Buffer.from(requests.join(''), 'latin1'), replyCount: commands.length };

@@ -5,6 +5,8 @@
  * Every mode comes early and briefly. V8 then knows all branches before it optimizes, and throws nothing away when a
  * mode is switched on later. The further passes only make code hot, so a rehearsal may end at any time.
  */
+import { renameForClients } from '../../commands/table/table.ts';
+import { followPlainBytes } from '../../shard/shared-limits.ts';
 import { type Exchange, Exchanges } from './exchanges.ts';
 import { AppendOnly, FullMemory, type Mode, Replica, Rounds, Snapshot, TakenLock } from './modes.ts';
 import type { ScratchClient } from './scratch-client.ts';
@@ -21,19 +23,19 @@ export interface Outcome {
  * bring the common path to V8's top tier (src/node-options.txt).
  */
 const passes = [4, 16, 64, 64, 256, 512];
-const shortRoundsMax = 64;
 const clientCount = 10;
 const mixLength = 400;
-/** A scratch node that has not answered in so many turns is given up. The real node may take any time between two. */
+/** A scratch node that has not answered in so many turns is given up. */
 const turnsMax = 100_000;
 
-/** Each act of the last two passes waits for `giveWay` first. */
-export async function rehearse(model: Model, isOver: () => boolean, giveWay?: () => Promise<void>): Promise<Outcome> {
-  const rehearsal = new Rehearsal(model, isOver);
+export async function rehearse(model: Model, passesMax: number, isOver: () => boolean): Promise<Outcome> {
   try {
-    return await rehearsal.run(giveWay);
+    const rehearsal = new Rehearsal(model, isOver);
+    return await rehearsal.run(passes.slice(0, passesMax)).finally(() => rehearsal.close());
   } finally {
-    await rehearsal.close();
+    // A thread has these two from the shards to which it has attached last.
+    renameForClients(model.commandNames);
+    followPlainBytes(model.control.settings);
   }
 }
 
@@ -53,10 +55,10 @@ class Rehearsal {
   #sentCount = 0;
 
   constructor(model: Model, isOver: () => boolean) {
-    const { values, commandNames } = model;
+    const { values } = model;
     const node = (this.#node = new ScratchNode(model));
     this.#isOver = isOver;
-    this.#exchanges = new Exchanges(commandNames, values['cluster-enabled']);
+    this.#exchanges = new Exchanges(values['cluster-enabled']);
     this.#mix = this.#exchanges.mix(mixLength);
     const [snapshot, replica, appendOnly] = [new Snapshot(node), new Replica(node), new AppendOnly(node)];
     this.#appendOnly = appendOnly;
@@ -71,14 +73,15 @@ class Rehearsal {
     ];
   }
 
-  async run(giveWay?: () => Promise<void>): Promise<Outcome> {
+  async run(roundCounts: readonly number[]): Promise<Outcome> {
     for (const mode of this.#lasting) mode.begin();
     await this.#switchTo([]);
     for (let i = 0; i < clientCount; i++) this.#clients.push(this.#node.connect());
-    for (const exchange of this.#exchanges.fill()) await this.#exchange(this.#clients[0]!, exchange);
+    for (const exchange of this.#exchanges.fill())
+      if (!this.#isOver()) await this.#exchange(this.#clients[0]!, exchange);
     await this.#exchange(this.#clients[1]!, this.#exchanges.of(['HELLO', 3]));
-    for (const [modes, roundCount] of passes.flatMap((count) => this.#acts.map((act) => [act, count] as const))) {
-      if (roundCount > shortRoundsMax) await giveWay?.();
+    const steps = roundCounts.flatMap((count) => this.#acts.map((act) => [act, count] as const));
+    for (const [modes, roundCount] of steps) {
       if (this.#isOver()) break;
       await this.#switchTo(modes);
       await this.#visit(roundCount);

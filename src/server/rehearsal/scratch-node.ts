@@ -1,6 +1,6 @@
 /**
  * A node for a rehearsal, all in the calling thread: doors and workers of the real classes, on shards and a control block
- * of their own. It shares only the wire and the time with the real node, so nothing else can reach that.
+ * of their own. It shares only the wire and the time with the real node, and has the default configuration.
  *
  * There are two doors and up to two workers. V8 would tie code to the closures of a single one, and throw it away at the
  * first call of the real thread's.
@@ -13,14 +13,13 @@ import { SLOT_COUNT } from '../../base/crc16.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
-import type { ConfigValues } from '../../config/options.ts';
+import { type ConfigValues, defaultValues } from '../../config/options.ts';
 import { ShardPool } from '../../door/shards/shard-pool.ts';
 import type { ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox, mailboxEnds } from '../../door/threads/mailbox.ts';
 import { EffectLog } from '../../effects/effect-log.ts';
 import { LogControl } from '../../effects/log-control.ts';
 import type { TapHandle } from '../../effects/tap.ts';
-import { followPlainBytes } from '../../shard/shared-limits.ts';
 import type { ShardOrder } from '../../shard/shard-orders.ts';
 import { ShardThread } from '../../shard/shard-thread.ts';
 import type { ToWorker } from '../../shard/worker-mail.ts';
@@ -28,7 +27,7 @@ import type { Wire } from '../../socket/wire/wire.ts';
 import { DoorThread } from '../doors/door-thread.ts';
 import { ScratchClient } from './scratch-client.ts';
 
-/** What a rehearsal takes over from the real node. */
+/** What a rehearsal knows of the real node. */
 export interface Model {
   readonly values: ConfigValues;
   readonly commandNames: ReadonlyMap<string, string>;
@@ -62,17 +61,6 @@ const copiedSettings = [
   Setting.lfuDecayMinutes,
   Setting.hllSparseMaxBytes,
 ];
-/** The directives that would hold the clients up, or have the doors connect to other nodes. */
-const overridden: Partial<ConfigValues> = {
-  'audit-log': '',
-  'notify-keyspace-events': '',
-  'cluster-forward': false,
-  databases: databaseCount,
-  group: [],
-  'connections-per-second-per-address': 0,
-  'commands-per-second-per-address': 0,
-  'commands-per-second-per-user': 0,
-};
 
 export class ScratchNode {
   readonly clock = new Clock();
@@ -80,7 +68,8 @@ export class ScratchNode {
   readonly pool: ShardPool;
   /** What doors and workers have reported that should not happen. */
   readonly defects: unknown[] = [];
-  readonly #model: Model;
+  readonly #wire: Wire | undefined;
+  readonly #values: ConfigValues;
   readonly #ports: MessagePort[] = [];
   readonly #tapPorts: MessagePort[] = [];
   readonly #doors: readonly { thread: DoorThread; mailbox: Mailbox<ToDoor, ToMain>; ended: Promise<void> }[];
@@ -88,14 +77,15 @@ export class ScratchNode {
   #clientCount = 0;
   #unansweredCount = 0;
 
-  constructor(model: Model) {
-    const { control: real, commandNames } = model;
+  constructor({ control: real, values, wire }: Model) {
+    const commandNames = new Map<string, string>();
     const shardCount = real.shardCount === 1 ? 1 : shardCountMax;
     const logs = Array.from({ length: shardCount }, () =>
       EffectLog.create(logBytes(), this.logControl).withChecksums(),
     );
     const options = { databaseCount, maxArenaBytes: arenaBytesMax, doorCount: 1 + doorNumbers.length, commandNames };
-    this.#model = model;
+    this.#wire = wire;
+    this.#values = { ...defaultValues(), databases: databaseCount, 'cluster-enabled': values['cluster-enabled'] };
     this.pool = keepingTime(() => new ShardPool(logs, () => false, options));
     const { settings, locks } = this.pool.control;
     for (const setting of copiedSettings) settings[setting] = real.settings[setting]!;
@@ -104,9 +94,7 @@ export class ScratchNode {
     this.#workers = logs.slice(0, 2).map((_, index) => this.#openWorker(index));
     locks.owners.count = this.#workers.length;
     this.#doors = doorNumbers.map((door) => this.#openDoor(door));
-    // Attaching to the scratch shards has turned the thread away from the real node's setting.
-    followPlainBytes(real.settings);
-    this.configure({});
+    this.#showView();
   }
 
   get areOrdersDone(): boolean {
@@ -116,15 +104,7 @@ export class ScratchNode {
   connect(): ScratchClient {
     const index = this.#clientCount++;
     const { door } = this.#doors[index % this.#doors.length]!.thread;
-    return new ScratchClient(this.#model.wire, (connection) => door.welcome(connection, { index, id: index + 1 }));
-  }
-
-  /** Gives the doors the real configuration with these changes. */
-  configure(changes: Partial<ConfigValues>): void {
-    const values = { ...this.#model.values, ...overridden, ...changes };
-    const situations = new Uint8Array(SLOT_COUNT);
-    const slots = values['cluster-enabled'] ? { situations, owners: [], importers: new Map() } : undefined;
-    this.tellDoors({ kind: 'view', view: { ...this.#doors[0]!.thread.door.view(), values, slots, isChanging: false } });
+    return new ScratchClient(this.#wire, (connection) => door.welcome(connection, { index, id: index + 1 }));
   }
 
   tellDoors(letter: ToDoor): void {
@@ -162,7 +142,7 @@ export class ScratchNode {
   }
 
   async turnOfDoors(): Promise<void> {
-    const { wire } = this.#model;
+    const wire = this.#wire;
     await (wire === undefined ? nextTurn() : new Promise<void>(wire.soon));
   }
 
@@ -172,13 +152,19 @@ export class ScratchNode {
     for (const port of this.#ports) port.close();
   }
 
+  #showView(): void {
+    const values = this.#values;
+    const situations = new Uint8Array(SLOT_COUNT);
+    const slots = values['cluster-enabled'] ? { situations, owners: [], importers: new Map() } : undefined;
+    this.tellDoors({ kind: 'view', view: { ...this.#doors[0]!.thread.door.view(), values, slots, isChanging: false } });
+  }
+
   #openWorker(index: number): { thread: ShardThread; port: MessagePort } {
     const { port1, port2 } = this.#channel();
     return { thread: keepingTime(() => new ShardThread({ ...this.pool.memory, index, port: port2 })), port: port1 };
   }
 
   #openDoor(door: number): { thread: DoorThread; mailbox: Mailbox<ToDoor, ToMain>; ended: Promise<void> } {
-    const { values, wire } = this.#model;
     const [own, mail] = mailboxEnds(this.#channel());
     const { port1: reports, port2: port } = this.#channel();
     reports.on('message', (report: { kind: string }) => this.#takeReport(report));
@@ -186,7 +172,7 @@ export class ScratchNode {
     const task = {
       door,
       shards: this.pool.memory,
-      values: { ...values, ...overridden },
+      values: { ...this.#values },
       mail,
       answers: port,
       reports: port,
@@ -197,7 +183,7 @@ export class ScratchNode {
       stats: ShardStats.create(rows.length, databaseCount).buffer,
       acceptQueue: { descriptor: -1, inTransit: new Int32Array(1) },
     };
-    const thread = keepingTime(() => new DoorThread(task, wire, (worker) => this.#workers[worker]!.port));
+    const thread = keepingTime(() => new DoorThread(task, this.#wire, (worker) => this.#workers[worker]!.port));
     const mailbox = new Mailbox<ToDoor, ToMain>(own, {
       soon: (callback) => callback(),
       wake() {},

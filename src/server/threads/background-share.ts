@@ -52,9 +52,9 @@ export class BackgroundShare {
     const { clock, config, pool } = this.#host;
     const { backgroundBudget: budget, figures } = pool.control;
     const atMs = clock.uptimeMs();
-    const servingMs = figures.ofDoors.reduce((sum, ofDoor) => sum + ofDoor[Figure.busyMs]!, usedUs() / 1000);
+    const servingMs = usedUs() / 1000;
     if (this.#atMs > -Infinity) {
-      const sample = (servingMs - this.#servingMs) / Math.max(1, atMs - this.#atMs);
+      const sample = (servingMs - this.#servingMs) / Math.max(1, atMs - this.#atMs) + figures.sum(Figure.awakeShare);
       this.#serving = Math.max(sample, this.#serving * fading);
       budget.cores = nextBackgroundCores(budget.cores, {
         allowed: Math.min(config.values.cores, hostLimits().coreQuota),

@@ -11,12 +11,12 @@ import { hasFilesForThreads, openFilesMax } from '../descriptor-limit.ts';
 import type { DoorLink } from '../doors/door-link.ts';
 import type { DoorThreads } from '../doors/door-threads.ts';
 import type { Host } from '../host.ts';
-import { rehearsalMs } from '../rehearsal/rehearsal-time.ts';
-import { type EndRehearsal, rehearseFor } from '../rehearsal/rehearse-for.ts';
+import { rehearsalLength } from '../rehearsal/rehearsal-length.ts';
+import { rehearseFor } from '../rehearsal/rehearse-for.ts';
 import { type Load, type Move, restMs, samplePeriodMs, ThreadRule } from './thread-rule.ts';
 import type { Workers } from './workers.ts';
 
-type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault' | 'pool' | 'stats' | 'stuckShards'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault' | 'pool' | 'stuckShards'>;
 
 /** Only clients that have sent or taken something within this time take load along. */
 const recentMs = 1500;
@@ -32,14 +32,13 @@ export class ThreadKeeper {
   readonly #freeCores = new FreeCores();
   readonly #filesMax = openFilesMax();
   readonly #changes = new OneAtATime();
-  /** The uptime and the busy time of each thread and shard, at the last sample and a second ago. */
+  /** The uptime and the busy time of each worker and shard, at the last sample and a second ago. */
   #sample: Times;
   #second: Times;
   #workerPercents: readonly number[] = [];
   #sampleCount = 0;
   #isChanging = false;
   #isStopped = false;
-  #endRehearsal: EndRehearsal | undefined;
 
   constructor(host: Surroundings, doors: DoorThreads, workers: Workers) {
     this.#host = host;
@@ -74,13 +73,12 @@ export class ThreadKeeper {
     if (this.#doors.count > 1) return;
     const { values, commandNames } = config;
     const model = { values, commandNames, control: pool.control, wire };
-    this.#endRehearsal = await rehearseFor(rehearsalMs(values, true), model, this.#host, logger);
+    await rehearseFor(rehearsalLength(values, true), model, logger);
   }
 
   /** Resolves when no thread starts or ends any more, and no client moves. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.#endRehearsal?.();
     await this.#changes.use(() => Promise.resolve());
   }
 
@@ -130,18 +128,14 @@ export class ThreadKeeper {
     const before = this.#sample;
     const now = this.#sample = this.#times();
     const workers = sharesOf(before, now, 'workers').slice(0, this.#workers.count);
-    const doors = sharesOf(before, now, 'doors').slice(1, 1 + this.#doors.active.length);
+    const doors = this.#doors.active.map(({ number }) => figures.ofDoors[number]![Figure.awakeShare]!);
     for (const [i, link] of this.#doors.active.entries()) {
       link.busyShare = doors[i]!;
       link.restsUntilMs = now.atMs + restMs;
     }
-    const holdsForSome = (figure: Figure): boolean =>
-      this.#doors.active.some(({ number }) => figures.ofDoors[number]![figure] === 1);
     return {
       doors, workers, usedBytes: pool.usedBytes,
       allShardsHeld: sharesOf(before, now, 'allShardsHeld')[0]!,
-      hasQueue: holdsForSome(Figure.hasQueue),
-      mayPass: holdsForSome(Figure.isCompiling) || pool.effectLogs.some(({ tapCount }) => tapCount > 0),
       stuckCount: workers.filter((_, worker) => locks.isStuck(worker, before.atMs)).length,
       indexes: definitions.isEmpty ? undefined : {
         usedBytes: pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedByPurpose().index, 0), workerCount: locks.owners.indexerCount,
@@ -158,10 +152,10 @@ export class ThreadKeeper {
   }
 
   #times(): Times {
-    const { clock, pool: { stats, control: { figures, locks: { owners } } } } = this.#host;
+    const { clock, pool: { stats, control: { locks: { owners } } } } = this.#host;
     const atMs = clock.uptimeMs();
     return {
-      atMs, doors: figures.ofDoors.map((ofDoor) => ofDoor[Figure.busyMs]!),
+      atMs,
       workers: stats.map((_, worker) => owners.workerMs(worker, atMs)), shards: stats.map((_, shard) => owners.shardMs(shard, atMs)),
       allShardsHeld: [stats[0]!.get(Counter.allHeldUs) / 1000],
     };
@@ -204,7 +198,6 @@ export class ThreadKeeper {
 
 interface Times {
   readonly atMs: number;
-  readonly doors: readonly number[];
   readonly workers: readonly number[];
   readonly shards: readonly number[];
   readonly allShardsHeld: readonly [number];

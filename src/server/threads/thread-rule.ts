@@ -1,13 +1,12 @@
 /**
  * Decides how many doors and workers run, and between which doors clients move. It is given the load ten times a second, and knows no clock.
  *
- * More threads start when those that run are three quarters busy and the host has a free core, and more doors only if
- * requests queue too. Doors give their clients up when fewer would have been less than half busy for 15 seconds, or
- * when one door proves enough (single-door-trial.ts). Otherwise nothing changes, so the number does not flap.
+ * The signal is the share of the time for which a thread has not slept. More threads start when those that run are
+ * three quarters awake and the host has a free core, and more doors only if one hardly sleeps. Doors give their clients
+ * up when fewer would have been under two thirds awake for 15 seconds. Otherwise nothing changes, so nothing flaps.
  * A thread that has been needed keeps its compiled code: it ends only after a long rest.
  */
 import { calmSamples } from '../../base/capacities.ts';
-import { SingleDoorTrial } from './single-door-trial.ts';
 
 export const samplePeriodMs = 100;
 /** A thread ends when it has not been needed for this time, so an hourly job finds the last one's code. */
@@ -19,8 +18,12 @@ const busyShare = 0.75;
 const freeShareMin = 0.75;
 const freeSamples = 3;
 const calmShare = 0.5;
-/** Doors have to stay busy for so many samples if the cause may be passing. A further door would be cold itself. */
-const passingSamples = 20;
+/**
+ * A door that has a turn for each request is three quarters awake at under half of its highest rate, since larger turns
+ * cost less for each. So doors may be more awake than workers, before more start and after some have been parked.
+ */
+const doorShares = { calm: 2 / 3, saturated: 0.92 };
+const workerShares = { calm: calmShare, saturated: busyShare };
 /** Doors that hold all shards for this share of their work take turns, which costs more than the rest can gain. */
 const serialShareMax = 0.7;
 /** The data for which there is a worker, so that snapshots and expiry keep up. A worker takes a tenth of that. */
@@ -31,15 +34,11 @@ const loadedBytesPerWorker = 64 * 2 ** 20;
 const bytesPerIndexer = 16 * 2 ** 20;
 
 export interface Load {
-  /** The share of the last period for which each door, and each worker, was busy. */
+  /** The share of the last period for which each door, and each worker, was awake. */
   readonly doors: readonly number[];
   readonly workers: readonly number[];
-  /** Whether requests have queued at some door (server/doors/door-load.ts). */
-  readonly hasQueue: boolean;
   /** The share of the period for which the doors' commands have held all shards exclusively. */
   readonly allShardsHeld?: number;
-  /** Whether a door's code is being compiled, or a snapshot is under way. Both take a door's time for a moment. */
-  readonly mayPass?: boolean;
   /** The number of workers that have been at one command for the whole period. */
   readonly stuckCount: number;
   readonly usedBytes: number;
@@ -76,50 +75,35 @@ export class ThreadRule {
   readonly #doors: Demand;
   readonly #workers: Demand;
   readonly #indexers: Demand;
-  readonly #trial = new SingleDoorTrial();
   /** The moving average of the time with all shards held, less the most that lets a further door gain. */
   #serialExcess = 0;
-  /** The moving average of `hasQueue`. */
-  #queueShare = 0;
 
   constructor(doorsMax: number, shardCount: number) {
-    this.#doors = new Demand(doorsMax, calmSamples);
+    this.#doors = new Demand(doorsMax, calmSamples, doorShares);
     // An idle worker sleeps, so it is parked as it is.
-    this.#workers = new Demand(shardCount, restMs / samplePeriodMs);
-    this.#indexers = new Demand(shardCount, calmSamples);
+    this.#workers = new Demand(shardCount, restMs / samplePeriodMs, workerShares);
+    this.#indexers = new Demand(shardCount, calmSamples, workerShares);
   }
 
   decide(load: Load): Decision {
-    const { doors, workers, hasQueue, allShardsHeld = 0, mayPass, stuckCount, usedBytes, indexes, freeCores } = load;
+    const { doors, workers, allShardsHeld = 0, stuckCount, usedBytes, indexes, freeCores } = load;
     const indexers = indexes === undefined ? 1
       : this.#indexers.next(workers.slice(0, indexes.workerCount), Math.ceil(indexes.usedBytes / bytesPerIndexer) || 1, freeCores);
     // Slow commands and background work grow with the load of the doors, so there are as many workers.
     const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, indexers, Math.ceil(usedBytes / bytesPerWorker));
     const excess = allShardsHeld - serialShareMax * doors.reduce((sum, share) => sum + share, 0);
     this.#serialExcess += (excess - this.#serialExcess) * newestWeight;
-    this.#queueShare += (Number(hasQueue) - this.#queueShare) * newestWeight;
-    this.#doors.keepsUp = this.#queueShare < busyShare;
-    if (mayPass === true) this.#doors.notePassingCause();
     const wanted = this.#doors.next(doors, 1, freeCores, this.#serialExcess > 0);
-    return { ...this.#arrange(wanted), workers: this.#workers.next(workers, workersMin, freeCores), indexers };
-  }
-
-  #arrange(doors: number): Pick<Decision, 'doors' | 'moves'> {
-    const { shares } = this.#doors;
-    const busySum = shares.reduce((sum, share) => sum + share, 0);
-    const step = this.#trial.next(doors, busySum, this.#queueShare >= calmShare);
-    if (step === 'none') return { doors, moves: this.#balance((from, to) => from >= busyShare && to < calmShare) };
-    if (step === 'failed') return { doors, moves: this.#balance((from, to) => from > to) };
-    if (step === 'passed') return { doors: 1, moves: [] };
-    return { doors, moves: step === 0 ? [] : shares.slice(1).map((_, i) => ({ from: i + 1, to: 0, share: step })) };
+    const moves = this.#balance();
+    return { doors: wanted, moves, workers: this.#workers.next(workers, workersMin, freeCores), indexers };
   }
 
   /** Pairs the busiest doors with the least busy. */
-  #balance(isUneven: (fromShare: number, toShare: number) => boolean): Move[] {
+  #balance(): Move[] {
     const { shares } = this.#doors;
     const sorted = [...shares.keys()].toSorted((one, other) => shares[other]! - shares[one]!);
     const moves = sorted.map((from, i) => ({ from, to: sorted.at(-1 - i)! }))
-      .filter(({ from, to }) => isUneven(shares[from]!, shares[to]!))
+      .filter(({ from, to }) => shares[from]! >= busyShare && shares[to]! < calmShare)
       .map(({ from, to }) => ({ from, to, share: (1 - shares[to]! / shares[from]!) / 2 }));
     // Both are taken to be even from here on, until samples say otherwise.
     for (const { from, to } of moves) shares[from] = shares[to] = Math.min(calmShare, (shares[from]! + shares[to]!) / 2);
@@ -131,29 +115,23 @@ export class ThreadRule {
 class Demand {
   /** The moving average of each thread's load. */
   shares: number[] = [];
-  /** Whether the threads keep up with their work, however busy they are. */
-  keepsUp = false;
   readonly #most: number;
   /** For how many samples threads stay that were needed. */
   readonly #keptSamples: number;
+  readonly #limits: typeof doorShares;
   /** For each number of threads, the last sample that has called for exactly so many. */
   readonly #neededAt: Float64Array;
   /** The number of free cores in each of the last samples in which the threads were busy. */
   readonly #free: number[] = [];
   #sample = 0;
-  /** The last samples in which there were more threads than before, the threads were not busy, and a cause passed. */
+  /** The last sample in which there were more threads than before. */
   #grownAt = 0;
-  #calmAt = 0;
-  #passingAt = -Infinity;
 
-  constructor(most: number, keptSamples: number) {
+  constructor(most: number, keptSamples: number, limits: typeof doorShares) {
     this.#most = most;
     this.#keptSamples = keptSamples;
+    this.#limits = limits;
     this.#neededAt = new Float64Array(most + 1).fill(-Infinity);
-  }
-
-  notePassingCause(): void {
-    this.#passingAt = this.#sample;
   }
 
   /** A load that `isSerial` calls for no more than the least. */
@@ -163,16 +141,11 @@ class Demand {
     if (count > this.shares.length) [this.#grownAt, this.#free.length] = [now, 0];
     this.shares = samples.map((sample, i) => (this.shares[i] ?? 0) * (1 - newestWeight) + sample * newestWeight);
     const sum = isSerial ? 0 : this.shares.reduce((total, share) => total + share, 0);
-    this.#neededAt[Math.min(this.#most, Math.max(least, Math.ceil(sum / calmShare)))] = now;
-    const isBusy = count < this.#most && !this.keepsUp && sum >= count * busyShare;
-    if (!isBusy) [this.#calmAt, this.#free.length] = [now, 0];
-    return Math.min(this.#most, Math.max(least, isBusy ? this.#grown(count, freeCores()) : this.#shrunk(count)));
-  }
-
-  #grown(count: number, freeCores: number): number {
-    const further = Math.min(count, this.#lastingFree(freeCores));
-    const mayPass = this.#sample - Math.min(this.#calmAt, this.#passingAt) < passingSamples;
-    return mayPass ? count : count + further;
+    this.#neededAt[Math.min(this.#most, Math.max(least, Math.ceil(sum / this.#limits.calm)))] = now;
+    const isBusy = count < this.#most && sum >= count * busyShare && Math.max(...this.shares) >= this.#limits.saturated;
+    if (!isBusy) this.#free.length = 0;
+    const wanted = isBusy ? count + Math.min(count, this.#lastingFree(freeCores())) : this.#shrunk(count);
+    return Math.min(this.#most, Math.max(least, wanted));
   }
 
   #shrunk(count: number): number {

@@ -29,6 +29,11 @@ import { type ConnectionWire, WireConnection } from './wire-connection.ts';
 import { WireListeners } from './wire-listeners.ts';
 
 const bothDirections = 2;
+/**
+ * After a turn that has read so many bytes, the next entry into the kernel does not wait. Its time then counts as awake,
+ * while one that waits may have spent any share on sending. A read counts with a least size.
+ */
+const [fullTurnBytes, readBytesMin] = [4096, 1024];
 
 export class Wire implements ConnectionWire {
   readonly chunks: ChunkPool;
@@ -75,6 +80,9 @@ export class Wire implements ConnectionWire {
   #stepCount = 0;
   /** The number of turns in which sockets were served. */
   turnCount = 0;
+  /** The time in which this thread is known not to have slept. That is all of it while the thread is saturated. */
+  awakeMs = 0;
+  #turnBytes = 0;
   readonly #piece: Piece = { addressLow: 0, addressHigh: 0, length: 0, isPatient: false };
 
   /** Returns the wire of this thread over the driver of that name, or why there can be none. `bell` is that of a wire which has been closed. */
@@ -271,7 +279,7 @@ export class Wire implements ConnectionWire {
     } while (!hasWork);
     if (this.#willSend.length > 0) this.#send();
     this.submit();
-    this.#delay.readAtMs = performance.now();
+    this.#readClock(false);
     return void setImmediate(this.#drive);
   };
 
@@ -283,10 +291,12 @@ export class Wire implements ConnectionWire {
     // An attempt that succeeds wakes nobody, so there is no waiting if more is to follow it.
     const hasMoreToSend = this.#willSend.length > 0 && this.#send();
     if (this.#newReads.length > 0) callAll(this.#newReads);
-    const waits = mayWait && this.#loop.isWatched && !hasMoreToSend && this.#planned.length === 0 && this.#ending.size === 0;
+    const hasMore = hasMoreToSend || this.#turnBytes >= fullTurnBytes || this.#planned.length > 0;
+    const waits = mayWait && this.#loop.isWatched && !hasMore && this.#ending.size === 0;
+    this.#turnBytes = 0;
     if (waits && this.#loop.needsTimer()) this.#driver.wakeAfter(Math.max(0, this.#loop.dueMs - performance.now()));
     this.#driver.enter(waits);
-    this.#delay.readAtMs = performance.now();
+    this.#readClock(waits);
     this.#timedEnter = this.#driver.enterCount;
     this.#isPlain = !hasLeftovers;
     this.#takeAll();
@@ -294,6 +304,12 @@ export class Wire implements ConnectionWire {
     this.#isPlain = false;
     if (!isDone) this.#endTurn();
     this.#delay.endTurn(performance);
+  }
+
+  #readClock(mayHaveSlept: boolean): void {
+    const nowMs = performance.now();
+    if (!mayHaveSlept) this.awakeMs += nowMs - this.#delay.readAtMs;
+    this.#delay.readAtMs = nowMs;
   }
 
   #endTurn(): void {
@@ -368,6 +384,7 @@ export class Wire implements ConnectionWire {
     if (!hasMore) connection.isReceiving = false;
     if (result > 0) {
       this.#delay.readCount++;
+      this.#turnBytes += Math.max(result, readBytesMin);
       this.#isHandingOut = true;
       if (!connection.isClosed && !connection.take(buffer, result)) this.#isPlain = false;
       this.#isHandingOut = false;

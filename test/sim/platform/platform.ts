@@ -26,7 +26,11 @@ const memoryBytes = 16 * 2 ** 30;
 const usedBytes = 2 ** 25;
 const ignore = (): undefined => undefined;
 
-const performance = { now: uptimeMs, nodeTiming: { uvMetricsInfo: { get loopCount() { return running().turnCount; } } } };
+const performance = {
+  now: uptimeMs,
+  nodeTiming: { uvMetricsInfo: { get loopCount() { return running().turnCount; } } },
+  eventLoopUtilization: () => ({ active: running().cpuMs }),
+};
 
 /** The variables of all simulated processes. */
 export const environment: Record<string, string> = {
@@ -91,11 +95,12 @@ const { hash, timingSafeEqual } = process.getBuiltinModule('node:crypto');
 const modules: Record<string, unknown> = {
   ...Object.fromEntries(pureModules.map((name) => [name, process.getBuiltinModule(name)])),
   path: { ...path, resolve: (...parts: string[]) => path.resolve(workingDirectory, ...parts) },
-  module: { createRequire: () => requireSource },
+  module: { createRequire: () => requireSource, flushCompileCache: ignore },
   events: { EventEmitter, once },
   tty: { isatty: () => false },
   pino: { pino, destination: () => ({ on: ignore, write: ignore }), stdSerializers: {} },
   os: {
+    getPriority: () => 0,
     constants, availableParallelism: () => coreCount, totalmem: () => memoryBytes, machine: () => 'x86_64', platform: () => 'simulated', release: () => '1', type: () => 'Simulated',
     hostname: () => running().process.machine.ip,
   },

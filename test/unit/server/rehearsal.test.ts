@@ -1,15 +1,14 @@
 /** Whole rehearsals, which a server on a busy machine cuts short. Their scratch workers open channels of node:worker_threads. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { usedUs } from '../../../src/base/busy-share.ts';
 import { advanceClocks, Clock } from '../../../src/base/clock.ts';
 import { Control, Setting } from '../../../src/channel/control.ts';
-import { Counter, ShardStats } from '../../../src/channel/shard-stats.ts';
+import { lookupForClient, renameForClients } from '../../../src/commands/table/table.ts';
 import { type ConfigValues, defaultValues } from '../../../src/config/options.ts';
 import { valueLimits } from '../../../src/keyspace/value-limits.ts';
-import { rehearsalMs } from '../../../src/server/rehearsal/rehearsal-time.ts';
+import { rehearsalLength, rehearses } from '../../../src/server/rehearsal/rehearsal-length.ts';
 import { rehearseFor } from '../../../src/server/rehearsal/rehearse-for.ts';
 import { rehearse } from '../../../src/server/rehearsal/rehearse.ts';
-import { isLong, longOnly, sized } from '../../support/long-run.ts';
+import { longOnly, sized } from '../../support/long-run.ts';
 
 function modelOf(changes: Partial<ConfigValues>) {
   const values = { ...defaultValues(), ...changes };
@@ -30,9 +29,8 @@ test.each<[string, Partial<ConfigValues>]>([
   ],
   ...longOnly<[string, Partial<ConfigValues>]>(['a lone server', { shards: 16 }], ['one shard', { shards: 1 }]),
 ])('all commands of a rehearsal are answered without an error: %s', async (_, changes) => {
-  // The small size ends behind the second pass. Each pass has all modes.
-  let looks = 0;
-  const { exchangeCount, problems } = await rehearse(modelOf(changes), () => !isLong && ++looks > 140);
+  // Each pass has all modes.
+  const { exchangeCount, problems } = await rehearse(modelOf(changes), sized(2, Infinity), () => false);
   expect(problems).toEqual([]);
   expect(exchangeCount).toBeGreaterThan(sized(700, 5000));
 });
@@ -41,54 +39,39 @@ test("a rehearsal ends when its time is over, and leaves the thread with the rea
   const model = modelOf({ shards: 2 });
   advanceClocks(1e6);
   let looks = 0;
-  expect((await rehearse(model, () => ++looks > 10)).exchangeCount).toBeLessThan(200);
+  expect((await rehearse(model, Infinity, () => ++looks > 30)).exchangeCount).toBeLessThan(200);
   expect(new Clock().now() - Date.now()).toBeGreaterThan(0.9e6);
   advanceClocks(-1e6);
   expect(model.control.settings[Setting.clock]).toBe(0);
 });
 
-test('a rehearsal goes on beyond its time, until the door has clients, and is no load', async () => {
-  const stats = ShardStats.create(1, 1);
-  const logged = Promise.withResolvers<{ exchangeCount: number }>();
-  const logger = { debug: (_: string, fields: never) => logged.resolve(fields), warning: logged.reject };
-  await rehearseFor(1, modelOf({ shards: 1 }), { stats, door: { loading: false } }, logger as never);
-  const beforeUs = usedUs();
-  for (let turns = 0; turns < 60; turns++) await new Promise(setImmediate);
-  expect(usedUs()).toBe(beforeUs);
-  stats.add(Counter.directCommands, 100);
-  const { exchangeCount } = await logged.promise;
-  expect(exchangeCount).toBeGreaterThan(30);
-  expect(exchangeCount).toBeLessThan(2000);
-  await expect.poll(usedUs).toBeGreaterThan(beforeUs);
+test("a rehearsal has a configuration of its own, and leaves the thread with the real node's command names", async () => {
+  const commandNames = new Map(Object.entries({ hello: '', multi: 'begin', flushall: '' }));
+  const model = { ...modelOf({ shards: 1, timeout: 1, 'commands-per-second-per-user': 1 }), commandNames };
+  const logger = { debug: vi.fn(), warning: vi.fn() };
+  const isKnown = (name: string) => lookupForClient(Buffer.from(name), 0, name.length) >= 0;
+  onTestFinished(() => renameForClients(new Map()));
+  await rehearseFor({ passesMax: 1, msMax: Infinity }, model, logger as never);
+  expect(logger.debug.mock.calls).toMatchObject([['Rehearsed', { problems: [] }]]);
+  expect(['hello', 'multi', 'flushall', 'begin'].filter(isKnown)).toEqual(['begin']);
 });
 
-test.runIf(isLong)('the long passes of a rehearsal wait while data loads', async () => {
-  const [logged, waited] = [Promise.withResolvers<{ exchangeCount: number }>(), Promise.withResolvers<void>()];
-  const logger = { debug: (_: string, fields: never) => logged.resolve(fields), warning: logged.reject };
-  let looks = 0;
-  const door = {
-    get loading() {
-      if (++looks === 5) waited.resolve();
-      return true;
-    },
-  };
-  const end = await rehearseFor(1, modelOf({ shards: 1 }), { stats: ShardStats.create(1, 1), door }, logger as never);
-  await waited.promise;
-  await end!();
-  expect((await logged.promise).exchangeCount).toBeLessThan(6000);
-});
-
-const msOf = (changes: Partial<ConfigValues>, isAtStart = true) =>
-  rehearsalMs({ ...defaultValues(), ...changes }, isAtStart);
+const lengthOf = (changes: Partial<ConfigValues>, isAtStart = true) =>
+  rehearsalLength({ ...defaultValues(), ...changes }, isAtStart);
 
 test('a member has longer to rehearse than a lone server, and servers of tests have no time', () => {
   const member = { rehearsal: 'yes', 'cluster-enabled': true } as const;
-  expect([msOf({}), msOf({ rehearsal: 'yes' }), msOf(member), msOf(member, false)]).toEqual([0, 800, 3000, 800]);
-  expect(msOf({ ...member, rehearsal: 'no' })).toBe(0);
+  expect([lengthOf({}), lengthOf({ rehearsal: 'yes' }), lengthOf(member), lengthOf(member, false)]).toEqual([
+    undefined,
+    { passesMax: 1, msMax: 800 },
+    { passesMax: Infinity, msMax: 3000 },
+    { passesMax: Infinity, msMax: 800 },
+  ]);
+  expect(lengthOf({ ...member, rehearsal: 'no' })).toBeUndefined();
 });
 
-test('assertions do not keep a server from rehearsing', () => {
+test('assertions do not keep a server from rehearsing, but a lack of memory does', () => {
   vi.stubEnv('TESSERA_SKIP_REHEARSAL', undefined);
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect(msOf({})).toBe(800);
+  expect([1000, 200].map((mb) => rehearses(defaultValues(), () => mb * 2 ** 20))).toEqual([true, false]);
 });

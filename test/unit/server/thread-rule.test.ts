@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { hasQueue } from '../../../src/server/doors/door-load.ts';
+import { awakeShare } from '../../../src/server/doors/door-load.ts';
 import { type Load, restMs, ThreadRule } from '../../../src/server/threads/thread-rule.ts';
 import recorded from './recorded-loads.json' with { type: 'json' };
 
@@ -19,12 +19,12 @@ function play(loads: readonly number[], cores = 16, serialShareAt: (i: number) =
 const seconds = (count: number, load: number): number[] => Array<number>(count * 10).fill(load);
 const changes = (counts: readonly number[]): number[] => counts.filter((count, i) => count !== (counts[i - 1] ?? 1));
 const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16)) =>
-  rule.decide({ doors: [0], hasQueue: true, workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => 8, ...load });
+  rule.decide({ doors: [0], workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => 8, ...load });
 
 test('doors double while they are busy, and give their clients up 15 seconds after the load', () => {
   const counts = play([...seconds(5, 0.05), ...seconds(10, 14), ...seconds(20, 0.05)]);
   expect(changes(counts).slice(0, 4)).toEqual([2, 4, 8, 16]);
-  expect([counts.indexOf(2), counts.indexOf(16) < 80, counts[295], counts.at(-1)]).toEqual([56, true, 16, 1]);
+  expect([counts.indexOf(2), counts.indexOf(16) < 85, counts[295], counts.at(-1)]).toEqual([60, true, 16, 1]);
 });
 
 test('a load that mostly holds all shards gets one door', () => {
@@ -54,32 +54,22 @@ test('no door starts for a core that is free only now and then, or by half', () 
   }
 });
 
-function doorsWith(queuesAt: (i: number) => boolean): number {
+function doorsWith(shareAt: (i: number) => number): number {
   const rule = new ThreadRule(16, 16);
-  return Math.max(...seconds(10, 0.9).map((share, i) => decide({ doors: [share], hasQueue: queuesAt(i) }, rule).doors));
+  return Math.max(...seconds(10, 0).map((_, i) => decide({ doors: [shareAt(i)] }, rule).doors));
 }
 
-test('no door starts while the busy ones keep up, or requests queue only now and then', () => {
-  expect([doorsWith(() => false), doorsWith((i) => i % 10 < 3), doorsWith(() => true)]).toEqual([1, 1, 2]);
+test('no door starts while the busy ones keep up, or are saturated only now and then', () => {
+  expect([doorsWith(() => 0.88), doorsWith((i) => (i % 20 < 5 ? 1 : 0.6)), doorsWith(() => 0.97)]).toEqual([1, 1, 2]);
 });
 
 test.each([
-  ['a turn for each request', 85, 1600, 1200, false],
-  ['two clients with deep pipelines', 98, 200, 200, true],
-  ['full turns, on a host that steals time', 80, 6000, 200, true],
-  ['messages to send, but no requests', 100, 0, 100, false],
-])('whether requests queue at a door with %s', (_, cpuMs, readCount, turnCount, expected) => {
-  expect(hasQueue({ elapsedMs: 100, cpuMs, lockWaitMs: 0, readCount, turnCount })).toBe(expected);
-});
-
-function doorsAfter(busySeconds: number, passingSeconds: number): number {
-  const rule = new ThreadRule(16, 16);
-  const shares = [...seconds(busySeconds, 1), ...seconds(1, 0.4)];
-  return Math.max(...shares.map((share, i) => decide({ doors: [share], mayPass: i < passingSeconds * 10 }, rule).doors));
-}
-
-test('compiling or a snapshot starts no door, unless doors stay busy for two seconds', () => {
-  expect([doorsAfter(1, 0), doorsAfter(2, 1), doorsAfter(2, 60), doorsAfter(3, 60)]).toEqual([2, 1, 1, 2]);
+  ['a turn for each request', 85, 20, 0, 0.85],
+  ['full turns, on a host that steals half of the time', 50, 99, 0, 0.99],
+  ['some waits for locks', 100, 100, 15, 1],
+  ['a load that locks limit', 80, 100, 40, 0.6],
+])('the load of a door with %s', (_, cpuMs, awakeMs, lockWaitMs, expected) => {
+  expect(awakeShare({ elapsedMs: 100, cpuMs, awakeMs, lockWaitMs })).toBe(expected);
 });
 
 function lastSecondWithFive(stuckCount: number): number {
