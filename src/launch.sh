@@ -76,6 +76,8 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_T
 # so peeling and unrolling them would only make the compiler take half as long again.
 # V8 takes a thread that allocates nothing for idle, and would collect its heap several times over (base/old-garbage.ts
 # asks for a collection when one is worth it).
+# V8 records a function's types from its first call on, so that a path which the rehearsal takes once is known when
+# the function is compiled.
 read -r options < "$root/src/node-options.txt"
 # shellcheck disable=SC2086
 exec "$node" $options "$main" "$@"

@@ -67,12 +67,15 @@ export class Exchanges {
     ];
   }
 
-  /** Returns `count` exchanges of all kinds, the common ones more often. */
+  /** Returns `count` exchanges of all kinds, the common ones more often. The shortest act meets each kind. */
   mix(count: number): Exchange[] {
     const kinds = [this.#strings(), this.#hashes(), this.#rankings(), this.#queues(), this.#others()].flat();
     const all = Array.from({ length: count }, (_, i) => {
       this.#tag = this.#below(4);
-      return { exchange: this.of(...kinds[i % kinds.length]!()), rank: this.#random.float() };
+      return {
+        exchange: this.of(...kinds[i % kinds.length]!()),
+        rank: Math.floor(i / kinds.length) + this.#random.float(),
+      };
     });
     return all.toSorted((one, other) => one.rank - other.rank).map(({ exchange }) => exchange);
   }

@@ -22,7 +22,7 @@ export interface Outcome {
  * The number of rounds for each act, pass by pass. In a round, some clients send an exchange each. The last two passes
  * bring the common path to V8's top tier (src/node-options.txt).
  */
-const passes = [4, 16, 64, 64, 256, 512];
+const passes = [6, 16, 64, 64, 256, 512];
 const clientCount = 10;
 const mixLength = 400;
 /** A scratch node that has not answered in so many turns is given up. */
@@ -61,14 +61,15 @@ class Rehearsal {
     this.#exchanges = new Exchanges(values['cluster-enabled']);
     this.#mix = this.#exchanges.mix(mixLength);
     const [snapshot, replica, appendOnly] = [new Snapshot(node), new Replica(node), new AppendOnly(node)];
+    const fullMemory = new FullMemory(node);
     this.#appendOnly = appendOnly;
     this.#lasting = values.group.length > 0 || values['sync-replication'] === 'yes' ? [new Rounds(node)] : [];
     this.#acts = [
       [],
       [snapshot, new TakenLock(node)],
       [appendOnly],
-      [replica, new FullMemory(node)],
-      [replica, appendOnly, snapshot],
+      [replica, fullMemory],
+      [replica, appendOnly, snapshot, fullMemory],
       [],
     ];
   }

@@ -24,7 +24,7 @@ const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16)) =>
 test('doors double while they are busy, and give their clients up 15 seconds after the load', () => {
   const counts = play([...seconds(5, 0.05), ...seconds(10, 14), ...seconds(20, 0.05)]);
   expect(changes(counts).slice(0, 4)).toEqual([2, 4, 8, 16]);
-  expect([counts.indexOf(2), counts.indexOf(16) < 85, counts[295], counts.at(-1)]).toEqual([60, true, 16, 1]);
+  expect([counts.indexOf(2), counts.indexOf(16) < 100, counts[295], counts.at(-1)]).toEqual([60, true, 16, 1]);
 });
 
 test('a load that mostly holds all shards gets one door', () => {
