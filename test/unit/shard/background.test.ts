@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Control } from '../../../src/channel/control.ts';
 import { LockMode } from '../../../src/channel/shard-locks.ts';
-import { nextBackgroundCores } from '../../../src/server/threads/background-share.ts';
+import { backgroundCores } from '../../../src/server/threads/background-share.ts';
 import { Background, type Job } from '../../../src/shard/background.ts';
 import { stepMs } from '../../../src/shard/timed-step.ts';
 
@@ -149,31 +149,17 @@ describe('late requests', () => {
   });
 });
 
-/** Returns the cores of all threads once the share has settled, if a snapshot's thread takes `factor` times as much. */
-function settle(allowed: number, serving: number, othersCores: number, factor: number) {
-  let cores = nextBackgroundCores(Infinity, { allowed, serving });
-  for (let i = 0; i < 50; i++) {
-    const free = Math.max(0, allowed - serving - othersCores - cores * (1 + factor));
-    cores = nextBackgroundCores(cores, { allowed, serving, free });
-  }
-  return { cores, total: serving + cores * (1 + factor) };
-}
-
 describe('the share of background work', () => {
-  it.each([0, 1, 3])('leaves as much free as serving takes, beside a thread that takes %d times as much', (factor) => {
-    expect(settle(16, 3, 0, factor).total).toBeCloseTo(13, 1);
+  it.each([0.5, 3, 7])('leaves as much free as serving takes, which is %d cores', (serving) => {
+    expect(16 - serving - backgroundCores(16, serving)).toBeGreaterThanOrEqual(serving);
   });
 
-  it('gives way to other programs, down to an eighth of the cores', () => {
-    expect([settle(16, 3, 6, 0).cores, settle(16, 3, 13, 0).cores, settle(2, 1.9, 0, 1).cores]).toEqual([
-      expect.closeTo(4, 1),
-      2,
-      0.25,
-    ]);
+  it('gives way to clients, down to an eighth of the cores', () => {
+    expect([backgroundCores(16, 3), backgroundCores(16, 13), backgroundCores(2, 1.9)]).toEqual([4, 2, 0.25]);
   });
 
-  it('has all cores of an idle node, even on a busy host', () => {
-    expect(settle(16, 0, 16, 1).cores).toBe(16);
+  it('has all cores of an idle node', () => {
+    expect(backgroundCores(16, 0)).toBe(16);
   });
 });
 
