@@ -104,10 +104,24 @@ it('leaves expiry to the worker while a snapshot may have to save the keys', asy
   expect(counts()).toEqual([1, 10]);
 });
 
-it.each([[5000, 7], [40_000, 10]])('during a snapshot, of ten keys of %i bytes it leaves %i', async (bytes, left) => {
+it.each([5000, 50_000])('during a snapshot it evicts keys of %i bytes itself', async (bytes) => {
   const { rig, write, limit, wake, counts } = await open(bytes);
   openSnapshot(rig);
   limit();
   await write();
-  expect([counts(), wake.mock.calls.length > 0]).toEqual([[1, left], left === 10]);
+  expect([counts()[1]! < 10, wake.mock.calls]).toEqual([true, []]);
+});
+
+it("leaves a key to a worker if the snapshot's log has no room for it", async () => {
+  const { rig, send, write, limit, wake, counts } = await open();
+  for (let i = 0; i < 10; i++) {
+    await send(`SETRANGE ${rig.keyOf(1, i)} 2500000 x`);
+    rig.node.work(1);
+    await rig.settle();
+  }
+  await send(`BLESS SET ${rig.keyOf(0)} NO-EVICT`);
+  openSnapshot(rig);
+  limit();
+  await write();
+  expect([counts()[1], wake.mock.calls.length > 0]).toEqual([10, true]);
 });
