@@ -49,7 +49,9 @@ export function limitClients(config: Config, filesMax: number, logger: Logger): 
   }
   const memberFiles = reserved + config.values.maxclients * Math.max(usualMemberCount, config.values.group.length);
   if (config.values.group.length > 0 && memberFiles > filesMax) {
-    logger.warning(`With the links for forwarded clients, a member of this group may need ${memberFiles} file descriptors. Increase 'ulimit -n' from ${filesMax}, or lower maxclients.`);
+    logger.notice(
+      `With the links for forwarded clients, a member of this group may need ${memberFiles} file descriptors. ` +
+      `Increase 'ulimit -n' from ${filesMax}, or lower maxclients.`);
   }
   config.onChange(['maxclients'], ({ maxclients }) => {
     if (maxclients <= clientsMax) return;

@@ -3,27 +3,20 @@
  * Its step for root is not run: the test copies the files, and starts the command line of the systemd unit.
  */
 import { Redis } from 'ioredis';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { hasS3, makeBucket, testKeys } from '../archive/buckets.ts';
-import { has, root } from '../deploy/tools.ts';
-import { blocksOf, evaluate, hasTlsTools, Reader } from './reader.ts';
+import { has } from '../deploy/tools.ts';
+import { deployed, hosts, page, setUp, startMembers, withBucket } from './production-page.ts';
+import { evaluate, hasTlsTools, Reader } from './reader.ts';
 
-const hosts = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
-const [secrets, config, , , check, application, prometheus] = blocksOf('docs/production.md');
-const withBucket = (text: string, words: string): string => text.replaceAll('s3://BUCKET/shop', words);
-const deployed = (path: string): string => readFileSync(join(root, 'deploy', path), 'utf8');
+const { check, application, prometheus } = page;
 
 test.runIf(hasTlsTools && has('curl'))(
   'the group serves, is monitored, and survives the loss of all disks',
   async () => {
     await using reader = await Reader.withPorts([8080, 1]);
     const bucket = hasS3 ? (await makeBucket()).words.join(' ') : 'file:///var/archive';
-    await reader.follow(secrets!);
-    reader.write('/etc/tessera/tessera.conf', withBucket(config!.text, bucket.replace(' --', '\n')));
-    await reader.run('cp files/* /etc/tessera/');
-    await startMembers(reader, 'first');
+    await setUp(reader, bucket);
 
     const keys = Object.entries(testKeys).map(([name, value]) => `$ export ${name}=${value}\n`);
     await reader.follow({ ...check!, text: keys.join('') + withBucket(check!.text, bucket) });
@@ -38,14 +31,6 @@ test.runIf(hasTlsTools && has('curl'))(
     await useApplication(reader);
   },
 );
-
-async function startMembers(reader: Reader, disk: string): Promise<void> {
-  const command = /^ExecStart=\/usr\/local\/bin\/(.*)/m.exec(deployed('systemd/tessera.service'))![1];
-  for (const host of hosts) {
-    const dir = `/var/${disk}/${host}`;
-    await reader.run(`mkdir -p /var/lib/tessera ${dir}; ${command} --dir ${dir} --group-timeout 3600000`, host);
-  }
-}
 
 async function useApplication(reader: Reader): Promise<void> {
   const [ca, password] = [await reader.run('cat files/ca.crt'), (await reader.run('cat files/app-password')).trim()];

@@ -135,6 +135,11 @@ ${this.#exports}${this.here(command).replaceAll(/^redis-cli /gm, 'redis_cli ')}`
     return output;
   }
 
+  /** What all servers have logged. */
+  get log(): string {
+    return this.#servers.map(({ log }) => log).join('');
+  }
+
   /** Kills the servers of a host. */
   async stopOn(host: string): Promise<void> {
     await Promise.all(this.#servers.filter(({ address }) => address.host === this.here(host)).map((server) => server.kill()));

@@ -24,6 +24,9 @@ export interface LinkHooks {
 
 /** While the group has a primary, two members exchange their statuses after so many ticks, whoever asks. Changes are told at once. */
 const calmTicks = 3;
+/** Members start in any order. So for this long it is no cause for a warning that one has no name or port yet. */
+const startMs = 60_000;
+const notStarted = /\b(ECONNREFUSED|ENOTFOUND|EAI_AGAIN)\b/;
 
 export class MemberLink {
   /** Why the member does not answer; '' if it does, or nothing is known. */
@@ -45,11 +48,14 @@ export class MemberLink {
   /** The ticks since either has asked the other. */
   #quietTicks = 0;
   #hasWoken = false;
+  /** The uptime until which the member may still be starting; 0 once it has answered or been warned of. */
+  #startsUntilMs: number;
 
   constructor(host: Surroundings, name: string, hooks: LinkHooks) {
     this.#host = host;
     this.#name = name;
     this.#hooks = hooks;
+    this.#startsUntilMs = host.clock.uptimeMs() + startMs;
   }
 
   tick(hasPrimary: boolean): void {
@@ -124,10 +130,15 @@ export class MemberLink {
   }
 
   #note(failure: string): void {
-    if (failure === this.failure) return;
+    const { clock, logger } = this.#host;
+    const isStarting = clock.uptimeMs() < this.#startsUntilMs && notStarted.test(failure);
+    const isOverdue = failure !== '' && this.#startsUntilMs > 0 && !isStarting;
+    if (!isStarting) this.#startsUntilMs = 0;
+    if (failure === this.failure && !isOverdue) return;
     this.failure = failure;
-    if (failure === '') this.#host.logger.notice(`The member ${this.#name} answers`);
-    else this.#host.logger.warning(`The member ${this.#name} does not answer: ${failure}`);
+    if (failure === '') logger.notice(`The member ${this.#name} answers`);
+    else if (isStarting) logger.notice(`Waiting for the member ${this.#name} to start: ${failure}`);
+    else logger.warning(`The member ${this.#name} does not answer: ${failure}`);
   }
 }
 
