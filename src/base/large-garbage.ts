@@ -18,10 +18,19 @@ const quietSecondsMin = 2;
 const burstSecondsMax = 60;
 
 let notedBytes = 0;
+let isCollectionDue = false;
 
 /** Reports memory that only a full collection frees, and that does not bring one about: shared memory, and buffers that were kept for long. */
 export function noteGarbage(bytes: number): void {
   notedBytes += bytes;
+}
+
+/** A measurement of memory has V8 collect in the background, 10 to 20 seconds later unless it has by then. */
+export function collectSoon(): void {
+  if (isCollectionDue) return;
+  isCollectionDue = true;
+  const end = (): void => void (isCollectionDue = false);
+  vm().measureMemory().then(end, end);
 }
 
 export interface Heap {

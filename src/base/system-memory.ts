@@ -4,8 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { type Ffi, linuxFfi } from './ffi.ts';
-import { noteGarbage } from './large-garbage.ts';
-import { oldGarbage } from './old-garbage.ts';
+import { collectSoon, noteGarbage } from './large-garbage.ts';
 
 /** Gives the memory of a part of `buffer` back to the system. The part reads as zeros afterwards. Returns false if the system refuses. */
 export type GiveBack = (buffer: SharedArrayBuffer, offset: number, bytes: number) => boolean;
@@ -45,7 +44,7 @@ export function shrinkRing(ring: MemoryRange, keptBytes = ringKeptBytes): void {
  */
 export function noteDroppedRings(bytes: number): void {
   if (systemPages() === undefined) noteGarbage(bytes);
-  else oldGarbage.collect();
+  else collectSoon();
 }
 
 /** Returns how much of the ranges is in memory, or 0 where the system does not tell. */

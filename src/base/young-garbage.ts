@@ -7,21 +7,18 @@
  */
 import { constants, PerformanceObserver, type PerformanceEntry } from 'node:perf_hooks';
 import { v8 } from './lazy-modules.ts';
-import { oldGarbage } from './old-garbage.ts';
 
 const garbageBytesMin = 1024 * 1024;
 
 let observer: PerformanceObserver | undefined;
 let isMarking = false;
 
-/** Collects the young objects if there are enough, and watches what has survived. A thread that has work calls this several times a second. */
+/** Collects the young objects if there are enough. A thread that has work calls this several times a second. */
 export function collectYoungGarbage(): void {
   if (globalThis.gc === undefined) return;
   followMarking();
-  const spaces = v8().getHeapSpaceStatistics();
-  const young = spaces.find((space) => space.space_name === 'new_space');
+  const young = v8().getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
   if (young !== undefined && young.space_used_size >= garbageBytesMin) scavenge();
-  oldGarbage.note(spaces.reduce((sum, space) => sum + (space.space_name.startsWith('new_') ? 0 : space.space_used_size), 0));
 }
 
 /** Collects the young objects, unless V8 is marking old ones in the background: it would finish that in one pause. */
