@@ -74,6 +74,14 @@ export const loneEvents: readonly DayEvent[] = [
     act: job('BGREWRITEAOF', 'aof_rewrite_in_progress'),
   }),
   { name: 'evening', summary: 'nothing happens, with the AOF and the replicas', seconds: 3 },
+  { name: 'full', summary: 'the cache reaches `maxmemory`, and evicts from then on', seconds: 4, act: limitMemory },
+  {
+    name: 'full-snapshot',
+    summary: 'BGSAVE of the full cache',
+    seconds: 4,
+    follows: 'full',
+    act: job('BGSAVE', 'rdb_bgsave_in_progress'),
+  },
 ];
 
 export const promotion: DayEvent = {
@@ -193,6 +201,18 @@ async function addExpiringKeys({ servers, hurry }: Stage): Promise<void> {
   const set = (_: unknown, i: number): Command => ['SET', `offer:${i}`, 'v'.repeat(100), 'PXAT', atMs];
   await send(servers[0]!, [['SELECT', expiringDb], ...Array.from({ length: expiringCount / hurry }, set)]);
   await delay(Math.max(0, atMs - Date.now() - 200));
+}
+
+/** Adds new keys until the load's own are evicted. */
+async function limitMemory({ servers, hurry }: Stage): Promise<void> {
+  await withClient(servers[0]!, async (client) => {
+    const memory = await info(client, 'memory');
+    const usedBytes = Number(memory.get('used_memory')) - Number(memory.get('mem_not_counted_for_evict'));
+    await sayTo(client, [`CONFIG SET maxmemory-policy volatile-lru maxmemory ${usedBytes}`], 0);
+    const sets = Array.from({ length: 2000 / hurry }, (_, i) => `SET page:${i} ${'v'.repeat(2000)} EX 3600`);
+    await sayTo(client, sets, 1);
+    if ((await info(client, 'stats')).get('evicted_keys') === '0') throw new Error('no key was evicted');
+  });
 }
 
 /** The replica only reads, so that it takes little of the machine. */
