@@ -9,7 +9,7 @@ import { grouped, type Report, round, spread } from '../support/report.ts';
 import { median } from '../../src/benchmark/statistics.ts';
 import type { Effort } from '../support/workloads.ts';
 
-/** How long servers get to end their rehearsal, and to free memory, which they do on timers of their own. */
+/** How long servers get to free memory, which they do on timers of their own. */
 const [afterStartMs, afterLoadMs] = [15_000, 500];
 const restMs = 25_000;
 const mb = 2 ** 20;

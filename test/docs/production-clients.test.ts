@@ -68,7 +68,7 @@ describe.runIf(hasTlsTools && has('haproxy'))('through HAProxy', () => {
     for (const host of hosts) expect(await reader.run(`${operator} -h ${host} ACL LOG`)).toBe('\n');
   }
 
-  async function runJob(command: string, program: string, suffix: string): Promise<void> {
+  async function expectJobDone(command: string, program: string, suffix: string): Promise<void> {
     reader.write(`/etc/job.${suffix}`, program);
     expect(await reader.run(`URL=${url} ${command} /etc/job.${suffix}`)).toContain('result 24');
     await expectNoDenials();
@@ -87,9 +87,9 @@ describe.runIf(hasTlsTools && has('haproxy'))('through HAProxy', () => {
     expect(reader.log.split('\n').filter((line) => /"level":[4-6]0/.test(line) && !/systemd/.test(line))).toEqual([]);
   });
 
-  test.runIf(hasModule('rq'))('RQ does a job', () => runJob(python, rqProgram, 'py'));
-  test.runIf(hasModule('celery'))('Celery does a job', () => runJob(python, celeryProgram, 'py'));
-  test.runIf(has('sidekiq'))('Sidekiq does a job', () => runJob('sidekiq -r', sidekiqProgram, 'rb'));
+  test.runIf(hasModule('rq'))('RQ does a job', () => expectJobDone(python, rqProgram, 'py'));
+  test.runIf(hasModule('celery'))('Celery does a job', () => expectJobDone(python, celeryProgram, 'py'));
+  test.runIf(has('sidekiq'))('Sidekiq does a job', () => expectJobDone('sidekiq -r', sidekiqProgram, 'rb'));
 
   test('BullMQ does a job', async () => {
     const connection = await connect();

@@ -1,4 +1,4 @@
-/** Measures what a second door gains on applications' loads, and records one door for the model of larger hosts. */
+/** Measures what a second door gains on applications' loads, and records one door for the model of several. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { deserialize, serialize } from 'node:v8';

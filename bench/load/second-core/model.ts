@@ -1,5 +1,5 @@
-/** Predicts the rate of a node with a door on each core. docs/performance.md explains the method. */
-import { median, quantile } from '../../../src/benchmark/statistics.ts';
+/** Predicts the rate of a node with a door on each core. docs/internals/cores-model.md explains the method. */
+import { median } from '../../../src/benchmark/statistics.ts';
 import type { Run } from './inside-server.ts';
 import { readRecording, type Recording } from './recording.ts';
 import { replay } from './replay.ts';
@@ -10,8 +10,6 @@ export const assumed = {
   lineUs: 0.1,
   /** A writer changes a shard's statistics, its place, its log and an entry. */
   dataLines: 4,
-  /** The kernel's work for the socket of an exchange, about as on loopback. */
-  kernelUs: 8,
 } as const;
 
 /** Events of a one-door server, by round. */
@@ -24,12 +22,9 @@ export interface Recordings {
 }
 
 /** Returns the microseconds that a node takes for an exchange. */
-export type Model = (cores: number, kernelUs: number) => number;
+export type Model = (cores: number) => number;
 
 type Scaled = Recording & { readonly scale: number };
-
-/** Many doors take long to simulate, so they replay only the round that is the median with this many. */
-const manyDoors = 8;
 
 /** `oneDoor` is a run without probes. `mainUs` is the main thread's time for an exchange when it is not a door. */
 export function modelOf({ allClients, halfOfClients, queued }: Recordings, oneDoor: Run, mainUs: number): Model {
@@ -45,12 +40,9 @@ export function modelOf({ allClients, halfOfClients, queued }: Recordings, oneDo
   const otherThreadsUs = Math.max(0, oneDoor.cpuUs - oneDoor.elapsedUs) + mainUs;
   // A very short recording has no calibration.
   if (!rounds.every(({ scale }) => scale > 0 && scale < Infinity)) return () => Number.NaN;
-  const timeOf = ({ turns, busiestShardUs, scale }: Scaled, cores: number, kernelUs: number): number => {
-    const doorsUs = replay(turns, { ...assumed, doors: cores, kernelUs, scale, giveUp });
+  const timeOf = ({ turns, busiestShardUs, scale }: Scaled, cores: number): number => {
+    const doorsUs = replay(turns, { ...assumed, doors: cores, kernelUs: 0, scale, giveUp });
     return Math.max(doorsUs + otherThreadsUs / cores, busiestShardUs * scale, mainUs);
   };
-  const times = rounds.map((round) => timeOf(round, manyDoors, 0));
-  const typical = rounds[times.indexOf(quantile(times, 0.5))]!;
-  return (cores, kernelUs) =>
-    median((cores < manyDoors ? rounds : [typical]).map((round) => timeOf(round, cores, kernelUs)));
+  return (cores) => median(rounds.map((round) => timeOf(round, cores)));
 }

@@ -27,7 +27,6 @@ export interface Row {
   readonly isPredicted: boolean;
 }
 
-const coreCounts = [4, 8, 16, 32, 64];
 const tolerance = 0.2;
 
 export function rowOf(load: InsideLoad, measurement: Measurement): Row {
@@ -37,10 +36,9 @@ export function rowOf(load: InsideLoad, measurement: Measurement): Row {
   const gain = medianRatio(rates(twoDoors), rates(oneDoor));
   const model = modelOf(recordings, one, two.mainUs);
   const coreSpeed = medianRatio(mainTimes(oneDoor), mainTimes(besideAnother));
-  const idealGain = one.elapsedUs / model(2, 0);
+  const idealGain = one.elapsedUs / model(2);
   const predictedGain = idealGain * coreSpeed;
   const error = predictedGain / gain - 1;
-  const servers = (cores: number): number => (peerUs + assumed.kernelUs) / model(cores, assumed.kernelUs);
   const measured = {
     '1 door': spread(rates(oneDoor), grouped),
     '2 doors': spread(rates(twoDoors), grouped),
@@ -57,7 +55,6 @@ export function rowOf(load: InsideLoad, measurement: Measurement): Row {
     error: percent(error),
     'on full cores': round(idealGain),
     'core speed': percent(coreSpeed),
-    ...Object.fromEntries(coreCounts.map((cores) => [`${cores} cores`, round(servers(cores))])),
   };
   return { load, measured, modelled, isPredicted: Math.abs(error) <= tolerance };
 }
@@ -74,9 +71,7 @@ export function reportSecondCore(rows: readonly Row[], report: Report): void {
   report.section('The model');
   report.remark(
     'The predicted gain is that on two full cores, times the speed that a core keeps here while another is busy. ' +
-      'The columns of cores are computed, not measured: they tell how many such peers one node could replace. Both ' +
-      `sides get ${assumed.kernelUs} µs an exchange for sockets, and a contended cache line takes ` +
-      `${assumed.lineUs * 1000} ns ([method](../../docs/internals/cores-model.md)).`,
+      `A contended cache line takes ${assumed.lineUs * 1000} ns ([method](../../docs/internals/cores-model.md)).`,
   );
   addTable(rows, 'modelled', report);
   const missed = rows.filter(({ isPredicted }) => !isPredicted).map(({ load }) => `\`${load.name}\``);

@@ -103,8 +103,8 @@ describe('a recording', () => {
     );
     const recordings = { allClients: [fast!], halfOfClients: [slow!] };
     const oneDoor = { elapsedUs: 10, cpuUs: 14, mainUs: 10 };
-    expect(modelOf(recordings, oneDoor, 2)(4, 8)).toBeCloseTo((14 + 2 + 8) / 4);
-    expect(modelOf(recordings, oneDoor, 2)(64, 8)).toBe(2);
-    expect(modelOf(recordings, oneDoor, 0)(64, 8)).toBeCloseTo(1);
+    expect(modelOf(recordings, oneDoor, 2)(4)).toBeCloseTo((6 + 2 + 8) / 4);
+    expect(modelOf(recordings, oneDoor, 2)(64)).toBe(2);
+    expect(modelOf(recordings, oneDoor, 0)(64)).toBeCloseTo(1);
   });
 });

@@ -5,9 +5,9 @@ import { claimPort } from '../../support/free-port.ts';
 
 test('a member that has not started is a cause for a warning only after a minute, and once', async () => {
   const name = `127.0.0.1:${await claimPort()}`;
-  const logger = { notice: vi.fn(), warning: vi.fn() };
-  const clock = { now: Date.now, uptimeMs: vi.fn(() => 0) };
-  const host = { clock, logger, config: new Config(), onFault: vi.fn() };
+  const logger = { notice: vi.fn<() => void>(), warning: vi.fn<() => void>() };
+  const clock = { now: Date.now, uptimeMs: vi.fn<() => number>(() => 0) };
+  const host = { clock, logger, config: new Config(), onFault: vi.fn<() => void>() };
   const link = new MemberLink(host as never, name, { logins: () => [[]] } as never);
   const tryAt = async (ms: number): Promise<unknown[]> => {
     clock.uptimeMs.mockClear().mockReturnValue(ms);

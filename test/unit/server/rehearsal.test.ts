@@ -10,6 +10,8 @@ import { rehearseFor } from '../../../src/server/rehearsal/rehearse-for.ts';
 import { rehearse } from '../../../src/server/rehearsal/rehearse.ts';
 import { longOnly, sized } from '../../support/long-run.ts';
 
+const isKnown = (name: string) => lookupForClient(Buffer.from(name), 0, name.length) >= 0;
+
 function modelOf(changes: Partial<ConfigValues>) {
   const values = { ...defaultValues(), ...changes };
   const control = Control.create(values.shards);
@@ -48,8 +50,7 @@ test("a rehearsal ends when its time is over, and leaves the thread with the rea
 test("a rehearsal has a configuration of its own, and leaves the thread with the real node's command names", async () => {
   const commandNames = new Map(Object.entries({ hello: '', multi: 'begin', flushall: '' }));
   const model = { ...modelOf({ shards: 1, timeout: 1, 'commands-per-second-per-user': 1 }), commandNames };
-  const logger = { debug: vi.fn(), warning: vi.fn() };
-  const isKnown = (name: string) => lookupForClient(Buffer.from(name), 0, name.length) >= 0;
+  const logger = { debug: vi.fn<() => void>(), warning: vi.fn<() => void>() };
   onTestFinished(() => renameForClients(new Map()));
   await rehearseFor({ passesMax: 1, msMax: Infinity }, model, logger as never);
   expect(logger.debug.mock.calls).toMatchObject([['Rehearsed', { problems: [] }]]);
