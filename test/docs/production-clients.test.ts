@@ -46,6 +46,12 @@ class Double
 end
 `;
 
+const libraries = [
+  { name: 'RQ', isThere: hasModule('rq'), command: python, file: '/etc/job.py', program: rqProgram },
+  { name: 'Celery', isThere: hasModule('celery'), command: python, file: '/etc/job.py', program: celeryProgram },
+  { name: 'Sidekiq', isThere: has('sidekiq'), command: 'sidekiq -r', file: '/etc/job.rb', program: sidekiqProgram },
+];
+
 describe.runIf(hasTlsTools && has('haproxy'))('through HAProxy', () => {
   const endings = new AsyncDisposableStack();
   const operator = 'REDISCLI_AUTH=$(cat files/password) redis-cli --tls --cacert files/ca.crt -p 6379';
@@ -68,12 +74,6 @@ describe.runIf(hasTlsTools && has('haproxy'))('through HAProxy', () => {
     for (const host of hosts) expect(await reader.run(`${operator} -h ${host} ACL LOG`)).toBe('\n');
   }
 
-  async function expectJobDone(command: string, program: string, suffix: string): Promise<void> {
-    reader.write(`/etc/job.${suffix}`, program);
-    expect(await reader.run(`URL=${url} ${command} /etc/job.${suffix}`)).toContain('result 24');
-    await expectNoDenials();
-  }
-
   async function connect(): Promise<Redis> {
     const [ca, password] = [await reader.run('cat files/ca.crt'), await reader.run('cat files/app-password')];
     const login = { username: 'app', password: password.trim(), tls: { ca }, maxRetriesPerRequest: null };
@@ -87,9 +87,13 @@ describe.runIf(hasTlsTools && has('haproxy'))('through HAProxy', () => {
     expect(reader.log.split('\n').filter((line) => /"level":[4-6]0/.test(line) && !/systemd/.test(line))).toEqual([]);
   });
 
-  test.runIf(hasModule('rq'))('RQ does a job', () => expectJobDone(python, rqProgram, 'py'));
-  test.runIf(hasModule('celery'))('Celery does a job', () => expectJobDone(python, celeryProgram, 'py'));
-  test.runIf(has('sidekiq'))('Sidekiq does a job', () => expectJobDone('sidekiq -r', sidekiqProgram, 'rb'));
+  for (const { name, isThere, command, file, program } of libraries) {
+    test.runIf(isThere)(`${name} does a job`, async () => {
+      reader.write(file, program);
+      expect(await reader.run(`URL=${url} ${command} ${file}`)).toContain('result 24');
+      await expectNoDenials();
+    });
+  }
 
   test('BullMQ does a job', async () => {
     const connection = await connect();
