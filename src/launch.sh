@@ -74,8 +74,8 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_T
 # The request path is many small functions, so V8 may inline more than it would. It keeps adding their offsets as 32-bit
 # integers: its feedback for sums of up to 53 bits costs several instructions each. Most loops there run once or twice,
 # so peeling and unrolling them would only make the compiler take half as long again.
-# V8 takes a thread that allocates nothing for idle, and would collect its heap several times over (base/large-garbage.ts
-# asks for a collection when one is worth it).
+# V8 takes a thread that allocates nothing for idle, and would collect its heap several times over
+# (base/large-garbage.ts asks for a collection when one is worth it).
 # V8 records a function's types from its first call on, so that a path which the rehearsal takes once is known when
 # the function is compiled.
 read -r options < "$root/src/node-options.txt"

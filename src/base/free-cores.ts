@@ -41,7 +41,8 @@ export function freeCpuMs(read: ReadText, isNiced: boolean): number {
   if (total === undefined || total.times.every((time) => time === 0)) return NaN;
   const allowed = new Set(allowedCpus(read));
   // A container may be shown only its own CPUs, under other numbers.
-  const own = allowed.size > 0 && allowed.size < cpus.length ? cpus.filter(({ number }) => allowed.has(number)) : [total];
+  const isConfined = allowed.size > 0 && allowed.size < cpus.length;
+  const own = isConfined ? cpus.filter(({ number }) => allowed.has(number)) : [total];
   const columns = [Column.idle, Column.iowait, ...(isNiced ? [] : [Column.nice])];
   return own.flatMap(({ times }) => columns.map((column) => times[column]! * 10)).reduce((sum, ms) => sum + ms, 0);
 }

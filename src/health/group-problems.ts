@@ -21,7 +21,9 @@ function sizeProblem({ members }: GroupState): Problem | false {
 
 function memberProblem({ address, role, condition, lagBytes, canVote, canWrite }: GroupMember, { primary }: GroupState): Problem | false {
   if (condition === 'unreachable') {
-    return { ...problem('member-unreachable', 'warning', `the ${role} ${address} does not answer`, 'Start it again, or replace it.'), nodeId: address };
+    const summary = `the ${role} ${address} does not answer`;
+    const detail = "Start it again, or replace it. If a server runs there, the primary's log says what is wrong.";
+    return { ...problem('member-unreachable', 'warning', summary, detail), nodeId: address };
   }
   if (!canVote || !canWrite) {
     const what = [!canVote && 'its votes', !canWrite && 'its data'].filter((part) => part !== false).join(' or ');

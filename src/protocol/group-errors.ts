@@ -37,6 +37,11 @@ export function notFormed(silent: string): string {
   return `MASTERDOWN This member is new to the group, and waits for ${silent}`;
 }
 
+/** Whether an error is one of the two above. */
+export function lacksMembers(error: string): boolean {
+  return /^MASTERDOWN (The group has no majority|This member is new to the group)/.test(error);
+}
+
 export function notListed(name: string): string {
   return `MASTERDOWN This server is not among the group's members. GROUP ADD ${name} on the primary adds it`;
 }

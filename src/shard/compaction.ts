@@ -119,7 +119,8 @@ export class Compaction {
     const stuckBytes = uptimeMs < this.#state[State.stuckUntilMs]! ? this.#state[State.stuckBytes]! : 0;
     const fragmentation = ((fragmentedBytes - stuckBytes) * 100) / usedBytes;
     if (fragmentation <= lower) return 0;
-    if (keyspaces.reduce((sum, { arena }) => sum + arena.fragmentedBytes, 0) < settings[Setting.defragIgnoredBytes]!) return 0;
+    const allBytes = keyspaces.reduce((sum, { arena }) => sum + arena.fragmentedBytes, 0);
+    if (allBytes < settings[Setting.defragIgnoredBytes]!) return 0;
     const urgency = Math.min(1, (fragmentation - lower) / Math.max(0, settings[Setting.defragThresholdUpper]! - lower));
     const least = settings[Setting.defragPercentMin]!;
     return Math.round(least + urgency * Math.max(0, settings[Setting.defragPercentMax]! - least));

@@ -22,7 +22,7 @@ import type { GroupSettings } from './group-settings.ts';
 import { LoginCutoffs } from './login-cutoffs.ts';
 import { MemberCalls } from './member-calls.ts';
 import type { MemberFiles } from './member-files.ts';
-import { type Logins, MemberLink } from './member-link.ts';
+import { type Logins, MemberLink, startMs } from './member-link.ts';
 import { PeerFiles } from './peer-files.ts';
 import { SettingsKeeper } from './settings-keeper.ts';
 import { SlowLinks } from './slow-links.ts';
@@ -376,9 +376,13 @@ export class GroupNode implements Group {
   /** Tells the log and waiting clients why there is no primary, once for each reason. A member that has just started gives the others time. */
   #reportTrouble(): void {
     const { state, trouble } = this.#situation;
-    if (trouble === this.#reportedTrouble || trouble === errors.electing || this.#member.isStarting) return;
-    this.#reportedTrouble = trouble;
-    if (trouble !== '') this.#host.logger.warning(trouble.replace(/^\w+ /, ''));
+    const { clock, logger } = this.#host;
+    const isNewGroup = this.lastPrimary === undefined && (this.#member.kept?.roster.epoch ?? 0) === 0;
+    const level = isNewGroup && clock.uptimeMs() < startMs && errors.lacksMembers(trouble) ? 'notice' : 'warning';
+    const report = trouble && `${level} ${trouble}`;
+    if (report === this.#reportedTrouble || trouble === errors.electing || this.#member.isStarting) return;
+    this.#reportedTrouble = report;
+    if (trouble !== '') logger[level](trouble.replace(/^\w+ /, ''));
     if (state === 'electing') for (const callback of this.#callbacks) callback();
   }
 

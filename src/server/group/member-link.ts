@@ -24,9 +24,9 @@ export interface LinkHooks {
 
 /** While the group has a primary, two members exchange their statuses after so many ticks, whoever asks. Changes are told at once. */
 const calmTicks = 3;
-/** Members start in any order. So for this long it is no cause for a warning that one has no name or port yet. */
-const startMs = 60_000;
-const notStarted = /\b(ECONNREFUSED|ENOTFOUND|EAI_AGAIN)\b/;
+/** Members start in any order. So for this long it is no cause for a warning that one is not up yet. */
+export const startMs = 60_000;
+const notStarted = /\b(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|LOADING)\b/;
 
 export class MemberLink {
   /** Why the member does not answer; '' if it does, or nothing is known. */

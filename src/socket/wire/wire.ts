@@ -30,8 +30,8 @@ import { WireListeners } from './wire-listeners.ts';
 
 const bothDirections = 2;
 /**
- * After a turn that has read so many bytes, the next entry into the kernel does not wait. Its time then counts as awake,
- * while one that waits may have spent any share on sending. A read counts with a least size.
+ * After a turn that has read so many bytes, the next entry into the kernel does not wait. Its time then counts as
+ * awake, while one that waits may have spent any share on sending. A read counts with a least size.
  */
 const [fullTurnBytes, readBytesMin] = [4096, 1024];
 

@@ -47,7 +47,7 @@ test("a rehearsal ends when its time is over, and leaves the thread with the rea
   expect(model.control.settings[Setting.clock]).toBe(0);
 });
 
-test("a rehearsal has a configuration of its own, and leaves the thread with the real node's command names", async () => {
+test("a rehearsal has its own configuration, and leaves the thread with the real node's command names", async () => {
   const commandNames = new Map(Object.entries({ hello: '', multi: 'begin', flushall: '' }));
   const model = { ...modelOf({ shards: 1, timeout: 1, 'commands-per-second-per-user': 1 }), commandNames };
   const logger = { debug: vi.fn<() => void>(), warning: vi.fn<() => void>() };
