@@ -31,7 +31,6 @@ export const losslessWays: readonly Way[] = [Way.unlinked, Way.walk, Way.compres
 
 const firstListBit = 2;
 const wayBits = 5;
-const wayMask = (1 << wayBits) - 1;
 const unitBytes = 128;
 const unitsMax = 2 ** (32 - wayBits) - 1;
 /** The reports of all shards overstate the memory by at most this share of the limit, and each by at most 64 KB. */
@@ -92,6 +91,8 @@ export class Limit {
   readonly #overstatedUnits: number = 0;
   /** The ways by lists that the settings allow. */
   readonly #listWays: number = 0;
+  /** All ways that the settings allow. A thread that has yet to see them may report others. */
+  readonly #allowedWays: number = 0;
   /** The ways in any report at the last call of `isExceeded`. */
   #ways = 0;
 
@@ -106,6 +107,7 @@ export class Limit {
     this.#inheritedBytes = inheritedBytes;
     this.#overstatedUnits = Math.min(overstatedUnitsMax, (bytes * overstatedShare) / reports.length / unitBytes) | 0;
     this.#listWays = (rule & ~Rule.onlyVolatile) << firstListBit;
+    this.#allowedWays = Way.unlinked | (this.#listWays === 0 ? 0 : Way.walk) | this.#listWays;
   }
 
   /** The memory beyond which writers wait. Under a lowered limit it follows the memory in use downwards. */
@@ -157,7 +159,7 @@ export class Limit {
       units += report >>> wayBits;
       ways |= report;
     }
-    this.#ways = ways & wayMask;
+    this.#ways = ways & this.#allowedWays;
     this.usedBytes = units * unitBytes;
     if (this.usedBytes < this.#inheritedBytes[0]!) this.#inheritedBytes[0] = this.usedBytes;
     if (this.overdraftBytes > 0) {

@@ -5,7 +5,8 @@ import { Setting } from '../../../src/channel/control.ts';
 import { Wait } from '../../../src/door/clients/wait.ts';
 import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { type SnapshotHandle, SnapshotReader } from '../../../src/effects/snapshot-logs.ts';
-import { applyLimits } from '../../../src/eviction/limits.ts';
+import { applyLimits, Limits } from '../../../src/eviction/limits.ts';
+import { allDatabases } from '../../../src/keyspace/candidates.ts';
 import { DoorRig } from './door-rig.ts';
 
 /** Shard 1 has ten keys that were written 10 s ago, to live for 5 s. */
@@ -60,6 +61,21 @@ it('evicts idle keys of another shard than the one that is written', async () =>
   limit();
   await write();
   expect([counts(), wake.mock.calls]).toEqual([[1, 8], []]);
+});
+
+it('heeds noeviction at once, although a thread that was evicting reports by the former policy', async () => {
+  const { rig, write, limit, counts } = await open();
+  limit();
+  await write();
+  const node = { control: rig.control, keyspaces: rig.node.keyspaces, clock: rig.door.links.clock };
+  const [former] = new Limits(node).of(allDatabases);
+  rig.control.settings[Setting.evictionPolicy] = evictionPolicies.findIndex(({ name }) => name === 'noeviction');
+  rig.control.settings[Setting.maxmemory] = 1;
+  applyLimits(node);
+  former!.report(node.keyspaces[1]!);
+  expect(new Limits(node).maxmemory!.isFull()).toBe(true);
+  await write();
+  expect(counts()).toEqual([1, 8]);
 });
 
 it('leaves a busy shard to a worker, and goes on with writes within the margin', async () => {
