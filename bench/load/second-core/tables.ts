@@ -24,6 +24,7 @@ export interface Row {
   readonly load: InsideLoad;
   readonly measured: Readonly<Record<string, string>>;
   readonly modelled: Readonly<Record<string, string>>;
+  readonly gain: number;
   readonly isPredicted: boolean;
 }
 
@@ -56,7 +57,7 @@ export function rowOf(load: InsideLoad, measurement: Measurement): Row {
     'on full cores': round(idealGain),
     'core speed': percent(coreSpeed),
   };
-  return { load, measured, modelled, isPredicted: Math.abs(error) <= tolerance };
+  return { load, measured, modelled, gain, isPredicted: Math.abs(error) <= tolerance };
 }
 
 export function reportSecondCore(rows: readonly Row[], report: Report): void {
@@ -68,6 +69,7 @@ export function reportSecondCore(rows: readonly Row[], report: Report): void {
       'locks, and the doors that were running at the end. The peer is the one that takes less CPU time.',
   );
   addTable(rows, 'measured', report);
+  report.figure('median gain', round(median(rows.map(({ gain }) => gain))));
   report.section('The model');
   report.remark(
     'The predicted gain is that on two full cores, times the speed that a core keeps here while another is busy. ' +
