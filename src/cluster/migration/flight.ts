@@ -9,6 +9,10 @@ export class Flight {
   /** The shortest time that an answer has taken. */
   #roundTripMs: number | undefined;
 
+  get pieceCount(): number {
+    return this.#pieces.length;
+  }
+
   noteSent(nowMs: number, byteCount: number): void {
     this.#pieces.push({ atMs: nowMs, start: this.#sentBytes });
     this.#sentBytes += byteCount;

@@ -28,6 +28,12 @@ import type { TaskLink } from './task-link.ts';
 import { ValkeyLink } from './valkey-link.ts';
 import { awaitValkeyReplicas } from './valkey-replicas.ts';
 
+/**
+ * A piece costs the destination about as much whatever its size. So while this many are unanswered, changes gather in
+ * their taps up to this size. Otherwise small pieces would fill the window, and the lag would never get below it.
+ */
+const [smallPiecesMax, gatheredBytes] = [32, 16 * 1024];
+
 let jobCount = 0;
 
 export class ExportJob {
@@ -132,8 +138,9 @@ export class ExportJob {
     if (this.#isDiscarding) return this.#discard();
     if (this.#stream !== 'open' || this.#link === undefined) return;
     const { control } = this.#host.server.pool;
+    const leastBytes = this.#flight.pieceCount < smallPiecesMax || this.isPaused ? 0 : gatheredBytes;
     for (const [shard, tap] of this.#taps.entries()) {
-      while (this.#mayTake(tap)) if (!this.#take(shard, tap)) return;
+      while (this.#mayTake(tap, leastBytes)) if (!this.#take(shard, tap)) return;
       if (!isWalkOver(tap) && hasRoomToWalk(tap)) control.wakeShard(shard);
     }
     for (let next = this.#taken.shift(); next !== undefined; next = this.#taken.shift()) {
@@ -168,12 +175,13 @@ export class ExportJob {
     return this.#taps.reduce((sum, tap) => sum + ((tap.written - tap.consumed) | 0), this.#unappliedBytes);
   }
 
-  #mayTake(tap: EffectLog): boolean {
+  #mayTake(tap: EffectLog, leastBytes: number): boolean {
     // The window counts against the output limit.
     const { hardBytes } = this.#host.server.config.values['client-output-buffer-limit'].replica;
     // Bug switch migration-window-suits-no-distance: 131072.
     const windowBytes = Math.min(migrationWindowBytes, (hardBytes || Infinity) / 8);
-    return !isTapEmpty(tap) && (this.#unappliedBytes < windowBytes || isCrowded(tap));
+    const isDue = this.#unappliedBytes < windowBytes && ((tap.written - tap.consumed) | 0) >= leastBytes;
+    return !isTapEmpty(tap) && (isDue || isCrowded(tap));
   }
 
   /** Returns false if the tap is lost. */
