@@ -41,7 +41,7 @@ export function modelOf({ allClients, halfOfClients, queued }: Recordings, oneDo
   // A very short recording has no calibration.
   if (!rounds.every(({ scale }) => scale > 0 && scale < Infinity)) return () => Number.NaN;
   const timeOf = ({ turns, busiestShardUs, scale }: Scaled, cores: number): number => {
-    const doorsUs = replay(turns, { ...assumed, doors: cores, kernelUs: 0, scale, giveUp });
+    const doorsUs = replay(turns, { ...assumed, doors: cores, scale, giveUp });
     return Math.max(doorsUs + otherThreadsUs / cores, busiestShardUs * scale, mainUs);
   };
   return (cores) => median(rounds.map((round) => timeOf(round, cores)));

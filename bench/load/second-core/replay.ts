@@ -12,8 +12,6 @@ export interface Conditions {
   readonly lineUs: number;
   /** The lines that also move when a shard or a file gets another writer. */
   readonly dataLines: number;
-  /** Work outside locks that is added for each exchange. */
-  readonly kernelUs: number;
   /** Multiplies all recorded times. */
   readonly scale: number;
   /**
@@ -143,10 +141,10 @@ class Simulation {
   }
 
   *#serve(door: Door, turns: readonly Turn[], firstTurn: number): Process<never> {
-    const { kernelUs, scale, giveUp } = this.#conditions;
+    const { scale, giveUp } = this.#conditions;
     for (let at = firstTurn; ; at++) {
       const { exchanges, steps } = turns[at % turns.length]!;
-      yield this.#nowUs + exchanges * kernelUs;
+      yield this.#nowUs;
       const doneCount = yield* this.#play(door, steps, scale, giveUp?.afterUs ?? Infinity);
       if (doneCount < steps.length) {
         const queued = giveUp!.turns[at % giveUp!.turns.length]!;

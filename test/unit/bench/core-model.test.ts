@@ -7,7 +7,7 @@ import { type Conditions, replay } from '../../../bench/load/second-core/replay.
 
 const work = (us: number): Step => ({ kind: 'work', us });
 const turnsOf = (steps: Step[]): Turn[] => Array.from({ length: 2000 }, () => ({ exchanges: 1, steps }));
-const free: Conditions = { doors: 4, lineUs: 0, dataLines: 0, kernelUs: 0, scale: 1 };
+const free: Conditions = { doors: 4, lineUs: 0, dataLines: 0, scale: 1 };
 
 function hold(us: number, shards: number[], more: Partial<Hold> = {}): Hold {
   return { kind: 'hold', us, shards, isShared: false, isDirect: false, ...more };
@@ -29,7 +29,7 @@ describe('the replay', () => {
   test.each<[string, Step[], Partial<Conditions>, number]>([
     ['one door moves no cache line', [work(2), direct, write], { doors: 1, lineUs: 1, dataLines: 4 }, 18],
     ['work spreads over all doors', [work(8)], {}, 2],
-    ["recorded times are scaled, and the kernel's is added", [work(8)], { scale: 2, kernelUs: 8 }, 6],
+    ['recorded times are scaled', [work(8)], { scale: 2 }, 4],
     ['a lock that is not saturated limits nothing', [work(18), hold(2, [0])], {}, 5],
     ['a saturated lock sets the rate', [work(2), hold(8, [0])], {}, 8],
     ['different shards are held at the same time', [hold(8, [0]), hold(8, [1])], {}, 8],
