@@ -1,6 +1,6 @@
 /**
  * `npm run bench` compares Tessera with the newest Redis and Valkey on the PATH. As each part ends, its tables go to bench/results/PART.md, and
- * the figures that README and the docs quote from it are rewritten. docs/performance.md describes the parts.
+ * the figures that README and the docs quote from it are rewritten. docs/internals/benchmarks.md has the method.
  *
  *     npm run bench -- [--parts applications,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
  *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N]

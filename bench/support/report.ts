@@ -90,7 +90,7 @@ export function times(ratio: number): string {
   return Number.isFinite(ratio) ? `${ratio.toFixed(2)}×` : '-';
 }
 
-/** Returns a number with its digits in groups, such as `1 234 567`. */
+/** Returns a number with its digits in groups, such as `1,234,567`. */
 export function grouped(value: number): string {
-  return Number.isFinite(value) ? Math.round(value).toString().replaceAll(/\B(?=(\d{3})+$)/g, ' ') : '-';
+  return Number.isFinite(value) ? Math.round(value).toString().replaceAll(/\B(?=(\d{3})+$)/g, ',') : '-';
 }

@@ -30,7 +30,7 @@ export function refreshDocs(): void {
 
 /** Returns the pages that differ from the results, each with the text that it should have. A figure that no result has becomes `?`. */
 export function stalePages(): { path: string; text: string }[] {
-  return globSync(['*.md', 'docs/*.md'], { cwd: root }).flatMap((path) => {
+  return globSync(['*.md', 'docs/**/*.md'], { cwd: root }).flatMap((path) => {
     const before = readFileSync(join(root, path), 'utf8');
     const text = before
       .replaceAll(quote, (_, target: string, part: string, name: string) => `[${figureOf(part, name) ?? '?'}]${target}`)

@@ -96,7 +96,7 @@ function readLine(draft: Draft, words: readonly string[], place: Place): void {
   if (draft.nodes.has(node.id)) fail(place, `node ${node.id} stands here a second time`);
   draft.nodes.set(node.id, node);
   if ((node.flags & NodeFlag.myself) !== 0) {
-    if (draft.myId !== undefined) fail(place, `node ${node.id} cannot be myself beside ${draft.myId}`);
+    if (draft.myId !== undefined) fail(place, `node ${node.id} cannot be myself as well as ${draft.myId}`);
     draft.myId = node.id;
   }
   for (const word of words.slice(NODE_WORDS)) readSlots(draft, node.id, word, place);

@@ -2,7 +2,8 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { stalePages } from '../../bench/support/results.ts';
+import { resultOf, stalePages } from '../../bench/support/results.ts';
+import { suiteFiles } from '../../bench/support/suite.ts';
 import { brokenLinks } from './broken-links.ts';
 import { commandReference, referencePath } from './command-reference.ts';
 
@@ -13,18 +14,23 @@ test('the command reference is that of the command table (npm run docs:commands)
   expect(readFileSync(referencePath, 'utf8') === commandReference()).toBe(true);
 });
 
-test('links lead to files and headings that exist, and README names every page', () => {
+test('links lead to files and headings that exist, and README or architecture.md names every page', () => {
   const pages = globSync('docs/**/*.md', { cwd: root });
   expect(brokenLinks(root)).toEqual([]);
-  expect(pages.filter((page) => !read('README.md').includes(`(${page})`))).toEqual([]);
+  const lists = read('README.md') + read('docs/architecture.md').replaceAll('](', '](docs/');
+  expect(pages.filter((page) => !lists.includes(`(${page})`))).toEqual([]);
 });
 
 test('the figures and charts that pages quote are those of bench/results', () => {
   expect(stalePages().map(({ path }) => path)).toEqual([]);
-  expect(globSync(['*.md', 'docs/*.md'], { cwd: root }).filter((page) => read(page).includes('[?]('))).toEqual([]);
+  expect(globSync(['*.md', 'docs/**/*.md'], { cwd: root }).filter((page) => read(page).includes('[?]('))).toEqual([]);
+});
+
+test("the chart and the figures of Redis's suite are those of its table (node bench/suite.ts)", () => {
+  for (const [file, text] of suiteFiles(resultOf('suite'))) expect(read(`bench/results/${file}`)).toBe(text);
 });
 
 test('no figure is quoted twice', () => {
-  const quotes = globSync(['*.md', 'docs/*.md'], { cwd: root }).flatMap((page) => read(page).match(/bench\/results\/\S+ "[^"]+"/g) ?? []);
+  const quotes = globSync(['*.md', 'docs/**/*.md'], { cwd: root }).flatMap((page) => read(page).match(/bench\/results\/\S+ "[^"]+"/g) ?? []);
   expect(quotes.filter((quote, at) => quotes.indexOf(quote) !== at)).toEqual([]);
 });

@@ -16,12 +16,6 @@ const hasCurl = spawnSync('curl', ['--version']).status === 0;
 /** To this model, questions of the same length are equal, and all others unrelated. */
 const embed = (question: string) => Array.from({ length: 768 }, (_, at) => Number(at === question.length));
 
-class RedisWithPassword extends Redis {
-  constructor(options: object) {
-    super({ ...options, password: 'PASSWORD', sentinelPassword: 'PASSWORD' });
-  }
-}
-
 test("README's commands start servers", async () => {
   await using reader = await Reader.withPorts([7000, 1], [8080, 1]);
   reader.write('/etc/redis/redis.conf', 'port 6379\n');
@@ -80,7 +74,7 @@ test.runIf(isLong)('high-availability.md: a group on three hosts, and a client m
   const [member, witness] = blocksOf('docs/high-availability.md')[0]!.text.split('\n');
   for (const [command, host] of [[witness, '10.0.0.3'], [member, '10.0.0.1'], [member, '10.0.0.2']]) await reader.run(command!, host);
   await reader.waitFor('tessera group status c:6379 --pass PASSWORD', '3 members · 2 of 2 copies in sync');
-  const client: Redis = await evaluate(`return ${reader.here(blocksOf('docs/group-clients.md', 'Clients made for Sentinel')[0]!.text)}`, { Redis: RedisWithPassword });
+  const client: Redis = await evaluate(`${reader.here(blocksOf('docs/group-clients.md')[0]!.text)} return redis;`, { Redis, password: 'PASSWORD' });
   // On a busy machine the group may be electing.
   await expect.poll(() => client.set('key', 'value')).toBe('OK');
   client.disconnect();
@@ -89,7 +83,7 @@ test.runIf(isLong)('high-availability.md: a group on three hosts, and a client m
 describe.runIf(isLong)('in the long run', { timeout: 600_000 }, () => {
   test('high-availability.md: the tools make a group', async () => {
     await using reader = await Reader.withPorts([7000, 3]);
-    await reader.follow(blocksOf('docs/high-availability.md', 'Tools')[0]!);
+    await reader.follow(blocksOf('docs/high-availability.md', 'Try it on one machine')[0]!);
     expect(await reader.run('tessera group stop --dir /tmp/group')).toContain('stopped');
   });
 
@@ -174,7 +168,8 @@ describe.runIf(hasRedis())('with redis-cli', () => {
 
   test.runIf(isLong)('cluster.md: a cluster on several hosts', { timeout: 600_000 }, async () => {
     await using reader = await Reader.withPorts([6379, 2]);
-    const [config, start, look, grow, shrink, backUp, upgrade] = blocksOf('docs/cluster.md', 'A cluster on several hosts');
+    const [config, start, look, grow, shrink] = blocksOf('docs/cluster.md', 'A cluster on several hosts');
+    const backUp = blocksOf('docs/backups.md', 'Single files').find(({ text }) => text.includes('cluster backup'));
     reader.write('/etc/tessera/cluster.conf', config!.text);
     const startOn = (host: string): Promise<void> => reader.follow({ ...start!, text: start!.text.replaceAll('/var/lib/', `/var/lib/on-${host}/`) }, host);
     for (const host of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) await startOn(host);
@@ -191,7 +186,7 @@ describe.runIf(hasRedis())('with redis-cli', () => {
     await reader.stopOn('10.0.1.1');
 
     // The plan is enough here, since test/fleet/first-day.test.ts carries out a restart.
-    expect(await reader.run(`${upgrade!.text.trim()} --dry-run`)).toContain('Plan:');
+    expect(await reader.run('tessera cluster restart 10.0.0.1:6379 --dry-run')).toContain('Plan:');
     expect(await reader.run('redis-cli -c -h 10.0.0.2 GET greeting')).toContain('"hello"');
   });
 });

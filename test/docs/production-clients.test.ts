@@ -1,8 +1,9 @@
 /** Job queues run as the user of docs/production.md, through its load balancer. Each prints the result of one job. */
 import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
-import { spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { connect as connectTls } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { has } from '../deploy/tools.ts';
 import { atExit } from '../support/at-exit.ts';
@@ -55,29 +56,37 @@ const libraries = [
 describe.runIf(hasTlsTools && has('haproxy'))('through HAProxy', () => {
   const endings = new AsyncDisposableStack();
   const operator = 'REDISCLI_AUTH=$(cat files/password) redis-cli --tls --cacert files/ca.crt -p 6379';
-  const url = 'rediss://app:$(cat files/app-password)@10.0.0.4:6379/0';
+  const url = 'rediss://app:$(cat files/app-password)@127.0.0.1:6379/0';
+  /** Stands for the balancer's port on a second host of the application. */
+  const secondPort = 6380;
   let reader: Reader;
 
   beforeAll(async () => {
-    reader = endings.use(await Reader.withPorts([8080, 1]));
+    reader = endings.use(await Reader.withPorts([8080, 1], [secondPort, 1]));
     await setUp(reader, 'file:///var/archive');
-    reader.write('/etc/haproxy/haproxy.cfg', page.balancer!.text);
-    const balancer = spawn('haproxy', ['-db', '-f', reader.here('/etc/haproxy/haproxy.cfg')], { stdio: 'ignore' });
-    atExit(() => balancer.kill('SIGKILL'));
-    endings.defer(() => void balancer.kill('SIGKILL'));
-    await reader.waitFor(`${operator} -h 10.0.0.4 SET greeting hello`, 'OK');
+    await startBalancer(6379);
   });
 
   afterAll(() => endings.disposeAsync());
+
+  async function startBalancer(port: number): Promise<ChildProcess> {
+    const path = `/etc/haproxy/${port}.cfg`;
+    reader.write(path, page.balancer!.text.replace('127.0.0.1:6379', `127.0.0.1:${port}`));
+    const balancer = spawn('haproxy', ['-db', '-f', reader.here(path)], { stdio: 'ignore' });
+    atExit(() => balancer.kill('SIGKILL'));
+    endings.defer(() => void balancer.kill('SIGKILL'));
+    await reader.waitFor(`${operator} -h 127.0.0.1 -p ${port} SET greeting hello`, 'OK');
+    return balancer;
+  }
 
   async function expectNoDenials(): Promise<void> {
     for (const host of hosts) expect(await reader.run(`${operator} -h ${host} ACL LOG`)).toBe('\n');
   }
 
-  async function connect(): Promise<Redis> {
+  async function connect(port = 6379): Promise<Redis> {
     const [ca, password] = [await reader.run('cat files/ca.crt'), await reader.run('cat files/app-password')];
     const login = { username: 'app', password: password.trim(), tls: { ca }, maxRetriesPerRequest: null };
-    const redis = new Redis(reader.here('rediss://10.0.0.4:6379'), login).on('error', () => {});
+    const redis = new Redis(reader.here(`rediss://127.0.0.1:${port}`), login).on('error', () => {});
     endings.defer(() => redis.disconnect());
     return redis;
   }
@@ -106,8 +115,40 @@ describe.runIf(hasTlsTools && has('haproxy'))('through HAProxy', () => {
     await expectNoDenials();
   });
 
+  test.runIf(hasModule('redis'))("the page's redis-py finds the primary without a balancer", async () => {
+    const program = `password = open('app-password').read().strip()\n${page.python!.text}print(redis.get('greeting'))`;
+    reader.write('/etc/job.py', program);
+    expect(await reader.run(`cd files; ${python} /etc/job.py`)).toContain('hello');
+    await expectNoDenials();
+  });
+
+  test('a host of the application is lost with its balancer, and the other host notices nothing', async () => {
+    const balancer = await startBalancer(secondPort);
+    const [lost, other] = [await connect(secondPort), await connect()];
+    const id = await other.client('ID');
+    await lost.set('order', 'paid');
+    balancer.kill('SIGKILL');
+    await new Promise((resolve) => lost.on('close', resolve));
+    lost.disconnect();
+    expect([await other.get('order'), await other.client('ID')]).toEqual(['paid', id]);
+  });
+
+  test('a client that does not read is closed, whichever member it has', async () => {
+    const [ca, password] = [await reader.run('cat files/ca.crt'), await reader.run('cat files/app-password')];
+    const other = await connect();
+    await other.set('large', Buffer.alloc(2 ** 20));
+    for (const host of hosts) {
+      const socket = connectTls({ host: reader.here(host), port: Number(reader.here('6379')), ca });
+      endings.defer(() => void socket.destroy());
+      socket.on('error', () => {}).pause();
+      socket.write(`AUTH app ${password.trim()}\r\n${'GET large\r\n'.repeat(2000)}`);
+      await reader.waitFor(`${operator} -h ${host} INFO stats`, 'client_output_buffer_limit_disconnections:1');
+    }
+    expect(await other.get('greeting')).toBe('hello');
+  });
+
   test('the clients of a member that is lost go on at the others', async () => {
-    const clients = await Promise.all(hosts.map(connect));
+    const clients = await Promise.all(hosts.map(() => connect()));
     const greetings = (): Promise<unknown[]> => Promise.all(clients.map((client) => client.get('greeting')));
     await greetings();
     const roles = await Promise.all(hosts.map((host) => reader.run(`${operator} -h ${host} ROLE`)));

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { root } from '../deploy/tools.ts';
 import { blocksOf, type Reader } from './reader.ts';
 
-const [secrets, config, , , check, balancer, application, prometheus] = blocksOf('docs/production.md');
+const [secrets, config, , , check, balancer, application, python, prometheus] = blocksOf('docs/production.md');
 
-export const page = { check, balancer, application, prometheus };
+export const page = { check, balancer, application, python, prometheus };
 export const hosts = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
 export const withBucket = (text: string, words: string): string => text.replaceAll('s3://BUCKET/shop', words);
 export const deployed = (path: string): string => readFileSync(join(root, 'deploy', path), 'utf8');

@@ -19,7 +19,7 @@ const waitMs = 120_000;
 /** The host names of the pages. Each stands for an address of the pages. */
 const hosts = new Map([['a', '10.0.0.1'], ['b', '10.0.0.2'], ['c', '10.0.0.3'], ['db-0.db', '10.0.0.1'], ['db-1.db', '10.0.0.2'], ['db-2.db', '10.0.0.3']]);
 /** A host name before a port, or in a client's options. */
-const hostName = /(?<![\w.-])[a-z][\w.-]*(?=:\d{4})|(?<=host: ')[a-z][\w.-]*/gi;
+const hostName = /(?<![\w.-])[a-z][\w.-]*(?=:\d{4})|(?<=host: ')[a-z][\w.-]*|(?<=\(')[a-z][\w.-]*(?=', \d{4})/gi;
 
 export const hasTlsTools = spawnSync('sh', [
   '-c', 'openssl req -help 2>&1 | grep -e -CAkey && redis-cli --help 2>&1 | grep -e --tls',
@@ -33,10 +33,15 @@ export interface Block {
 /** Returns the code blocks of a page, or of its section with a heading. */
 export function blocksOf(page: string, heading?: string): Block[] {
   const text = readFileSync(join(root, page), 'utf8');
-  const section = heading === undefined ? text : text.split(/^## /m).find((part) => part.startsWith(`${heading}\n`));
+  const section = heading === undefined ? text : sectionOf(text, heading);
   const blocks = Array.from(section?.matchAll(/^```(\w*)\n([^]*?)^```/gm) ?? [], ([, language, code]) => ({ language: language!, text: code! }));
   if (blocks.length === 0) throw new Error(`${page} has no examples under '${heading}'`);
   return blocks;
+}
+
+function sectionOf(text: string, heading: string): string | undefined {
+  const parts = [...text.split(/^## /m), ...text.split(/^###? /m)];
+  return parts.find((part) => part.startsWith(`${heading}\n`));
 }
 
 /** Returns the cells of the rows of a page's table whose first column has this title. */

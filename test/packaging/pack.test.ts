@@ -94,7 +94,8 @@ describe('the packed package', () => {
 });
 
 describe('the examples of docs/testing.md', () => {
-  const examples = [...readFileSync(join(root, 'docs/testing.md'), 'utf8').matchAll(/```js\n\/\/ (\S+)\n(.*?)```/gs)];
+  const pages = ['testing.md', 'internals/tools.md'].map((page) => readFileSync(join(root, 'docs', page), 'utf8'));
+  const examples = [...pages.join('').matchAll(/```js\n\/\/ (\S+)\n(.*?)```/gs)];
   /** The search path without the Node that this tree brings, so that `node` is the user's own. */
   const PATH = process.env['PATH']!.split(':').filter((folder) => !folder.includes('node_modules')).join(':');
 
@@ -120,7 +121,7 @@ describe('the examples of docs/testing.md', () => {
     expect(outcome(process.execPath, 'node_modules/vitest/vitest.mjs', ...words)).toBe('passed');
     const jest = 'node_modules/jest/bin/jest.js';
     expect(outcome('node', jest, timeout, '--testMatch', '**/queue.test.cjs')).toBe('passed');
-    expect(examples.map(([, name]) => name)).toEqual(['session.test.js', 'limits.test.mjs', 'queue.test.cjs', 'group.test.mjs', 'cluster.test.mjs']);
+    expect(examples.map(([, name]) => name)).toEqual(['session.test.js', 'group.test.mjs', 'cluster.test.mjs', 'limits.test.mjs', 'queue.test.cjs']);
   });
 
   it('have types that know the directives and their values', () => {

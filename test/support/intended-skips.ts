@@ -11,8 +11,8 @@ const variants = new Set([
   'needs threadCount > 0',
   "needs isLong && kind === 'tessera'",
 ]);
-/** The workflows run test/deploy in a job of its own. The libraries' table is measured with those that are there. */
-const elsewhere = /^test\/(deploy\/|timing\/ride-through)/;
+/** The workflows run test/deploy in a job of its own. Client libraries are tried as far as they are there. */
+const elsewhere = /^test\/(deploy\/|timing\/ride-through|docs\/client-snippets)/;
 
 export function isIntended({ file, reason }: RunReport['skipped'][number], isLong: boolean): boolean {
   if (!isLong && dependsOnSize(reason)) return true;

@@ -160,7 +160,7 @@ async function startMember(kind: string, shards: number, doors: string): Promise
 
 /** Throws if a rehearsal has met an error or a broken assertion, which the server only logs. */
 async function checkRehearsals(server: Server, doorCount: number): Promise<void> {
-  const outcomes = (): string[] => server.log.match(/^.*"(Rehearsed"|The rehearsal has failed).*(?=\n)/gm) ?? [];
+  const outcomes = (): string[] => server.log.match(/^.*"(Warmed up"|The warm-up has failed).*(?=\n)/gm) ?? [];
   await until('each door has ended its rehearsal', () => outcomes().length >= doorCount);
   const failure = outcomes().find((line) => !line.includes('"problems":[]'));
   if (failure !== undefined) throw new Error(`a rehearsal has gone wrong: ${failure}`);

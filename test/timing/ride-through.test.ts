@@ -1,6 +1,6 @@
 /**
  * Each client library writes at the primary while that hands over, is killed, is cut off, or restarts. The run prints
- * the table of docs/group-clients.md. Libraries that take one address get a load balancer without health checks, which
+ * the table of bench/results/notes.md. Libraries that take one address get a load balancer without health checks, which
  * sends their first reconnect to the same member again.
  */
 import { spawn } from 'node:child_process';

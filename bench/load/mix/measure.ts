@@ -1,6 +1,6 @@
 /** Compares the CPU time of the mix in short turns, with 50 clients and with one: on lone servers, or in production. */
 import { Generator } from '../../../src/benchmark/generator.ts';
-import { medianRatio } from '../../../src/benchmark/statistics.ts';
+import { median, medianRatio } from '../../../src/benchmark/statistics.ts';
 import type { Server } from '../../../test/support/server.ts';
 import type { Contestant } from '../../support/contestants.ts';
 import { grouped, type Report, round, spread, times } from '../../support/report.ts';
@@ -90,6 +90,7 @@ function rowsOf(clients: string, setups: readonly Setup[], halves: readonly Half
       report.figure(`${clients}, ${title}, ${label}`, round(ratio));
       return times(ratio);
     };
+    if (i === 0) report.figure(`${clients}, µs of the primary`, round(median(valuesOf('primaryUs'))));
     const figures = [spread(valuesOf('cpuUs')), spread(valuesOf('primaryUs')), spread(valuesOf('perSecond'), grouped)];
     return [clients, name, ...figures, ratioOf('CPU time', 'cpuUs'), ratioOf('rate', 'perSecond')];
   });

@@ -32,7 +32,7 @@ auth:
   # While the Secret has this key, its password is accepted too.
   secondPasswordKey: second-password
 
-# Users beside `default`, each with ACL rules and a Secret that has the password:
+# Users other than `default`, each with ACL rules and a Secret that has the password:
 #   app: { rules: '~app:* &* +@all -@admin', existingSecret: app, passwordKey: password }
 # While that Secret also has the key with `second-` before it, that password is accepted too.
 users: {}

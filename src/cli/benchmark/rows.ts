@@ -8,7 +8,7 @@ import type { BenchmarkOptions } from './benchmark-command.ts';
 
 export const benchmarkCommand = command({
   name: 'benchmark',
-  summary: 'measures Tessera on this host, beside Redis or Valkey',
+  summary: 'measures Tessera on this host, compared with Redis or Valkey',
   details: `It starts scratch servers on loopback, and prints their rate, p99 and CPU time at 1, 2, 4 and more cores.
     That takes up to three minutes and all cores, so do not run it on a host that is in service. It needs Linux.`,
   arguments: {

@@ -98,7 +98,7 @@ function memoryText(source: Side, samples: ReadonlyMap<number, Sample>): string 
   const more = unseen > 0 ? ` The source has at least ${formatAmount(unseen)} more than the sample explains, as a few large keys would: add that, or raise --sample.` : '';
   const saved = all.reduce((sum, { savedBytes }) => sum + savedBytes, 0);
   const less = saved > expected / 20 ? ` With value-compression yes, about ${formatAmount(expected - saved)} once all values are idle.` : '';
-  return `About ${formatAmount(expected)} of data (used_memory), and the process itself beside that: see "Memory beside the data" in docs/operations.md.${less}${more}`;
+  return `About ${formatAmount(expected)} of data (used_memory), plus the process itself: see "Memory for the process" in docs/sizing.md.${less}${more}`;
 }
 
 function sumOf({ nodes }: Side, field: string): number {

@@ -6,7 +6,7 @@ import { seeds } from '../seeds.ts';
 import { atStart, awaits, foreign } from './traits.ts';
 
 const migration = foreign('slots move without a child process, a replication buffer or an archive of their own');
-const besides = foreign('a new data set is loaded beside the old one, which takes no time of clients');
+const besides = foreign('a new data set is loaded while the old one is kept, which takes no time of clients');
 const oneLink = foreign('data set and stream share a link');
 const hostNameLengthMax = 256;
 const nodeNameLengthMax = 255;

@@ -131,8 +131,8 @@ const redis = textsOf('redis_', `
   net_repl_output_bytes_total Bytes written to replicas.
   total_reads_processed Reads from sockets.
   total_writes_processed Writes to sockets.
-  io_threaded_reads_processed Reads by I/O threads beside the main thread.
-  io_threaded_writes_processed Writes by I/O threads beside the main thread.
+  io_threaded_reads_processed Reads by I/O threads other than the main thread.
+  io_threaded_writes_processed Writes by I/O threads other than the main thread.
   eventloop_cycles_total Iterations of the event loop.
   eventloop_duration_sum_usec_total Time spent in the event loop, in microseconds.
   eventloop_duration_cmd_sum_usec_total Time spent on commands, in microseconds.
@@ -150,7 +150,7 @@ const redis = textsOf('redis_', `
   module_fork_last_cow_size Copy-on-write bytes of a module's last fork; Tessera never forks.
 
   loading_dump_file 1 while data is loaded.
-  async_loading 1 while a full sync is loaded beside the old data.
+  async_loading 1 while a full sync is loaded and the old data is kept.
   rdb_changes_since_last_save Changes since the last snapshot.
   rdb_bgsave_in_progress 1 while a snapshot is written.
   rdb_last_save_timestamp_seconds Unix time of the last successful snapshot.

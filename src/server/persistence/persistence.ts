@@ -380,7 +380,7 @@ export class Persistence {
     const { reports } = this.found = await loadOwnLogs(this.#server, this.watch, plan);
     const { path } = this.#dump;
     if (path !== undefined && reports.every(({ isEmpty }) => isEmpty)) {
-      this.#logger.warning(`The append only files are empty, and ${path} is not loaded beside them. To take it over, stop, move ${this.root} away and start again`);
+      this.#logger.warning(`The append only files are empty, and ${path} is not loaded in their place. To take it over, stop, move ${this.root} away and start again`);
     }
     const targets = keepsCount(plan) ? await runJob(sideBySide(reports.map((report) => repairLog(diskFiles, plan, report)))) : undefined;
     if (targets?.includes(undefined) === false && ifThereIsRoom(() => raiseFormat(diskFiles, this.root))) {

@@ -12,8 +12,8 @@ export async function rehearseFor(length: RehearsalLength | undefined, model: Mo
   try {
     const { rehearse } = await import('./rehearse.ts');
     const { exchangeCount, problems } = await rehearse(model, length.passesMax, isOver);
-    logger.debug('Rehearsed', { exchangeCount, problems, ms: Math.round(performance.now() - fromMs) });
+    logger.debug('Warmed up', { exchangeCount, problems, ms: Math.round(performance.now() - fromMs) });
   } catch (error) {
-    logger.warning('The rehearsal has failed, so the first requests will be slower', { error });
+    logger.warning('The warm-up has failed, so the first requests will be slower', { error });
   }
 }

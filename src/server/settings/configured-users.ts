@@ -76,7 +76,7 @@ function followDirectives(host: Surroundings, before: Partial<ConfigValues>): vo
 
 function warnOfLoneSecond({ config, access, logger }: Surroundings): void {
   if (config.values['requirepass-second'] === '' || access.needsPassword) return;
-  logger.warning('Clients need no password: requirepass-second counts only beside requirepass');
+  logger.warning('Clients need no password: requirepass-second counts only together with requirepass');
 }
 
 /** Returns the content that ACL LOAD is to load. Passwords that the aclfile does not decide stay as they are. */

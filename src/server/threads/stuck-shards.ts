@@ -18,7 +18,7 @@ const slowAfterMs = 500;
 const sleepNames: Record<number, string> = {
   [Sleep.work]: 'work',
   [Sleep.message]: 'a message',
-  [Sleep.door]: "a door's answer",
+  [Sleep.door]: "an I/O thread's answer",
   [Sleep.room]: 'room in a ring',
   [Sleep.logRoom]: 'room in a log',
   [Sleep.counter]: 'the counter of places',

@@ -105,7 +105,7 @@ describe('dump.rdb', () => {
     await use({ dir, config: logging }, async (client) => await client.call('PING'));
     copyFileSync(join(recorded, 'dump.rdb'), join(dir, 'dump.rdb'));
     await use({ dir, config: logging }, async (client) => expect(await client.call('DBSIZE')).toBe(0));
-    expect(running!.log).toMatch(/The append only files are empty, and .*dump\.rdb is not loaded beside them/);
+    expect(running!.log).toMatch(/The append only files are empty, and .*dump\.rdb is not loaded in their place/);
   });
 
   test.runIf(isLong)('that is put beside the append only files is warned of, unless the node has written it', async () => {

@@ -34,6 +34,6 @@ test.each([
   const cold = await startAndLook({ ...onDemand, ...config, rehearsal: 'no' });
   const warm = await startAndLook({ ...onDemand, ...config, rehearsal: 'yes' });
   expect(cold.lines).toEqual([]);
-  expect(warm.lines).toMatchObject([{ msg: 'Rehearsed', problems: [] }]);
+  expect(warm.lines).toMatchObject([{ msg: 'Warmed up', problems: [] }]);
   expect(warm.seen).toEqual(cold.seen);
 });

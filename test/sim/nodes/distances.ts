@@ -1,4 +1,4 @@
-/** Notes in the trace what a group costs whose members are all equally far apart, for docs/high-availability.md. */
+/** Notes in the trace what a group costs whose members are all equally far apart, for docs/internals/groups.md. */
 import { Connection, port } from './connection.ts';
 import type { Scene } from './faults.ts';
 import type { Node } from './node.ts';

@@ -91,7 +91,7 @@ describe('reading', () => {
   test.each<[string, readonly string[], string]>([
     ['a line that was cut', [MINE.slice(0, 60), VARS], 'line 1: a node needs 8 fields, here are 2'],
     ['no line of its own', [MINE.replace('myself,', ''), VARS], 'no line has the flag myself'],
-    ['two lines of its own', [MINE, MINE.replace(me, other), VARS], `line 2: node ${other} cannot be myself beside ${me}`],
+    ['two lines of its own', [MINE, MINE.replace(me, other), VARS], `line 2: node ${other} cannot be myself as well as ${me}`],
     ['a node twice', [MINE, MINE.replace('myself,', ''), VARS], `line 2: node ${me} stands here a second time`],
     ['no epochs', [MINE], 'the line "vars currentEpoch N lastVoteEpoch N" is missing'],
     ['a vote that is missing', [MINE, 'vars currentEpoch 6'], 'line 2: lastVoteEpoch is nothing and not an unsigned 64-bit number'],

@@ -53,7 +53,7 @@ test("a rehearsal has its own configuration, and leaves the thread with the real
   const logger = { debug: vi.fn<() => void>(), warning: vi.fn<() => void>() };
   onTestFinished(() => renameForClients(new Map()));
   await rehearseFor({ passesMax: 1, msMax: Infinity }, model, logger as never);
-  expect(logger.debug.mock.calls).toMatchObject([['Rehearsed', { problems: [] }]]);
+  expect(logger.debug.mock.calls).toMatchObject([['Warmed up', { problems: [] }]]);
   expect(['hello', 'multi', 'flushall', 'begin'].filter(isKnown)).toEqual(['begin']);
 });
 
