@@ -14,7 +14,10 @@ export function formatGeneral(value: number, precision: number): string {
   if (!Number.isFinite(value)) return value > 0 ? 'inf' : '-inf';
   const sign = value < 0 || Object.is(value, -0) ? '-' : '';
   if (value === 0) return `${sign}0`;
-  const [digits, exponent] = roundedDigits(Math.abs(value), precision);
+  if (Number.isSafeInteger(value) && Math.abs(value) < 10 ** precision) return String(value);
+  // A tie has few binary places, since n of them take n * log10(5) digits or more.
+  const mayTie = Number.isInteger(value * 4 ** (precision + 1));
+  const [digits, exponent] = (mayTie ? roundedDigits : nearestDigits)(Math.abs(value), precision);
   return sign + layOut(digits.replace(/0+$/, ''), exponent, precision);
 }
 
@@ -28,6 +31,13 @@ function roundedDigits(magnitude: number, precision: number): [digits: string, e
   const isUp = rest > half || (rest === half && kept % 2n === 1n);
   const rounded = String(isUp ? kept + 1n : kept);
   return [rounded, Number(exponent) + rounded.length - precision];
+}
+
+/** The same for a magnitude that is no tie. */
+function nearestDigits(magnitude: number, precision: number): [digits: string, exponent: number] {
+  const text = magnitude.toExponential(precision - 1);
+  const split = text.indexOf('e');
+  return [text[0]! + text.slice(2, split), Number(text.slice(split + 1))];
 }
 
 function layOut(digits: string, exponent: number, precision: number): string {

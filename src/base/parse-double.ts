@@ -1,6 +1,6 @@
 /**
  * Reads doubles as clients write them: everything that glibc's strtod reads, decimal and hexadecimal, "inf" and "infinity",
- * correctly rounded. Most numbers of up to 15 digits, and "inf", are read without making a string, and times without a pattern.
+ * correctly rounded. Most numbers of up to 19 digits, and "inf", are read without making a string, and times without a pattern.
  */
 const PLUS = 0x2b;
 const MINUS = 0x2d;
@@ -10,6 +10,13 @@ const LOWER_CASE = 0x20;
 const infinity = Uint8Array.from('inf', (letter) => letter.charCodeAt(0));
 /** Numbers with up to this many digits are exact doubles, and so are the powers of ten up to 10^22. */
 const EXACT_DIGITS = 15;
+const EXACT_POWER = 22;
+/** Digits beyond the exact ones are below this. */
+const FURTHER_SCALE_MAX = 1e4;
+/** Splits a double into halves whose products are exact. */
+const SPLITTER = 2 ** 27 + 1;
+/** Far more than the relative error of a quotient's correction. */
+const CORRECTION_ERROR = 2 ** -30;
 /** The longest number that is read without a pattern. None of these is too large or too small. */
 const PLAIN_LENGTH = 40;
 const SIGNIFICAND_BITS = 53;
@@ -18,7 +25,7 @@ const GREATEST_EXPONENT = 1024;
 const EXPONENT_BOUND = 1e9;
 /** It also serves plain Uint8Arrays and shared memory. */
 const { latin1Slice } = Buffer.prototype as unknown as { latin1Slice(this: Uint8Array, start: number, end: number): string };
-const powersOfTen = Float64Array.from({ length: EXACT_DIGITS + 1 }, (_, power) => 10 ** power);
+const powersOfTen = Float64Array.from({ length: EXACT_POWER + 1 }, (_, power) => Number(`1e${power}`));
 
 const pattern = /^([+-]?)(?:((?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)|0x([\da-f]+\.?[\da-f]*|\.[\da-f]+)(?:p([+-]?\d+))?|(inf(?:inity)?))$/i;
 
@@ -70,10 +77,45 @@ function parseShort(bytes: Uint8Array, offset: number, length: number): number {
   }
   const digitCount = end - first - (point < 0 ? 0 : 1);
   if (digitCount === 0) return Number.NaN;
-  if (digitCount > EXACT_DIGITS && (point >= 0 || digits > Number.MAX_SAFE_INTEGER)) return Number(textOf(bytes, offset, length));
-  // Both numbers are exact, so only the quotient is rounded.
-  const value = point < 0 ? digits : digits / powersOfTen[end - point - 1]!;
+  const decimals = point < 0 ? 0 : end - point - 1;
+  if (decimals > EXACT_POWER) return Number(textOf(bytes, offset, length));
+  // If both numbers are exact, only the quotient is rounded.
+  const power = powersOfTen[decimals]!;
+  const value = digits <= Number.MAX_SAFE_INTEGER ? digits / power : divideLong(bytes, first, end, power);
   return sign === MINUS ? -value : value;
+}
+
+/** Divides the digits from `first` to before `end`, which are no exact double, by the power of ten that their point stands for. */
+function divideLong(bytes: Uint8Array, first: number, end: number, power: number): number {
+  let upper = 0;
+  let lower = 0;
+  let scale = 1;
+  for (let at = first; at < end; at++) {
+    if (bytes[at] === POINT) continue;
+    if (upper < 10 ** (EXACT_DIGITS - 1)) {
+      upper = upper * 10 + (bytes[at]! - DIGIT_ZERO);
+    } else {
+      lower = lower * 10 + (bytes[at]! - DIGIT_ZERO);
+      scale *= 10;
+    }
+  }
+  // The digits are exactly `head + tail`. The quotient of the head is corrected by that of all that remains.
+  const head = upper * scale;
+  const tail = productError(upper, scale) + lower;
+  const quotient = head / power;
+  const correction = (head - quotient * power - productError(quotient, power) + tail) / power;
+  const value = quotient + correction * (1 + CORRECTION_ERROR);
+  const isCertain = scale <= FURTHER_SCALE_MAX && value === quotient + correction * (1 - CORRECTION_ERROR);
+  return isCertain ? value : Number(textOf(bytes, first, end - first));
+}
+
+/** Returns what the exact product has more than `a * b` (Dekker, "A floating-point technique for extending the available precision"). */
+function productError(a: number, b: number): number {
+  const aHigh = a * SPLITTER - (a * SPLITTER - a);
+  const bHigh = b * SPLITTER - (b * SPLITTER - b);
+  const aLow = a - aHigh;
+  const bLow = b - bHigh;
+  return aHigh * bHigh - a * b + aHigh * bLow + aLow * bHigh + aLow * bLow;
 }
 
 function isInfinity(bytes: Uint8Array, offset: number, length: number): boolean {

@@ -42,6 +42,20 @@ describe('a score', () => {
       expect(parse(whole)).toBe(Number(whole));
     }), { seed, numRuns: roundsOf(2000) });
   });
+
+  test('is the nearest double with 16 to 20 digits, also halfway between two', () => {
+    const withPoint = (digits: bigint, decimals: number): string => {
+      const text = String(digits).padStart(decimals + 1, '0');
+      return `${text.slice(0, text.length - decimals)}.${text.slice(text.length - decimals)}`;
+    };
+    fc.assert(fc.property(fc.bigInt(2n ** 52n, 10n ** 20n), fc.nat(24), (digits, decimals) => {
+      expect(parse(withPoint(digits, decimals))).toBe(Number(withPoint(digits, decimals)));
+    }), { seed, numRuns: roundsOf(2000) });
+    fc.assert(fc.property(fc.bigInt(2n ** 52n, 2n ** 53n), fc.nat(4), fc.bigInt(-1n, 1n), (significand, decimals, off) => {
+      const text = withPoint((2n * significand + 1n) * 5n ** BigInt(decimals) + off, decimals);
+      expect(parse(text)).toBe(Number(text));
+    }), { seed, numRuns: roundsOf(2000) });
+  });
 });
 
 describe('a bound of a range, or what is sorted,', () => {
