@@ -1,7 +1,13 @@
 /** Compares byte strings: byte by byte, and a string that is the beginning of another comes first. */
 const loopLimitBytes = 40;
+const wordLoopLimitBytes = 128;
 /** Buffer's compare also works on plain Uint8Arrays and on shared memory. */
 const { compare: nativeCompare } = Buffer.prototype;
+
+interface Memory {
+  readonly u8: Uint8Array;
+  readonly view: DataView;
+}
 
 /** Returns a negative number if the first range comes before the second, a positive one if it comes after it, and 0 if they are equal. */
 // Two ranges as objects that are filled for each comparison take twice as long.
@@ -17,4 +23,19 @@ export function compareBytes(
   }
   if (looped === common) return aLength - bLength;
   return nativeCompare.call(a, b, bOffset + looped, bOffset + bLength, aOffset + looped, aOffset + aLength);
+}
+
+/** The same for two ranges of one memory, four bytes at a time. */
+export function compareWithin({ u8, view }: Memory, aOffset: number, aLength: number, bOffset: number, bLength: number): number {
+  const common = aLength < bLength ? aLength : bLength;
+  let at = 0;
+  for (; at + 4 <= common; at += 4) {
+    if (at === wordLoopLimitBytes) return nativeCompare.call(u8, u8, bOffset + at, bOffset + bLength, aOffset + at, aOffset + aLength);
+    if (view.getInt32(aOffset + at, true) !== view.getInt32(bOffset + at, true)) break;
+  }
+  for (; at < common; at++) {
+    const difference = u8[aOffset + at]! - u8[bOffset + at]!;
+    if (difference !== 0) return difference;
+  }
+  return aLength - bLength;
 }

@@ -25,7 +25,7 @@ import {
 } from './tree-node.ts';
 import { TreePath } from './tree-path.ts';
 import { TreeRemoval } from './tree-removal.ts';
-import { placeBehind, placeOfBound, Ties, type Order } from './tree-search.ts';
+import { placeBehind, placeOfBound, placeOfItem, Ties, type Order } from './tree-search.ts';
 
 export class OrderedTree {
   readonly #arena: Arena;
@@ -149,7 +149,7 @@ export class OrderedTree {
 
   /** Returns the number of items before this one, or -1 if the tree does not have it. O(log n). */
   rank(root: number, key: number, ref: number): number {
-    const { f64, i32 } = this.#arena;
+    const { i32 } = this.#arena;
     let node = i32[root + ROOT_NODE]!;
     if (node === 0) return -1;
     let rank = 0;
@@ -159,9 +159,8 @@ export class OrderedTree {
       for (let before = 0; before < place; before++) rank += i32[counts + before]!;
       node = childAt(i32, node, place);
     }
-    const place = placeBehind(this.#arena, node, this.#order, key, ref) - 1;
-    const isItem = place >= 0 && i32[refsOf(i32, node) + place] === ref && f64[keysOf(i32, node) + place] === key;
-    return isItem ? rank + place : -1;
+    const place = placeOfItem(this.#arena, node, key, ref);
+    return place < 0 ? -1 : rank + place;
   }
 
   /** Places the cursor on the item of `rank`. Returns false if there is none; the cursor is then outside of the tree. O(log n). */
@@ -244,15 +243,7 @@ export class OrderedTree {
 
   /** Leads the path to the item. Returns false if the tree does not have it. */
   #findItem(root: number, key: number, ref: number): boolean {
-    const { f64, i32 } = this.#arena;
-    if (i32[root + ROOT_NODE] === 0) return false;
-    const path = this.#path;
-    path.toItem(root, this.#order, key, ref);
-    if (path.placeAt(0) === 0) return false;
-    path.stepBack();
-    const leaf = path.nodeAt(0);
-    const place = path.placeAt(0);
-    return i32[refsOf(i32, leaf) + place] === ref && f64[keysOf(i32, leaf) + place] === key;
+    return this.#arena.i32[root + ROOT_NODE] !== 0 && this.#path.find(root, this.#order, key, ref);
   }
 
   #seek(root: number, key: number, ties: Ties, cursor: TreeCursor): number {

@@ -1,7 +1,7 @@
 /** The path from an ordered tree's root down to a place of a leaf. It is used by changes that continue upwards from there. */
 import type { Arena } from '../memory/arena.ts';
 import { childAt, childrenOf, countOf, itemCountsOf, levelOf, ROOT_NODE } from './tree-node.ts';
-import { type Order, placeBehind } from './tree-search.ts';
+import { type Order, placeBehind, placeOfItem } from './tree-search.ts';
 
 const MOST_LEVELS = 32;
 
@@ -37,14 +37,12 @@ export class TreePath {
 
   /** Goes to the place behind the last item that does not come after (key, ref). */
   toItem(root: number, order: Order, key: number, ref: number): void {
-    const { i32 } = this.#arena;
-    let node = this.#begin(root);
-    for (let level = this.#top; level > 0; level--) {
-      const place = placeBehind(this.#arena, node, order, key, ref);
-      node = this.#goDown(i32, level, node, place === 0 ? 0 : place - 1);
-    }
-    this.#nodes[0] = node;
-    this.#places[0] = placeBehind(this.#arena, node, order, key, ref);
+    this.#places[0] = placeBehind(this.#arena, this.#toLeaf(root, order, key, ref), order, key, ref);
+  }
+
+  /** Goes to an item. Returns false if the tree does not have it. */
+  find(root: number, order: Order, key: number, ref: number): boolean {
+    return (this.#places[0] = placeOfItem(this.#arena, this.#toLeaf(root, order, key, ref), key, ref)) >= 0;
   }
 
   /** Goes to the item of `rank`, which must exist. */
@@ -71,11 +69,6 @@ export class TreePath {
     this.#places[0] = countOf(i32, node);
   }
 
-  /** Steps back by one place within the leaf. */
-  stepBack(): void {
-    this.#places[0]! -= 1;
-  }
-
   /** Whether the end of the path is behind all items of the tree. */
   isAtEnd(): boolean {
     const i32 = this.#arena.i32;
@@ -91,6 +84,16 @@ export class TreePath {
     this.#nodes[level] = node;
     if (level === this.#top) i32[this.#root + ROOT_NODE] = node;
     else i32[childrenOf(i32, this.#nodes[level + 1]!) + this.#places[level + 1]!] = node;
+  }
+
+  #toLeaf(root: number, order: Order, key: number, ref: number): number {
+    const { i32 } = this.#arena;
+    let node = this.#begin(root);
+    for (let level = this.#top; level > 0; level--) {
+      const place = placeBehind(this.#arena, node, order, key, ref);
+      node = this.#goDown(i32, level, node, place === 0 ? 0 : place - 1);
+    }
+    return (this.#nodes[0] = node);
   }
 
   #begin(root: number): number {

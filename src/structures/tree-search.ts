@@ -72,6 +72,24 @@ export function placeBehind({ f64, i32 }: Arena, node: number, order: Order, key
   return low;
 }
 
+/** The place of an item in a leaf, or -1. Among equal keys it is found by its ref, so no record has to be fetched. */
+export function placeOfItem({ f64, i32 }: Arena, leaf: number, key: number, ref: number): number {
+  const keys = keysOf(i32, leaf);
+  const refs = refsOf(i32, leaf);
+  let low = 0;
+  let high = countOf(i32, leaf);
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const other = f64[keys + middle]!;
+    if (other === key && i32[refs + middle] === ref) return middle;
+    if (other === key) break;
+    if (other < key) low = middle + 1;
+    else high = middle;
+  }
+  for (let place = low; place < high; place++) if (i32[refs + place] === ref && f64[keys + place] === key) return place;
+  return -1;
+}
+
 function tieIsBefore(order: Order, other: number, ties: Ties): boolean {
   if (ties === Ties.none) return false;
   if (ties === Ties.all) return true;

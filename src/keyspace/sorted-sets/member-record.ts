@@ -6,7 +6,7 @@
  *  [word 3      member length, when long]
  *   member bytes
  */
-import { compareBytes } from '../../base/compare-bytes.ts';
+import { compareBytes, compareWithin } from '../../base/compare-bytes.ts';
 import { storeBytes } from '../../base/store-bytes.ts';
 import { Purpose, type Arena } from '../../memory/arena.ts';
 import { keyLengthOf, keyOffsetOf, LONG_KEY } from '../../structures/keyed-record.ts';
@@ -63,9 +63,9 @@ export class MemberOrder extends Order {
   }
 
   override compare(refA: number, refB: number): number {
-    const { i32, u8 } = this.#arena;
-    return compareBytes(
-      u8, keyOffsetOf(i32, refA), keyLengthOf(i32, refA), u8, keyOffsetOf(i32, refB), keyLengthOf(i32, refB));
+    const { i32 } = this.#arena;
+    return compareWithin(
+      this.#arena, keyOffsetOf(i32, refA), keyLengthOf(i32, refA), keyOffsetOf(i32, refB), keyLengthOf(i32, refB));
   }
 
   override compareProbe(ref: number): number {
