@@ -11,6 +11,7 @@
 import type { Arena } from '../memory/arena.ts';
 import { type BlockMover, moveEnd } from '../memory/block-mover.ts';
 import { ArenaFullError } from '../memory/arena.ts';
+import { ElementRun, type ElementSource } from '../structures/element-run.ts';
 import { bytesOf, countEqual, countOf, isCompressed, isPlain, ListChunks, sizeOf } from '../structures/list-chunk.ts';
 import { ListCursor } from '../structures/list-cursor.ts';
 import { EMPTY_LISTPACK_BYTES } from '../structures/listpack-reader.ts';
@@ -30,6 +31,7 @@ export const ListEncoding = { listpack: 0, quicklist: 1 } as const;
 const ELEMENTS_MAX = 2 ** 31 - 1;
 /** An insertion splits or joins chunks up to so many away from its own. */
 const INSERTION_REACH = 3;
+const run = new ElementRun();
 const encodingNames: readonly string[] = ['listpack', 'quicklist'];
 
 export class Lists implements ValueKind {
@@ -142,6 +144,25 @@ export class Lists implements ValueKind {
     } else {
       setValueAddress(this.#arena, entry, chunk === 0 ? this.chunks.create(value) : this.#pushInChunk(chunk, isLeft, value));
     }
+  }
+
+  /** Goes on after `push` with the elements from `first` on that fit into the chunk at that end. Returns how many. */
+  pushRun(entry: number, isLeft: boolean, source: ElementSource, first: number): number {
+    const { quicklists } = this;
+    const { i32 } = this.#arena;
+    const value = valueAddress(this.#arena, entry);
+    const isQuicklist = this.#isQuicklist(entry);
+    if (isQuicklist) quicklists.locate(value, isLeft ? 0 : quicklists.count(value) - 1);
+    const chunk = isQuicklist ? quicklists.chunk : value;
+    if (isPlain(i32, chunk) || isCompressed(i32, chunk)) return 0;
+    const fill = isQuicklist ? quicklists.fill(value) : fillOf(this.#limits.listMaxListpackSize);
+    run.begin(isLeft);
+    run.collect(source, first, fill, sizeOf(i32, chunk), countOf(i32, chunk));
+    if (run.count === 0) return 0;
+    const grown = this.chunks.addRun(chunk, run);
+    if (isQuicklist) quicklists.changeChunk(value, grown);
+    else setValueAddress(this.#arena, entry, grown);
+    return run.count;
   }
 
   /** Undoes `makeFit` and `count` pushes at one end of a list that had elements; `encoding` is what it had before. */

@@ -17,7 +17,9 @@
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
+import { storeBytes } from '../base/store-bytes.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
+import type { ElementRun } from './element-run.ts';
 import { backlengthBefore, backlengthBytes, elementBytesAt, elementEquals, encodedBytesOf, writeElement } from './listpack-encoding.ts';
 import type { ListpackValue } from './listpack-value.ts';
 
@@ -74,6 +76,8 @@ export function endOf(i32: Int32Array, chunk: number): number {
 
 /** Returns the position of the element before the one at `at`, which may also be the end. */
 export function elementBefore(u8: Uint8Array, at: number): number {
+  const last = u8[at - 1]!;
+  if (last < 0x80) return at - last - 1;
   const encodedBytes = backlengthBefore(u8, at);
   return at - encodedBytes - backlengthBytes(encodedBytes);
 }
@@ -172,6 +176,16 @@ export class ListChunks {
 
   append(chunk: number, value: ListpackValue): number {
     return this.#put(chunk, bytesOf(this.#arena.i32, chunk), 0, 1, value);
+  }
+
+  /** Adds the elements of a run at its end of the chunk. */
+  addRun(chunk: number, run: ElementRun): number {
+    const offset = run.isLeft ? 0 : bytesOf(this.#arena.i32, chunk);
+    const moved = this.#splice(chunk, offset, 0, run.end - run.start);
+    const { i32, u8 } = this.#arena;
+    storeBytes(u8, startOf(i32, moved) + offset, run.bytes, run.start, run.end - run.start);
+    i32[moved * 2 + COUNT]! += run.count;
+    return moved;
   }
 
   /** Inserts an element at `index`. The element that was there comes after it. */
@@ -289,8 +303,8 @@ export class ListChunks {
     const growsInFront = offset === 0 && addedBytes > 0;
     const start = growsInFront ? arena.capacityBytes(fresh) - total : HEADER_BYTES;
     const from = startOf(i32, chunk);
-    copyBytes(u8, fresh * 8 + start, u8, from, offset);
-    copyBytes(u8, fresh * 8 + start + offset + addedBytes, u8, from + offset + removedBytes, bytes - offset - removedBytes);
+    storeBytes(u8, fresh * 8 + start, u8, from, offset);
+    storeBytes(u8, fresh * 8 + start + offset + addedBytes, u8, from + offset + removedBytes, bytes - offset - removedBytes);
     i32[fresh * 2 + COUNT] = countOf(i32, chunk);
     i32[fresh * 2 + BYTES] = total;
     i32[fresh * 2 + START] = start;

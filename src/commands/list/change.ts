@@ -12,6 +12,7 @@ import { findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { findList, finishRemoval, value } from './elements.ts';
 import { shardRow } from './family.ts';
+import { weighIndexed, weighTrim } from './weights.ts';
 
 const beforeWord = wordBytes('before');
 const afterWord = wordBytes('after');
@@ -39,7 +40,7 @@ export const linsert = shardRow('linsert', {
 });
 
 export const lset = shardRow('lset', {
-  arity: 4, flags: ['write', 'denyoom'], keys: 'RW update', extent: Extent.bytes,
+  arity: 4, flags: ['write', 'denyoom'], keys: 'RW update', extent: Extent.bytes, weigh: weighIndexed,
   since: '1.0.0', summary: 'Sets the element at an index of a list.', syntax: 'LSET key index element',
   complexity: 'O(log N) with N the length of the list',
   execute(call) {
@@ -84,7 +85,7 @@ export const lrem = shardRow('lrem', {
 export const ltrim = shardRow('ltrim', {
   arity: 4, flags: ['write'], keys: 'RW delete',
   since: '1.0.0', summary: 'Takes out of a list all elements but those of a range.', syntax: 'LTRIM key start stop',
-  complexity: 'O(N) with N elements taken out', extent: Extent.value,
+  complexity: 'O(N) with N elements taken out', extent: Extent.value, weigh: weighTrim,
   execute(call) {
     const [start, stop] = [call.int(2), call.int(3)];
     if (Number.isNaN(start) || Number.isNaN(stop)) return call.fail(errors.notInteger);

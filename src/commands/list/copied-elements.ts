@@ -2,7 +2,7 @@
 import type { Effects } from '../../effects/effects.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
-import type { ElementSource } from './elements.ts';
+import type { ElementSource } from '../../structures/element-run.ts';
 
 const KEPT_BYTES = 65536;
 const KEPT_COUNT = 1024;

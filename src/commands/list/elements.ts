@@ -7,6 +7,7 @@ import { encodingOf, typeOf, ValueType } from '../../keyspace/entry.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
+import type { ElementSource } from '../../structures/element-run.ts';
 import type { ElementSink } from '../../structures/listpack-encoding.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import type { ListCursor } from '../../structures/list-cursor.ts';
@@ -19,14 +20,6 @@ const rightWord = wordBytes('right');
 
 /** The element that is read or written at the moment. */
 export const value = new ListpackValue();
-
-/** Elements on their way into a list, in the order in which they are pushed. */
-export interface ElementSource {
-  readonly count: number;
-  /** The lengths of all as text. */
-  readonly bytes: number;
-  read(index: number, into: ListpackValue): void;
-}
 
 /** The arguments of a call from `first` on. */
 class ArgumentSource implements ElementSource {
@@ -105,9 +98,10 @@ export function pushElements(call: Call, i: number, entry: number, isLeft: boole
   let pushed = 0;
   try {
     lists.makeFit(target, source.bytes, count);
-    for (; pushed < count; pushed++) {
+    while (pushed < count) {
       source.read(pushed, value);
       lists.push(target, isLeft, value);
+      if (++pushed < count - 1) pushed += lists.pushRun(target, isLeft, source, pushed);
     }
   } catch (error) {
     if (entry === 0) keyspace.remove(call.db, call.slotOf(i), target);

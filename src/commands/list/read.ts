@@ -5,6 +5,7 @@ import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { replyElement, replyElements, value } from './elements.ts';
 import { shardRow } from './family.ts';
+import { weighIndexed } from './weights.ts';
 
 export const llen = shardRow('llen', {
   arity: 2, flags: ['readonly', 'fast'], keys: 'RO',
@@ -16,7 +17,7 @@ export const llen = shardRow('llen', {
 });
 
 export const lindex = shardRow('lindex', {
-  arity: 3, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
+  arity: 3, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes, weigh: weighIndexed,
   since: '1.0.0', summary: 'Returns the element at an index of a list.', syntax: 'LINDEX key index',
   complexity: 'O(log N) with N the length of the list',
   execute(call) {
