@@ -47,6 +47,7 @@ export class ViewCache {
   /** Returns undefined for an array without a view, unless it was also the last such array. */
   ofRepeated(bytes: Uint8Array): DataView | undefined {
     if (bytes === this.#bytes) return this.#view;
+    if (bytes === this.#formerBytes) return this.take(bytes, this.#formerView);
     const known = views.get(bytes);
     const isWorthIt = known !== undefined || bytes === this.#candidate;
     this.#candidate = isWorthIt ? nothing : bytes;

@@ -104,7 +104,7 @@ export class Intset {
     const target = this.#withRoom(addr, this.totalBytes(addr) + width);
     const u8 = this.#arena.u8;
     const start = target * 8 + INTSET_HEADER_BYTES;
-    u8.copyWithin(start + (index + 1) * width, start + index * width, start + count * width);
+    if (index < count) u8.copyWithin(start + (index + 1) * width, start + index * width, start + count * width);
     writeInteger(u8, start + index * width, width, value.hi, value.lo);
     this.#setHeader(target, width, count + 1);
     return target;

@@ -56,6 +56,8 @@ export function nextOf(u8: Uint8Array, base: number, p: number): number {
 /** Returns the position of the element before p, or 0. `p` may also be the end. */
 export function prevOf(u8: Uint8Array, base: number, p: number): number {
   if (p === LISTPACK_HEADER_BYTES) return 0;
+  const last = u8[base + p - 1]!;
+  if (last < 0x80) return p - last - 1;
   const encodedBytes = backlengthBefore(u8, base + p);
   return p - encodedBytes - backlengthBytes(encodedBytes);
 }
@@ -84,11 +86,11 @@ export function equalsAt(u8: Uint8Array, base: number, p: number, value: Listpac
 
 /**
  * Returns the offset in `u8` of the first element that equals the value, or -1. The element at offset `start` is compared first, and after
- * each comparison `skip` elements are skipped. The search ends with the listpack, or before the element at `until`.
+ * each comparison `skip` elements are skipped.
  */
-export function findFrom(u8: Uint8Array, start: number, until: number, value: ListpackValue, skip: number): number {
+export function findFrom(u8: Uint8Array, start: number, value: ListpackValue, skip: number): number {
   let left = 0;
-  for (let at = start; at !== until && u8[at] !== LISTPACK_END; at += elementBytesAt(u8, at)) {
+  for (let at = start; u8[at] !== LISTPACK_END; at += elementBytesAt(u8, at)) {
     if (left > 0) {
       left--;
     } else {

@@ -109,13 +109,10 @@ export class Listpack {
     return equalsAt(this.#arena.u8, addr * 8, p, value);
   }
 
-  /**
-   * Returns the position of the first element from p on that equals the value, or 0. After each comparison `skip` elements are
-   * skipped. The search ends before the element at `until`, if one is given.
-   */
-  find(addr: number, p: number, value: ListpackValue, skip: number, until = 0): number {
+  /** Returns the position of the first element from p on that equals the value, or 0. After each comparison `skip` are skipped. */
+  find(addr: number, p: number, value: ListpackValue, skip: number): number {
     const base = addr * 8;
-    const at = p === 0 ? -1 : findFrom(this.#arena.u8, base + p, base + until, value, skip);
+    const at = p === 0 ? -1 : findFrom(this.#arena.u8, base + p, value, skip);
     return at < 0 ? 0 : at - base;
   }
 
@@ -202,6 +199,14 @@ export class Listpack {
     this.#setCount(whole, count);
     this.free(other);
     return whole;
+  }
+
+  /** Returns the address of a listpack of `total` bytes and `count` elements, all of which the caller has to write. */
+  resize(addr: number, total: number, count: number): number {
+    const target = this.#blockFor(addr, total, total < this.totalBytes(addr));
+    if (target !== addr) this.free(addr);
+    this.#end(target, total - 1, count);
+    return target;
   }
 
   /** Writes the value at p in place of `removedBytes`. */

@@ -5,7 +5,7 @@ import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import { CommandOptions } from '../call/options.ts';
 import type { ShardCommand } from '../table/command.ts';
-import { hasField, removeField, setFieldExpiry } from './field.ts';
+import { hasField, inBatch, removeField, setFieldExpiry } from './field.ts';
 import { FieldBlock } from './field-block.ts';
 import { readFieldTime } from './field-time.ts';
 import { assureRoomForFields, findHashForRemoval, settle } from './key.ts';
@@ -80,7 +80,7 @@ export const hpersist = shardRow('hpersist', {
     const entry = findHashForRemoval(call);
     if (entry === wrongTypeEntry || !inHand.block.readLast(call, 2)) return;
     inHand.atMs = -1;
-    changeEach(call, entry, inHand, persistField);
+    changeEach(call, entry, inHand, persistFields);
   },
 });
 
@@ -93,19 +93,29 @@ function expireRow(name: string, what: string, unit: string, unitMs: number, isR
       const entry = findHashForRemoval(call);
       if (entry === wrongTypeEntry) return;
       inHand.atMs = readFieldTime(call, 2, unitMs, isRelative ? call.countedFromMs : 0, name);
-      if (!call.failed && inHand.read(call)) changeEach(call, entry, inHand, expireField);
+      if (!call.failed && inHand.read(call)) changeEach(call, entry, inHand, expireFields);
     },
   });
 }
 
-/** Changes each field of the block, or none if memory runs out, answers with what `changeOne` says, and leaves the effect. */
-function changeEach(call: Call, entry: number, change: ExpiryChange, changeOne: typeof expireField): void {
-  const { first, count, end } = change.block;
+/** Has `changeAll` change the fields of the block and answer, unless memory would run out, and leaves the effect. */
+function changeEach(call: Call, entry: number, change: ExpiryChange, changeAll: typeof expireFields): void {
+  const { count } = change.block;
   if (count > 1) assureRoomForFields(call, entry);
   change.changed.clear();
   call.reply.array(count);
-  for (let i = first; i < end; i++) call.reply.integer(changeOne(call, entry, i, change));
+  inBatch(call, entry, count, changeAll, change);
   if (change.changed.length > 0) logExpiryChanges(call, entry, change.changed, change.atMs);
+}
+
+function expireFields(call: Call, entry: number, change: ExpiryChange): void {
+  const { first, end } = change.block;
+  for (let i = first; i < end; i++) call.reply.integer(expireField(call, entry, i, change));
+}
+
+function persistFields(call: Call, entry: number, change: ExpiryChange): void {
+  const { first, end } = change.block;
+  for (let i = first; i < end; i++) call.reply.integer(persistField(call, entry, i, change));
 }
 
 /** Gives the field that argument `i` names the new expiry, or removes it if that time has come. Returns what the client is told. */

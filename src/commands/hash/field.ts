@@ -4,7 +4,20 @@ import { NewField } from '../../keyspace/hashes/new-field.ts';
 import type { Call } from '../call/call.ts';
 import { replyElement } from '../call/element.ts';
 
-const given = new NewField();
+const newField = new NewField();
+
+/** Returns what `act` does in a batch of the hash, which names `count` fields (Hashes.beginBatch). `entry` may be 0. */
+export function inBatch<Given, Result>(
+  call: Call, entry: number, count: number, act: (call: Call, entry: number, given: Given) => Result, given: Given,
+): Result {
+  const { hashes } = call.keyspaceOf(1);
+  hashes.beginBatch(entry, count);
+  try {
+    return act(call, entry, given);
+  } finally {
+    hashes.endBatch();
+  }
+}
 
 /** Whether the hash, if there is one, has the field that argument `i` names; it is read then. */
 export function hasField(call: Call, entry: number, i: number): boolean {
@@ -21,25 +34,11 @@ export function replyValueOf(call: Call, entry: number, i: number): boolean {
   return isFound;
 }
 
-/** Does so for all arguments from `first` on. Applications mostly name fields in the order in which they set them, so one pass finds all. */
-export function replyValuesOf(call: Call, entry: number, first: number): void {
-  const { hashes } = call.keyspaceOf(1);
-  for (let i = first, from = 0; i < call.argc; i++) {
-    const isFound = entry !== 0 && hashes.find(entry, call.bytes, call.offset(i), call.length(i), from);
-    if (isFound && !isOverdue(hashes.expiryMs, call.nowMs)) {
-      from = hashes.foundAt;
-      replyElement(call, hashes.value);
-    } else {
-      call.reply.nil();
-    }
-  }
-}
-
 /** Sets the field that argument `field` names to argument `value`; true when it is new. */
 export function setField(call: Call, entry: number, field: number, value: number, keepsExpiry: boolean): boolean {
   const { bytes } = call;
-  given.named(bytes, call.offset(field), call.length(field)).of(bytes, call.offset(value), call.length(value), keepsExpiry);
-  return call.keyspaceOf(1).hashes.set(entry, given);
+  newField.named(bytes, call.offset(field), call.length(field)).of(bytes, call.offset(value), call.length(value), keepsExpiry);
+  return call.keyspaceOf(1).hashes.set(entry, newField);
 }
 
 /** Lets the field that argument `i` names, which there is, expire at a time; never for 0. */

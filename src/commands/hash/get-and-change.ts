@@ -4,7 +4,7 @@ import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import { expireFoundField, logExpiryChanges } from './expire.ts';
-import { removeField, replyValueOf, setFieldExpiry } from './field.ts';
+import { inBatch, removeField, replyValueOf, setFieldExpiry } from './field.ts';
 import { FieldBlock } from './field-block.ts';
 import { FieldOptions } from './field-options.ts';
 import { assureRoomForFields, findHashForRemoval, settle } from './key.ts';
@@ -25,11 +25,7 @@ export const hgetdel = shardRow('hgetdel', {
     if (entry === wrongTypeEntry || !block.readLast(call, 2)) return;
     changed.clear();
     call.reply.array(block.count);
-    for (let i = block.first; i < call.argc; i++) {
-      if (!replyValueOf(call, entry, i)) continue;
-      removeField(call, entry, i);
-      changed.push(i);
-    }
+    inBatch(call, entry, block.count, getAndRemove, block);
     if (changed.length === 0) return;
     logRemoved(call, changed);
     settle(call, entry);
@@ -50,10 +46,23 @@ export const hgetex = shardRow('hgetex', {
     if (options.changesExpiry && fields.count > 1) assureRoomForFields(call, entry);
     changed.clear();
     call.reply.array(fields.count);
-    for (let i = fields.first; i < fields.end; i++) if (replyValueOf(call, entry, i) && changeExpiry(call, entry, i, options)) changed.push(i);
+    inBatch(call, entry, fields.count, getAndChange, options);
     if (changed.length > 0) logExpiryChanges(call, entry, changed, options.atMs);
   },
 });
+
+function getAndRemove(call: Call, entry: number, { first, end }: FieldBlock): void {
+  for (let i = first; i < end; i++) {
+    if (!replyValueOf(call, entry, i)) continue;
+    removeField(call, entry, i);
+    changed.push(i);
+  }
+}
+
+function getAndChange(call: Call, entry: number, given: FieldOptions): void {
+  const { first, end } = given.block;
+  for (let i = first; i < end; i++) if (replyValueOf(call, entry, i) && changeExpiry(call, entry, i, given)) changed.push(i);
+}
 
 /** Carries out the options on a field that was found. Returns whether they have changed it. */
 function changeExpiry(call: Call, entry: number, i: number, { isTimeGiven, isKeepGiven, atMs }: FieldOptions): boolean {

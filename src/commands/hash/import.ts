@@ -103,8 +103,13 @@ function fill(call: Call, entry: number, names: number): void {
   const { hashes } = call.keyspaceOf(2);
   hashes.begin(entry);
   startFields(call, names);
-  for (let i = 4; fieldset.next(); i++) {
-    hashes.set(entry, given.named(fieldset.bytes, fieldset.offset, fieldset.length).of(call.bytes, call.offset(i), call.length(i)));
+  hashes.beginBatch(entry, call.argc - 4);
+  try {
+    for (let i = 4; fieldset.next(); i++) {
+      hashes.set(entry, given.named(fieldset.bytes, fieldset.offset, fieldset.length).of(call.bytes, call.offset(i), call.length(i)));
+    }
+  } finally {
+    hashes.endBatch();
   }
 }
 

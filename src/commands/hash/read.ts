@@ -3,7 +3,7 @@ import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { liveLength } from '../call/overdue-fields.ts';
-import { hasField, replyValueOf, replyValuesOf } from './field.ts';
+import { hasField, inBatch, replyValueOf } from './field.ts';
 import { findHash } from './key.ts';
 import { Part, replyAll } from './reply-all.ts';
 import { shardRow } from './family.ts';
@@ -25,7 +25,7 @@ export const hmget = shardRow('hmget', {
     const entry = findHash(call);
     if (entry === wrongTypeEntry) return;
     call.reply.array(call.argc - 2);
-    replyValuesOf(call, entry, 2);
+    inBatch(call, entry, call.argc - 2, replyValuesFrom, 2);
   },
 });
 
@@ -80,4 +80,8 @@ export const hvals = shardRow('hvals', {
 function replyParts(call: Call, part: Part): void {
   const entry = findHash(call);
   if (entry !== wrongTypeEntry) replyAll(call, entry, part);
+}
+
+function replyValuesFrom(call: Call, entry: number, first: number): void {
+  for (let i = first; i < call.argc; i++) replyValueOf(call, entry, i);
 }

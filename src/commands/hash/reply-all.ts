@@ -3,19 +3,15 @@ import { isOverdue, recordValueLength, recordValueOffset } from '../../keyspace/
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
-import { elementBytesAt, LISTPACK_END, readElement } from '../../structures/listpack-encoding.ts';
-import { LISTPACK_HEADER_BYTES } from '../../structures/listpack-reader.ts';
-import { ListpackValue } from '../../structures/listpack-value.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
-import { replyElement } from '../call/element.ts';
+import { replyElement, replyListpack } from '../call/element.ts';
 import { overdueCount } from '../call/overdue-fields.ts';
 
 /** Which elements of each field; bits. */
 export const Part = { field: 1, value: 2, both: 3 } as const;
 export type Part = (typeof Part)[keyof typeof Part];
 
-const element = new ListpackValue();
 const found = new AddressList();
 
 /** Answers with a map if both are wanted, else with an array; `entry` may be 0. */
@@ -38,33 +34,6 @@ function replyLive(call: Call, { hashes }: Keyspace, entry: number, part: Part):
     if ((part & Part.field) !== 0) replyElement(call, hashes.field);
     if ((part & Part.value) !== 0) replyElement(call, hashes.value);
   }
-}
-
-/** `width`: elements a field, of which the third is never wanted. */
-function replyListpack(call: Call, u8: Uint8Array, base: number, width: number, part: Part): void {
-  const { reply } = call;
-  let place = 0;
-  for (let at = base + LISTPACK_HEADER_BYTES; u8[at] !== LISTPACK_END;) {
-    const isWanted = ((part >> place) & 1) !== 0;
-    place = place + 1 === width ? 0 : place + 1;
-    const head = u8[at]!;
-    if (head >= 0x80 && head < 0xc0) {
-      const length = head & 63;
-      if (isWanted) reply.bulk(u8, at + 1, length);
-      at += length + 2;
-    } else if (head < 0x80) {
-      if (isWanted) reply.bulkInteger(head);
-      at += 2;
-    } else {
-      if (isWanted) replyLong(call, u8, at);
-      at += elementBytesAt(u8, at);
-    }
-  }
-}
-
-function replyLong(call: Call, u8: Uint8Array, at: number): void {
-  readElement(u8, at, element);
-  replyElement(call, element);
 }
 
 function replyTable(call: Call, { arena, hashes }: Keyspace, entry: number, part: Part): void {

@@ -8,10 +8,11 @@ import { AddressList } from '../../structures/address-list.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
-import { elementText, replyElement } from '../call/element.ts';
+import { elementText, replyElement, replyListpack } from '../call/element.ts';
 import { matchesPattern, readCursor, ScanOptions } from '../call/scan-arguments.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { findHash } from './key.ts';
+import { Part } from './reply-all.ts';
 import { shardRow } from './family.ts';
 
 /** What of a hash's fields a scan is to return. */
@@ -81,6 +82,11 @@ function scanTable(call: Call, hashes: Hashes, entry: number, cursor: number, op
 function walkAll(call: Call, hashes: Hashes, entry: number, options: FieldScan): void {
   call.reply.array(2);
   call.reply.bulkInteger(0);
+  if (options.match === 0 && hashes.earliestExpiry(entry) > call.nowMs) {
+    call.reply.array(hashes.length(entry) * (options.hasValues ? 2 : 1));
+    const part = options.hasValues ? Part.both : Part.field;
+    return replyListpack(call, call.keyspaceOf(1).arena.u8, hashes.listpackOffset(entry), hashes.isWide(entry) ? 3 : 2, part);
+  }
   const deferred = call.reply.arrayDeferred();
   let count = 0;
   hashes.startWalk(entry);

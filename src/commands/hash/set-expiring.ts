@@ -5,7 +5,8 @@ import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import { beginEffect, noteChange } from '../log-change.ts';
-import { hasField, removeField, setField, setFieldExpiry } from './field.ts';
+import { hasField, inBatch, removeField, setField, setFieldExpiry } from './field.ts';
+import type { FieldBlock } from './field-block.ts';
 import { FieldOptions } from './field-options.ts';
 import { assureRoomForFields, beginChange, findHashForWrite, finishChange, settle, takeBack } from './key.ts';
 import { logExpiries, logFieldExpiry, logRemoval, tellPairs } from './log-fields.ts';
@@ -33,9 +34,13 @@ export const hsetex = shardRow('hsetex', {
 });
 
 /** Whether the key is there or not, and all of the fields or none, as the options want it. */
-function isMet(call: Call, entry: number, { block, wantsKey, wantsNone, wantsAll }: FieldOptions): boolean {
+function isMet(call: Call, entry: number, options: FieldOptions): boolean {
+  const { block, wantsKey, wantsNone, wantsAll } = options;
   if (wantsKey !== undefined && wantsKey !== (entry !== 0)) return false;
-  if (!wantsNone && !wantsAll) return true;
+  return (!wantsNone && !wantsAll) || inBatch(call, entry, block.count, hasWantedFields, options);
+}
+
+function hasWantedFields(call: Call, entry: number, { block, wantsAll }: FieldOptions): boolean {
   for (let i = block.first; i < block.end; i += 2) if (hasField(call, entry, i) !== wantsAll) return false;
   return true;
 }
@@ -43,7 +48,7 @@ function isMet(call: Call, entry: number, { block, wantsKey, wantsNone, wantsAll
 /** Fields whose time has come when they are set are only removed, though what is told is that all were set and then removed. */
 function removeAll(call: Call, entry: number, { block }: FieldOptions): void {
   fields.clear();
-  for (let i = block.first; i < block.end; i += 2) if (entry !== 0 && removeField(call, entry, i)) fields.push(i);
+  if (entry !== 0) inBatch(call, entry, block.count, removeEach, block);
   if (entry === 0) noteChange(call, 1, KeyEvent.new);
   noteChange(call, 1, KeyEvent.hset);
   tellPairs(call, block.first, block.end);
@@ -55,16 +60,17 @@ function removeAll(call: Call, entry: number, { block }: FieldOptions): void {
   call.changes += fields.length;
 }
 
+function removeEach(call: Call, entry: number, { first, end }: FieldBlock): void {
+  for (let i = first; i < end; i += 2) if (removeField(call, entry, i)) fields.push(i);
+}
+
 function setAll(call: Call, found: number, options: FieldOptions): void {
   const { block } = options;
   assureRoomForFields(call, found);
   const entry = beginChange(call, found);
   fields.clear();
   try {
-    for (let i = block.first; i < block.end; i += 2) {
-      setOne(call, entry, i, options);
-      fields.push(i);
-    }
+    inBatch(call, entry, block.count, setEach, options);
   } catch (error) {
     takeBack(call, found, entry);
     throw error;
@@ -74,9 +80,12 @@ function setAll(call: Call, found: number, options: FieldOptions): void {
   if (call.effects.enabled) logAll(call, entry, options);
 }
 
-function setOne(call: Call, entry: number, i: number, { changesExpiry, isTimeGiven, atMs }: FieldOptions): void {
-  setField(call, entry, i, i + 1, changesExpiry);
-  if (isTimeGiven) setFieldExpiry(call, entry, i, atMs);
+function setEach(call: Call, entry: number, { block, changesExpiry, isTimeGiven, atMs }: FieldOptions): void {
+  for (let i = block.first, { end } = block; i < end; i += 2) {
+    setField(call, entry, i, i + 1, changesExpiry);
+    if (isTimeGiven) setFieldExpiry(call, entry, i, atMs);
+    fields.push(i);
+  }
 }
 
 /** The effects are an HSET, which takes expiries away, and HPEXPIREATs. */
@@ -88,6 +97,10 @@ function logAll(call: Call, entry: number, { block, isTimeGiven, isKeepGiven, at
   beginEffect(call, 1, 'HSET', 1 + block.count * 2);
   for (let i = block.first; i < block.end; i++) effects.bytes(call.bytes, call.offset(i), call.length(i));
   if (isTimeGiven) logExpiries(call, fields, atMs);
-  else if (isKeepGiven) for (let at = 0; at < fields.length; at++) logFieldExpiry(call, entry, fields.at(at));
+  else if (isKeepGiven) inBatch(call, entry, block.count, logKeptExpiries, block);
   effects.endTransaction();
+}
+
+function logKeptExpiries(call: Call, entry: number, { first, end }: FieldBlock): void {
+  for (let i = first; i < end; i += 2) logFieldExpiry(call, entry, i);
 }

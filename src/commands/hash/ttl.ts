@@ -3,10 +3,15 @@ import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import type { ShardCommand } from '../table/command.ts';
-import { hasField } from './field.ts';
+import { hasField, inBatch } from './field.ts';
 import { FieldBlock } from './field-block.ts';
 import { findHash } from './key.ts';
 import { shardRow } from './family.ts';
+
+interface TimeUnit {
+  readonly unitMs: number;
+  readonly isRelative: boolean;
+}
 
 const noField = -2;
 const noExpiry = -1;
@@ -18,6 +23,7 @@ export const hexpiretime = ttlRow('hexpiretime', 'when fields expire, in seconds
 export const hpexpiretime = ttlRow('hpexpiretime', 'when fields expire, in milliseconds since 1970', 1, false);
 
 function ttlRow(name: string, what: string, unitMs: number, isRelative: boolean): ShardCommand {
+  const unit: TimeUnit = { unitMs, isRelative };
   return shardRow(name, {
     arity: -5, flags: ['readonly', 'fast'], keys: 'RO access',
     since: '7.4.0', summary: `Tells ${what}.`, syntax: `${name.toUpperCase()} key FIELDS numfields field [field ...]`,
@@ -27,9 +33,13 @@ function ttlRow(name: string, what: string, unitMs: number, isRelative: boolean)
       const entry = findHash(call);
       if (entry === wrongTypeEntry || !block.readLast(call, 2)) return;
       call.reply.array(block.count);
-      for (let i = block.first; i < call.argc; i++) call.reply.integer(timeOf(call, entry, i, unitMs, isRelative ? call.nowMs : 0));
+      inBatch(call, entry, block.count, replyTimes, unit);
     },
   });
+}
+
+function replyTimes(call: Call, entry: number, { unitMs, isRelative }: TimeUnit): void {
+  for (let i = block.first; i < call.argc; i++) call.reply.integer(timeOf(call, entry, i, unitMs, isRelative ? call.nowMs : 0));
 }
 
 /** Seconds are rounded up. */

@@ -3,7 +3,7 @@ import * as errors from '../../protocol/errors.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
-import { hasField, removeField, setField } from './field.ts';
+import { hasField, inBatch, removeField, setField } from './field.ts';
 import { assureRoomForFields, beginChange, findHashForRemoval, findHashForWrite, finishChange, settle, takeBack } from './key.ts';
 import { logRemoved, logSet } from './log-fields.ts';
 import { shardRow } from './family.ts';
@@ -51,8 +51,7 @@ export const hdel = shardRow('hdel', {
     const entry = findHashForRemoval(call);
     if (entry === wrongTypeEntry) return;
     if (entry === 0) return call.reply.integer(0);
-    removed.clear();
-    for (let i = 2; i < call.argc; i++) if (removeField(call, entry, i)) removed.push(i);
+    inBatch(call, entry, call.argc - 2, removeFrom, 2);
     if (removed.length > 0) {
       if (call.effects.enabled) logRemoved(call, removed);
       settle(call, entry);
@@ -80,15 +79,24 @@ function setPairs(call: Call, command: string): number {
 function setPairsFrom(call: Call, found: number): number {
   if (call.argc > 4) assureRoomForFields(call, found);
   const entry = beginChange(call, found);
-  let added = 0;
+  let added: number;
   try {
-    for (let i = 2; i < call.argc; i += 2) {
-      if (setField(call, entry, i, i + 1, false)) added++;
-    }
+    added = inBatch(call, entry, (call.argc - 2) >> 1, setFrom, 2);
   } catch (error) {
     takeBack(call, found, entry);
     throw error;
   }
   finishChange(call, found, entry);
   return added;
+}
+
+function setFrom(call: Call, entry: number, first: number): number {
+  let added = 0;
+  for (let i = first; i < call.argc; i += 2) if (setField(call, entry, i, i + 1, false)) added++;
+  return added;
+}
+
+function removeFrom(call: Call, entry: number, first: number): void {
+  removed.clear();
+  for (let i = first; i < call.argc; i++) if (removeField(call, entry, i)) removed.push(i);
 }

@@ -8,7 +8,7 @@ import { beginEffect, logVerbatim, noteChange, removeEmptied } from '../log-chan
 import type { Call } from '../call/call.ts';
 import { createCollection, findCollectionForWrite, removeIfEmpty, wrongTypeEntry } from '../call/collection.ts';
 import { oneKey } from '../table/key-specs.ts';
-import { findForRemoval, readMember } from './members.ts';
+import { findForRemoval, inBatch, readMember } from './members.ts';
 import { shardRow } from './family.ts';
 
 const member = new ListpackValue();
@@ -39,7 +39,7 @@ export const srem = shardRow('srem', {
   execute(call) {
     const entry = findForRemoval(call, 1);
     if (entry === wrongTypeEntry) return;
-    const count = entry === 0 ? 0 : removeArguments(call, entry);
+    const count = entry === 0 ? 0 : inBatch(call, entry, removeArguments);
     if (count > 0) {
       logVerbatim(call, 'SREM', KeyEvent.srem);
       removeEmptied(call, 1, entry);
@@ -69,14 +69,17 @@ function addArguments(call: Call, entry: number): void {
   const { sets } = call.keyspaceOf(1);
   added.clear();
   try {
-    for (let i = 2; i < call.argc; i++) {
-      if (sets.add(entry, readMember(call, i, member))) added.push(i);
-    }
+    inBatch(call, entry, addEach);
   } catch (error) {
     for (let i = 0; i < added.length; i++) sets.remove(entry, readMember(call, added.at(i), member));
     removeIfEmpty(call, 1, entry);
     throw error;
   }
+}
+
+function addEach(call: Call, entry: number): void {
+  const { sets } = call.keyspaceOf(1);
+  for (let i = 2; i < call.argc; i++) if (sets.add(entry, readMember(call, i, member))) added.push(i);
 }
 
 function removeArguments(call: Call, entry: number): number {

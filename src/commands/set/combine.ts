@@ -79,7 +79,7 @@ function storeRow(name: string, summary: string, complexity: string, event: KeyE
     since: '1.0.0', summary, syntax: `${name.toUpperCase()} destination key [key ...]`, complexity,
     execute(call) {
       const operands = readOperands(call, 2, call.argc);
-      if (operands !== undefined) storeSet(call, event, (sets, entry) => fill(operands, sets, entry));
+      if (operands !== undefined) storeSet(call, event, (sets, entry) => fillInBatch(fill, operands, sets, entry));
     },
   });
 }
@@ -127,7 +127,7 @@ function replyResult(call: Call, fill: Fill): void {
   const keyspace = call.keyspaceOf(1);
   const result = keyspace.prepare(call.bytes, 0, 0, ValueType.set, 'none');
   try {
-    fill(operands, keyspace.sets, result);
+    fillInBatch(fill, operands, keyspace.sets, result);
     call.reply.set(keyspace.sets.length(result));
     replyAll(call, keyspace.sets, result);
   } finally {
@@ -137,8 +137,17 @@ function replyResult(call: Call, fill: Fill): void {
   }
 }
 
+function fillInBatch(fill: Fill, operands: readonly Operand[], sets: Sets, entry: number): void {
+  sets.beginBatch(entry, operands.reduce((sum, { size }) => sum + size, 0));
+  try {
+    fill(operands, sets, entry);
+  } finally {
+    sets.endBatch();
+  }
+}
+
 function fillWithCommon(operands: readonly Operand[], sets: Sets, entry: number): void {
-  eachCommon(operands, (member) => sets.add(entry, member));
+  eachCommon(operands, (member) => sets.add(entry, member, true));
 }
 
 function fillWithAny(operands: readonly Operand[], sets: Sets, entry: number): void {
@@ -148,7 +157,7 @@ function fillWithAny(operands: readonly Operand[], sets: Sets, entry: number): v
 
 function fillWithDifference(operands: readonly Operand[], sets: Sets, entry: number): void {
   if (isFirstSmall(operands)) {
-    eachOnlyInFirst(operands, (member) => sets.add(entry, member));
+    eachOnlyInFirst(operands, (member) => sets.add(entry, member, true));
     return;
   }
   const [first, ...others] = operands;
@@ -164,8 +173,9 @@ function fillWithDifference(operands: readonly Operand[], sets: Sets, entry: num
 }
 
 function addAll(operand: Operand, sets: Sets, entry: number): void {
+  const isEmpty = sets.length(entry) === 0;
   each(operand, (member) => {
-    sets.add(entry, member);
+    sets.add(entry, member, isEmpty);
     return true;
   });
 }

@@ -16,6 +16,17 @@ export function findForRemoval(call: Call, i: number): number {
   return wrongTypeEntry;
 }
 
+/** Returns what `act` does in a batch of the set of key argument 1, which names the other arguments (Sets.beginBatch). */
+export function inBatch<Result>(call: Call, entry: number, act: (call: Call, entry: number) => Result): Result {
+  const { sets } = call.keyspaceOf(1);
+  sets.beginBatch(entry, call.argc - 2);
+  try {
+    return act(call, entry);
+  } finally {
+    sets.endBatch();
+  }
+}
+
 /** Reads argument `i`. */
 export function readMember(call: Call, i: number, member: ListpackValue): ListpackValue {
   member.setBytes(call.bytes, call.offset(i), call.length(i));

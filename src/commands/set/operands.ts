@@ -6,9 +6,11 @@
 import { ValueType } from '../../keyspace/entry.ts';
 import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
+import type { ListpackRows } from '../../structures/listpack-rows.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
+import { operandRows } from '../call/operand-rows.ts';
 import { liveLength } from '../call/overdue-fields.ts';
 
 export interface Operand {
@@ -16,6 +18,8 @@ export interface Operand {
   /** The set's entry, or 0 for a key that is not there. */
   readonly entry: number;
   readonly size: number;
+  /** Finds the members of a listpack. */
+  readonly rows: ListpackRows | undefined;
   /** Members whose time is over by then do not count. */
   readonly nowMs: number;
 }
@@ -32,7 +36,9 @@ export function readOperands(call: Call, first: number, end: number): Operand[] 
     const entry = findCollection(call, i, ValueType.set);
     if (entry === wrongTypeEntry) return undefined;
     const keyspace = call.keyspaceOf(i);
-    operands.push({ sets: keyspace.sets, entry, size: liveLength(call, keyspace, entry), nowMs: call.nowMs });
+    const { arena, sets } = keyspace;
+    const rows = entry !== 0 && sets.isListpack(entry) ? operandRows(i - first, arena, entry, 1) : undefined;
+    operands.push({ sets, entry, size: liveLength(call, keyspace, entry), rows, nowMs: call.nowMs });
   }
   return operands;
 }
@@ -72,7 +78,8 @@ export function isFirstSmall([first, ...others]: readonly Operand[]): boolean {
   return Math.floor(lookUps / 2) <= steps;
 }
 
-function has({ sets, entry, nowMs }: Operand, member: ListpackValue): boolean {
+function has({ sets, entry, rows, nowMs }: Operand, member: ListpackValue): boolean {
+  if (rows !== undefined) return rows.find(member) >= 0;
   return entry !== 0 && sets.hasLive(entry, member, nowMs);
 }
 

@@ -1,5 +1,5 @@
 /** SCARD, SISMEMBER, SMISMEMBER, SMEMBERS and SSCAN. */
-import { ValueType } from '../../keyspace/entry.ts';
+import { valueAddress, ValueType } from '../../keyspace/entry.ts';
 import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import { AddressList } from '../../structures/address-list.ts';
@@ -7,10 +7,11 @@ import { ListpackValue } from '../../structures/listpack-value.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
+import { replyListpack } from '../call/element.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { liveLength } from '../call/overdue-fields.ts';
 import { matchesPattern, readCursor, ScanOptions } from '../call/scan-arguments.ts';
-import { memberText, readMember, replyMember } from './members.ts';
+import { inBatch, memberText, readMember, replyMember } from './members.ts';
 import { shardRow } from './family.ts';
 
 const member = new ListpackValue();
@@ -44,7 +45,7 @@ export const smismember = shardRow('smismember', {
     const entry = findCollection(call, 1, ValueType.set);
     if (entry === wrongTypeEntry) return;
     call.reply.array(call.argc - 2);
-    for (let i = 2; i < call.argc; i++) replyPresence(call, entry, i);
+    inBatch(call, entry, replyPresences);
   },
 });
 
@@ -81,9 +82,15 @@ export const sscan = shardRow('sscan', {
   },
 });
 
-/** Answers with every member, without the header. */
+/** Answers with every member of a set in the shard of key argument 1, without the header. */
 export function replyAll(call: Call, sets: Sets, entry: number): void {
+  const { arena } = call.keyspaceOf(1);
+  if (sets.isListpack(entry)) return replyListpack(call, arena.u8, valueAddress(arena, entry) * 8, 1, 1);
   for (cursor.start(sets, entry, call.nowMs); cursor.next();) replyMember(call, cursor.member);
+}
+
+function replyPresences(call: Call, entry: number): void {
+  for (let i = 2; i < call.argc; i++) replyPresence(call, entry, i);
 }
 
 function replyPresence(call: Call, entry: number, i: number): void {
@@ -100,6 +107,10 @@ function replyPage(call: Call, entry: number, from: number, options: ScanOptions
   const next = sets.isTable(entry) ? collectRecords(sets, entry, from, options.count) : scanEnd;
   call.reply.array(2);
   call.reply.bulkInteger(next === scanEnd ? 0 : next);
+  if (options.match === 0 && !sets.isTable(entry)) {
+    call.reply.array(sets.length(entry));
+    return replyAll(call, sets, entry);
+  }
   const deferred = call.reply.arrayDeferred();
   const count = (sets.isTable(entry) ? replyRecords : replyCompact)(call, sets, entry, options.match);
   call.reply.closeArray(deferred, count);

@@ -13,6 +13,7 @@ import type { Call } from '../call/call.ts';
 import { createCollection, findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
 import { beginEffect, logVerbatim, noteChange } from '../log-change.ts';
 import { CommandOptions } from '../call/options.ts';
+import { inBatch } from './batch.ts';
 import { shardRow } from './family.ts';
 
 const newMember = new NewMember();
@@ -78,13 +79,11 @@ function add(call: Call, addition: Addition, given: number): void {
 
 /** Returns the error if the options do not go together, else ''. `count` arguments are left for the pairs. */
 function conflictOf({ flags }: Addition, count: number): string {
-  const has = (flag: number): boolean => (flags & flag) !== 0;
   if (count === 0 || count % 2 !== 0) return errors.syntax;
-  if (flags === 0) return '';
-  if (has(PutFlag.ifAbsent) && has(PutFlag.ifPresent)) return errors.zaddNxXxConflict;
-  const sides = Number(has(PutFlag.ifGreater)) + Number(has(PutFlag.ifLess)) + Number(has(PutFlag.ifAbsent));
-  if (sides > 1) return errors.zaddGtLtNxConflict;
-  return has(PutFlag.increment) && count > 2 ? errors.zaddSingleIncrement : '';
+  if ((flags & PutFlag.ifAbsent) !== 0 && (flags & PutFlag.ifPresent) !== 0) return errors.zaddNxXxConflict;
+  const sides = flags & (PutFlag.ifGreater | PutFlag.ifLess | PutFlag.ifAbsent);
+  if ((sides & (sides - 1)) !== 0) return errors.zaddGtLtNxConflict;
+  return (flags & PutFlag.increment) !== 0 && count > 2 ? errors.zaddSingleIncrement : '';
 }
 
 /** Reads every score before anything is changed. */
@@ -123,7 +122,7 @@ function addToNew(call: Call, addition: Addition): void {
 }
 
 function addPairs(call: Call, entry: number, addition: Addition): void {
-  if (!putPairs(call, entry, addition)) return call.fail(errors.scoreNotNumber);
+  if (!inBatch(call, entry, (call.argc - addition.first) >>> 1, putPairs)) return call.fail(errors.scoreNotNumber);
   const changed = addition.added + addition.updated;
   const isIncrement = (addition.flags & PutFlag.increment) !== 0;
   if (changed > 0) {
@@ -138,7 +137,8 @@ function addPairs(call: Call, entry: number, addition: Addition): void {
 }
 
 /** Puts the pairs into the sorted set. Returns false when a score would be no number, which one pair alone can come to. */
-function putPairs(call: Call, entry: number, addition: Addition): boolean {
+function putPairs(call: Call, entry: number): boolean {
+  const addition = inHand;
   const { sortedSets } = call.keyspaceOf(1);
   const { first, flags, scores } = addition;
   addition.added = 0;

@@ -110,9 +110,14 @@ function combine(call: Call, countAt: number, name: string, combining: Combining
 
 function fill(sortedSets: SortedSets, draft: number, operation: Operation, { operands, aggregate }: Request): void {
   sortedSets.createLarge(draft, operation === 'union' ? Math.max(...operands.map(({ size }) => size)) : 0);
-  if (operation === 'union') unite(operands, aggregate, sortedSets, draft);
-  else if (operation === 'inter') intersect(operands, aggregate, sortedSets, draft);
-  else subtract(operands, sortedSets, draft);
+  sortedSets.beginFilling(draft);
+  try {
+    if (operation === 'union') unite(operands, aggregate, sortedSets, draft);
+    else if (operation === 'inter') intersect(operands, aggregate, sortedSets, draft);
+    else subtract(operands, sortedSets, draft);
+  } finally {
+    sortedSets.endBatch();
+  }
 }
 
 /** Answers with a draft's members, and frees it. */

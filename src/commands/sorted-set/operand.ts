@@ -3,9 +3,12 @@ import { typeOf, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
+import { scoreOfElement } from '../../keyspace/sorted-sets/compact-form.ts';
 import type { SortedSets } from '../../keyspace/sorted-sets/sorted-sets.ts';
+import type { ListpackRows } from '../../structures/listpack-rows.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
+import { operandRows } from '../call/operand-rows.ts';
 import { liveLength } from '../call/overdue-fields.ts';
 
 /** A member and its score, which are good until the next one is visited. */
@@ -30,6 +33,9 @@ export abstract class Operand {
 
 const SET_SCORE = 1;
 const LONGEST_INTEGER = 20;
+const element = new ListpackValue();
+const setCursor = new SetCursor();
+const digits: Uint8Array = new Uint8Array(LONGEST_INTEGER);
 
 class AbsentOperand extends Operand {
   override readonly size = 0;
@@ -45,9 +51,11 @@ class SortedSetOperand extends Operand {
   override readonly size: number;
   readonly #sortedSets: SortedSets;
   readonly #entry: number;
+  readonly #rows: ListpackRows | undefined;
 
-  constructor(sortedSets: SortedSets, entry: number) {
+  constructor(sortedSets: SortedSets, entry: number, rows: ListpackRows | undefined) {
     super();
+    this.#rows = rows;
     this.#sortedSets = sortedSets;
     this.#entry = entry;
     this.size = sortedSets.length(entry);
@@ -59,7 +67,12 @@ class SortedSetOperand extends Operand {
   }
 
   override scoreOf({ bytes, offset, length }: ScoredMember): number {
-    return this.#sortedSets.scoreOf(this.#entry, bytes, offset, length);
+    if (this.#rows === undefined) return this.#sortedSets.scoreOf(this.#entry, bytes, offset, length);
+    element.setBytes(bytes, offset, length);
+    const row = this.#rows.find(element);
+    if (row < 0) return Number.NaN;
+    this.#rows.read(row, 1, element);
+    return scoreOfElement(element);
   }
 }
 
@@ -68,10 +81,11 @@ class SetOperand extends Operand {
   readonly #sets: Sets;
   readonly #entry: number;
   readonly #nowMs: number;
-  readonly #wanted = new ListpackValue();
+  readonly #rows: ListpackRows | undefined;
 
-  constructor(call: Call, keyspace: Keyspace, entry: number) {
+  constructor(call: Call, keyspace: Keyspace, entry: number, rows: ListpackRows | undefined) {
     super();
+    this.#rows = rows;
     this.#sets = keyspace.sets;
     this.#entry = entry;
     this.#nowMs = call.nowMs;
@@ -79,8 +93,7 @@ class SetOperand extends Operand {
   }
 
   override each(visit: Visit): void {
-    const cursor = new SetCursor().start(this.#sets, this.#entry, this.#nowMs);
-    const digits: Uint8Array = new Uint8Array(LONGEST_INTEGER);
+    const cursor = setCursor.start(this.#sets, this.#entry, this.#nowMs);
     const shown = { bytes: digits, offset: 0, length: 0, score: SET_SCORE };
     while (cursor.next()) {
       const { member } = cursor;
@@ -92,8 +105,9 @@ class SetOperand extends Operand {
   }
 
   override scoreOf({ bytes, offset, length }: ScoredMember): number {
-    this.#wanted.setBytes(bytes, offset, length);
-    return this.#sets.hasLive(this.#entry, this.#wanted, this.#nowMs) ? SET_SCORE : Number.NaN;
+    element.setBytes(bytes, offset, length);
+    const isThere = this.#rows === undefined ? this.#sets.hasLive(this.#entry, element, this.#nowMs) : this.#rows.find(element) >= 0;
+    return isThere ? SET_SCORE : Number.NaN;
   }
 }
 
@@ -101,7 +115,7 @@ class SetOperand extends Operand {
 export function findOperands(call: Call, first: number, count: number): Operand[] | undefined {
   const operands: Operand[] = [];
   for (let i = first; i < first + count; i++) {
-    const operand = findOperand(call, i);
+    const operand = findOperand(call, i, i - first);
     if (operand === undefined) {
       call.failType();
       return undefined;
@@ -111,13 +125,16 @@ export function findOperands(call: Call, first: number, count: number): Operand[
   return operands;
 }
 
-/** Finds the operand that key argument `i` is. Returns undefined when the key holds another type. */
-function findOperand(call: Call, i: number): Operand | undefined {
+/** Finds the operand that key argument `i` is, the `index`-th. Returns undefined when the key holds another type. */
+function findOperand(call: Call, i: number, index: number): Operand | undefined {
   const entry = call.findForRead(i);
   if (entry === 0) return new AbsentOperand();
   const keyspace = call.keyspaceOf(i);
-  const { arena, sortedSets } = keyspace;
+  const { arena, sets, sortedSets } = keyspace;
   const type = typeOf(arena, entry);
-  if (type === ValueType.zset) return new SortedSetOperand(sortedSets, entry);
-  return type === ValueType.set ? new SetOperand(call, keyspace, entry) : undefined;
+  if (type === ValueType.zset) {
+    return new SortedSetOperand(sortedSets, entry, sortedSets.isCompact(entry) ? operandRows(index, arena, entry, 2) : undefined);
+  }
+  if (type !== ValueType.set) return undefined;
+  return new SetOperand(call, keyspace, entry, sets.isListpack(entry) ? operandRows(index, arena, entry, 1) : undefined);
 }

@@ -31,14 +31,21 @@ function storeRange(call: Call, entry: number, request: RangeRequest): void {
   const count = entry === 0 ? 0 : request.find(call, from, entry);
   const { bounds, isReverse, offset } = request;
   const first = isReverse ? bounds.to - offset - count : bounds.from + offset;
+  const { zsetMaxListpackEntries, zsetMaxListpackValue } = call.keyspaceOf(1).limits;
   storeDraft(call, KeyEvent.zrangestore, makeDraft(call, 1, (sortedSets, draft) => {
-    // Only a range of ranks has a length before it is read, as in Redis. What begins in the small form has lost its -0.
-    sortedSets.create(draft, 0, bounds.areRanks ? count : 1);
+    sortedSets.create(draft, 0, count);
+    // Redis knows the length of a range of ranks only. It begins any other in the small form, where -0 becomes 0.
+    let smallCount = bounds.areRanks ? 0 : zsetMaxListpackEntries;
     const { cursor } = from;
-    // Members are put in the order asked for: it decides which of them come before the small form has become a large one, which keeps -0.
-    for (let on = count > 0 && cursor.moveTo(entry, isReverse ? first + count - 1 : first), left = count; on && left > 0; left--) {
-      sortedSets.put(draft, copied.of(cursor.score, cursor.bytes, cursor.offset, cursor.length));
-      on = isReverse ? cursor.prev() : cursor.next();
+    sortedSets.beginBatch(draft, count);
+    try {
+      for (let i = 0, on = count > 0 && cursor.moveTo(entry, isReverse ? first + count - 1 : first); on && i < count; i++) {
+        if (cursor.length > zsetMaxListpackValue) smallCount = 0;
+        sortedSets.put(draft, copied.of(i < smallCount ? cursor.score + 0 : cursor.score, cursor.bytes, cursor.offset, cursor.length));
+        on = isReverse ? cursor.prev() : cursor.next();
+      }
+    } finally {
+      sortedSets.endBatch();
     }
   }));
 }

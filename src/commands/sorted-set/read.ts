@@ -4,6 +4,7 @@ import { wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
+import { inBatch } from './batch.ts';
 import { shardRow } from './family.ts';
 
 const withScore = wordBytes('withscore');
@@ -34,7 +35,7 @@ export const zmscore = shardRow('zmscore', {
     const entry = findCollection(call, 1, ValueType.zset);
     if (entry === wrongTypeEntry) return;
     call.reply.array(call.argc - 2);
-    for (let i = 2; i < call.argc; i++) replyScore(call, entry, i);
+    inBatch(call, entry, call.argc - 2, replyScores);
   },
 });
 
@@ -51,6 +52,10 @@ export const zrevrank = shardRow('zrevrank', {
   complexity: 'O(log(N))',
   execute: (call) => replyRank(call, true),
 });
+
+function replyScores(call: Call, entry: number): void {
+  for (let i = 2; i < call.argc; i++) replyScore(call, entry, i);
+}
 
 /** The score of the member that argument `i` is, in the sorted set at `entry` or, if that is 0, in none. */
 function replyScore(call: Call, entry: number, i: number): void {

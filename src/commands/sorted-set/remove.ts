@@ -7,6 +7,7 @@ import type { ShardCommand } from '../table/command.ts';
 import { findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { Bounds, type RangeKind } from './bounds.ts';
+import { inBatch } from './batch.ts';
 import { shardRow } from './family.ts';
 
 const inHand = new Bounds();
@@ -44,14 +45,15 @@ function removalRow(name: Removal, since: string, summary: string, range: string
 }
 
 function removeMembers(call: Call, entry: number): number {
+  const count = inBatch(call, entry, call.argc - 2, removeEach);
+  settle(call, entry, count, KeyEvent.zrem);
+  return count;
+}
+
+function removeEach(call: Call, entry: number): number {
   const { sortedSets } = call.keyspaceOf(1);
   let count = 0;
-  for (let i = 2; i < call.argc; i++) {
-    if (!sortedSets.remove(entry, call.bytes, call.offset(i), call.length(i))) continue;
-    count++;
-    if (sortedSets.length(entry) === 0) break;
-  }
-  settle(call, entry, count, KeyEvent.zrem);
+  for (let i = 2; i < call.argc; i++) if (sortedSets.remove(entry, call.bytes, call.offset(i), call.length(i))) count++;
   return count;
 }
 
@@ -67,7 +69,7 @@ function removeRange(call: Call, entry: number, bounds: Bounds, event: KeyEvent)
 /** Leaves the effect of a removal, whose event has the command's name, and removes the key if it is empty. */
 function settle(call: Call, entry: number, count: number, event: KeyEvent): void {
   if (count === 0) return;
-  logVerbatim(call, event.name.toUpperCase(), event);
+  if (call.effects.enabled) logVerbatim(call, event.name.toUpperCase(), event);
   call.changes += count;
   removeEmptied(call, 1, entry);
 }

@@ -1,5 +1,5 @@
 /** ZSCAN: a sorted set bit by bit. The cursor is a position in hash order; a small one comes whole. */
-import { ValueType } from '../../keyspace/entry.ts';
+import { valueAddress, ValueType } from '../../keyspace/entry.ts';
 import type { SortedSetCursor } from '../../keyspace/sorted-sets/cursor.ts';
 import { formatDouble } from '../../base/format-double.ts';
 import { formatGeneral17 } from '../../base/format-general.ts';
@@ -7,6 +7,7 @@ import { AddressList } from '../../structures/address-list.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
+import { replyListpack } from '../call/element.ts';
 import { matchesPattern, readCursor, ScanOptions } from '../call/scan-arguments.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { shardRow } from './family.ts';
@@ -34,11 +35,15 @@ export const zscan = shardRow('zscan', {
 });
 
 function replyScan(call: Call, entry: number, from: number, { count, match }: ScanOptions): void {
-  const { sortedSets } = call.keyspaceOf(1);
+  const { arena, sortedSets } = call.keyspaceOf(1);
   const { cursor } = sortedSets;
   records.clear();
   if (sortedSets.isCompact(entry)) {
     begin(call, 0);
+    if (match === 0) {
+      call.reply.array(sortedSets.length(entry) * 2);
+      return replyListpack(call, arena.u8, valueAddress(arena, entry) * 8, 1, 1);
+    }
     const members = call.reply.arrayDeferred();
     let shown = 0;
     for (let on = cursor.moveTo(entry, 0); on; on = cursor.next()) shown += show(call, cursor, match, formatDouble);

@@ -7,9 +7,15 @@
  * `width` is 2 or 3, the elements of one field. Where a listpack is after a change, `addr` says, also when
  * the change ended with an ArenaFullError: then the listpack has the elements that it had.
  */
+import { storeBytes } from '../../base/store-bytes.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { Listpack } from '../../structures/listpack.ts';
+import { elementBytesAt, LISTPACK_END, writeElement } from '../../structures/listpack-encoding.ts';
+import { LISTPACK_HEADER_BYTES } from '../../structures/listpack-reader.ts';
+import type { ListpackRows } from '../../structures/listpack-rows.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
+
+const NO_EXPIRY_BYTES = 2;
 
 export class FieldListpack {
   /** The address of the listpack that was changed last. */
@@ -17,9 +23,6 @@ export class FieldListpack {
   readonly #arena: Arena;
   readonly #listpack: Listpack;
   readonly #expiry = new ListpackValue();
-  readonly #field = new ListpackValue();
-  readonly #value = new ListpackValue();
-  #scratch = new Uint8Array(256);
 
   constructor(arena: Arena) {
     this.#arena = arena;
@@ -76,10 +79,9 @@ export class FieldListpack {
     this.#listpack.read(addr, p, out);
   }
 
-  /** The position of a field, or 0. The search begins with the field at `from`, if one is given, and wraps around. */
-  find(addr: number, field: ListpackValue, width: number, from = 0): number {
-    const listpack = this.#listpack;
-    return (from === 0 ? 0 : listpack.find(addr, from, field, width - 1)) || listpack.find(addr, listpack.first(addr), field, width - 1, from);
+  /** The position of a field, or 0. */
+  find(addr: number, field: ListpackValue, width: number): number {
+    return this.#listpack.find(addr, this.#listpack.first(addr), field, width - 1);
   }
 
   /** The expiry of the field at p; 0 for none. */
@@ -115,16 +117,6 @@ export class FieldListpack {
     this.addr = this.#listpack.deleteFrom(addr, this.#listpack.first(addr), count * 3);
   }
 
-  /** Gives the field at p of a listpack of width 3 another expiry, 0 for none, and moves it to where it belongs. */
-  setExpiry(addr: number, p: number, atMs: number): void {
-    this.#keep(addr, p);
-    const target = this.#placeOf(addr, atMs);
-    const bytesBefore = this.#listpack.totalBytes(addr);
-    this.#insert(addr, target, this.#field, this.#value, atMs);
-    const shift = target <= p ? this.#listpack.totalBytes(this.addr) - bytesBefore : 0;
-    this.remove(this.addr, p + shift, 3);
-  }
-
   /** The number of fields whose time is `nowMs` or before. */
   dueCount(addr: number, nowMs: number): number {
     let count = 0;
@@ -138,47 +130,25 @@ export class FieldListpack {
 
   /** A new listpack of width 3 with the fields of one of width 2. */
   widened(addr: number): number {
-    const wide = this.#listpack.create(this.#listpack.totalBytes(addr) + this.#listpack.count(addr));
-    this.addr = wide;
-    try {
-      for (let p = this.first(addr); p !== 0; p = this.nextField(addr, p, 2)) {
-        this.read(addr, p, this.#field);
-        this.read(addr, this.next(addr, p), this.#value);
-        this.add(this.addr, this.#field, this.#value, 3);
-      }
-    } catch (error) {
-      this.free(this.addr);
-      throw error;
+    const count = this.count(addr, 2);
+    const total = this.totalBytes(addr) + count * NO_EXPIRY_BYTES;
+    const wide = this.#listpack.resize(this.#listpack.create(total), total, count * 3);
+    const { u8 } = this.#arena;
+    this.#expiry.setInteger(0);
+    for (let from = addr * 8 + LISTPACK_HEADER_BYTES, to = wide * 8 + LISTPACK_HEADER_BYTES; u8[from] !== LISTPACK_END;) {
+      const nameBytes = elementBytesAt(u8, from);
+      const bytes = nameBytes + elementBytesAt(u8, from + nameBytes);
+      storeBytes(u8, to, u8, from, bytes);
+      writeElement(u8, to + bytes, this.#expiry, 1);
+      from += bytes;
+      to += bytes + NO_EXPIRY_BYTES;
     }
-    return this.addr;
+    return wide;
   }
 
-  /** Reads the field and the value at p into values of our own that outlive changes of the listpack. */
-  #keep(addr: number, p: number): void {
-    this.read(addr, p, this.#field);
-    this.read(addr, this.next(addr, p), this.#value);
-    const fieldBytes = this.#field.isInteger ? 0 : this.#field.length;
-    const valueBytes = this.#value.isInteger ? 0 : this.#value.length;
-    if (this.#scratch.length < fieldBytes + valueBytes) this.#scratch = new Uint8Array((fieldBytes + valueBytes) * 2);
-    if (!this.#field.isInteger) {
-      this.#field.writeBytes(this.#scratch, 0);
-      this.#field.setString(this.#scratch, 0, fieldBytes);
-    }
-    if (!this.#value.isInteger) {
-      this.#value.writeBytes(this.#scratch, fieldBytes);
-      this.#value.setString(this.#scratch, fieldBytes, valueBytes);
-    }
-  }
-
-  /** The position where a field with this expiry belongs: behind those that expire at the same time. */
-  #placeOf(addr: number, atMs: number): number {
-    if (atMs !== 0) {
-      for (let p = this.first(addr); p !== 0; p = this.nextField(addr, p, 3)) {
-        const other = this.expiry(addr, p, 3);
-        if (other === 0 || other > atMs) return p;
-      }
-    }
-    return this.#listpack.totalBytes(addr) - 1;
+  /** Writes the changes of a batch, and returns the listpack's address. */
+  writeRows(rows: ListpackRows): number {
+    return rows.write(this.#arena, this.#listpack);
   }
 
   /** Puts the elements of one field at p, the last of them first, so that p stays where they go. `atMs` is -1 in a listpack of width 2. */

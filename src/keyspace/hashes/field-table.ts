@@ -11,6 +11,7 @@ import type { Random } from '../../base/random.ts';
 import type { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
+import type { ListpackValue } from '../../structures/listpack-value.ts';
 import { OrderedTree } from '../../structures/ordered-tree.ts';
 import { copyTable, type RecordCopier } from '../../structures/table-copy.ts';
 import { moveBucket } from '../../structures/table-moving.ts';
@@ -23,12 +24,17 @@ import {
   clearRecordExpiry, copyRecord, createRecord, createRoomyRecord, fitsRecord, freeHusk, freeRecord, hasExpiryRoom, moveRecordValue,
   recordBytes, recordExpiry, writeRecordExpiry, writeRecordName, writeRecordValue,
 } from './field-record.ts';
-import type { NewField } from './new-field.ts';
+import { NewField } from './new-field.ts';
 
 const HEADER_BYTES = 24;
 const HEADER_WORDS = 6;
 const RECORD_GRANULES = 3;
 const TREE_ROOT = 4;
+const LONGEST_INTEGER = 20;
+
+/** The field that comes from a listpack. */
+const converted = new NewField();
+const digits = new Uint8Array(2 * LONGEST_INTEGER);
 
 export class FieldTable {
   readonly #arena: Arena;
@@ -113,6 +119,30 @@ export class FieldTable {
 
   hashOf(field: Uint8Array, fieldAt: number, fieldBytes: number): number {
     return this.#hash.hash(field, fieldAt, fieldBytes);
+  }
+
+  /** Sets a field; true when it is new. Throws ArenaFullError. */
+  set(header: number, field: NewField): boolean {
+    const { name, nameAt, nameBytes } = field;
+    const hash = this.hashOf(name, nameAt, nameBytes);
+    const record = this.find(header, hash, name, nameAt, nameBytes);
+    if (record === 0) {
+      this.add(header, hash, field);
+      return true;
+    }
+    const target = this.write(header, hash, record, field);
+    if (!field.keepsExpiry) this.clearExpiry(header, target);
+    return false;
+  }
+
+  /** Adds a field of a listpack, which the hash does not have. Integers become text. Throws ArenaFullError. */
+  addElements(header: number, field: ListpackValue, value: ListpackValue, expiryMs: number): void {
+    makeText(field, 0);
+    makeText(value, LONGEST_INTEGER);
+    const hash = this.hashOf(field.bytes, field.offset, field.length);
+    converted.named(field.bytes, field.offset, field.length).of(value.bytes, value.offset, value.length);
+    const record = this.add(header, hash, converted);
+    if (expiryMs !== 0) this.setExpiry(header, hash, record, expiryMs);
   }
 
   /** Adds a field that the hash does not have; throws ArenaFullError. */
@@ -287,4 +317,9 @@ export class FieldTable {
   #countBytes(header: number, bytes: number): void {
     this.#arena.i32[header * 2 + RECORD_GRANULES]! += bytes / 8;
   }
+}
+
+/** Makes an integer a string of its digits, which are kept from `at` on. */
+function makeText(value: ListpackValue, at: number): void {
+  if (value.isInteger) value.setString(digits, at, value.writeText(digits, at) - at);
 }

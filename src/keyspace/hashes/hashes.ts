@@ -7,6 +7,8 @@
  *
  * `find` and the walks answer in `field`, `value` and `expiryMs`, which are good until the hash changes.
  * After an ArenaFullError a hash is as before, though it may have become a table.
+ *
+ * Whoever finds, sets or removes many fields does so in a batch, in which nothing else may be done with the hash.
  */
 import { assert } from '../../base/assert.ts';
 import type { Float } from '../../base/float.ts';
@@ -16,21 +18,26 @@ import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
+import { ROWS_LEAST_NAMES } from '../../structures/listpack-rows.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import { changeMark } from '../change-mark.ts';
 import { encodingOf, freeingPosition, setEncoding, setFreeingPosition, setValueAddress, valueAddress } from '../entry.ts';
 import { FieldListpack } from './field-listpack.ts';
 import { recordExpiry, recordValueLength, recordValueOffset } from './field-record.ts';
+import { FieldRows } from './field-rows.ts';
 import { FieldTable } from './field-table.ts';
-import { NewField } from './new-field.ts';
+import type { NewField } from './new-field.ts';
 import type { ExpiringKind } from '../value-kind.ts';
 import type { ValueLimits } from '../value-limits.ts';
 
 export const HashEncoding = { listpack: 0, listpackex: 1, hashtable: 2 } as const;
 
+type Outcome = 'added' | 'changed' | 'full';
+
 const encodingNames: readonly string[] = ['listpack', 'listpackex', 'hashtable'];
-const digitsMax = 20;
+/** A thread has one batch at a time. */
+const batch = new FieldRows();
 
 export class Hashes implements ExpiringKind {
   readonly field = new ListpackValue();
@@ -38,17 +45,12 @@ export class Hashes implements ExpiringKind {
   readonly value = new ListpackValue();
   /** Milliseconds since 1970; 0 for none. */
   expiryMs = 0;
-  /** The position in its listpack of the field that `find` has found last. */
-  foundAt = 0;
   readonly #arena: Arena;
   readonly #limits: ValueLimits;
   readonly #compact: FieldListpack;
   readonly #table: FieldTable;
   readonly #key = new ListpackValue();
   readonly #given = new ListpackValue();
-  /** The field that moves into a table. */
-  readonly #moved = new NewField();
-  readonly #digits = new Uint8Array(2 * digitsMax);
   readonly #scratch = new AddressList();
   readonly #found = new AddressList();
   /** The walk's entry, its next position (in the listpack or of the hashes), and how far the records found are told. */
@@ -57,6 +59,9 @@ export class Hashes implements ExpiringKind {
   #told = 0;
   /** The next record of the walk through fields that expire. */
   #expiring = 0;
+  /** The compact hash that is in a batch, or 0, and the number of fields that the batch names. */
+  #batched = 0;
+  #batchCount = 0;
 
   constructor(arena: Arena, hash: KeyHash, limits: ValueLimits) {
     this.#arena = arena;
@@ -110,8 +115,21 @@ export class Hashes implements ExpiringKind {
     setEncoding(this.#arena, entry, isLarge ? HashEncoding.hashtable : HashEncoding.listpack);
   }
 
-  /** Whether the hash has a field; if so `value` and `expiryMs` are the field's. A listpack is searched from the field at `from` on. */
-  find(entry: number, field: Uint8Array, offset: number, length: number, from = 0): boolean {
+  /** Begins a batch that names `count` fields. `endBatch` has to follow, also after an error. `entry` may be 0. */
+  beginBatch(entry: number, count: number): void {
+    if (count >= ROWS_LEAST_NAMES && entry !== 0 && !this.#isTable(entry)) this.#open(entry, count);
+  }
+
+  /** Throws ArenaFullError only if the hash has grown. */
+  endBatch(): void {
+    const entry = this.#batched;
+    if (entry === 0) return;
+    this.#batched = 0;
+    setValueAddress(this.#arena, entry, this.#compact.writeRows(batch.rows));
+  }
+
+  /** Whether the hash has a field; if so `value` and `expiryMs` are the field's. */
+  find(entry: number, field: Uint8Array, offset: number, length: number): boolean {
     const addr = valueAddress(this.#arena, entry);
     if (this.#isTable(entry)) {
       const record = this.#table.find(addr, this.#table.hashOf(field, offset, length), field, offset, length);
@@ -119,9 +137,9 @@ export class Hashes implements ExpiringKind {
       return record !== 0;
     }
     this.#key.setBytes(field, offset, length);
-    const p = this.#compact.find(addr, this.#key, this.#width(entry), from);
+    if (entry === this.#batched) return this.#readRow(batch.rows.find(this.#key));
+    const p = this.#compact.find(addr, this.#key, this.#width(entry));
     if (p === 0) return false;
-    this.foundAt = p;
     this.#compact.read(addr, this.#compact.next(addr, p), this.value);
     this.expiryMs = this.#compact.expiry(addr, p, this.#width(entry));
     return true;
@@ -131,17 +149,14 @@ export class Hashes implements ExpiringKind {
   set(entry: number, field: NewField): boolean {
     changeMark.isSet = true;
     const longest = this.#limits.hashMaxListpackValue;
-    if (!this.#isTable(entry) && (field.nameBytes > longest || field.valueBytes > longest)) this.#convert(entry);
-    if (!this.#isTable(entry)) {
+    if (this.#isTable(entry)) return this.#setInTable(entry, field);
+    if (field.nameBytes <= longest && field.valueBytes <= longest) {
       this.#key.setBytes(field.name, field.nameAt, field.nameBytes);
-      const p = this.#compact.find(valueAddress(this.#arena, entry), this.#key, this.#width(entry));
-      if (p !== 0 || this.length(entry) < this.#limits.hashMaxListpackEntries) {
-        this.#given.setBytes(field.value, field.valueAt, field.valueBytes);
-        this.#setInListpack(entry, p, field.keepsExpiry);
-        return p === 0;
-      }
-      this.#convert(entry);
+      this.#given.setBytes(field.value, field.valueAt, field.valueBytes);
+      const outcome = entry === this.#batched ? this.#setRow(field.keepsExpiry) : this.#setInListpack(entry, field.keepsExpiry);
+      if (outcome !== 'full') return outcome === 'added';
     }
+    this.#convert(entry);
     return this.#setInTable(entry, field);
   }
 
@@ -156,6 +171,11 @@ export class Hashes implements ExpiringKind {
       return record !== 0;
     }
     this.#key.setBytes(field, offset, length);
+    if (entry === this.#batched) {
+      const row = batch.rows.find(this.#key);
+      if (row >= 0) batch.rows.remove(row);
+      return row >= 0;
+    }
     const p = this.#compact.find(addr, this.#key, this.#width(entry));
     if (p === 0) return false;
     this.#compact.remove(addr, p, this.#width(entry));
@@ -180,10 +200,12 @@ export class Hashes implements ExpiringKind {
       this.#widen(entry);
     }
     this.#key.setBytes(field, offset, length);
-    const addr = valueAddress(this.#arena, entry);
-    const p = this.#compact.find(addr, this.#key, 3);
-    assert(p !== 0, 'a field that is to expire is there');
-    if (this.#compact.expiry(addr, p, 3) !== atMs) this.#moveInListpack(entry, p, atMs);
+    const isAlone = entry !== this.#batched;
+    if (isAlone) batch.open(this.#arena, valueAddress(this.#arena, entry), 3, 0);
+    const row = batch.rows.find(this.#key);
+    assert(row >= 0, 'a field that is to expire is there');
+    batch.setExpiry(row, atMs);
+    if (isAlone) setValueAddress(this.#arena, entry, this.#compact.writeRows(batch.rows));
   }
 
   // Fields that expire.
@@ -363,24 +385,38 @@ export class Hashes implements ExpiringKind {
   }
 
   #setInTable(entry: number, field: NewField): boolean {
-    const { name, nameAt, nameBytes } = field;
-    const addr = valueAddress(this.#arena, entry);
-    const hash = this.#table.hashOf(name, nameAt, nameBytes);
-    const record = this.#table.find(addr, hash, name, nameAt, nameBytes);
-    if (record === 0) {
-      this.#table.add(addr, hash, field);
-      return true;
-    }
-    const target = this.#table.write(addr, hash, record, field);
-    if (!field.keepsExpiry) this.#table.clearExpiry(addr, target);
-    return false;
+    return this.#table.set(valueAddress(this.#arena, entry), field);
   }
 
-  /** Sets field `#key`, which is at p or, for 0, new, to `#given`. */
-  #setInListpack(entry: number, p: number, keepsExpiry: boolean): void {
+  #open(entry: number, count: number): void {
+    batch.open(this.#arena, valueAddress(this.#arena, entry), this.#width(entry), count);
+    this.#batched = entry;
+    this.#batchCount = count;
+  }
+
+  #readRow(row: number): boolean {
+    if (row < 0) return false;
+    batch.readValue(row, this.value);
+    this.expiryMs = batch.expiry(row);
+    return true;
+  }
+
+  /** Sets field `#key` to `#given`, unless the listpack has no room for it. */
+  #setRow(keepsExpiry: boolean): Outcome {
+    const row = batch.rows.find(this.#key);
+    if (row < 0 && batch.rows.count >= this.#limits.hashMaxListpackEntries) return 'full';
+    if (row < 0) batch.add(this.#key, this.#given);
+    else batch.write(row, this.#given, keepsExpiry);
+    return row < 0 ? 'added' : 'changed';
+  }
+
+  /** The same outside of a batch. */
+  #setInListpack(entry: number, keepsExpiry: boolean): Outcome {
     const compact = this.#compact;
     const addr = valueAddress(this.#arena, entry);
     const width = this.#width(entry);
+    const p = compact.find(addr, this.#key, width);
+    if (p === 0 && compact.count(addr, width) >= this.#limits.hashMaxListpackEntries) return 'full';
     try {
       if (p === 0) compact.add(addr, this.#key, this.#given, width);
       else if (keepsExpiry || compact.expiry(addr, p, width) === 0) compact.write(addr, p, this.#given);
@@ -388,15 +424,7 @@ export class Hashes implements ExpiringKind {
     } finally {
       setValueAddress(this.#arena, entry, compact.addr);
     }
-  }
-
-  /** Gives the field at p of a listpackex an expiry. */
-  #moveInListpack(entry: number, p: number, atMs: number): void {
-    try {
-      this.#compact.setExpiry(valueAddress(this.#arena, entry), p, atMs);
-    } finally {
-      setValueAddress(this.#arena, entry, this.#compact.addr);
-    }
+    return p === 0 ? 'added' : 'changed';
   }
 
   #nextRecord(addr: number): boolean {
@@ -423,18 +451,23 @@ export class Hashes implements ExpiringKind {
 
   /** Gives the fields of a listpack room for expiries. */
   #widen(entry: number): void {
+    const isBatched = entry === this.#batched;
+    this.endBatch();
     const narrow = valueAddress(this.#arena, entry);
     setValueAddress(this.#arena, entry, this.#compact.widened(narrow));
     setEncoding(this.#arena, entry, HashEncoding.listpackex);
     this.#compact.free(narrow);
+    if (isBatched) this.#open(entry, this.#batchCount);
   }
 
-  /** Makes a compact hash a table. */
+  /** Makes a compact hash a table, which needs no batch. */
   #convert(entry: number): void {
-    const header = this.#table.create();
+    const namedCount = entry === this.#batched ? this.#batchCount : 0;
+    this.endBatch();
+    const header = this.#table.create(Math.max(this.length(entry), namedCount));
     try {
       this.startWalk(entry);
-      while (this.nextField()) this.#addToTable(header);
+      while (this.nextField()) this.#table.addElements(header, this.field, this.value, this.expiryMs);
     } catch (error) {
       this.#table.free(header, this.#scratch);
       throw error;
@@ -442,23 +475,5 @@ export class Hashes implements ExpiringKind {
     this.#compact.free(valueAddress(this.#arena, entry));
     setValueAddress(this.#arena, entry, header);
     setEncoding(this.#arena, entry, HashEncoding.hashtable);
-  }
-
-  /** Adds the field that the walk is at. */
-  #addToTable(header: number): void {
-    const { field, value, expiryMs } = this;
-    this.#asText(field, 0);
-    this.#asText(value, digitsMax);
-    const hash = this.#table.hashOf(field.bytes, field.offset, field.length);
-    this.#moved.named(field.bytes, field.offset, field.length).of(value.bytes, value.offset, value.length);
-    const record = this.#table.add(header, hash, this.#moved);
-    if (expiryMs !== 0) this.#table.setExpiry(header, hash, record, expiryMs);
-  }
-
-  /** Makes an integer a string of its digits, which are kept from `at` on. */
-  #asText(value: ListpackValue, at: number): void {
-    if (!value.isInteger) return;
-    const end = value.writeText(this.#digits, at);
-    value.setString(this.#digits, at, end - at);
   }
 }

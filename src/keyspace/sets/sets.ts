@@ -8,6 +8,8 @@
  *
  * An entry without a value is an empty set; it gets its value with the first member. After an
  * ArenaFullError a set has the members it had, perhaps in another form.
+ *
+ * Whoever finds, adds or removes many members does so in a batch, in which the set can otherwise only be counted.
  */
 import type { Random } from '../../base/random.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -16,12 +18,13 @@ import type { AddressList } from '../../structures/address-list.ts';
 import { Intset } from '../../structures/intset.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
-import { Listpack } from '../../structures/listpack.ts';
+import type { Listpack } from '../../structures/listpack.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import { beginChange } from '../change-mark.ts';
 import { encodingOf, freeingPosition, setEncoding, setFreeingPosition, setValueAddress, valueAddress } from '../entry.ts';
 import { isOverdue } from '../hashes/field-record.ts';
 import { ExpiringMembers } from './expiring-members.ts';
+import { MemberListpack } from './member-listpack.ts';
 import { MemberTable } from './member-table.ts';
 import { SetCursor } from './set-cursor.ts';
 import type { ExpiringKind } from '../value-kind.ts';
@@ -41,6 +44,7 @@ export class Sets implements ExpiringKind {
   readonly #arena: Arena;
   readonly #limits: ValueLimits;
   readonly #intset: Intset;
+  readonly #compact: MemberListpack;
   readonly #listpack: Listpack;
   readonly #table: MemberTable;
   readonly #expiring: ExpiringMembers;
@@ -56,7 +60,8 @@ export class Sets implements ExpiringKind {
     this.#arena = arena;
     this.#limits = limits;
     this.#intset = new Intset(arena);
-    this.#listpack = new Listpack(arena);
+    this.#compact = new MemberListpack(arena);
+    this.#listpack = this.#compact.listpack;
     this.#table = new MemberTable(arena, hash);
     this.#expiring = new ExpiringMembers(arena, hash);
   }
@@ -94,7 +99,7 @@ export class Sets implements ExpiringKind {
       case SetEncoding.intset:
         return this.#intset.count(addr);
       case SetEncoding.listpack:
-        return this.#listpack.count(addr);
+        return this.#compact.count(entry);
       default:
         return this.#tableOf(entry).count(addr);
     }
@@ -106,6 +111,16 @@ export class Sets implements ExpiringKind {
 
   // Members.
 
+  /** Begins a batch that names about `count` members. `endBatch` has to follow, also after an error. */
+  beginBatch(entry: number, count: number): void {
+    this.#compact.beginBatch(entry, count);
+  }
+
+  /** Throws ArenaFullError only if the set has grown. */
+  endBatch(): void {
+    this.#compact.endBatch();
+  }
+
   has(entry: number, member: ListpackValue): boolean {
     const addr = valueAddress(this.#arena, entry);
     if (addr === 0) return false;
@@ -113,7 +128,7 @@ export class Sets implements ExpiringKind {
       case SetEncoding.intset:
         return member.isInteger && this.#intset.has(addr, member);
       case SetEncoding.listpack:
-        return this.#find(addr, member) !== 0;
+        return this.#compact.has(entry, member);
       default: {
         const { bytes, offset, length } = this.#spell(member);
         return this.#tableOf(entry).has(addr, bytes, offset, length);
@@ -129,8 +144,11 @@ export class Sets implements ExpiringKind {
     if (count > Math.max(setMaxListpackEntries, this.intsetEntriesMax)) this.#give(entry, this.#table.create(count), SetEncoding.hashtable);
   }
 
-  /** Adds a member, which must not refer to this set itself; false if it is there already. Throws ArenaFullError. */
-  add(entry: number, member: ListpackValue): boolean {
+  /**
+   * Adds a member, which must not refer to this set itself; false if it is there already. `isNew`: the caller knows that
+   * it is not. Throws ArenaFullError.
+   */
+  add(entry: number, member: ListpackValue, isNew = false): boolean {
     beginChange(this.#arena, entry);
     const addr = valueAddress(this.#arena, entry);
     if (addr === 0) return this.#addFirst(entry, member);
@@ -138,7 +156,7 @@ export class Sets implements ExpiringKind {
       case SetEncoding.intset:
         return this.#addToIntset(entry, addr, member);
       case SetEncoding.listpack:
-        return this.#addToListpack(entry, addr, member);
+        return (isNew || !this.#compact.has(entry, member)) && this.#addToListpack(entry, member);
       default: {
         const { bytes, offset, length } = this.#spell(member);
         if (encodingOf(this.#arena, entry) === SetEncoding.expiringFew && !this.#isShort(member, this.#expiring.count(addr))) {
@@ -160,11 +178,8 @@ export class Sets implements ExpiringKind {
         if (moved !== 0) setValueAddress(this.#arena, entry, moved);
         return moved !== 0;
       }
-      case SetEncoding.listpack: {
-        const p = this.#find(addr, member);
-        if (p !== 0) setValueAddress(this.#arena, entry, this.#listpack.delete(addr, p));
-        return p !== 0;
-      }
+      case SetEncoding.listpack:
+        return this.#compact.remove(entry, member);
       default: {
         const { bytes, offset, length } = this.#spell(member);
         return this.#tableOf(entry).remove(addr, bytes, offset, length);
@@ -272,6 +287,10 @@ export class Sets implements ExpiringKind {
 
   // What walks need (set-cursor.ts, SSCAN).
 
+  isListpack(entry: number): boolean {
+    return encodingOf(this.#arena, entry) === SetEncoding.listpack;
+  }
+
   isTable(entry: number): boolean {
     return encodingOf(this.#arena, entry) >= SetEncoding.hashtable;
   }
@@ -361,10 +380,10 @@ export class Sets implements ExpiringKind {
     return this.add(entry, member);
   }
 
-  #addToListpack(entry: number, addr: number, member: ListpackValue): boolean {
-    if (this.#find(addr, member) !== 0) return false;
-    if (this.#isShort(member, this.#listpack.count(addr)) && this.#listpack.mayAdd(addr, member.byteLength() + LONGEST_INTEGER)) {
-      setValueAddress(this.#arena, entry, this.#listpack.append(addr, member));
+  #addToListpack(entry: number, member: ListpackValue): boolean {
+    const compact = this.#compact;
+    if (this.#isShort(member, compact.count(entry)) && compact.mayAdd(entry, member.byteLength() + LONGEST_INTEGER)) {
+      compact.add(entry, member);
       return true;
     }
     this.#toTable(entry);
@@ -400,7 +419,8 @@ export class Sets implements ExpiringKind {
   }
 
   #toTable(entry: number): void {
-    const table = this.#table.create();
+    this.endBatch();
+    const table = this.#table.create(this.length(entry) + 1);
     try {
       for (const cursor = this.#cursor.start(this, entry); cursor.next();) {
         const { bytes, offset, length } = this.#spell(cursor.member);
@@ -439,10 +459,6 @@ export class Sets implements ExpiringKind {
 
   #mayExpire(entry: number): boolean {
     return encodingOf(this.#arena, entry) > SetEncoding.hashtable;
-  }
-
-  #find(listpack: number, member: ListpackValue): number {
-    return this.#listpack.find(listpack, this.#listpack.first(listpack), member, 0);
   }
 
   /** Returns the member as a range of bytes. */

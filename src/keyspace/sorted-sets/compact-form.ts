@@ -4,19 +4,33 @@
  * 2^62, else the text of formatDouble; -0 becomes 0.
  *
  * The value address of the entry is the listpack's. A place is the position of a member in it; 0 is
- * none. After an ArenaFullError all is as before.
+ * none. In a batch it is the member's row plus 1 (listpack-rows.ts). After an ArenaFullError all is as before.
  */
 import { compareBytes } from '../../base/compare-bytes.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../../base/format-double.ts';
 import { parseDouble } from '../../base/parse-double.ts';
+import { withRoom } from '../../base/with-room.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { Listpack } from '../../structures/listpack.ts';
+import { elementBytesAt, LISTPACK_END } from '../../structures/listpack-encoding.ts';
+import { LISTPACK_HEADER_BYTES } from '../../structures/listpack-reader.ts';
+import { ListpackRows, type RowOrder } from '../../structures/listpack-rows.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import { setValueAddress, valueAddress } from '../entry.ts';
 import type { NewMember } from './new-member.ts';
 
 const LARGEST_INTEGER_SCORE = 2 ** 62;
 const INTEGER_TEXT_BYTES = 20;
+
+const byScore: RowOrder = { keyOf: scoreOfElement, isByName: true };
+/** A thread has one batch at a time. */
+const rows = new ListpackRows();
+/** The places of all members of a listpack that is bisected, and its end. Finding them is quicker than reading their scores. */
+let places = new Int32Array(256);
+
+export function scoreOfElement(element: ListpackValue): number {
+  return element.isInteger ? element.integer : parseDouble(element.bytes, element.offset, element.length);
+}
 
 export class CompactForm {
   readonly listpack: Listpack;
@@ -26,35 +40,68 @@ export class CompactForm {
   readonly #read = new ListpackValue();
   readonly #integerText = new Uint8Array(INTEGER_TEXT_BYTES);
   readonly #scoreText = new Uint8Array(DOUBLE_TEXT_BYTES_MAX);
+  /** The sorted set that is in a batch, or 0. */
+  #batched = 0;
 
   constructor(arena: Arena) {
     this.#arena = arena;
     this.listpack = new Listpack(arena);
   }
 
+  beginBatch(entry: number, count: number): void {
+    rows.open(this.#arena, valueAddress(this.#arena, entry), 2, count, byScore);
+    this.#batched = entry;
+  }
+
+  endBatch(): void {
+    const entry = this.#batched;
+    this.#batched = 0;
+    if (entry !== 0) setValueAddress(this.#arena, entry, rows.write(this.#arena, this.listpack));
+  }
+
+  /** Ends a batch without its changes. */
+  dropBatch(): void {
+    this.#batched = 0;
+  }
+
   count(entry: number): number {
-    return this.listpack.count(valueAddress(this.#arena, entry)) >>> 1;
+    return entry === this.#batched ? rows.count : this.listpack.count(valueAddress(this.#arena, entry)) >>> 1;
+  }
+
+  mayAdd(entry: number, bytes: number): boolean {
+    return entry === this.#batched ? rows.mayAdd(bytes) : this.listpack.mayAdd(valueAddress(this.#arena, entry), bytes);
   }
 
   /** Returns the place of a member, or 0. */
   find(entry: number, bytes: Uint8Array, offset: number, length: number): number {
-    const addr = valueAddress(this.#arena, entry);
     this.#wanted.setBytes(bytes, offset, length);
+    if (entry === this.#batched) return rows.find(this.#wanted) + 1;
+    const addr = valueAddress(this.#arena, entry);
     return this.listpack.find(addr, this.listpack.first(addr), this.#wanted, 1);
   }
 
   scoreAt(entry: number, place: number): number {
-    const addr = valueAddress(this.#arena, entry);
-    return this.#scoreOf(addr, this.listpack.next(addr, place));
+    if (entry !== this.#batched) return this.#scoreBehind(valueAddress(this.#arena, entry), place);
+    rows.read(place - 1, 1, this.#read);
+    return scoreOfElement(this.#read);
   }
 
   /** Adds a member that is not there. Its bytes must not be the listpack's own. */
   insert(entry: number, member: NewMember): void {
-    this.#insertAt(entry, this.#placeFor(valueAddress(this.#arena, entry), member), member);
+    if (entry !== this.#batched) return this.#insertAt(entry, this.#placeFor(valueAddress(this.#arena, entry), member), member);
+    this.#wanted.setBytes(member.bytes, member.offset, member.length);
+    this.#setScoreValue(member.score);
+    const row = rows.add(this.#wanted);
+    rows.extend(this.#score);
+    rows.move(row, member.score);
   }
 
   /** Gives the member at a place its new score. Its bytes must not be the listpack's own. */
   setScore(entry: number, place: number, member: NewMember): void {
+    if (entry === this.#batched) {
+      this.#setScoreValue(member.score);
+      return rows.setKey(place - 1, this.#score, member.score);
+    }
     const { listpack } = this;
     const addr = valueAddress(this.#arena, entry);
     const scoreAt = listpack.next(addr, place);
@@ -72,7 +119,8 @@ export class CompactForm {
   }
 
   remove(entry: number, place: number): void {
-    setValueAddress(this.#arena, entry, this.listpack.deleteFrom(valueAddress(this.#arena, entry), place, 2));
+    if (entry === this.#batched) rows.remove(place - 1);
+    else this.#removeFrom(entry, place, 1);
   }
 
   removeRange(entry: number, rank: number, count: number): void {
@@ -90,12 +138,14 @@ export class CompactForm {
   /** Returns the number of members whose score is below `score`, or not above it if that is included. */
   rankOfScore(entry: number, score: number, isIncluded: boolean): number {
     const addr = valueAddress(this.#arena, entry);
-    let rank = 0;
-    for (let p = this.listpack.first(addr); p !== 0; p = this.#nextPair(addr, p), rank++) {
-      const other = this.#scoreOf(addr, this.listpack.next(addr, p));
-      if (isIncluded ? other > score : other >= score) break;
+    let low = 0;
+    for (let high = this.#findPlaces(addr); low < high;) {
+      const middle = (low + high) >>> 1;
+      const other = this.#scoreBehind(addr, places[middle]!);
+      if (isIncluded ? other > score : other >= score) high = middle;
+      else low = middle + 1;
     }
-    return rank;
+    return low;
   }
 
   /** Returns the number of members before these bytes, with a member that is equal if it is included. */
@@ -109,11 +159,26 @@ export class CompactForm {
     return rank;
   }
 
-  /** Reads the score element at a position. */
-  #scoreOf(addr: number, p: number): number {
-    const read = this.#read;
-    this.listpack.read(addr, p, read);
-    return read.isInteger ? read.integer : parseDouble(read.bytes, read.offset, read.length);
+  /** Reads the score of the member at a place. */
+  #scoreBehind(addr: number, place: number): number {
+    this.listpack.read(addr, this.listpack.next(addr, place), this.#read);
+    return scoreOfElement(this.#read);
+  }
+
+  /** Fills `places`, and returns the number of members. */
+  #findPlaces(addr: number): number {
+    const { u8 } = this.#arena;
+    const base = addr * 8;
+    const found = (places = withRoom(places, (this.listpack.count(addr) >>> 1) + 1));
+    let count = 0;
+    let p = LISTPACK_HEADER_BYTES;
+    while (u8[base + p] !== LISTPACK_END) {
+      found[count++] = p;
+      p += elementBytesAt(u8, base + p);
+      p += elementBytesAt(u8, base + p);
+    }
+    found[count] = p;
+    return count;
   }
 
   #insertAt(entry: number, place: number, member: NewMember): void {
@@ -136,15 +201,15 @@ export class CompactForm {
 
   /** The place of the first pair that comes behind a member, or the end's position: there the member belongs. */
   #placeFor(addr: number, { score, bytes, offset, length }: NewMember): number {
-    const { listpack } = this;
-    let p = listpack.first(addr);
-    while (p !== 0) {
-      const scoreAt = listpack.next(addr, p);
-      const other = this.#scoreOf(addr, scoreAt);
-      if (other > score || (other === score && this.#compare(addr, p, bytes, offset, length) > 0)) return p;
-      p = listpack.next(addr, scoreAt);
+    let low = 0;
+    for (let high = this.#findPlaces(addr); low < high;) {
+      const middle = (low + high) >>> 1;
+      const p = places[middle]!;
+      const other = this.#scoreBehind(addr, p);
+      if (other > score || (other === score && this.#compare(addr, p, bytes, offset, length) > 0)) high = middle;
+      else low = middle + 1;
     }
-    return listpack.totalBytes(addr) - 1;
+    return places[low]!;
   }
 
   /** Compares the member at p with these bytes: the result is below 0, 0 or above 0. */

@@ -6,9 +6,8 @@ import type { Arena } from '../../memory/arena.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
-import { parseDouble } from '../../base/parse-double.ts';
 import { encodingOf, valueAddress } from '../entry.ts';
-import type { CompactForm } from './compact-form.ts';
+import { type CompactForm, scoreOfElement } from './compact-form.ts';
 import type { LargeForm } from './large-form.ts';
 import { recordScore } from './member-record.ts';
 import { SortedSetEncoding } from './encoding.ts';
@@ -44,7 +43,7 @@ export class SortedSetCursor {
     const { listpack } = this.#compact;
     const read = this.#read;
     listpack.read(this.#listpack, listpack.next(this.#listpack, this.#place), read);
-    return read.isInteger ? read.integer : parseDouble(read.bytes, read.offset, read.length);
+    return scoreOfElement(read);
   }
 
   /** Places the cursor on the member of a rank, in O(log n). Returns false when there is none. */

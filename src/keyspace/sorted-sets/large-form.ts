@@ -7,12 +7,15 @@
  *   word 6     granules that the records take
  *
  * After an ArenaFullError all is as before.
+ *
+ * While an empty one is being filled, its members are only in the table. The tree is then built of all of them at once.
  */
 import { assert } from '../../base/assert.ts';
 import { Purpose, type Arena } from '../../memory/arena.ts';
 import type { BlockMover } from '../../memory/block-mover.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
+import { KeyedItems } from '../../structures/keyed-items.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
 import { OrderedTree } from '../../structures/ordered-tree.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
@@ -30,6 +33,9 @@ const ROOT_WORDS = 8;
 const TREE = 4;
 const RECORD_GRANULES = 6;
 
+/** The records of the sorted set that this thread is filling. */
+const filled = new KeyedItems();
+
 export class LargeForm {
   readonly #arena: Arena;
   readonly #hash: KeyHash;
@@ -38,6 +44,8 @@ export class LargeForm {
   readonly #tree: OrderedTree;
   readonly #cursor: TreeCursor;
   readonly #found = new AddressList();
+  /** The address of the sorted set that is being filled, or 0. */
+  #filling = 0;
 
   constructor(arena: Arena, hash: KeyHash) {
     this.#arena = arena;
@@ -75,6 +83,29 @@ export class LargeForm {
       throw error;
     }
     return addr;
+  }
+
+  /** Until `endFilling`, members can only be found, added and given scores. */
+  beginFilling(addr: number): void {
+    this.#filling = addr;
+  }
+
+  /** After an ArenaFullError the sorted set can only be freed. */
+  endFilling(): void {
+    const addr = this.#filling;
+    if (addr === 0) return;
+    this.#filling = 0;
+    const { keys, items, length } = filled;
+    try {
+      for (let i = 0; i < length; i++) keys[i] = this.scoreOf(items[i]!);
+      filled.sort(this.#order);
+      this.#tree.build(addr * 2 + TREE, keys, items, length);
+    } catch (error) {
+      for (let i = 0; i < length; i++) this.#forget(addr, items[i]!);
+      throw error;
+    } finally {
+      filled.clear();
+    }
   }
 
   free(addr: number): void {
@@ -130,24 +161,29 @@ export class LargeForm {
   insert(addr: number, hash: number, { score, bytes, offset, length }: NewMember): void {
     const record = newMemberRecord(this.#arena, score, bytes, offset, length);
     try {
-      this.#tree.insert(addr * 2 + TREE, score, record);
-    } catch (error) {
-      this.#arena.free(record, Purpose.value);
-      throw error;
-    }
-    try {
       this.#table.insert(addr * 2, hash, record);
     } catch (error) {
-      this.#tree.remove(addr * 2 + TREE, score, record);
       this.#arena.free(record, Purpose.value);
       throw error;
     }
     this.#countRecord(addr, record, 1);
+    try {
+      if (addr === this.#filling) filled.push(score, record);
+      else this.#tree.insert(addr * 2 + TREE, score, record);
+    } catch (error) {
+      this.#forget(addr, record);
+      throw error;
+    }
   }
 
-  /** Gives a record another score, which is not equal to the old one as a number. */
+  /** Adds a member that comes after all others. After an ArenaFullError the sorted set can only be freed. */
+  append(addr: number, { score, bytes, offset, length }: NewMember): void {
+    this.#append(addr, newMemberRecord(this.#arena, score, bytes, offset, length));
+  }
+
+  /** Gives a record another score. Unless the sorted set is being filled, that is not equal to the old one as a number. */
   setScore(addr: number, record: number, score: number): void {
-    this.#tree.changeKey(addr * 2 + TREE, this.scoreOf(record), score, record);
+    if (addr !== this.#filling) this.#tree.changeKey(addr * 2 + TREE, this.scoreOf(record), score, record);
     setRecordScore(this.#arena.i32, record, score);
   }
 
@@ -220,7 +256,7 @@ export class LargeForm {
     this.#countRecord(addr, record, 1);
   }
 
-  /** Removes a record that the tree does not have any more. */
+  /** Removes a record that the tree does not have. */
   #forget(addr: number, record: number): void {
     const { i32, u8 } = this.#arena;
     const hash = this.#hash.hash(u8, keyOffsetOf(i32, record), keyLengthOf(i32, record));

@@ -12,6 +12,7 @@
  *   walk      const { cursor } = sets; for (let on = cursor.moveTo(entry, rank); on; on = cursor.next())
  *             … cursor.bytes, cursor.offset, cursor.length, cursor.score …    (newCursor() for one of your own)
  *   make      create(entry), or createLarge(entry) and settle(entry), on an entry that is prepared or new
+ *   many      beginBatch(entry, count); scoreOf, put and remove; endBatch()
  *
  * Who removes the last member removes the key. Bytes that are added are never those of the sorted set
  * itself. After an ArenaFullError all is as before. A new or longer sorted set may be what a blocked
@@ -21,6 +22,7 @@ import type { Arena } from '../../memory/arena.ts';
 import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import type { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
+import { ROWS_LEAST_NAMES } from '../../structures/listpack-rows.ts';
 import { beginChange } from '../change-mark.ts';
 import { encodingOf, setEncoding, setValueAddress, valueAddress } from '../entry.ts';
 import { CompactForm } from './compact-form.ts';
@@ -118,7 +120,7 @@ export class SortedSets implements ValueKind {
    */
   create(entry: number, memberBytes = 0, count = 1): void {
     const { zsetMaxListpackEntries, zsetMaxListpackValue } = this.#limits;
-    if (count > zsetMaxListpackEntries || memberBytes > zsetMaxListpackValue) this.createLarge(entry);
+    if (count > zsetMaxListpackEntries || memberBytes > zsetMaxListpackValue) this.createLarge(entry, count);
     else this.#become(entry, SortedSetEncoding.listpack, this.#compact.listpack.create());
   }
 
@@ -155,9 +157,12 @@ export class SortedSets implements ValueKind {
     try {
       let on = cursor.moveTo(entry, 0);
       this.#become(entry, SortedSetEncoding.listpack, listpack);
+      this.#compact.beginBatch(entry, 0);
       for (; on; on = cursor.next()) this.#compact.insert(entry, this.#moved.of(cursor.score, cursor.bytes, cursor.offset, cursor.length));
+      this.#compact.endBatch();
     } catch (error) {
-      this.#compact.listpack.free(valueAddress(this.#arena, entry));
+      this.#compact.dropBatch();
+      this.#compact.listpack.free(listpack);
       this.#become(entry, SortedSetEncoding.skiplist, large);
       throw error;
     }
@@ -165,6 +170,24 @@ export class SortedSets implements ValueKind {
   }
 
   // Members.
+
+  /** Begins a batch that names about `count` members. `endBatch` has to follow, also after an error. `entry` may be 0. */
+  beginBatch(entry: number, count: number): void {
+    if (count < ROWS_LEAST_NAMES || entry === 0) return;
+    if (this.isCompact(entry)) this.#compact.beginBatch(entry, count);
+    else if (this.length(entry) === 0) this.beginFilling(entry);
+  }
+
+  /** Begins a batch of an empty large form, in which no member is removed or counted. */
+  beginFilling(entry: number): void {
+    this.#large.beginFilling(valueAddress(this.#arena, entry));
+  }
+
+  /** Throws ArenaFullError only if the sorted set has grown. One that was empty can then only be freed. */
+  endBatch(): void {
+    this.#compact.endBatch();
+    this.#large.endFilling();
+  }
 
   /** Returns the score of a member, or NaN when it is none. */
   scoreOf(entry: number, bytes: Uint8Array, offset: number, length: number): number {
@@ -184,8 +207,11 @@ export class SortedSets implements ValueKind {
       this.#insert(entry, member);
       return PutResult.added;
     }
-    if ((flags & PutFlag.ifAbsent) !== 0) return PutResult.skipped;
     const old = this.#scoreAt(entry, place);
+    if ((flags & PutFlag.ifAbsent) !== 0) {
+      member.score = old;
+      return PutResult.skipped;
+    }
     const next = (flags & PutFlag.increment) === 0 ? member.score : old + member.score;
     if (Number.isNaN(next)) return PutResult.notNumber;
     if ((flags & PutFlag.ifLess) !== 0 && next >= old) return PutResult.skipped;
@@ -195,6 +221,12 @@ export class SortedSets implements ValueKind {
     if (this.isCompact(entry)) this.#compact.setScore(entry, place, member);
     else this.#large.setScore(valueAddress(this.#arena, entry), place, next);
     return PutResult.updated;
+  }
+
+  /** Gives a member of a large form that is being filled a score, also 0 for -0. */
+  setScore(entry: number, member: NewMember): void {
+    const record = this.#find(entry, member.bytes, member.offset, member.length);
+    this.#large.setScore(valueAddress(this.#arena, entry), record, member.score);
   }
 
   /** Removes a member. Returns false when it is none. */
@@ -269,10 +301,11 @@ export class SortedSets implements ValueKind {
   #fits(entry: number, memberBytes: number): boolean {
     const { zsetMaxListpackEntries, zsetMaxListpackValue } = this.#limits;
     if (memberBytes > zsetMaxListpackValue || this.#compact.count(entry) >= zsetMaxListpackEntries) return false;
-    return this.#compact.listpack.mayAdd(valueAddress(this.#arena, entry), memberBytes);
+    return this.#compact.mayAdd(entry, memberBytes);
   }
 
   #insertAndEnlarge(entry: number, member: NewMember): void {
+    this.#compact.endBatch();
     const large = this.#largeCopy(entry);
     try {
       this.#large.insert(large, this.#large.hashOf(member.bytes, member.offset, member.length), member);
@@ -286,11 +319,10 @@ export class SortedSets implements ValueKind {
   /** Makes a large form with the members of a compact one, and returns its address. */
   #largeCopy(entry: number): number {
     const cursor = this.#walk;
-    const large = this.#large.create();
+    const large = this.#large.create(this.#compact.count(entry) + 1);
     try {
       for (let on = cursor.moveTo(entry, 0); on; on = cursor.next()) {
-        const hash = this.#large.hashOf(cursor.bytes, cursor.offset, cursor.length);
-        this.#large.insert(large, hash, this.#moved.of(cursor.score, cursor.bytes, cursor.offset, cursor.length));
+        this.#large.append(large, this.#moved.of(cursor.score, cursor.bytes, cursor.offset, cursor.length));
       }
     } catch (error) {
       this.#large.free(large);

@@ -175,6 +175,16 @@ function readFields(reader: RdbReader, keyspace: Keyspace, entry: number, expiri
   const { hashes } = keyspace;
   const count = reader.countOf(expiriesFrom === undefined ? 2 : 3);
   hashes.begin(entry, count);
+  hashes.beginBatch(entry, count);
+  try {
+    readEach(reader, keyspace, entry, count, expiriesFrom);
+  } finally {
+    hashes.endBatch();
+  }
+  markExpiries(keyspace, entry);
+}
+
+function readEach(reader: RdbReader, { hashes }: Keyspace, entry: number, count: number, expiriesFrom?: number): void {
   for (let left = count; left > 0; left--) {
     const stated = expiriesFrom === undefined ? 0 : reader.count();
     const atMs = stated === 0 ? 0 : stated + expiriesFrom!;
@@ -191,7 +201,6 @@ function readFields(reader: RdbReader, keyspace: Keyspace, entry: number, expiri
     expectFormat(isNew, 'a hash has no field twice');
     if (atMs !== 0) hashes.setExpiry(entry, text, textAt, textBytes, atMs);
   }
-  markExpiries(keyspace, entry);
 }
 
 /** Reads a hash of Valkey 9. Valkey has no bound for expiries; those beyond our bound, thousands of years ahead, are set to it. */
@@ -218,7 +227,12 @@ function readZiplist(bytes: Uint8Array): Uint8Array[] {
 function setAll(keyspace: Keyspace, entry: number, parts: readonly Uint8Array[]): void {
   expectFormat(parts.length % 2 === 0, 'every field has a value');
   keyspace.hashes.begin(entry);
-  for (let i = 0; i < parts.length; i += 2) setNew(keyspace, entry, parts[i]!, parts[i + 1]!);
+  keyspace.hashes.beginBatch(entry, parts.length / 2);
+  try {
+    for (let i = 0; i < parts.length; i += 2) setNew(keyspace, entry, parts[i]!, parts[i + 1]!);
+  } finally {
+    keyspace.hashes.endBatch();
+  }
 }
 
 function setNew(keyspace: Keyspace, entry: number, field: Uint8Array, value: Uint8Array): void {

@@ -62,14 +62,19 @@ function write(writer: RdbWriter, { arena, sets }: Keyspace, entry: number): voi
   }
 }
 
-function readMembers(reader: RdbReader, keyspace: Keyspace, entry: number): void {
-  const member = new ListpackValue();
+function readMembers(reader: RdbReader, { sets }: Keyspace, entry: number): void {
   const count = reader.countOf(1);
-  keyspace.sets.begin(entry, count);
-  for (let left = count; left > 0; left--) {
-    reader.readText();
-    member.setBytes(reader.text, reader.textAt, reader.textBytes);
-    expectFormat(keyspace.sets.add(entry, member), 'a set has each member once');
+  sets.begin(entry, count);
+  sets.beginBatch(entry, count);
+  try {
+    for (let left = count; left > 0; left--) {
+      reader.readText();
+      given.setBytes(reader.text, reader.textAt, reader.textBytes);
+      expectFormat(sets.add(entry, given), 'a set has each member once');
+    }
+  } finally {
+    given.clear();
+    sets.endBatch();
   }
 }
 

@@ -58,12 +58,17 @@ function readMembers(reader: RdbReader, rdbType: number, { sortedSets }: Keyspac
   const isBinary = rdbType === RdbType.zset2;
   const count = reader.countOf(isBinary ? 9 : 2);
   sortedSets.createLarge(entry, count);
-  for (let left = count; left > 0; left--) {
-    reader.readText();
-    const score = isBinary ? reader.double() : textScore(reader);
-    expectFormat(!Number.isNaN(score), 'a score is a number');
-    const result = sortedSets.put(entry, read.of(score, reader.text, reader.textAt, reader.textBytes));
-    expectFormat(result === PutResult.added, 'a sorted set has each member once');
+  sortedSets.beginFilling(entry);
+  try {
+    for (let left = count; left > 0; left--) {
+      reader.readText();
+      const score = isBinary ? reader.double() : textScore(reader);
+      expectFormat(!Number.isNaN(score), 'a score is a number');
+      const result = sortedSets.put(entry, read.of(score, reader.text, reader.textAt, reader.textBytes));
+      expectFormat(result === PutResult.added, 'a sorted set has each member once');
+    }
+  } finally {
+    sortedSets.endBatch();
   }
   sortedSets.settle(entry);
 }

@@ -193,7 +193,7 @@ describe('an arena that is full', () => {
     fixture.remove('member8');
     let allowed = 0;
     while (!worksWith(arena, fixture, allowed, () => fixture.sets.settle(fixture.entry))) allowed++;
-    expect(allowed).toBeGreaterThan(2);
+    expect(allowed).toBeGreaterThan(1);
     expect(fixture.sets.encodingName(fixture.entry)).toBe('listpack');
     expect(fixture.forward()).toEqual(fixture.model);
     fixture.close();
