@@ -12,6 +12,11 @@ function parse(text: string, read: typeof parseDouble = parseDouble): number {
   return read(bytes, lead.length, text.length);
 }
 
+function withPoint(digits: bigint, decimals: number): string {
+  const text = String(digits).padStart(decimals + 1, '0');
+  return `${text.slice(0, text.length - decimals)}.${text.slice(text.length - decimals)}`;
+}
+
 describe('a score', () => {
   test.each<[string, number]>([
     ['0', 0], ['-0', -0], ['+0', 0], ['1', 1], ['-1', -1], ['+17', 17], ['007', 7], ['1.5', 1.5], ['.5', 0.5], ['5.', 5], ['-.5', -0.5], ['1e3', 1000],
@@ -44,10 +49,6 @@ describe('a score', () => {
   });
 
   test('is the nearest double with 16 to 20 digits, also halfway between two', () => {
-    const withPoint = (digits: bigint, decimals: number): string => {
-      const text = String(digits).padStart(decimals + 1, '0');
-      return `${text.slice(0, text.length - decimals)}.${text.slice(text.length - decimals)}`;
-    };
     fc.assert(fc.property(fc.bigInt(2n ** 52n, 10n ** 20n), fc.nat(24), (digits, decimals) => {
       expect(parse(withPoint(digits, decimals))).toBe(Number(withPoint(digits, decimals)));
     }), { seed, numRuns: roundsOf(2000) });

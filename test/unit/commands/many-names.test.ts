@@ -63,11 +63,11 @@ describe.each<[string, readonly Form[], Partial<ValueLimits>]>([
   ['a sorted set that outgrows its listpack', sortedSetForms, { zsetMaxListpackEntries: 40 }],
   ['a list', listForms, {}],
   ['a list of short chunks', listForms, { listMaxListpackSize: 7 }],
-])('%s', (_, forms, limits) => {
+])('%s', (_name, forms, limits) => {
   it('is the same after one command for many names as after one for each', () => {
     const random = new Random(seed);
     const [many, single] = [new CommandBench({ limits }), new CommandBench({ limits })];
-    const both = (line: string): void => expect(many.run(line), line).toBe(single.run(line));
+    const both = (line: string): void => expect(many.run(line)).toBe(single.run(line));
     for (let round = 0; round < roundsOf(500); round++) {
       if (random.below(30) === 0) both('DEL k');
       // An emptied key would begin anew in the middle of the single commands.
@@ -85,12 +85,8 @@ describe.each<[string, readonly Form[], Partial<ValueLimits>]>([
         ...some.flat(),
       ];
       const reply = many.read(line(groups));
-      expect(reply, head).toEqual(
-        joined(
-          head,
-          groups.map((group) => single.read(line([group]))),
-        ),
-      );
+      const replies = groups.map((group) => single.read(line([group])));
+      expect([head, reply]).toEqual([head, joined(head, replies)]);
       compare(many, single, forms);
     }
     many.checkAndFlush();
@@ -113,7 +109,7 @@ function joined(head: string, replies: readonly Reply[]): unknown {
 /** The order of a table depends on how it has grown, and the form of a list on how much is pushed at once. */
 function compare(many: CommandBench, single: CommandBench, forms: readonly Form[]): void {
   const encoding = many.read('OBJECT ENCODING k');
-  if (forms !== listForms) expect(encoding).toEqual(single.read('OBJECT ENCODING k'));
+  expect(encoding).toEqual((forms === listForms ? many : single).read('OBJECT ENCODING k'));
   const line = String(encoding) === 'hashtable' ? 'DEBUG DIGEST-VALUE k' : 'DUMP k';
   expect(many.run(line)).toBe(single.run(line));
 }
