@@ -29,6 +29,7 @@ import { MemoryReports } from './memory-reports.ts';
 import { ReportQueue } from './report-queue.ts';
 import { RollCalls } from './roll-calls.ts';
 import { Rounds } from './rounds.ts';
+import { UnsavedSlots } from './unsaved-slots.ts';
 import { ScriptStore } from './script-store.ts';
 import { Sequence } from './sequence.ts';
 import { ShardLocks } from './shard-locks.ts';
@@ -197,6 +198,7 @@ export class Control {
   readonly locks: ShardLocks;
   readonly sequence: Sequence;
   readonly rounds: Rounds;
+  readonly unsavedSlots: readonly UnsavedSlots[];
   readonly rollCalls: RollCalls;
   readonly memory: MemoryReports;
   readonly databaseLimits: DatabaseLimits;
@@ -271,6 +273,7 @@ export class Control {
     this.locks = new ShardLocks(layout, shardCount, (shard) => !this.sequence.isEmpty(shard));
     this.sequence = new Sequence(layout, shardCount, doorCount);
     this.rounds = new Rounds(layout, shardCount);
+    this.unsavedSlots = UnsavedSlots.ofShards(layout, shardCount);
     this.rollCalls = new RollCalls(layout, doorCount);
     this.memory = new MemoryReports(layout, shardCount);
     this.databaseLimits = new DatabaseLimits(layout);

@@ -9,9 +9,13 @@
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import { WordCopier } from '../base/word-copier.ts';
+import type { Sequence } from '../channel/sequence.ts';
+import type { UnsavedSlots } from '../channel/unsaved-slots.ts';
+import type { ChangedKey } from './changed-key.ts';
 import { LogWord, TransactionState } from './effect-log.ts';
 import type { EffectLog } from './effect-log.ts';
 import type { Effects, EmitFor } from './effects.ts';
+import type { KeyEvent } from './key-events.ts';
 import type { LogControl } from './log-control.ts';
 
 export { noEffects, type Effects } from './effects.ts';
@@ -36,6 +40,7 @@ export class EffectWriter implements Effects {
   readonly log: EffectLog;
   readonly #words: Int32Array;
   readonly #control: LogControl;
+  readonly #unsavedSlots: UnsavedSlots | undefined;
   readonly #ring: Uint8Array;
   readonly #mask: number = 0;
   readonly #scratch = new Uint8Array(32);
@@ -45,8 +50,10 @@ export class EffectWriter implements Effects {
   #prefix: Uint8Array = crlf;
   #isInLoneBatch = false;
 
-  constructor(log: EffectLog) {
+  /** `unsavedSlots` is given if clients' changes go through this writer into the AOF. */
+  constructor(log: EffectLog, unsavedSlots?: UnsavedSlots) {
     this.log = log;
+    this.#unsavedSlots = unsavedSlots;
     this.#words = log.words;
     this.#control = log.control;
     this.#ring = log.ring;
@@ -77,10 +84,22 @@ export class EffectWriter implements Effects {
     if (this.enabled && this.#control.second !== 0) this.#tellSecond();
   }
 
-  /** A file holds what makes changes again. */
-  change(): void {}
+  change(_: KeyEvent, { slot }: ChangedKey): void {
+    if (this.enabled) this.#unsavedSlots?.noteChange(slot);
+  }
 
-  changeDatabases(): void {}
+  changeDatabases(): void {
+    if (this.enabled) this.#unsavedSlots?.noteChangeOfAll();
+  }
+
+  /** Called at each commit, so that reads learn which changes the file has. */
+  noteCommit(position: { readonly place: number }, sequence: Sequence): void {
+    const slots = this.#unsavedSlots;
+    if (!this.enabled || slots === undefined) return;
+    const head = this.position;
+    const isWritten = (head - slots.endPosition) >>> 0 >= (head - this.#words[LogWord.consumed]!) >>> 0;
+    if (isWritten && !this.isInTransaction && sequence.isSavedUpTo(slots.endPlace)) slots.closePeriod(head, position);
+  }
 
   byDestination(emit: EmitFor): void {
     emit(this, 'file');

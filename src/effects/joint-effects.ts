@@ -87,14 +87,16 @@ export class JointEffects implements Effects {
     }
   }
 
-  change(_: KeyEvent, { slot }: ChangedKey): void {
-    this.#first = this.#last = slot % this.#writers.length;
+  change(event: KeyEvent, key: ChangedKey): void {
+    this.#first = this.#last = key.slot % this.#writers.length;
+    this.#writers[this.#first]!.change(event, key);
   }
 
   /** Each log has a copy, which is about its own keys. */
   changeDatabases(): void {
     this.#first = 0;
     this.#last = this.#writers.length - 1;
+    for (const writer of this.#writers) writer.changeDatabases();
   }
 
   changeFunctions(): void {

@@ -41,6 +41,8 @@ export class Commit {
       deferred.seal(effectWriters[index]!.log);
       if (control.memory.isLimited) this.#memory.limits.report(keyspaces[index]!);
     }
+    for (let i = 0; i < participants.length; i++)
+      effectWriters[participants[i]!]!.noteCommit(position, control.sequence);
     this.#replicate(work, position, traits);
     taps.publish(participants);
     // What a direct command has unlinked, workers find at their next tick.

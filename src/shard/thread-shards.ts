@@ -45,7 +45,7 @@ export class ThreadShards {
     this.#clock = clock;
     this.#onReport = onReport;
     this.deferred = new DeferredCalls(control);
-    this.#effectWriters = effectLogs.map((log) => new EffectWriter(log));
+    this.#effectWriters = effectLogs.map((log, shard) => new EffectWriter(log, control.unsavedSlots[shard]));
     this.streams = effectLogs.map((log, index) => new StreamOutput(keyspaces, index, log, control));
     this.taps = new ThreadTaps({ control, keyspaces, effectLogs, readMail: worker?.readMail, ...main });
     this.taps.deferred = this.deferred;

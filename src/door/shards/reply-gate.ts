@@ -69,7 +69,10 @@ export class ReplyGate {
   seesOnlyCommitted({ hasMessages, isLogged, place }: DirectCommand, request: Request): boolean {
     const { rounds } = this.#control;
     const { id, argc, keySlots } = request;
-    if (!rounds.isOn || hasMessages || readsOnlyItsKeys[id] === 0 || !rounds.trustsSlots(this.#clock)) return false;
+    if (hasMessages || readsOnlyItsKeys[id] === 0) return false;
+    // `unsavedSlots` counts a change as saved once it is written.
+    const areKnown = rounds.isOn ? rounds.trustsSlots(this.#clock) : isLogged && this.#logControl?.policy !== 'always';
+    if (!areKnown) return false;
     if (singleKeyOf[id] !== 0) return this.#isSlotSettled(request.slot, isLogged) && !rounds.isVoid(place);
     if (argc > knownArgumentsMax) return false;
     for (let key = 1; key < argc; key++) if (!this.#isSlotSettled(keySlots![key]!, isLogged)) return false;
@@ -78,6 +81,7 @@ export class ReplyGate {
 
   #isSlotSettled(slot: number, isLogged: boolean): boolean {
     const shard = slot % this.#links.length;
+    if (!this.#control.rounds.isOn) return this.#control.unsavedSlots[shard]!.isSaved(slot);
     return this.#isSettled(slot, shard, isLogged) && this.#isSettled(entryOfShard(shard), shard, isLogged);
   }
 

@@ -2,6 +2,7 @@
 import { appendFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { keySlot } from '../../../src/base/crc16.ts';
 import { sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -10,6 +11,7 @@ import { until } from '../../support/until.ts';
 import { keyOf } from '../../unit/persistence/batch-history.ts';
 
 const shards = 8;
+const slotOf = (key: string): number => keySlot(Buffer.from(key), 0, key.length);
 const keys = Array.from({ length: shards }, (_, shard) => keyOf(shard, shards));
 
 describe.runIf(canInjectFaults)('while syncs hang', () => {
@@ -23,6 +25,27 @@ describe.runIf(canInjectFaults)('while syncs hang', () => {
     expect(answeredCount).toBe(0);
     end();
     await Promise.all(waiting);
+  });
+
+  test('under everysec, a read waits only for writes to its own slot that the file lacks', async () => {
+    const server = await startTessera({ shards, environment: faultEnvironment(), config: { appendonly: 'yes' } });
+    const [reader, writer, witness] = await Promise.all([connect(server), connect(server), connect(server)]);
+    const inShard = Array.from({ length: 200 }, (_, i) => `key${i}`).filter((key) => slotOf(key) % shards === 0);
+    const [constant, written] = inShard as [string, string];
+    await writer.call('SET', constant, 'same');
+    await writer.call('SET', written, 'old');
+    inject(server, 'increment-syncs-hang');
+    expect(await writer.call('WAITAOF', 1, 0, 100)).toEqual([0, 0]);
+    const end = inject(server, 'writes-hang');
+    const write = writer.call('SET', written, 'new');
+    await until('it is executed', async () => String(await reader.call('INFO', 'all')).includes('stat_set:calls=3'));
+    let seen: unknown;
+    const read = witness.call('GET', written).then((value) => (seen = value));
+    for (let count = 0; count < 20; count++) expect(await reader.call('GET', constant)).toBe('same');
+    expect(await reader.call('MGET', constant, keys[1]!)).toEqual(['same', null]);
+    expect(seen).toBeUndefined();
+    end();
+    expect(await Promise.all([write, read])).toEqual(['OK', 'new']);
   });
 
   test('under everysec, WAITAOF and a rewrite hold no other client up, and a kill loses nothing', async () => {

@@ -23,6 +23,11 @@ export const plantedBugs: Record<string, PlantedBug> = {
     faults: ['kill -9', 'stalled thread', 'full disk'],
     needs: hasAof,
   },
+  'read-shows-what-the-aof-lacks': {
+    topology: 'single',
+    faults: ['kill -9', 'stalled thread', 'hung disk'],
+    needs: (plan) => hasAof(plan) && plan.directives['appendfsync'] !== 'always',
+  },
   'snapshot-has-a-later-write': {
     topology: 'single',
     faults: ['BGSAVE', 'kill -9'],

@@ -143,7 +143,8 @@ export class RigNode {
   #thread(taps: ThreadTaps, deferred = new DeferredCalls(this.control)): (index: number) => ShardParts {
     const { control, keyspaces } = this;
     const clock = this.#clock;
-    const shared = { control, keyspaces, clock, effectWriters: this.logs.map((log) => new EffectWriter(log)), scripts: scriptsOf({ clock, control }), random: new Random(1) };
+    const effectWriters = this.logs.map((log, shard) => new EffectWriter(log, control.unsavedSlots[shard]));
+    const shared = { control, keyspaces, clock, effectWriters, scripts: scriptsOf({ clock, control }), random: new Random(1) };
     return (index) => {
       const stream = new StreamOutput(keyspaces, index, this.logs[index]!, control);
       this.#streams.push(stream);
