@@ -53,6 +53,17 @@ describe.runIf(process.platform === 'linux')('systemd', () => {
     expect(server.log()).not.toContain('Warning');
   });
 
+  it('arms the watchdog itself, so that our unit ends no server which cannot send keep-alives', async () => {
+    const unit = readFileSync(join(root, 'deploy/systemd/tessera.service'), 'utf8');
+    expect(unit).not.toMatch(/^WatchdogSec=|^TimeoutStopSec=(?!infinity)/m);
+    const [, name] = /^Environment=(\w+)=60$/m.exec(unit)!;
+    const socket = join(makeTempDir('notify'), 'socket');
+    const notices = await listenForNotices(socket);
+    await start(tessera, ['--supervised', 'systemd'], { NOTIFY_SOCKET: socket, [name!]: '0.2' });
+    await until('a keep-alive', () => notices().includes('WATCHDOG=1'), 20_000);
+    expect(notices().slice(2, 5)).toEqual(['READY=1', 'WATCHDOG_USEC=200000', 'WATCHDOG=1']);
+  });
+
   it.runIf(isLong)('is missed in the log where there is none', async () => {
     const server = await start(tessera, ['--supervised', 'systemd'], { NOTIFY_SOCKET: '/nowhere/socket' });
     await untilReady(server);
