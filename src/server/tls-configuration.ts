@@ -44,6 +44,9 @@ const reloadOptions = [
   'tls-http',
 ] as const;
 
+/** Once a certificate has expired, nobody may be able to connect for CONFIG SET. So the files are watched then. */
+const expiredIntervalSeconds = 5;
+
 interface TlsHost {
   readonly config: Config;
   readonly logger: Logger;
@@ -61,6 +64,8 @@ export class TlsConfiguration {
   #checkedState = '';
   #waitedSeconds = 0;
   #isReloading = false;
+  /** Why the last reload has failed; '' if it has not. */
+  #reloadFailure: string | undefined = '';
 
   /** `install` puts settings in force in all threads. It gets undefined when nothing uses TLS any more. */
   constructor(host: TlsHost, install: (settings: TlsSettings | undefined) => void) {
@@ -90,8 +95,10 @@ export class TlsConfiguration {
 
   /** Reloads changed files when the interval is over. Refused files are tried again, since their key may yet come. */
   async everySecond(): Promise<void> {
-    const { config, logger } = this.#host;
-    const intervalSeconds = config.values['tls-auto-reload-interval'];
+    const { config, logger, clock, certificateEnds } = this.#host;
+    const hasExpired = certificateEnds.values().some((endMs) => endMs < clock.now());
+    const wantedSeconds = config.values['tls-auto-reload-interval'];
+    const intervalSeconds = hasExpired ? Math.min(wantedSeconds || Infinity, expiredIntervalSeconds) : wantedSeconds;
     if (intervalSeconds === 0 || ++this.#waitedSeconds < intervalSeconds || this.#isReloading) return;
     this.#waitedSeconds = 0;
     this.#isReloading = true;
@@ -104,7 +111,9 @@ export class TlsConfiguration {
       logger.notice('Renewed certificates are in use');
     } catch (error) {
       const reason = error instanceof ListenError ? error.lines[0] : String(error);
-      logger.warning(`Certificates have changed and cannot be used yet; the former ones stay: ${reason}`);
+      if (reason !== this.#reloadFailure)
+        logger.warning(`Certificates have changed and cannot be used yet; the former ones stay: ${reason}`);
+      this.#reloadFailure = reason;
     } finally {
       this.#isReloading = false;
     }
@@ -152,6 +161,7 @@ export class TlsConfiguration {
     const { certificateEnds } = this.#host;
     this.#fileState = state;
     this.#loaded = loaded;
+    this.#reloadFailure = '';
     certificateEnds.clear();
     for (const [kind, expiryMs] of loaded?.expiriesMs ?? []) certificateEnds.set(kind, expiryMs);
     this.#install(loaded?.settings);

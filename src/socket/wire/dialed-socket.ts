@@ -6,6 +6,7 @@
  */
 import { EventEmitter } from 'node:events';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
+import type { SecureContextOptions } from 'node:tls';
 import { assert } from '../../base/assert.ts';
 import { takeDescriptor } from '../accept.ts';
 import type { ConnectionOwner } from '../connection.ts';
@@ -21,6 +22,8 @@ import type { Wire } from './wire.ts';
 /** The bytes are only valid during the call. */
 export type TakeBytes = (bytes: Uint8Array, start: number, end: number) => void;
 
+let shared: { readonly options?: SecureContextOptions | undefined; readonly context?: bigint | undefined } = {};
+
 export class DialedSocket extends EventEmitter implements ConnectionOwner {
   remoteAddress: string | undefined;
   remotePort: number | undefined;
@@ -34,20 +37,20 @@ export class DialedSocket extends EventEmitter implements ConnectionOwner {
 
   /** Returns undefined if only Node can make the connection, or tell why there is none. */
   static open(wire: Wire, to: TcpNetConnectOpts, overTls: boolean, take: TakeBytes): DialedSocket | undefined {
-    const context = overTls ? tryClientContext() : 0n;
-    return context === undefined ? undefined : new DialedSocket(wire, to, context, take);
+    return overTls && clientContext() === undefined ? undefined : new DialedSocket(wire, to, overTls, take);
   }
 
-  /** `context` is 0 without TLS. */
-  private constructor(wire: Wire, to: TcpNetConnectOpts, context: bigint, take: TakeBytes) {
+  private constructor(wire: Wire, to: TcpNetConnectOpts, overTls: boolean, take: TakeBytes) {
     super();
     this.onBytes = take;
-    if (context !== 0n) this.once('close', () => openSsl().SSL_CTX_free(context));
     const dialing = (this.#dialing = connect(to));
     dialing.on('error', (error) => this.emit('error', error));
     dialing.once('close', () => this.emit('close'));
     dialing.once('connect', () => {
       try {
+        // The settings may have changed meanwhile.
+        const context = overTls ? clientContext() : 0n;
+        if (context === undefined) throw new Error('no TLS certificate is loaded');
         this.#adopt(wire, context, to.host ?? '');
       } catch (error) {
         dialing.destroy(error as Error);
@@ -55,6 +58,7 @@ export class DialedSocket extends EventEmitter implements ConnectionOwner {
     });
   }
 
+  /** `context` is 0 without TLS. */
   #adopt(wire: Wire, context: bigint, host: string): void {
     const dialing = this.#dialing;
     const { remoteAddress, remotePort, localAddress, localPort } = dialing;
@@ -140,8 +144,17 @@ export class DialedSocket extends EventEmitter implements ConnectionOwner {
   }
 }
 
-function tryClientContext(): bigint | undefined {
+/** Returns the context for the settings in force. It is made once, since parsing a system's authorities takes 10 ms. */
+function clientContext(): bigint | undefined {
   const options = currentTls()?.outgoing;
+  if (options === shared.options) return shared.context;
+  // Open connections hold their own references.
+  if (shared.context !== undefined) openSsl().SSL_CTX_free(shared.context);
+  shared = { options, context: tryClientContext(options) };
+  return shared.context;
+}
+
+function tryClientContext(options: SecureContextOptions | undefined): bigint | undefined {
   try {
     return options && newClientContext(options);
   } catch {

@@ -146,6 +146,23 @@ test('the automatic reload warns of a file that it cannot look at, and loads it 
   expect(await seenByPeer()).toMatchObject({ subject: 'CN=renewed' });
 });
 
+test('an expired certificate is replaced without a command, which nobody could send', async () => {
+  const path = file('outdated', readFileSync(expired, 'utf8'));
+  const { tls, lines } = await open({ 'tls-cert-file': path });
+  const wait = async (): Promise<void> => {
+    for (let second = 0; second < 10; second++) await tls.everySecond();
+  };
+  writeFileSync(path, '');
+  await wait();
+  expect(lines.filter((line) => line.includes('cannot be used yet'))).toHaveLength(1);
+  writeFileSync(path, cert);
+  await wait();
+  expect(await seenByPeer()).toMatchObject({ subject: 'CN=server' });
+  openssl('outdated', `x509 -req -in ${request} ${signed}`);
+  await wait();
+  expect(await seenByPeer()).toMatchObject({ subject: 'CN=server' });
+});
+
 async function open(changes: Partial<ConfigValues> = {}) {
   const files = { 'tls-cert-file': made.certFile, 'tls-key-file': made.keyFile, 'tls-ca-cert-file': made.caFile };
   const config = new Config({ ...defaultValues(), 'tls-port': 1, ...files, ...changes });
