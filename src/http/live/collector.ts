@@ -5,9 +5,9 @@
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { NodeActivity } from '../../health/activity.ts';
-import { healthOf, healthSections, worstFirst } from '../../health/health.ts';
+import { healthOf, healthSections } from '../../health/health.ts';
 import { fieldsOf } from '../../health/info-fields.ts';
-import { joinProblems } from '../../health/join-problems.ts';
+import { causesFirst, joinProblems } from '../../health/join-problems.ts';
 import { type Member, membersOf } from '../../health/members.ts';
 import type { Problem } from '../../health/problem.ts';
 import { findSingleCopy } from '../../health/single-copy.ts';
@@ -206,7 +206,7 @@ export class Collector {
 function merged(own: readonly Problem[], others: readonly Problem[]): Problem[] {
   const isKnown = ({ code, nodeId }: Problem): boolean =>
     own.some((known) => (code === 'node-silent' ? known.nodeId === nodeId : code === 'cluster-down' && known.code === code));
-  return worstFirst([...own, ...others.filter((problem) => !isKnown(problem))]);
+  return causesFirst([...own, ...others.filter((problem) => !isKnown(problem))]);
 }
 
 /** Makes one list of each kind, in which every entry names its member. Outside a group the page asks for clients by itself. */

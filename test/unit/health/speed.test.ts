@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { ClientActivity, NodeActivity } from '../../../src/health/activity.ts';
 import { diagnose } from '../../../src/health/diagnose.ts';
 import { findLag, healthOf } from '../../../src/health/health.ts';
-import { joinProblems } from '../../../src/health/join-problems.ts';
+import { causesFirst, joinProblems } from '../../../src/health/join-problems.ts';
 import { Watch } from '../../../src/health/watch.ts';
 
 const infoOf = (lines: readonly string[]) => ['role:master', 'latency_target_ms:50', ...lines].join('\r\n');
@@ -70,6 +70,15 @@ test("a replica's lack of CPU time comes before the wait for it, whether or not 
   const starved = ['b', 'c'].map((node) => diagnose(watch, node).starved[0]!);
   expect(joinProblems([waiting], starved)).toEqual([starved[0], waiting]);
   expect(joinProblems([waiting, ...starved], starved)).toEqual([starved[0], waiting, starved[1]]);
+});
+
+test.each([
+  ['a forwarded request', allFor('forwarding', stall)],
+  ['its confirmations', [...allFor('replicas', stall), `request_replica0:address=b,${stall}`]],
+])('a dead member comes before the wait for %s', (_, lines) => {
+  const waiting = healthOf({ info: infoOf(lines) }).problems[0]!;
+  const dead = { ...report('a', 'b', 0), code: 'member-unreachable', level: 'warning' } as const;
+  expect(causesFirst([waiting, dead])).toEqual([dead, waiting]);
 });
 
 const report = (node: string, nodeId: string, seconds: number) =>
