@@ -13,12 +13,21 @@ type Surroundings = Pick<Host, 'config' | 'disk' | 'persistence' | 'pool' | 'stu
 const diskMsMax = 60_000;
 /** A sync shows nothing until it ends, so it also gets the time that a slow disk takes for its bytes. */
 const slowDiskBytesPerMs = 5000;
-/** A long command or script holds a save up. It counts as progress for so many looks, since it may be endless. */
+/** A long command or script holds a step up. It counts as progress for so many looks, since it may be endless. */
 const busyLooksMax = 240;
 
 /** For a step that waits until queued commands are executed. */
-export function whileShardsWork({ stuckShards }: Pick<Host, 'stuckShards'>, timeoutMs: number): Patience {
-  return { timeoutMs, extraMs: () => 0, isProgressing: watchChanges(() => stuckShards.progress) };
+export function whileShardsWork(host: Surroundings, timeoutMs: number): Patience {
+  const hasMoved = watchChanges(() => host.stuckShards.progress);
+  let stillLooks = 0;
+  return {
+    timeoutMs,
+    extraMs: () => 0,
+    isProgressing() {
+      stillLooks = hasMoved() ? 0 : stillLooks + 1;
+      return stillLooks === 0 || (stillLooks < busyLooksMax && isExecuting(host));
+    },
+  };
 }
 
 /** For a step that syncs the AOF. */

@@ -34,6 +34,16 @@ test.runIf(process.platform === 'linux')('a stuck node sends no keep-alives, and
   expect(notices()).toContain('EXTEND_TIMEOUT_USEC=200000');
 });
 
+test.runIf(isLong)('SIGTERM during a long script answers it, and exits with 0', async () => {
+  const server = await startTessera({ shards: 1, config: { appendonly: 'yes', 'busy-reply-threshold': '100' } });
+  const seconds = "tonumber(redis.call('TIME')[1])";
+  const script = `local last = ${seconds} + 14 while ${seconds} < last do end return redis.call('INCR', KEYS[1])`;
+  const reply = ask(server, 'EVAL', script, 1, 'a');
+  await until('it runs', async () => String(await ask(server, 'GET', 'a')).includes('BUSY'));
+  process.kill(server.pid, 'SIGTERM');
+  expect(await Promise.all([reply, server.exited])).toEqual([1, 0]);
+});
+
 test.runIf(isLong && canInjectFaults).concurrent.for([
   ['no', 'save the DB on disk'],
   ['yes', 'sync the append only files'],
