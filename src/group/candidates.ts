@@ -6,7 +6,10 @@ import { compareRosters, type Roster, type Status } from './status.ts';
 
 export interface Candidates {
   readonly names: readonly string[];
-  /** Whether they may lack acknowledged writes, since every member that had them all has restarted without them. */
+  /**
+   * Whether they may lack acknowledged writes, since every member that had them all has restarted, and the last
+   * primary has not saved them all.
+   */
   readonly mayLackWrites: boolean;
   /** The error for clients if there are none. */
   readonly trouble: string;
@@ -29,7 +32,8 @@ function withoutInSync(roster: Roster, heard: readonly Status[], mayBeUp: (name:
   const { id: origin = '', inSync, primary } = roster;
   const floors = current.map(({ evidence }) => evidence?.floor);
   const choice = chooseSurvivor({ origin, inSync, primary, survivors, floors, silent, mayBeUp: silent.filter(mayBeUp) });
-  if (choice.kind === 'leads') return some([choice.name], true);
+  const hasSavedAll = inSync.includes(survivors.find(({ name }) => name === primary)?.evidence?.savedCopyId ?? '');
+  if (choice.kind === 'leads') return some([choice.name], !hasSavedAll);
   if (choice.kind === 'waits') return none(errors.nobodyInSync(choice.names));
   return none(choice.kind === 'lost' ? errors.needsForce(inSync.map(nameInCopyId), choice.name) : errors.foreignData(choice.name, choice.origin, origin));
 }

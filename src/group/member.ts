@@ -48,6 +48,8 @@ const rankTicks = 3;
 const storingTicksMax = 3 * timeoutTicks;
 /** Stands for a vote that may have been given before the member lost its file. */
 const forgottenVote = '?';
+const lossLine = 'All members that were in sync have restarted. Of their copies this one reaches furthest, ' +
+  'so it stands for election. If writes had not reached its disk, they are lost';
 
 export class Member {
   role: Role = 'follower';
@@ -281,7 +283,7 @@ export class Member {
    * be engaged in another's election, which slow disks make long.
    */
   #standIfDue(roster: Roster): void {
-    const { name, logger } = this.#parts;
+    const { name } = this.#parts;
     const isFree = this.#isUnbound(roster) &&
       this.voters().filter(({ hearsPrimary }) => !hearsPrimary).length >= majorityOf(roster.members);
     const candidates = isFree ? this.candidates() : undefined;
@@ -292,8 +294,7 @@ export class Member {
       return;
     }
     if (this.#waitedTicks < rank * Math.min(timeoutTicks, rankTicks * (1 + this.kept!.epoch - roster.epoch))) return;
-    if (candidates!.mayLackWrites) logger.warning('All members that were in sync have restarted. Of their copies this one reaches furthest, so it stands for election. If writes had not reached its disk, they are lost');
-    this.#stand();
+    this.#stand(candidates!.mayLackWrites);
   }
 
   /** Whether this member has no primary, and no promise to a former one holds. */
@@ -302,7 +303,7 @@ export class Member {
     return this.primary === undefined && (hasResigned || !this.#parts.isPromised());
   }
 
-  #stand(): void {
+  #stand(risksWrites = false): void {
     const { epoch, roster } = this.kept!;
     const isForced = this.#isForced;
     this.#isForced = false;
@@ -312,6 +313,7 @@ export class Member {
       // The primary may have come back during the save, and got a new promise.
       if (!isSaved || hasYielded || !(isForced || this.#isUnbound(roster))) return;
       this.role = 'candidate';
+      if (risksWrites) this.#parts.logger.warning(lossLine);
       this.#waitedTicks = 0;
       this.#parts.logger.notice(`Standing for election in epoch ${epoch + 1}`);
     });

@@ -41,6 +41,8 @@ export interface Evidence {
   readonly isIntact: boolean;
   /** The copy id under which it has synced all that it acknowledged before its restart; '' if there is none. */
   readonly syncedCopyId: string;
+  /** The copy id under which it had saved all that it acknowledged as a primary. Earlier releases do not tell. */
+  readonly savedCopyId?: string;
   /** Whether it is empty because its files were damaged. Earlier releases do not tell. */
   readonly isDamaged?: boolean;
 }

@@ -14,6 +14,7 @@ import type { RecoveryPlan } from '../persistence/recovery-plan.ts';
 import type { OrderAnswer, ShardOrder } from '../shard/shard-orders.ts';
 import type { AllDoors } from './doors/door-node.ts';
 import type { NodeKeySurveys } from './observe/key-surveys.ts';
+import type { Copy } from './replication/copy.ts';
 import type { StreamSource } from './replication/stream-source.ts';
 import type { DiskMonitor } from './persistence/disk-monitor.ts';
 import type { LoadWatch } from './persistence/load-watch.ts';
@@ -35,7 +36,10 @@ export interface Host extends Node {
   /** When the certificates in use expire, by their kind. */
   readonly certificateEnds: Map<string, number>;
   readonly keySurveys: NodeKeySurveys;
-  readonly replication: Node['replication'] & StreamSource & { readonly port: ReplicationPort };
+  readonly replication: Node['replication'] & StreamSource & {
+    readonly port: ReplicationPort;
+    readonly sync: { readonly copy: Pick<Copy, 'keepAtEnd' | 'lastFacts'> };
+  };
   /** The hidden databases of the shards, in which data is loaded or kept. */
   readonly hiddenDatabases: OneAtATime;
   /** `dump` has what was taken from dump.rdb at the start. */

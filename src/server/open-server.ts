@@ -15,8 +15,6 @@ import { EffectLog } from '../effects/effect-log.ts';
 import { LogControl } from '../effects/log-control.ts';
 import { prepareColdDirectory } from '../cold/cold-disk.ts';
 import type { Config } from '../config/config.ts';
-import { fieldsOf } from '../health/info-fields.ts';
-import { followsPrimary } from '../health/reason-to-stay.ts';
 import { abandonedScriptLine } from '../lifecycle/log-lines.ts';
 import type { ShutdownStep } from '../lifecycle/shutdown.ts';
 import { attempt } from '../lifecycle/start-error.ts';
@@ -31,6 +29,7 @@ import { samplePeriodMs } from './threads/thread-rule.ts';
 import { followView } from './doors/forwarding.ts';
 import { GroupClients } from './group/group-clients.ts';
 import { HttpPort } from './http-port.ts';
+import { mayStopUnsaved } from './may-stop-unsaved.ts';
 import { ColdFailures } from './cold-failures.ts';
 import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { ClientEviction } from './doors/client-eviction.ts';
@@ -197,7 +196,7 @@ export async function openServer(
       ...archiver?.stopSteps.first ?? [],
       ...leavingSteps(server, isForced),
       { name: 'pass the last commands on to the primary', timeoutMs: 5000, run: () => groupClients?.drain() },
-      { ...sync(), mustSucceed: !isForced },
+      { ...sync(), get mustSucceed() { return !isForced && !mayStopUnsaved(server); } },
       saveStep(server, isForced),
       closeListeners,
       { name: 'keep the threads as they are', timeoutMs: 10_000, run: () => threads.stop() },
@@ -234,12 +233,11 @@ export async function openServer(
   };
 }
 
-/** A replica that has lost its files stops without them, since its primary has the data. */
-function saveStep({ node, persistence: { directory, saves } }: Server, isForced: boolean): ShutdownStep {
-  const fields = () => fieldsOf(node.observer.info(['replication', 'group'], node.clock.now()));
+function saveStep(server: Server, isForced: boolean): ShutdownStep {
+  const { node, persistence: { saves } } = server;
   return {
     name: 'save the DB on disk', ...whileSaving(node, () => saves.atEnd !== false), saves: true,
-    get mustSucceed() { return !isForced && !(directory.loss !== '' && followsPrimary(fields())); },
+    get mustSucceed() { return !isForced && !mayStopUnsaved(server); },
     run: () => saves.saveBeforeEnd(),
   };
 }

@@ -8,7 +8,7 @@ import { makeTempDir } from './temp-dir.ts';
 export type SystemFault =
   'syncs-hang' | 'syncs-slow' | 'increment-syncs-hang' | 'syncs-beyond-shard-0-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail'
   | 'shard-syncs-meet' | 'rings-fail' | 'aio-fails' | 'syncs-after-checkpoint-hang' | 'main-thread-aborts'
-  | 'event-loops-fail' | 'directory-gone';
+  | 'event-loops-fail' | 'directory-gone' | 'disk-full';
 
 export const canInjectFaults = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
 
@@ -22,7 +22,9 @@ const source = `
   #include <string.h>
   #include <sys/epoll.h>
   #include <sys/socket.h>
+  #include <sys/stat.h>
   #include <sys/syscall.h>
+  #include <sys/uio.h>
   #define syscall variadicSyscall
   #include <unistd.h>
   #undef syscall
@@ -55,6 +57,22 @@ const source = `
     return -1;
   }
   int fdatasync(int file) { return fsync(file); }
+  /* On a full disk a file has only the rest of its last block. */
+  static int lacksRoom(int file, size_t count, off64_t at) {
+    struct stat facts;
+    if (fstat(file, &facts) != 0 || !S_ISREG(facts.st_mode) || access("disk-full", F_OK) != 0) return 0;
+    if ((at < 0 ? lseek(file, 0, SEEK_CUR) : at) + count <= (facts.st_size + 4095) / 4096 * 4096) return 0;
+    errno = ENOSPC;
+    return 1;
+  }
+  ssize_t write(int file, const void *bytes, size_t count) {
+    static __typeof__(&write) real;
+    if (!real) real = REAL(write);
+    return lacksRoom(file, count, -1) ? -1 : real(file, bytes, count);
+  }
+  ssize_t writev(int file, const struct iovec *parts, int count) {
+    return lacksRoom(file, parts[0].iov_len, -1) ? -1 : REAL(writev)(file, parts, count);
+  }
   ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t at) {
     // A replica writes its checkpoint right behind its AOF.
     static _Thread_local int isBehindAof;
@@ -64,7 +82,7 @@ const source = `
       isBehindAof = isAof;
     }
     hang("writes-hang");
-    return REAL(pwrite64)(file, bytes, count, at);
+    return lacksRoom(file, count, at) ? -1 : REAL(pwrite64)(file, bytes, count, at);
   }
   long syscall(long number, long a, long b, long c, long d, long e, long f) {
     static __typeof__(&syscall) real;

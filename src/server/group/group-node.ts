@@ -26,7 +26,7 @@ import { type Logins, MemberLink, startMs } from './member-link.ts';
 import { PeerFiles } from './peer-files.ts';
 import { SettingsKeeper } from './settings-keeper.ts';
 import { SlowLinks } from './slow-links.ts';
-import { writeStateFile } from './state-file.ts';
+import { printStateFile } from './state-file.ts';
 import { TransientMember } from './transient-member.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Host } from '../host.ts';
@@ -124,7 +124,7 @@ export class GroupNode implements Group {
       isLoading: (name) => this.#links.get(name)?.failure.startsWith('LOADING') === true,
       newId: () => randomHexId().slice(0, idDigits),
       firstSettings: () => this.#keeper.first(),
-      save: (kept) => this.#save(kept),
+      save: (kept) => this.#disk.save(printStateFile(seat.name, kept)),
       onStep: () => this.#onStep(),
     });
     this.#member = member;
@@ -289,7 +289,7 @@ export class GroupNode implements Group {
   }
 
   #hasFailingDisk(): boolean {
-    return this.#disk.hasFailed || cannotWrite(this.#host);
+    return this.#disk.hasFailed || this.#disk.isFull || cannotWrite(this.#host);
   }
 
   #holdings(): Holdings {
@@ -301,7 +301,7 @@ export class GroupNode implements Group {
       copyId: values.witness ? '' : sync.copy.id,
       isEligible: values['sync-eligible'] && !isUnfit,
       cannotVote: this.#disk.hasFailed,
-      cannotWrite: cannotWrite(this.#host),
+      cannotWrite: this.#disk.isFull || cannotWrite(this.#host),
       offset: history.isExact ? history.offset : -1,
       hasKeys: hasKeys || this.#replication.replacement.hasUnloadedKeys,
       isFromLog: sync.copy.isFromLog,
@@ -317,11 +317,6 @@ export class GroupNode implements Group {
       slowDiskMs: this.#isSlow(this.#disk.syncMs) ? Math.round(this.#disk.syncMs) : undefined,
       slowLinksMs: this.#slowLinks.delaysMs,
     };
-  }
-
-  #save(kept: Kept): boolean | Promise<boolean> {
-    const { path, name } = this.#seat;
-    return this.#disk.attempt(() => writeStateFile(path, name, kept));
   }
 
   #onStep(): void {

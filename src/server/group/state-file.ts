@@ -1,6 +1,5 @@
 /** The file in which a member keeps its votes and the roster. Its name has the port, so that members on one machine never share it. */
 import { resolve } from 'node:path';
-import { replaceFile } from '../../base/durable-file.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { type Kept, parseStateFile, type StateFile } from '../../group/status.ts';
@@ -40,10 +39,10 @@ export function moveAsideIfDamaged(values: ConfigValues, logger: Logger, nowMs: 
   logger.warning(`${path} is damaged, so this member learns its content from the others. It is kept as ${keptIn}`);
 }
 
-export async function writeStateFile(path: string, name: string, kept: Kept): Promise<void> {
+export function printStateFile(name: string, kept: Kept): string {
   const state: StateFile = { format: 1, name, ...kept };
   const checksum = checksumOfText(JSON.stringify(state));
-  await replaceFile(path, `${JSON.stringify({ checksum, ...state }, undefined, 2)}\n`, privateFile);
+  return `${JSON.stringify({ checksum, ...state }, undefined, 2)}\n`;
 }
 
 /** A file without a checksum was edited, or is of an earlier release. */

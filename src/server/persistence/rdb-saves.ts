@@ -55,6 +55,8 @@ export class RdbSaves implements Saves {
   #savedChanges = 0;
   #hasCheckedMode = false;
   #triedMs = 0;
+  /** Whether no client writes after the snapshot that is under way. */
+  #isLast = false;
   #running: Promise<void> | undefined;
   /** Whether `appendonly` has been on since the start. Files that CONFIG SET begins may be incomplete, or unknown to the next start. */
   #wasAlwaysLogged: boolean;
@@ -106,9 +108,13 @@ export class RdbSaves implements Saves {
     door.pause.begin('stop', Infinity, false);
     try {
       await replication.end.beQuiet();
-      await this.saveAll();
+      await this.#running?.catch(() => undefined);
+      this.#isLast = true;
+      await this.save();
     } catch (error) {
       if (this.changesSince > 0 || !this.#isEmpty) throw error;
+    } finally {
+      this.#isLast = false;
     }
   }
 
@@ -193,11 +199,15 @@ export class RdbSaves implements Saves {
       temporaryPath: join(values.dir, `temp-${process.pid}.rdb`),
       syncEveryBytes: values['rdb-save-incremental-fsync'] ? syncEveryBytes : 0,
     };
+    const { replication } = this.#server;
+    const lastFacts = this.#isLast ? replication.sync.copy.lastFacts : {};
     // The thread is started first, since commands that change keys would otherwise have to wait for it.
     await this.#snapshots.prepare();
     let snapshot: RunningSnapshot | undefined;
     try {
-      await this.#server.replication.beginSnapshot((facts) => (snapshot = this.#snapshots.write(place, facts)));
+      await replication.beginSnapshot((facts) => {
+        snapshot = this.#snapshots.write(place, { ...facts, aux: { ...facts.aux, ...lastFacts } });
+      });
     } catch (error) {
       // The next save uses the same temporary file.
       snapshot?.cancel();

@@ -1,7 +1,8 @@
 /**
  * The id of this node's copy of the data, by which it is listed as in sync. It gets a new one whenever it may lack something that it has
  * acknowledged, and so at each start. Under `appendfsync always` the id is kept beside the append-only files until they fail to take a write,
- * so that the next process can tell whose writes they have synced.
+ * so that the next process can tell whose writes they have synced. A graceful shutdown leaves the id there under any
+ * policy, and in its last snapshot.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,9 +13,11 @@ import type { LogControl } from '../../effects/log-control.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { readTextFile } from '../../persistence/text-file.ts';
 import { copyIdOf } from '../../replication/in-sync.ts';
+import type { Facts } from '../../replication/place.ts';
 import { logDirectory } from './kept-history.ts';
 
 const fileName = 'replication.copy';
+const factName = 'repl-copy';
 const randomDigits = 16;
 
 export class Copy {
@@ -24,6 +27,8 @@ export class Copy {
   id = '';
   /** Whether the data is still what the append-only files had at the start. */
   isFromLog = false;
+  /** The id of the earlier copy whose whole data was loaded, until the node follows or leads; else ''. */
+  savedId = '';
   readonly #config: Config;
   readonly #logControl: LogControl;
   #keptId = '';
@@ -53,7 +58,8 @@ export class Copy {
   }
 
   /** Called once the data is loaded, which must not change until this resolves. */
-  async begin(isSynchronous: boolean, wasCut: boolean): Promise<void> {
+  async begin(isSynchronous: boolean, wasCut: boolean, ofSnapshot: Facts = {}): Promise<void> {
+    if (!wasCut) this.savedId = this.#keptId || (ofSnapshot[factName] ?? '');
     if (wasCut) this.isFromLog = false;
     if (!isSynchronous || wasCut || !this.#isDurable()) await this.#forget();
     else this.#logControl.setFilesTrusted(this.#keptId !== '');
@@ -68,12 +74,14 @@ export class Copy {
   /** Takes a new id, before the data is replaced or after it was harmed. */
   async renew(): Promise<void> {
     this.isFromLog = false;
+    this.savedId = '';
     this.id = this.#newId();
     await this.#forget();
   }
 
   /** Keeps the id if all that the node acknowledges from now on is synced first. Called when it has caught up with a primary, or become one. */
   keep(): void {
+    this.savedId = '';
     if (!this.#isDurable() || this.#logControl.refusal !== 0) return;
     this.#logControl.setFilesTrusted(true);
     if (this.#keptId === this.id) return;
@@ -91,6 +99,17 @@ export class Copy {
   forgetAfterFailure(onForgotten: () => void): void {
     if (!this.#mayHaveFile || this.#removal !== undefined || this.#logControl.error === 0) return;
     void this.#forget().then(onForgotten, ignoreSystemError);
+  }
+
+  /** What the snapshot says after which the node takes no client's write. */
+  get lastFacts(): Facts {
+    return this.id === '' ? {} : { [factName]: this.savedId || this.id };
+  }
+
+  /** Called at a shutdown, once the append-only files have synced all data and are closed. */
+  async keepAtEnd(): Promise<void> {
+    if (this.id === '' || this.#keptId !== '') return;
+    await replaceFile(this.#path, `${(this.isFromLog && this.savedId) || this.id}\n`).catch(ignoreSystemError);
   }
 
   get #path(): string {

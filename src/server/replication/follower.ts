@@ -22,6 +22,7 @@ import { askAll, greetingOf } from './greeting.ts';
 import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts';
 import { ReceivedFile } from './received-file.ts';
 import type { Replacement } from './replacement.ts';
+import { RoomWait } from './room-wait.ts';
 import { otherHistory, type Risk, riskOf } from './set-aside.ts';
 import type { TakeOverHost } from './staged-sync.ts';
 import { closedHere, StreamExecutor } from './stream-executor.ts';
@@ -91,6 +92,7 @@ export class Follower {
   #occupiedMs = 0;
   #acknowledgedOffset = -1;
   readonly #acknowledgement = new Acknowledgement();
+  readonly #room = new RoomWait();
   readonly #forRest: (() => void)[] = [];
   readonly #stopping = new AbortController();
   #done: Promise<void> | undefined;
@@ -181,6 +183,7 @@ export class Follower {
   #noteEnd(error: Error): void {
     const { host: { logger, clock }, primary, history, feed } = this.#parts;
     const { message } = error;
+    this.#room.noteFailure(error);
     if (error instanceof TooLongError) {
       history.isExact = false;
       feed.end();
@@ -208,6 +211,7 @@ export class Follower {
     // After a crash, nodes.conf must not give the data of another node to this one's former role.
     while (this.#parts.host.cluster?.isSaving === true) await delay(5, undefined, { signal: this.#stopping.signal });
     await this.#awaitDisk();
+    await this.#room.pause(config.values.dir, this.#stopping.signal);
     this.attempts.total++;
     this.attempts.current++;
     this.#change('connecting');

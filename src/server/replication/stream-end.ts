@@ -98,13 +98,15 @@ export class StreamEnd implements StopWait {
 
   /** Keeps the history beside the append-only files, which are closed by now, if they hold exactly what the stream does. */
   async keep(): Promise<void> {
-    // The record has the sizes of all files beside it.
-    await fileChangesEnded();
-    const { config: { values }, logger, persistence, pool: { effectLogs } } = this.#host;
+    const { config: { values }, logger, persistence, pool: { effectLogs }, replication } = this.#host;
     const { history } = this.#feed;
-    if (!persistence.isLogging || !history.isExact || (!history.isOwn && hasOwnKeysNow(this.#host))) return;
+    if (!persistence.isLogging) return;
     // Bug switch offset-kept-on-a-full-disk: true.
     const isSaved = effectLogs.every(({ written, progress, control }) => progress.isDurable(written) && control.staleError === 0);
+    if (isSaved && persistence.directory.loss === '') await replication.sync.copy.keepAtEnd();
+    // The record has the sizes of all files beside it.
+    await fileChangesEnded();
+    if (!history.isExact || (!history.isOwn && hasOwnKeysNow(this.#host))) return;
     if (isSaved && this.#positions === this.#written()) await keepHistory(logDirectory(values), history);
     else logger.warning('The append only files do not end where the replication stream does, so replicas will need a full sync');
   }

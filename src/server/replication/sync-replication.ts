@@ -85,7 +85,7 @@ export class SyncReplication {
   /** Called once the data is loaded. `name` is the node's among those who elect; '' where replication is asynchronous. */
   async begin(name: string): Promise<void> {
     await (name === '' ? this.reach.forget() : this.reach.recall());
-    await this.copy.begin(name !== '', this.reach.wasCut);
+    await this.copy.begin(name !== '', this.reach.wasCut, this.#host.persistence.dump?.facts);
     if (name !== '') this.turnOn(name);
   }
 
@@ -100,7 +100,7 @@ export class SyncReplication {
 
   get evidence(): Evidence {
     const { reach, floor, isIntact, isDamaged } = this.reach;
-    return { reach, floor, isIntact, isDamaged, syncedCopyId: this.copy.syncedId };
+    return { reach, floor, isIntact, isDamaged, syncedCopyId: this.copy.syncedId, savedCopyId: this.copy.savedId };
   }
 
   everySecond(): void {

@@ -104,7 +104,8 @@ export function* checkLeftovers(world: World, pairs: readonly Pair[], emptyBytes
       const sockets = [...world.network.endpoints].filter(({ local, remote, peer }) => local.ip === node.machine.ip && (remote.ip === clientIp || peer?.isClosed === true));
       const peers = sockets.map(({ remote }) => `${remote.ip}:${remote.port}`);
       if (peers.length > 0) return `${node.name} keeps sockets to ${peers.join(', ')}, and has these clients:\n${String(yield* node.ask(['CLIENT', 'LIST']))}`;
-      const files = [...node.process?.files.values() ?? []].map(({ path }) => path).filter((path) => !/\.(tessera-cold|reach)$/.test(path));
+      const files = [...node.process?.files.values() ?? []].map(({ path }) => path)
+        .filter((path) => !/\.(tessera-cold|reach|spare\d)$|^\/data$/.test(path));
       return files.length <= (info['aof_enabled'] === '1' ? node.shardCount : 0) ? undefined : `${node.name} has these files open: ${files.join(', ')}`;
     });
   }

@@ -17,6 +17,7 @@ import { ownerOf, type Pair, slotOf } from './operator.ts';
 import { drawThreads, type Topology } from './plan.ts';
 import { cacheThrough } from './quiet-cache.ts';
 import { reshard } from './reshard.ts';
+import { sharedFaults } from './shared-trouble.ts';
 import { slowFaults } from './slowness.ts';
 import type { Task, World } from './world.ts';
 import { restartEmpty, swapAddresses } from './wrong-addresses.ts';
@@ -108,6 +109,7 @@ export const faults: readonly Fault[] = [
   { name: 'slot moved whole', weight: 14, topologies: clusters, feature: 'migration', play: moveWhole },
   { name: 'slot moved key by key', weight: 3, topologies: clusters, needsQuiet: true, play: moveKeys },
   ...slowFaults,
+  ...sharedFaults,
 ];
 
 /** Returns how long a fault lasts. Where nodes elect, that is often longer than their timeout. */

@@ -56,6 +56,11 @@ test.for<FaultCase>([
   ['the primary of a group is killed while a replica is cut off',
     { topology: 'group', faults: ['primary killed while a replica is cut off'], with: ['small'] },
     /has ended: [^]*Elected as the primary/],
+  ...longOnly<FaultCase>(
+    ['a group with full disks serves reads',
+      { topology: 'group', faults: ['all disks full'], with: ['small', 'aof'] }, /No space left on device/],
+    ['a group starts without a warning after SIGTERM to all',
+      { topology: 'group', faults: ['SIGTERM to all'], with: ['small'] }, /exit code 0[^]*Elected as the primary/]),
   ...longOnly<FaultCase>(['nodes of a synchronous cluster of three are killed, or lose power',
     { topology: 'sync-cluster', faults: crashes, with: ['small'] }, restart]),
   ...longOnly<FaultCase>(['a replica takes over from a primary that comes back empty',

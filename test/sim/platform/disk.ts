@@ -169,6 +169,8 @@ export class Disk {
   roomBytes = Infinity;
   /** The size beyond which no file can be written, as `ulimit -f` has it. */
   fileBytesMax = Infinity;
+  /** Whether processes have no descriptor left for a file. */
+  refusesOpening = false;
   /** The chance that a write or a sync fails. */
   errorChance = 0;
   /** The chance that the sync of a file fails and gives its pages up. */

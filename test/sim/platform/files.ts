@@ -19,6 +19,9 @@ const randomDevice = '/dev/urandom';
 /** The limit keeps arenas from reserving more address space than a real process has for all simulated ones. */
 const systemFiles: Record<string, string> = { '/proc/self/limits': `Max address space ${8 * 2 ** 30}\n` };
 
+const inodeNumbers = new WeakMap<Inode, number>();
+let inodeCount = 0;
+
 function disk(): Disk {
   return running().process.machine.disk;
 }
@@ -64,6 +67,7 @@ function opened(descriptor: number): OpenFile {
 
 /** Only direct reads have a number for their flags. */
 function openSync(path: string, given: string | number = 'r'): number {
+  if (disk().refusesOpening) throw systemError('EMFILE', 'open', path);
   const isDirect = typeof given === 'number';
   const flags = isDirect ? 'r' : given;
   const isNew = flags.includes('x') || (flags[0] !== 'r' && find(path) === undefined);
@@ -182,7 +186,9 @@ function mkdirSync(path: string, { recursive = false } = {}): void {
 
 function statOf(inode: Inode) {
   const isFile = inode instanceof File;
-  return { size: isFile ? inode.size : 0, mode: 0o644, isFile: () => isFile, isDirectory: () => !isFile };
+  if (!inodeNumbers.has(inode)) inodeNumbers.set(inode, ++inodeCount);
+  const ino = inodeNumbers.get(inode)!;
+  return { ino, size: isFile ? inode.size : 0, mode: 0o644, isFile: () => isFile, isDirectory: () => !isFile };
 }
 
 function statSync(path: string, { throwIfNoEntry = true } = {}) {
@@ -307,6 +313,7 @@ export const filePromises = {
   mkdir: (path: string) => promised(() => mkdirSync(path)),
   readFile: (path: string, encoding?: BufferEncoding) => promised(() => readFileSync(path, encoding)),
   stat: (path: string) => promised(() => statSync(path)),
+  statfs: () => promised(files.statfsSync),
   readdir: (path: string, options?: object) => promised(() => readdirSync(path, options)),
 };
 

@@ -9,10 +9,10 @@
  */
 import { rmSync } from 'node:fs';
 import { assert, expect, test } from 'vitest';
-import { fileChangesEnded } from '../../../src/base/durable-file.ts';
+import { fileChangesEnded, replaceFile } from '../../../src/base/durable-file.ts';
 import { hashRuleOf } from '../../../src/acl/second-password.ts';
 import { Random } from '../../../src/base/random.ts';
-import { stateFilePath, writeStateFile } from '../../../src/server/group/state-file.ts';
+import { printStateFile, stateFilePath } from '../../../src/server/group/state-file.ts';
 import { setDirectives } from '../../../src/server/settings/running-items.ts';
 import { isLong, sized } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
@@ -71,7 +71,8 @@ class World {
     if (this.group === undefined || !this.running.includes(host)) return;
     const { stored: settings, stopped } = this.group;
     const roster = { origin: '', epoch: 1, version: 1, primary: '', members, witnesses: [], inSync: [], settings };
-    await writeStateFile(stateFilePath(host.server.config.values), 'a:1', { epoch: 1, votedFor: '', roster });
+    const text = printStateFile('a:1', { epoch: 1, votedFor: '', roster });
+    await replaceFile(stateFilePath(host.server.config.values), text);
     stopped.add(host.server);
     await fileChangesEnded();
     host.oldVolumes.push(host.newVolume(host.volume));
