@@ -17,7 +17,7 @@ async function startAndLook(config: Readonly<Record<string, string | readonly st
   const state = Object.entries(await readState(client, server.dir)).filter(([name]) => !own.test(name));
   const script = await client.call('EVAL', 'return redis.call("SET", KEYS[1], 1)', 1, 'key');
   await server.stop();
-  const lines = server.log.split('\n').filter((line) => /rehears/i.test(line));
+  const lines = server.log.split('\n').filter((line) => /warm(ed |-)up/i.test(line));
   return { lines: lines.map((line) => JSON.parse(line)), seen: { counts, id, script, ...Object.fromEntries(state) } };
 }
 
