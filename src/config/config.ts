@@ -8,6 +8,7 @@ import { resolve } from 'node:path';
 import { isDefect } from '../base/assert.ts';
 import { OneAtATime } from '../base/one-at-a-time.ts';
 import { decodeText, encodeText } from '../base/text-file.ts';
+import { lacksBusProtection, openBusAtStart, openBusRefusals } from './bus-protection.ts';
 import { ConfigError, ConfigFileError } from './config-error.ts';
 import { appendOptions, rewriteConfigText } from './config-file-rewrite.ts';
 import { fatal, readConfigFile, readConfigText, ReadState } from './config-reader.ts';
@@ -317,11 +318,13 @@ export class Config {
       before[found.name] = this.values[found.name];
       if (found.option.namesFile || !isSame(found.name, after[found.name], known[found.name])) changed.add(found.name);
     }
+    const proposed = { ...this.values, ...after } as ConfigValues;
+    const opener = lacksBusProtection(proposed) ? [...changed].find((name) => name in openBusRefusals) : undefined;
+    if (opener !== undefined) throw refusal(opener, new OptionError(openBusRefusals[opener]));
     const commits: (() => void)[] = [];
     for (const { names, hook } of this.#prepareHooks) {
       const culprit = changes.find(({ found }) => changed.has(found.name) && names.includes(found.name));
       if (culprit === undefined) continue;
-      const proposed = { ...this.values, ...after } as ConfigValues;
       commits.push(await hook(proposed, changed).catch((error: unknown) => { throw refusal(culprit.name, error); }));
     }
     Object.assign(this.values, after);
@@ -430,6 +433,7 @@ function completeValues({ values: read, userLines, places }: ReadState): ConfigV
   if (userLines.length > 0 && values.aclfile !== '') {
     throw fatal(`${userLines[0]!.kind}s are described here and in an aclfile: use one or the other`, userLines[0]!.place);
   }
+  if (lacksBusProtection(values)) throw fatal(openBusAtStart, places.get('cluster-bus-port-protected-mode'));
   const misfit = misfitOf(values['database-maxmemory'], values.databases);
   if (misfit !== undefined) throw fatal(`database-maxmemory: ${misfit}`);
   return values;

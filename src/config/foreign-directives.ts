@@ -9,6 +9,12 @@ const reasons = new Map([
   ['list-max-ziplist-entries', 'replaced by list-max-listpack-size'],
   ['list-max-ziplist-value', 'replaced by list-max-listpack-size'],
   ['lua-replicate-commands', 'scripts always replicate their effects'],
+  ['gopher-enabled', 'there is no Gopher listener'],
+  // Only release candidates had these.
+  ['aof-load-broken', 'a corrupt record never loads'],
+  ['aof-load-broken-max-size', 'a corrupt record never loads'],
+  ['auto-failover-on-shutdown', "replaced by the word 'failover' in shutdown-on-sigterm"],
+  ['bgsave-default-method', 'snapshots never fork'],
 ]);
 
 /** The names of options of the modules that Redis 8 bundles, and names such as `module.option`. */
@@ -32,7 +38,8 @@ export function checkModule(path: string, args: readonly string[]): void {
 /** Returns why the directive has no effect. Throws OptionError if there is no such directive, or if somebody may rely on its effect. */
 export function readForeign(name: string, args: readonly string[]): string {
   const reason = reasons.get(name) ?? (moduleOption.test(name) ? 'no module that is built in has this directive' : undefined);
-  if (reason !== undefined && args.length === 1) return reason;
+  // The value of a module's option may have several words.
+  if (reason !== undefined && (args.length === 1 || (args.length > 1 && !reasons.has(name)))) return reason;
   if (name === 'sentinel') throw new OptionError('sentinel directive while not in sentinel mode');
   if (reason !== undefined || otherDirectives.includes(name)) throw new OptionError('Bad directive or wrong number of arguments');
   const meant = nearestName(name, [...optionsByName.keys(), ...otherDirectives]);

@@ -21,12 +21,20 @@ export function yesNo(fallback: boolean, traits: Traits<boolean> = {}): Option<b
   return defineOption({
     fallback,
     domain: 'yes or no',
-    parse: ([word]) => {
-      const answer = word!.toLowerCase();
-      if (answer !== 'yes' && answer !== 'no') throw new OptionError("argument must be 'yes' or 'no'");
-      return answer === 'yes';
-    },
+    parse: ([word]) => parseYesNo(word!),
     format: (value) => (value ? 'yes' : 'no'),
+  }, traits);
+}
+
+/** An option that is yes or no in Redis, and has further names in Valkey. */
+export function yesNoOr<const Name extends string>(
+  fallback: boolean, names: readonly Name[], traits: Traits<boolean | NoInfer<Name>> = {},
+): Option<boolean | Name> {
+  return defineOption<boolean | Name>({
+    fallback,
+    domain: ['yes', 'no', ...names].join(', '),
+    parse: ([word]) => names.find((name) => name === word!.toLowerCase()) ?? parseYesNo(word!),
+    format: (value) => (typeof value === 'string' ? value : value ? 'yes' : 'no'),
   }, traits);
 }
 
@@ -53,6 +61,16 @@ export function memory(fallback: number, min: Bound, max: Bound, traits: Traits<
     },
     format: (value) => wholeText(value, max),
     fileText: memoryText,
+  }, traits);
+}
+
+/** An amount of memory, or -1 for no limit. */
+export function memoryOrNone(fallback: number, traits: Traits<number> = {}): Option<number> {
+  return defineOption({
+    fallback,
+    domain: 'memory, or -1',
+    parse: ([word]) => within(parseMemorySize(word!) ?? parseInt64(word!), -1, int64Max),
+    format: (value) => wholeText(value, int64Max),
   }, traits);
 }
 
@@ -134,6 +152,12 @@ export function memoryText(bytes: number): string {
     if (bytes !== 0 && bytes % size === 0) return `${bytes / size}${name}`;
   }
   return wholeText(bytes, uint64Max);
+}
+
+function parseYesNo(word: string): boolean {
+  const answer = word.toLowerCase();
+  if (answer !== 'yes' && answer !== 'no') throw new OptionError("argument must be 'yes' or 'no'");
+  return answer === 'yes';
 }
 
 function parseInt64(word: string): bigint {

@@ -5,7 +5,7 @@
  * A value is parsed from the words after the directive. They come from a line of a file, or from a CONFIG SET value, which is one
  * word unless the option is variadic. `format` returns the text for CONFIG GET; two values are equal if their texts are.
  */
-export interface Option<Value> extends Required<Omit<Traits<Value>, 'check' | 'takesBytes' | 'adjust' | 'unused' | 'idle' | 'defaultAsks'>> {
+export interface Option<Value> extends Required<Omit<Traits<Value>, ParsingTrait | WarningTrait>> {
   readonly fallback: Value;
   /** Whether the option takes any number of words. CONFIG SET then splits its value at single blanks. */
   readonly variadic: boolean;
@@ -23,6 +23,9 @@ export interface Option<Value> extends Required<Omit<Traits<Value>, 'check' | 't
   /** Returns which of an option's several lines in a file the words belong to. */
   lineKey(words: readonly string[]): string;
 }
+
+type ParsingTrait = 'check' | 'takesBytes' | 'adjust';
+type WarningTrait = 'unused' | 'unusedValue' | 'idle' | 'defaultAsks';
 
 export interface Traits<Value> {
   readonly aliases?: readonly string[];
@@ -55,6 +58,8 @@ export interface Traits<Value> {
   readonly onlyTunes?: boolean;
   /** The reason for the warning about an option that is accepted without effect. */
   readonly unused?: string;
+  /** Returns that reason for a value without effect, where the option's other values have theirs. */
+  readonly unusedValue?: (value: Value) => string | undefined;
   /** The value that asks for nothing, and so needs no warning. */
   readonly idle?: Value;
   /** Whether the default saves memory or protects data in Redis and does not here, so that whoever sets it is warned too. */
@@ -120,7 +125,7 @@ export function defineOption<Value>(shape: Shape<Value>, traits: Traits<Value>):
     ignoredReason(value) {
       const idleText = 'idle' in traits ? format(traits.idle!) : fallbackText;
       const quietTexts = traits.defaultAsks === true ? [idleText] : [fallbackText, idleText];
-      return quietTexts.includes(format(value)) ? undefined : traits.unused;
+      return quietTexts.includes(format(value)) ? undefined : (traits.unused ?? traits.unusedValue?.(value));
     },
     format,
     lineKey,

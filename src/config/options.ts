@@ -1,6 +1,7 @@
 /**
- * The table of all options, and its index by name. It has the options of Redis 7.0 to 8.x and Valkey 8 to 9, and some of our own,
- * such as `shards`. Aliases appear in CONFIG GET and CONFIG SET as names of their own, with the same value.
+ * The table of all options, and its index by name. It has the options of Redis 7.0 to 8.12 and Valkey 8 to 9.2,
+ * and some of our own, such as `shards`.
+ * Aliases appear in CONFIG GET and CONFIG SET as names of their own, with the same value.
  */
 import type { Option } from './option.ts';
 import { archiveOptions } from './table/archive.ts';

@@ -35,6 +35,7 @@ const reloadOptions = [
   'tls-protocols',
   'tls-ciphers',
   'tls-ciphersuites',
+  'tls-groups',
   'tls-prefer-server-ciphers',
   'tls-session-caching',
   'tls-session-cache-timeout',

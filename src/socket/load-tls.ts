@@ -51,7 +51,7 @@ export function connectsOverTls(values: ConfigValues): boolean {
 export async function loadTls(values: ConfigValues, nowMs: number): Promise<LoadedTls> {
   const load: Load = { values, nowMs, expiriesMs: new Map(), problems: [] };
   const { expiriesMs, problems } = load;
-  const common = { ...protocolOptions(values), ciphers: cipherList(load) };
+  const common = { ...protocolOptions(values), ciphers: cipherList(load), ...groupOptions(values) };
   const { server, client } = await loadIdentities(load, common);
   const ca = await loadAuthorities(load);
   const dhFile = values['tls-dh-params-file'];
@@ -121,6 +121,12 @@ function cipherList({ values, problems }: Load): string {
       return names;
     })
     .join(':');
+}
+
+function groupOptions({ 'tls-groups': groups }: ConfigValues): SecureContextOptions {
+  if (groups === '') return {};
+  tryContext(`Failed to configure TLS groups: ${groups}`, { ecdhCurve: groups });
+  return { ecdhCurve: groups };
 }
 
 /** As in Redis, the client certificate counts once its key is set too. A node without a TLS port needs no other. */

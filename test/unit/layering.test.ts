@@ -227,7 +227,10 @@ describe('the platform', () => {
 
 describe('configuration', () => {
   /** The options that the configuration itself acts on, since they guard CONFIG SET or name files with secrets. */
-  const inside = ['enable-protected-configs', 'requirepass-second-file', 'masterauth-file', 'tls-key-file-pass-file', 'tls-client-key-file-pass-file'];
+  const inside = [
+    'enable-protected-configs', 'cluster-bus-port-protected-mode',
+    'requirepass-second-file', 'masterauth-file', 'tls-key-file-pass-file', 'tls-client-key-file-pass-file',
+  ];
   // The benchmark writes directives, also for Redis, and reads none.
   const readers = sources.filter(({ path }) => !/^src\/(config|cli\/benchmark)\//.test(path));
   const quoted = new Set(readers.flatMap(({ text }) => text.match(/(?<=')[\w.-]+(?=')/g) ?? []));

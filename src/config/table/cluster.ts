@@ -1,6 +1,6 @@
 /** The options for cluster and replication. */
 import { isIP } from 'node:net';
-import { int32Max, int64Max, integer, memory, oneOf, text, uint64Max, yesNo } from '../kinds.ts';
+import { int32Max, int64Max, integer, memory, memoryOrNone, oneOf, text, uint64Max, yesNo, yesNoOr } from '../kinds.ts';
 import { primaryAddress, slotMetrics } from '../list-kinds.ts';
 import { seeds } from '../seeds.ts';
 import { atStart, awaits, foreign } from './traits.ts';
@@ -8,6 +8,9 @@ import { atStart, awaits, foreign } from './traits.ts';
 const migration = foreign('slots move without a child process, a replication buffer or an archive of their own');
 const besides = foreign('a new data set is loaded while the old one is kept, which takes no time of clients');
 const oneLink = foreign('data set and stream share a link');
+const uncompressed = foreign('the replication stream is not compressed');
+/** Valkey names an algorithm, and Redis a level of Zstandard. */
+const compressions = ['no', 'yes', 'lz4', 'zstd', ...Array.from({ length: 23 }, (_, level) => String(level))];
 const hostNameLengthMax = 256;
 const nodeNameLengthMax = 255;
 const backlogBytesMin = 16 * 1024;
@@ -17,6 +20,7 @@ export const clusterOptions = {
   'cluster-config-file': text('nodes.conf', atStart),
   'cluster-config-save-behavior': oneOf('sync', ['sync', 'best-effort']),
   'cluster-port': integer(0, 0, 65535, atStart),
+  'cluster-bus-port-protected-mode': yesNo(false),
   'cluster-announce-ip': text(''),
   'cluster-announce-port': integer(0, 0, 65535),
   'cluster-announce-tls-port': integer(0, 0, 65535),
@@ -44,7 +48,8 @@ export const clusterOptions = {
   'cluster-migration-barrier': integer(1, 0, int32Max),
   'cluster-allow-replica-migration': yesNo(true),
   'cluster-replica-validity-factor': integer(10, 0, int32Max, { aliases: ['cluster-slave-validity-factor'] }),
-  'cluster-replica-no-failover': yesNo(false, { aliases: ['cluster-slave-no-failover'] }),
+  'cluster-replica-no-failover': yesNoOr(false, ['if-empty'], { aliases: ['cluster-slave-no-failover'] }),
+  'cluster-replica-priority': integer(0, 0, int32Max, foreign('replicas are ranked by how much of the data they have')),
   'cluster-databases': integer(1, 1, int32Max, { ...atStart, ...foreign('a cluster has database 0 only') }),
   'cluster-slot-stats-enabled': slotMetrics(),
   'cluster-compatibility-sample-ratio': integer(0, 0, 100, awaits('cluster compatibility statistics')),
@@ -53,7 +58,7 @@ export const clusterOptions = {
   'cluster-slot-migration-sync-buffer-drain-timeout': integer(60_000, 0, int64Max, { hidden: true, ...migration }),
   'cluster-slot-migration-max-archived-tasks': integer(32, 1, int32Max, { hidden: true, ...migration }),
   'cluster-slot-migration-log-max-len': integer(1000, 0, int64Max),
-  'slot-migration-max-failover-repl-bytes': integer(0, -1, int64Max, migration),
+  'slot-migration-max-failover-repl-bytes': memoryOrNone(0, migration),
   'availability-zone': text(''),
   'hash-seed': text('', { ...atStart, ...foreign('the hash seed is random at each start, and cursors identify it') }),
 
@@ -84,7 +89,12 @@ export const clusterOptions = {
   'repl-diskless-sync': yesNo(true),
   'repl-diskless-sync-delay': integer(5, 0, int32Max),
   'repl-diskless-sync-max-replicas': integer(0, 0, int32Max),
-  'repl-diskless-load': oneOf('auto', ['auto', 'disabled', 'on-empty-db', 'swapdb'], { denyLoading: true }),
+  'repl-diskless-load': oneOf('auto', ['auto', 'disabled', 'on-empty-db', 'swapdb', 'flushdb', 'flush-before-load'], {
+    denyLoading: true,
+  }),
+  'repl-compression': oneOf('0', compressions, { ...uncompressed, idle: 'no' }),
+  'repl-compression-max-latency': integer(100, 0, int32Max, uncompressed),
+  'repl-throttling-enabled': yesNo(false, foreign('writes are slowed down only for synchronous replicas')),
   'repl-rdb-channel': yesNo(false, oneLink),
   'dual-channel-replication-enabled': yesNo(false, oneLink),
   'propagation-error-behavior': oneOf(

@@ -1,12 +1,15 @@
 /** The options for memory: the limit, eviction, expiry, freeing, and the sizes at which values leave their compact form. */
 import { evictionPolicies } from '../../base/eviction-policy.ts';
 import { databaseLimits } from '../database-limits.ts';
-import { int32Max, int32Min, int64Max, integer, memory, oneOf, text, uint64Max, yesNo } from '../kinds.ts';
+import {
+  int32Max, int32Min, int64Max, integer, memory, memoryOrPercent, oneOf, text, uint64Max, yesNo,
+} from '../kinds.ts';
 import { atStart, foreign, refuses } from './traits.ts';
 
 const [noEviction, ...evictions] = evictionPolicies.map(({ name }) => name);
 
 const freeing = { ...foreign('large values are always freed in steps'), idle: true };
+const templates = foreign('hashes do not share the names of their fields');
 const arrayLayout = foreign('arrays have a layout of their own');
 
 export const memoryOptions = {
@@ -19,11 +22,15 @@ export const memoryOptions = {
   'value-compression': yesNo(false),
   'value-compression-idle': integer(300, 0, 30 * 86_400),
   'value-compression-dictionary': yesNo(true),
+  'maxmemory-scripts': memoryOrPercent(foreign('the scripts of EVAL are limited by their number')),
   'maxmemory-samples': integer(5, 1, int32Max),
   'maxmemory-eviction-tenacity': integer(10, 0, 100),
   'lfu-log-factor': integer(10, 0, int32Max),
   'lfu-decay-time': integer(1, 0, int32Max),
   'active-expire-effort': integer(1, 1, 10),
+  'lazyexpire-nested-arbitrary-keys': yesNo(true, {
+    hidden: true, ...foreign('the deletion of an expired key is replicated by itself'),
+  }),
   'import-mode': yesNo(false, refuses('import mode', false, 'keys expire while data is imported; set it to no')),
 
   'lazyfree-lazy-eviction': yesNo(false, freeing),
@@ -44,6 +51,12 @@ export const memoryOptions = {
 
   'hash-max-listpack-entries': integer(512, 0, int64Max, { aliases: ['hash-max-ziplist-entries'] }),
   'hash-max-listpack-value': memory(64, 0, int64Max, { aliases: ['hash-max-ziplist-value'] }),
+  'hash-min-template-entries': integer(0, 0, int64Max, templates),
+  'hash-max-template-entries': integer(0, 0, int64Max, templates),
+  'hash-rdb-load-min-template-entries': integer(0, 0, int64Max, templates),
+  'hash-rdb-load-max-template-entries': integer(0, 0, int64Max, templates),
+  'hash-rdb-load-template-disassembly-threshold': integer(0, 0, int64Max, templates),
+  'bitmap-default-roaring': yesNo(false, foreign('bitmaps are always strings')),
   'list-max-listpack-size': integer(-2, int32Min, int32Max, { aliases: ['list-max-ziplist-size'] }),
   'list-compress-depth': integer(0, 0, int32Max),
   'set-max-intset-entries': integer(512, 0, int64Max),

@@ -2,9 +2,11 @@
 import { int32Max, int64Max, integer, memory, memoryOrPercent, octal, oneOf, text, uint32Max, yesNo } from '../kinds.ts';
 import { addresses, outputBufferLimits } from '../list-kinds.ts';
 import { thisHost, threadCountMax, usualDoors } from '../thread-counts.ts';
-import { atStart, foreign, groupWide } from './traits.ts';
+import { atStart, foreign, groupWide, refuses } from './traits.ts';
 
 const mib = 2 ** 20;
+const equalClients = foreign('no client has priority, and no connections are reserved');
+const secondCertificate = refuses('second certificate', '', 'give tls-cert-file the one that all clients accept');
 
 export const networkOptions = {
   bind: addresses(['*', '-::*']),
@@ -19,6 +21,12 @@ export const networkOptions = {
   timeout: integer(0, 0, int32Max, groupWide),
   'tcp-keepalive': integer(300, 0, int32Max),
   maxclients: integer(10000, 1, uint32Max),
+  'maxclients-reserved': integer(0, 0, uint32Max, equalClients),
+  'priority-subnets': text('', equalClients),
+  'priority-preemptive-poll-interval-us': integer(2000, 0, int32Max, equalClients),
+  'client-default-resp': integer(2, 2, 3, {
+    ...atStart, hidden: true, ...refuses('other default protocol', 2, 'have clients send HELLO 3'),
+  }),
   'proto-max-bulk-len': memory(512 * mib, mib, int64Max, groupWide),
   'client-query-buffer-limit': memory(1024 * mib, mib, int64Max),
   'client-output-buffer-limit': outputBufferLimits({
@@ -36,7 +44,7 @@ export const networkOptions = {
   'commands-per-second-per-address': integer(0, 0, int32Max, groupWide),
   'commands-per-second-per-user': integer(0, 0, int32Max, groupWide),
   'beyond-rates': oneOf('wait', ['wait', 'refuse'], groupWide),
-  'rdma-bind': text('', foreign('there is no RDMA listener')),
+  'rdma-bind': addresses([], foreign('there is no RDMA listener')),
   'rdma-port': integer(0, 0, 65535, foreign('there is no RDMA listener')),
   'rdma-rx-size': memory(mib, 64 * 1024, 16 * mib, { ...atStart, ...foreign('there is no RDMA listener') }),
   'rdma-completion-vector': integer(-1, -1, 1024, { ...atStart, ...foreign('there is no RDMA listener') }),
@@ -60,12 +68,20 @@ export const networkOptions = {
   'tls-cert-file': text('', { namesFile: true }),
   'tls-key-file': text('', { namesFile: true }),
   'tls-key-file-pass': text('', { sensitive: true }),
+  'tls-alt-cert-file': text('', secondCertificate),
+  'tls-alt-key-file': text('', secondCertificate),
+  'tls-alt-key-file-pass': text('', { sensitive: true, ...secondCertificate }),
+  'tls-expected-peer-name': text('', refuses(
+    "check of the names in other nodes' certificates", '',
+    'give the nodes an authority of their own, and remove the line',
+  )),
   'tls-ca-cert-file': text('', { namesFile: true }),
   'tls-ca-cert-dir': text('', { namesFile: true }),
   'tls-auth-clients': oneOf('yes', ['no', 'yes', 'optional']),
   'tls-protocols': text(''),
   'tls-ciphers': text(''),
   'tls-ciphersuites': text(''),
+  'tls-groups': text(''),
   'tls-prefer-server-ciphers': yesNo(false),
   'tls-session-caching': yesNo(true),
   'tls-session-cache-size': integer(20480, 0, int32Max, foreign('sessions resume by tickets, which the server does not keep')),

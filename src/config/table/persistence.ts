@@ -1,8 +1,10 @@
 /** The options for append-only files and snapshots. */
-import { int32Max, int32Min, int64Max, integer, memory, oneOf, text, yesNo } from '../kinds.ts';
+import { int32Max, int32Min, int64Max, integer, memory, oneOf, text, yesNo, yesNoOr } from '../kinds.ts';
 import { directory } from '../directory.ts';
 import { savePoints } from '../list-kinds.ts';
 import { atStart, foreign, refuses } from './traits.ts';
+
+const noFork = foreign('snapshots never fork');
 
 export const persistenceOptions = {
   dir: directory({ isProtected: true, denyLoading: true, alwaysWritten: true }),
@@ -33,7 +35,11 @@ export const persistenceOptions = {
   save: savePoints([
     { seconds: 3600, changeCount: 1 }, { seconds: 300, changeCount: 100 }, { seconds: 60, changeCount: 10000 },
   ]),
-  rdbcompression: yesNo(true),
+  rdbcompression: yesNoOr(true, ['lzf', 'lz4', 'zstd'], {
+    unusedValue: (value) => (value === 'lz4' || value === 'zstd' ? 'strings are compressed with LZF' : undefined),
+  }),
+  'forkless-infrastructure-enabled': yesNo(false, { ...atStart, ...noFork, idle: true }),
+  'forkless-policy': oneOf('require-fork', ['require-fork', 'prefer-forkless', 'require-forkless'], noFork),
   rdbchecksum: yesNo(true, atStart),
   'skip-unreadable-keys': yesNo(false),
   'rdb-save-incremental-fsync': yesNo(true),

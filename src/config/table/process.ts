@@ -18,7 +18,9 @@ export const processOptions = {
   supervised: oneOf('no', ['upstart', 'systemd', 'auto', 'no'], atStart),
   loglevel: oneOf('notice', ['debug', 'verbose', 'notice', 'warning', 'nothing']),
   logfile: text('', atStart),
-  'log-format': oneOf('legacy', ['legacy', 'logfmt'], { ...atStart, ...foreign('logs are readable lines on a terminal and JSON elsewhere') }),
+  'log-format': oneOf('legacy', ['legacy', 'logfmt', 'json'], {
+    ...atStart, ...foreign('logs are readable lines on a terminal and JSON elsewhere'),
+  }),
   'log-timestamp-format': oneOf('legacy', ['legacy', 'iso8601', 'milliseconds'], { ...atStart, ...foreign('log times are ISO 8601') }),
   'hide-user-data-from-log': yesNo(true, always(false, 'logs hold no values, but name keys whose values cannot be read or loaded')),
   'syslog-enabled': yesNo(false, syslog),
@@ -28,6 +30,8 @@ export const processOptions = {
   'crash-memcheck-enabled': yesNo(true, foreign('memory is not tested after a fault')),
   'use-exit-on-panic': yesNo(false, { hidden: true, ...foreign('a fault always exits') }),
   'debug-context': text('', { hidden: true, ...foreign('a fault is always logged') }),
+  'enable-debug-assert': yesNo(false, { ...atStart, hidden: true, ...foreign('there are no further assertions') }),
+  'req-res-logfile': text('', { ...atStart, hidden: true, ...foreign('requests and replies are not logged') }),
   'always-show-logo': yesNo(false, atStart),
   'set-proc-title': yesNo(true, atStart),
   'proc-title-template': text('{title} {listen-addr} {server-mode}', {

@@ -199,7 +199,7 @@ function settings(values: ConfigValues): ClusterSettings {
     gossipPercent: values['cluster-message-gossip-perc'],
     allowReplicaMigration: values['cluster-allow-replica-migration'],
     migrationBarrier: values['cluster-migration-barrier'],
-    replicaNoFailover: values['cluster-replica-no-failover'],
+    replicaNoFailover: values['cluster-replica-no-failover'] === true,
     replicaValidityFactor: values['cluster-replica-validity-factor'],
     replicaPingMs: values['repl-ping-replica-period'] * 1000,
     manualFailoverMs: values['cluster-manual-failover-timeout'],

@@ -224,7 +224,8 @@ export class Snapshots {
     const slots = new Uint8Array(SLOT_COUNT).fill(1);
     const databases = Uint8Array.from({ length: pool.keyspaces[0]!.databaseCount }, (_, db) => Number(db < values.databases));
     return {
-      id: `snapshot-${++this.#begun}`, ...this.#useNotes(), slots, databases, compresses: values.rdbcompression && !isCommands, dialect,
+      id: `snapshot-${++this.#begun}`, ...this.#useNotes(), slots, databases, dialect,
+      compresses: values.rdbcompression !== false && !isCommands,
       isCommands, views: new SharedArrayBuffer(logs.length * databases.length * 4),
       logs: logs.map((log) => log.handle), reader: reader.buffer,
     };

@@ -54,7 +54,7 @@ export class DiskHandOver {
   watchPrimary({ isLinked, promisedUntilMs }: SyncReplica, isBusy: boolean): void {
     const { cluster, clock, config: { values }, disk, door, logger } = this.#host;
     if (cluster?.term === undefined) return;
-    const mayLead = !values['cluster-replica-no-failover'] && !disk.isSlow && !cannotWrite(this.#host);
+    const mayLead = values['cluster-replica-no-failover'] !== true && !disk.isSlow && !cannotWrite(this.#host);
     // The count goes on when `repl-timeout` closes the silent link, since a hung door accepts no new one.
     const isListening = (isLinked || this.#silentSeconds > 0) && !isBusy && !door.loading;
     this.#silentSeconds = mayLead && isListening && clock.uptimeMs() > promisedUntilMs ? this.#silentSeconds + 1 : 0;

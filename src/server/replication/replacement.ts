@@ -65,7 +65,8 @@ export class Replacement {
   async #load(file: ReceivedFile, hooks: ReplacementHooks): Promise<Facts | undefined> {
     const { config, logger } = this.#host;
     const mode = config.values['repl-diskless-load'];
-    if (mode === 'disabled' || (mode === 'on-empty-db' && this.#hasKeys())) return await this.#loadInPlace(file, hooks);
+    const keepsOld = mode === 'auto' || mode === 'swapdb' || (mode === 'on-empty-db' && !this.#hasKeys());
+    if (!keepsOld) return await this.#loadInPlace(file, hooks);
     try {
       return await this.#loadBeside(file, hooks, mode === 'auto' ? this.#watchRoom(file) : undefined);
     } catch (error) {

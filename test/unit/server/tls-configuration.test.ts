@@ -41,6 +41,7 @@ test.each<[string, Record<string, string>]>([
   ['Either tls-ca-cert-file or', { 'tls-ca-cert-file': '', 'tls-auth-clients': 'no' }],
   ['Failed to load DH params', { 'tls-dh-params-file': file('cut-dh', '-----BEGIN DH PARAMETERS-----\nMIIB') }],
   ['Failed to configure ciphersuites: nonsense', { 'tls-ciphersuites': 'nonsense' }],
+  ['Failed to configure TLS groups: nonsense', { 'tls-groups': 'nonsense' }],
   ['Failed to configure ciphersuites: TLS_NONE', { 'tls-ciphersuites': 'TLS_NONE' }],
   ['Failed to configure ciphers: TLS_AES', { 'tls-ciphers': 'TLS_AES_128_GCM_SHA256' }],
   ['no shared cipher', { 'tls-protocols': 'TLSv1.2', 'tls-ciphers': 'ECDHE-RSA-AES128-GCM-SHA256' }],

@@ -109,6 +109,12 @@ onBothPaths((wire) => {
     expect(await cipherOf(port, 'TLSv1.3')).toBe('TLS_CHACHA20_POLY1305_SHA256');
   });
 
+  test('tls-groups decides the key exchange', async () => {
+    const { port } = await listening({ 'tls-groups': 'secp384r1:X448' });
+    expect(await echoed(port, { ...withCertificate, minVersion: 'TLSv1.3', ecdhCurve: 'X448' })).toBe('hello');
+    expect(await echoed(port, { ...withCertificate, minVersion: 'TLSv1.3', ecdhCurve: 'X25519' })).toMatch(/^refused/);
+  });
+
   test('tls-ciphers takes IANA names', async () => {
     const { port } = await listening({ 'tls-ciphers': 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384' });
     expect(await cipherOf(port, 'TLSv1.2')).toBe('ECDHE-ECDSA-AES256-GCM-SHA384');

@@ -9,7 +9,8 @@ import { checked, newMemoryBio, openSsl, takeError } from './openssl.ts';
 
 /** The commands of SSL_CTX_ctrl, for which C has macros. */
 const Control = {
-  mode: 33, sessionCacheMode: 44, ticketKeys: 59, chainCertificate: 89, autoDh: 118, minVersion: 123, maxVersion: 124,
+  mode: 33, sessionCacheMode: 44, ticketKeys: 59, chainCertificate: 89, groups: 92, autoDh: 118,
+  minVersion: 123, maxVersion: 124,
 } as const;
 const versions = { 'TLSv1': 0x301n, 'TLSv1.1': 0x302n, 'TLSv1.2': 0x303n, 'TLSv1.3': 0x304n } as const;
 /** With this mode an idle connection holds no buffers for records. */
@@ -56,11 +57,12 @@ function setProtocols(context: bigint, { options }: Options): void {
   ssl.SSL_CTX_ctrl(context, Control.mode, releaseBuffers, 0n);
 }
 
-function setCiphers(context: bigint, { options: { ciphers, dhparam } }: Options): void {
+function setCiphers(context: bigint, { options: { ciphers, ecdhCurve = 'auto', dhparam } }: Options): void {
   const ssl = openSsl();
   const { suites, older = [] } = Object.groupBy(ciphers!.split(':'), (name) => (/^!?TLS_/.test(name) ? 'suites' : 'older'));
   if (suites !== undefined) checked(ssl.SSL_CTX_set_ciphersuites(context, suites.join(':')));
   checked(ssl.SSL_CTX_set_cipher_list(context, older.join(':')));
+  if (ecdhCurve !== 'auto') checked(ssl.SSL_CTX_ctrl(context, Control.groups, 0n, Buffer.from(`${ecdhCurve}\0`)));
   if (dhparam === undefined) return;
   if (dhparam === 'auto') {
     checked(ssl.SSL_CTX_ctrl(context, Control.autoDh, 1n, 0n));
