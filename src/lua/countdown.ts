@@ -19,7 +19,7 @@ const looksPerMeasurement = 16;
 const bytesPerMeasurement = 64 * 1024 * 1024;
 const longText = 16 * 1024;
 const wholeText = 64 * 1024;
-/** The most bytes that scripts may bring the thread's heap to, and the largest share of what it may grow to. */
+/** The most bytes that a script may add to its thread's memory, and the largest share of the heap's own limit. */
 const heapBytesMax = 1024 * 1024 * 1024;
 const heapShareMax = 0.7;
 
@@ -33,9 +33,23 @@ let hasLongTexts = false;
 let bytesLeft = bytesPerMeasurement;
 let lookAround: () => void = () => {};
 
+/**
+ * The least memory that the thread has had at a measurement, which is not the script's. To ask at each start would cost
+ * too much, so what a script makes before its first measurement is not counted.
+ */
+interface Baseline {
+  bytes: number;
+}
+const scriptBaseline: Baseline = { bytes: Infinity };
+/** The memory of a library that keeps state grows over all its calls. */
+const lastingBaseline: Baseline = { bytes: Infinity };
+let baseline = scriptBaseline;
+
 /** Sets what is called some hundred times a second while a script runs. It may end the script by throwing what no script can catch. */
-export function onCountdown(callback: () => void): void {
+export function onCountdown(callback: () => void, keepsState = false): void {
   lookAround = callback;
+  scriptBaseline.bytes = Infinity;
+  baseline = keepsState ? lastingBaseline : scriptBaseline;
   hasLongTexts = false;
 }
 
@@ -121,8 +135,11 @@ function measure(bytes: number): void {
   throw new LuaError('not enough memory', placeAt(1));
 }
 
-/** Whether the heap would be too large with `bytes` more. */
+/** Whether the script would have too much with `bytes` more, or the heap would come close to its limit. */
 function isTooLarge(bytes: number): boolean {
   const { used_heap_size: usedBytes, external_memory: outsideBytes, heap_size_limit: limitBytes } = getHeapStatistics();
-  return usedBytes + outsideBytes + bytes > Math.min(heapBytesMax, limitBytes * heapShareMax);
+  const safeBytes = limitBytes * heapShareMax;
+  baseline.bytes = Math.min(baseline.bytes, usedBytes + outsideBytes);
+  const ownBytes = usedBytes + outsideBytes - baseline.bytes;
+  return ownBytes + bytes > Math.min(heapBytesMax, safeBytes) || usedBytes + bytes > safeBytes;
 }

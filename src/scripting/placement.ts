@@ -22,6 +22,7 @@ export function firstShortCalls(source: string): number {
 
 export class Placement {
   readonly allowsDoors: boolean;
+  readonly keepsState: boolean;
   readonly #kind: number;
   readonly #name: string;
   #shortCalls = 0;
@@ -30,6 +31,7 @@ export class Placement {
   constructor(kind: number, name: string, source: string, keepsState: boolean) {
     this.#kind = kind;
     this.#name = name;
+    this.keepsState = keepsState;
     this.allowsDoors = !keepsState && source.length <= sourceBytesMax;
     this.#shortCalls = shortCallsMin - firstShortCalls(source);
   }

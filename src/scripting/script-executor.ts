@@ -281,7 +281,7 @@ export class ScriptExecutor {
     if (resumed !== undefined) this.#resume(runnable, resumed);
     // The calls of a library that keeps state count together, since its memory grows over them all.
     if (runnable.placement.allowsDoors) restartCountdown();
-    onCountdown(this.#lookAround);
+    onCountdown(this.#lookAround, runnable.placement.keepsState);
     noteRoom();
   }
 

@@ -2,10 +2,22 @@
 import { afterEach, expect, test } from 'vitest';
 import { onCountdown, restartCountdown } from '../../src/lua/countdown.ts';
 import { Interruption } from '../../src/lua/lua-error.ts';
-import { longOnly } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { evaluate } from './sandbox.ts';
 
 afterEach(() => onCountdown(() => {}));
+
+// This comes first, since the garbage of later tests would count as memory that the thread had before.
+test.runIf(isLong)('the calls of a library that keeps state share one limit', () => {
+  const kept: ArrayBuffer[] = [];
+  const call = (keepsState: boolean) => {
+    onCountdown(() => {}, keepsState);
+    return evaluate("return #string.rep('x', 7e7)");
+  };
+  expect(call(true)).toBe(7e7);
+  kept.push(new ArrayBuffer(1200 * 2 ** 20));
+  expect([call(false), call(true), kept.length]).toEqual([7e7, expect.stringContaining('not enough memory'), 1]);
+});
 
 test.each([
   'while true do end',
@@ -76,6 +88,13 @@ test.each([
   ...longOnly("local s = 'x' while true do s = s .. s end", "return string.format('%s%s', string.rep('x', 5e8), string.rep('x', 5e8))"),
 ])('%s is an error', (source) => {
   expect(evaluate(source)).toMatch(/^error: (test:1: )?not enough memory$/);
+});
+
+test("memory that the thread had before is not the script's", () => {
+  // These pages are never touched.
+  const buffers = new ArrayBuffer(1100 * 2 ** 20);
+  expect(evaluate("local n = 0 for i = 1, 100 do n = n + #string.rep('x', 1e6) end return n")).toBe(1e8);
+  expect(buffers.byteLength).toBeGreaterThan(2 ** 30);
 });
 
 test('endless calls are an error that can be caught', () => {

@@ -134,8 +134,10 @@ describe('messages', () => {
   it('that are larger than a ring come whole', async () => {
     const keyBytes = sized(replyRingBytes + 100_000, 3_000_000);
     const { rig, told, a } = open();
-    rig.connect().send(`EVAL "redis.call('SET', KEYS[1] .. string.rep('x', ${keyBytes}), 1)" 1 {${a}}`);
+    const client = rig.connect();
+    client.send(`EVAL "redis.call('SET', KEYS[1] .. string.rep('x', ${keyBytes}), 1)" 1 {${a}}`);
     await rig.drain();
+    expect(client.received).toBe('$-1\r\n');
     expect(told.map((key) => key === `{${a}}${'x'.repeat(keyBytes)}`)).toEqual([true]);
   });
 });
