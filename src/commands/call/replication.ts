@@ -53,7 +53,8 @@ export interface Replication {
   synced(offset: number): number;
   /** Returns the connections of the replicas that acknowledge the stream, or will after their full sync. */
   replicaLinks(): ReplicaLink[];
-  askForAcks(): void;
+  /** With `wantsSync`, replicas also sync their append-only files at once, and then answer again. */
+  askForAcks(wantsSync?: boolean): void;
   /** Calls back after each acknowledgement, and when `appendonly` changes. Returns a function that ends this. */
   onAcknowledged(callback: () => void): () => void;
 }

@@ -2,8 +2,8 @@
 import * as errors from '../../protocol/errors.ts';
 import * as replicationErrors from '../../protocol/replication-errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
-import type { LogFiles } from '../call/node.ts';
 import type { Goal } from '../call/patience.ts';
+import { syncTogether } from '../call/sync-together.ts';
 import { doorRow } from './family.ts';
 
 export const wait = doorRow('wait', {
@@ -17,9 +17,9 @@ export const wait = doorRow('wait', {
     if (Number.isNaN(wanted)) return call.fail(errors.notInteger);
     const timeoutMs = readTimeout(call, 2);
     if (timeoutMs === undefined) return;
-    const end = endOfWrites(replication);
+    const end = endOfWrites(replication, false);
     const count = (): number => replication.acknowledged(end.offset);
-    if (await comesAbout(call, timeoutMs, () => count() >= wanted)) call.reply.integer(count());
+    if (await comesAbout(call, timeoutMs, end, () => count() >= wanted)) call.reply.integer(count());
   },
 });
 
@@ -39,7 +39,7 @@ export const waitaof = doorRow('waitaof', {
     if (replication.isReplica) return call.fail(replicationErrors.waitAofOnReplica);
     const isHopeless = (): boolean => wantedHere === 1 && !persistence.isLogging;
     if (isHopeless()) return call.fail(replicationErrors.waitAofWithoutAof);
-    const end = endOfWrites(replication);
+    const end = endOfWrites(replication, wanted > 0);
     let synced = 0;
     let look: (() => void) | undefined;
     const sync = async (): Promise<void> => {
@@ -50,7 +50,7 @@ export const waitaof = doorRow('waitaof', {
     // A sync that fails is not told to the client, which waits until its time is over.
     if (persistence.isLogging) sync().catch(() => undefined);
     const isMet = (): boolean => isHopeless() || (synced >= wantedHere && replication.synced(end.offset) >= wanted);
-    if (!await comesAbout(call, timeoutMs, isMet, (changed) => { look = changed; })) return;
+    if (!await comesAbout(call, timeoutMs, end, isMet, (changed) => { look = changed; })) return;
     if (isHopeless()) return call.fail(replicationErrors.waitAofWithoutAof);
     call.reply.array(2);
     call.reply.integer(synced);
@@ -58,25 +58,32 @@ export const waitaof = doorRow('waitaof', {
   },
 });
 
-/** Returns the offset in the stream behind what the client has written. While that is not known, no replica can have reached it. */
-function endOfWrites(replication: DoorCall['server']['replication']): { offset: number } {
-  const end = { offset: Infinity };
+interface EndOfWrites {
+  /** The stream's offset behind what the client has written. While that is unknown, no replica can have reached it. */
+  offset: number;
+  readonly askReplicas: () => void;
+}
+
+function endOfWrites(replication: DoorCall['server']['replication'], wantsSync: boolean): EndOfWrites {
+  const end = { offset: Infinity, askReplicas: () => replication.askForAcks(wantsSync) };
   let isLate = false;
   replication.findEnd((offset) => {
     end.offset = offset;
-    if (isLate) queueMicrotask(() => replication.askForAcks());
+    if (isLate) queueMicrotask(end.askReplicas);
   });
   isLate = true;
   return end;
 }
 
 /** Waits until `isMet` says so or the time is over. Resolves with false if the client has been answered with an error. */
-async function comesAbout(call: DoorCall, timeoutMs: number, isMet: Goal['isMet'], alsoWhen?: (look: () => void) => void): Promise<boolean> {
+async function comesAbout(
+  call: DoorCall, timeoutMs: number, end: EndOfWrites, isMet: Goal['isMet'], alsoWhen?: (look: () => void) => void,
+): Promise<boolean> {
   const { server: { replication, door }, session } = call;
   const outcome = await door.local.patience.wait(session, timeoutMs, {
     isMet,
     whenChanged: (look) => {
-      replication.askForAcks();
+      end.askReplicas();
       alsoWhen?.(look);
       return replication.onAcknowledged(look);
     },
@@ -91,19 +98,4 @@ function readTimeout(call: DoorCall, i: number): number | undefined {
   if (timeoutMs !== undefined && timeoutMs >= 0n) return Number(timeoutMs);
   call.fail(timeoutMs === undefined ? errors.timeoutNotInteger : errors.timeoutNegative);
   return undefined;
-}
-
-/** The sync of each node's files that is under way, and the one after it, which is shared by all who ask for one meanwhile. */
-const syncs = new WeakMap<LogFiles, { current: Promise<void>; next?: Promise<void> | undefined }>();
-
-/** Resolves once everything written so far is synced. There is one sync at a time. */
-function syncTogether(files: LogFiles): Promise<void> {
-  const known = syncs.get(files) ?? { current: Promise.resolve() };
-  syncs.set(files, known);
-  known.next ??= known.current.catch(() => undefined).then(() => {
-    known.next = undefined;
-    known.current = files.sync();
-    return known.current;
-  });
-  return known.next;
 }

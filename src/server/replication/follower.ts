@@ -10,6 +10,7 @@ import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
+import { syncTogether } from '../../commands/call/sync-together.ts';
 import { Acknowledgement } from '../../replication/acknowledgement.ts';
 import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
@@ -368,6 +369,8 @@ export class Follower {
       isStopped: () => this.#isStopped,
       awaitDisk: () => (this.#isHeldUp(connection) ? this.#awaitDisk(connection) : undefined),
       acknowledge: (offset) => this.#acknowledge(connection, offset),
+      // A sync that fails is not acknowledged, and the log writer reports it.
+      syncFiles: () => void this.#syncFiles(connection).catch(() => {}),
       onRest: () => {
         if (sync !== undefined && this.#acknowledgedOffset !== history.offset) this.#acknowledge(connection);
         this.#useRest();
@@ -419,6 +422,15 @@ export class Follower {
     const synced = isLogging ? this.#synced.at(offset) : -1;
     if (sync === undefined || sync.reach.isRecorded) this.#send(connection, offset, synced);
     else sync.reach.whenRecorded(this.#send.bind(this, connection, offset, synced));
+  }
+
+  async #syncFiles(connection: PrimaryConnection): Promise<void> {
+    const { host: { persistence }, history: { offset } } = this.#parts;
+    if (!persistence.isLogging) return;
+    await syncTogether(persistence);
+    if (!connection.isOpen || !persistence.isLogging) return;
+    this.#synced.noteSynced(offset);
+    this.#acknowledge(connection);
   }
 
   #send(connection: PrimaryConnection, offset: number, synced: number): void {

@@ -35,6 +35,7 @@ import type { ArchivePart, StreamReader, StreamSource } from './stream-source.ts
 import { type SyncHost, SyncReplication } from './sync-replication.ts';
 import { tellDoor } from './tell-door.ts';
 import { WholeSlots } from './whole-slots.ts';
+import { syncArgument } from './synced-offset.ts';
 
 /** What is needed of the node: for following a primary, and for having replicas. */
 type Surroundings = FollowingHost & IntakeHost & SyncHost & Pick<Host, 'messages' | 'replication' | 'settleWrites' | 'stopWaits' | 'doors'>;
@@ -351,8 +352,8 @@ export class Replication implements Commands, StreamSource {
         ({ nodeId, ip, port, offset: isOnline ? acknowledged : -1 }));
   }
 
-  askForAcks(): void {
-    if (this.#role.stream !== undefined) this.#feed.askForAcknowledgements();
+  askForAcks(wantsSync = false): void {
+    if (this.#role.stream !== undefined) this.#feed.askForAcknowledgements(wantsSync ? syncArgument : '*');
   }
 
   onAcknowledged(callback: () => void): () => void {

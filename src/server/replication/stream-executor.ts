@@ -17,6 +17,7 @@ import type { PrimaryConnection } from './primary-connection.ts';
 import type { Routing } from './routing.ts';
 import { StreamRouter } from './stream-router.ts';
 import type { SyncReplica } from './sync-replica.ts';
+import { asksForSync } from './synced-offset.ts';
 import { takeWholeSlots } from './whole-slots.ts';
 
 export interface ExecutorParts {
@@ -31,6 +32,8 @@ export interface ExecutorHooks {
   /** Returns a promise while nothing can be executed. */
   readonly awaitDisk: () => Promise<void> | undefined;
   readonly acknowledge: (offset: number) => void;
+  /** Syncs the append-only files in the background, and then acknowledges. */
+  readonly syncFiles: () => void;
   /** Called when exactly the part of the stream that is counted has been executed. */
   readonly onRest: () => void;
   readonly onError: (error: Error) => void;
@@ -167,6 +170,7 @@ export class StreamExecutor {
     await takeWholeSlots(host, bytes);
     if (sync !== undefined) sync.executedOffset = history.offset + bytes.length;
     this.#hooks.acknowledge(history.offset);
+    if (asksForSync(bytes)) this.#hooks.syncFiles();
     this.isBusy = true;
     await this.#count(bytes);
   }

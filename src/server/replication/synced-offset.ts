@@ -1,5 +1,17 @@
 /** Tells how much of the replication stream is on this node's disk, which follows from how far the shards' logs are synced. */
 import type { EffectLog } from '../../effects/effect-log.ts';
+import { encodeRequest } from '../../protocol/encode-request.ts';
+
+/**
+ * With this argument of REPLCONF GETACK a primary tells that a client waits in WAITAOF. Redis, Valkey and earlier
+ * releases ignore it, and sync within a second.
+ */
+export const syncArgument = 'fsync';
+const syncQuestion = encodeRequest('REPLCONF', 'GETACK', syncArgument);
+
+export function asksForSync(question: Uint8Array): boolean {
+  return Buffer.compare(question, syncQuestion) === 0;
+}
 
 interface Moment {
   readonly offset: number;
@@ -27,10 +39,15 @@ export class SyncedOffset {
     this.#unsynced ??= now;
     const kept = [now, this.#unsynced].find((moment) => this.#isKept(moment));
     if (kept !== undefined) {
-      this.#synced = kept.offset;
+      this.noteSynced(kept.offset);
       this.#unsynced = undefined;
     }
     return this.#synced;
+  }
+
+  /** Notes that the files were synced after the stream had been executed up to `offset`. */
+  noteSynced(offset: number): void {
+    this.#synced = Math.max(this.#synced, offset);
   }
 
   #isKept({ lengths }: Moment): boolean {
