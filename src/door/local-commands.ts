@@ -22,6 +22,10 @@ import type { CommonParts } from './common-parts.ts';
 const pooledReplies = 8;
 const queuedReply = Buffer.from('+QUEUED\r\n');
 
+/** Holds 1 for each command of the door whose reply waits until replicas have what it has seen or changed. */
+export const passesReplyGate = Uint8Array.from(rows, (row, id) =>
+  Number('showsData' in row || (flagsOf[id]! & (CommandFlag.write | CommandFlag.readonly)) !== 0));
+
 export class LocalCommands {
   readonly patience: Patience;
   readonly #parts: CommonParts;
@@ -109,7 +113,7 @@ export class LocalCommands {
 
   /** Whether the command reads or changes data under synchronous replication, as those of search do. */
   #waitsForReplicas({ who }: Session, id: number): boolean {
-    return this.#parts.control.rounds.isOn && (flagsOf[id]! & (CommandFlag.write | CommandFlag.readonly)) !== 0 && !who.isInternal;
+    return this.#parts.control.rounds.isOn && passesReplyGate[id] === 1 && !who.isInternal;
   }
 
   async #commit(session: Session, outcome: Promise<void> | undefined): Promise<void> {

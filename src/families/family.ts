@@ -82,6 +82,7 @@ export interface FamilyRow extends Omit<RowBase, 'name' | 'acl' | 'keys' | 'text
   readonly mayTakeLong?: true;
   readonly movesValue?: true;
   readonly leavesValues?: true;
+  readonly showsData?: true;
   /** The subcommands, which clients see as one command. Their handlers are named `command|subcommand`. */
   readonly subcommands?: Readonly<Record<string, FamilyRow>>;
 }

@@ -55,6 +55,34 @@ it('holds back the commands of search too', async () => {
   await ask(primary, 'FT.DROPINDEX', 'i');
 });
 
+it('holds back what shows a library of functions, also in a transaction', async () => {
+  const readers = await Promise.all([1, 2, 3, 4].map(() => connect(primary)));
+  process.kill(third.pid, 'SIGSTOP');
+  const loaded = ask(primary, 'FUNCTION', 'LOAD', "#!lua name=fresh\nredis.register_function('one', function() end)");
+  const text = async (...words: string[]) => String(await ask(primary, ...words));
+  await until('the library is there', async () => (await text('INFO', 'memory')).includes('number_of_libraries:1'));
+  const asked = ['LIST', 'DUMP', 'STATS'].map((word, i) => watch<unknown>(readers[i]!.call('FUNCTION', word)));
+  await until('they wait', async () => (await text('CLIENT', 'LIST')).match(/cmd=function\|/g)?.length === 4);
+  asked.push(watch(readers[3]!.pipeline([['MULTI'], ['FUNCTION', 'LIST'], ['EXEC']])));
+  await until('the transaction waits', async () => await callsOf(primary, 'multi') > 0);
+  const doneEarly = asked.map(({ isDone }) => isDone);
+  process.kill(third.pid, 'SIGCONT');
+  expect([await loaded, ...doneEarly]).toEqual(['fresh', false, false, false, false]);
+  expect((await Promise.all(asked.map(({ promise }) => promise))).map(String)).toEqual(
+    ['fresh', 'fresh', 'libraries_count,1', 'fresh'].map((part) => expect.stringContaining(part)));
+});
+
+it('answers FUNCTION STATS while a function runs, and others write', async () => {
+  const callback = 'function() while true do end end';
+  await ask(primary, 'FUNCTION', 'LOAD', `#!lua name=endless\nredis.register_function('spin', ${callback})`);
+  await ask(primary, 'CONFIG', 'SET', 'busy-reply-threshold', 10);
+  const call = ask(primary, 'FCALL', 'spin', 1, 'a');
+  const writes = ['a', 'b', 'c', 'd'].map((key) => ask(primary, 'SET', key, 2));
+  await until('the function shows', async () => String(await ask(primary, 'FUNCTION', 'STATS')).includes('spin'));
+  expect([await ask(primary, 'FUNCTION', 'KILL'), await call]).toEqual(['OK', expect.any(ReplyError)]);
+  await Promise.all([...writes, ask(primary, 'CONFIG', 'SET', 'busy-reply-threshold', 5000)]);
+});
+
 it('carries values that are larger than every buffer', async () => {
   const value = 'v'.repeat(20 * 2 ** 20);
   expect(await ask(primary, 'SET', 'large', value)).toBe('OK');

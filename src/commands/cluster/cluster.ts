@@ -59,7 +59,7 @@ const subcommands: readonly (DoorCommand | ShardCommand)[] = [
     execute: countFailureReports,
   }),
   clusterRow('countkeysinslot', {
-    arity: 3, flags: ['stale'],
+    arity: 3, flags: ['stale'], showsData: true,
     since: '3.0.0', summary: 'Counts the keys of a hash slot.', syntax: 'CLUSTER COUNTKEYSINSLOT slot',
     execute: countKeysInSlot,
   }),

@@ -125,7 +125,7 @@ const functionContainer = containerRow('function', {
       execute: (call) => call.host.scripts().functions.delete(call),
     }),
     doorRow('dump', {
-      arity: 2, flags: ['noscript'],
+      arity: 2, flags: ['noscript'], showsData: true,
       since: '7.0.0', summary: 'Gives all libraries in a serialized form.', syntax: 'FUNCTION DUMP', complexity: perFunction,
       execute(call) {
         const payload = dumpLibraries(storeOf(call).functions.sources());
@@ -141,7 +141,7 @@ const functionContainer = containerRow('function', {
     helpRow('FUNCTION', '7.0.0', functionHelp),
     killRow(ScriptKind.function, '7.0.0', 'Ends the functions that run and have written nothing.', 'FUNCTION KILL'),
     doorRow('list', {
-      arity: -2, flags: ['noscript'],
+      arity: -2, flags: ['noscript'], showsData: true,
       since: '7.0.0', summary: 'Tells of the libraries and their functions.', syntax: 'FUNCTION LIST [LIBRARYNAME library-name-pattern] [WITHCODE]', complexity: perFunction,
       tips: ['nondeterministic_output_order'],
       execute: list,
@@ -159,7 +159,7 @@ const functionContainer = containerRow('function', {
       execute: (call) => call.host.scripts().functions.restore(call),
     }),
     doorRow('stats', {
-      arity: 2, flags: ['noscript', 'allow_busy'],
+      arity: 2, flags: ['noscript', 'allow_busy'], showsData: true,
       since: '7.0.0', summary: 'Tells of the function that runs, and how many there are.', syntax: 'FUNCTION STATS', complexity: perFunction,
       tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
       execute: stats,

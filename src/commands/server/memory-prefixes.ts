@@ -29,7 +29,7 @@ const options = new CommandOptions<Asked, DoorCall>()
   });
 
 export const memoryPrefixes = doorRow('prefixes', {
-  arity: -2, flags: ['noscript', 'no_multi', 'skip_slowlog'], acl: ['dangerous'], isInternal: true,
+  arity: -2, flags: ['noscript', 'no_multi', 'skip_slowlog'], acl: ['dangerous'], isInternal: true, showsData: true,
   since: '9.0.0', summary: 'Tells the memory of keys by prefix.', syntax: 'MEMORY PREFIXES [MATCH pattern] [DB index] [IDLE seconds]',
   complexity: 'O(N) with N keys, in steps between other commands',
   async execute(call) {

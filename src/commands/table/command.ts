@@ -115,6 +115,8 @@ export interface DoorCommand extends RowBase {
    * of `call`.
    */
   readonly executeInScript?: (call: Call, request: Request, clock: { now(): number }) => void;
+  /** Whether the reply shows what writes have changed, although the command lacks the flag `readonly`. */
+  readonly showsData?: true;
   /** Whether a client of RESP2 may send the command while it is subscribed to something. */
   readonly inSubscription?: true;
   /**

@@ -23,7 +23,10 @@ export const queryRows: Record<string, FamilyRow> = {
   },
   'ft.explain': { ...describes, arity: -3, summary: 'Returns how a query is understood.', syntax: 'FT.EXPLAIN index query [DIALECT dialect]' },
   'ft.explaincli': { ...describes, arity: -3, summary: 'Returns how a query is understood, line by line.', syntax: 'FT.EXPLAINCLI index query [DIALECT dialect]' },
-  '_ft.peer': { ...describes, flags: ['admin'], arity: 3, summary: 'Answers another node of the cluster about indexes. For nodes only.', syntax: '_FT.PEER kind question' },
+  '_ft.peer': {
+    ...describes, flags: ['admin'], showsData: true, arity: 3,
+    summary: 'Answers another node of the cluster about indexes. For nodes only.', syntax: '_FT.PEER kind question',
+  },
   'ft.get': { ...reads, arity: 3, summary: 'Returns the fields of a document.', syntax: 'FT.GET index key' },
   'ft.mget': { ...reads, arity: -3, complexity: 'O(N) with N keys', summary: 'Returns the fields of documents.', syntax: 'FT.MGET index key [key ...]' },
   'ft.hybrid': {
