@@ -68,6 +68,22 @@ describe('a cluster over TLS', () => {
     expect((await run(first, 'CLIENT LIST'))[0]).toMatch(new RegExp(`laddr=127.0.0.1:${first.server.address.tlsPort} .*cmd=_ft.peer`));
   });
 
+  test('a change that is sent to every primary, as Jedis does, is accepted once by each', async () => {
+    const exists = { text: 'Index already exists' };
+    const changes = [
+      'FT.CREATE i SCHEMA t TEXT', 'FT.ALTER i SCHEMA ADD n NUMERIC', 'FT.ALIASADD a i', 'FT.ALIASDEL a',
+      'FT.DROPINDEX i',
+    ];
+    for (const line of changes) {
+      expect([...await run(second, line), ...await run(first, line)]).toEqual(['OK', 'OK']);
+      for (const member of [first, second]) expect((await run(member, line))[0]).toHaveProperty('text');
+    }
+    await run(first, 'FT.CREATE i SCHEMA t TEXT');
+    expect(await run(second, 'FT.CREATE i SCHEMA t TAG')).toMatchObject([exists]);
+    await pass(first.client, 11_000);
+    expect(await run(second, 'FT.CREATE i SCHEMA t TEXT')).toMatchObject([exists]);
+  });
+
   test.each([0, 1])('primary %i, back at older data, brings back no index, field or alias', async (place) => {
     const [stale, other] = [cluster.members[place]!, cluster.members[1 - place]!];
     await write();

@@ -18,14 +18,26 @@ import type { SearchCall, SearchHandler } from '../search-call.ts';
 import { noSuchIndex, SearchError } from '../search-error.ts';
 import { onMain } from '../threads/link.ts';
 import { agreedDefinitions, heldBy, type Holding, repairsOf, restoredNames } from './agreement.ts';
-import { allOf, type Answerer, asking, FormerPrimary, isAlone, type Messages, needsPeers, selfOf } from './messages.ts';
+import { Broadcasts } from './broadcasts.ts';
+import {
+  allOf, type Answerer, asking, type Change, FormerPrimary, isAlone, type Messages, needsPeers, selfOf,
+} from './messages.ts';
 
 interface Holder extends Holding {
   readonly primary: Primary;
 }
 
+interface State {
+  readonly turns: OneAtATime;
+  readonly broadcasts: Broadcasts;
+  agreed: string;
+  requested: string;
+}
+
 /** `agreed` and `requested` describe the primaries and the definitions with which this node last made an agreement, and last asked for one. */
-const stateOf = perNode<SearchNode['indexes'], { turns: OneAtATime; agreed: string; requested: string }>(() => ({ turns: new OneAtATime(), agreed: '', requested: '' }));
+const stateOf = perNode<SearchNode['indexes'], State>(
+  () => ({ turns: new OneAtATime(), broadcasts: new Broadcasts(), agreed: '', requested: '' }),
+);
 
 export const definitionAnswerers: { [Of in 'holding' | 'apply' | 'version' | 'idle' | 'agree' | 'dictionary']: Answerer<Of> } = {
   holding: async (node) => ({ hasSlots: selfOf(node).ranges.length > 0, definitions: definitionsOf(node), dictionaries: dictionariesOf(node), version: versionOf(node) }),
@@ -52,7 +64,12 @@ const askIdle = asking('idle', definitionAnswerers.idle);
 const askDictionary = asking('dictionary', definitionAnswerers.dictionary);
 const askAgree = asking('agree', definitionAnswerers.agree);
 
-const agree = onMain('agree', (node, question: Messages['agree'][0]) => askAgree(node, node.indexes.peers.primaries[0]!, question));
+const agree = onMain('agree', (node, question: Messages['agree'][0]) => {
+  const { primaries } = node.indexes.peers;
+  const origin = primaries.find(({ isSelf }) => isSelf)?.address;
+  const { change } = question;
+  return askAgree(node, primaries[0]!, change === undefined ? question : { change: { ...change, origin } });
+});
 
 export const definitionHandlers: Readonly<Record<string, SearchHandler>> = Object.fromEntries(changeCommands.map((name) => [name, async (call: SearchCall) => {
   if (name === 'ft.create' && call.db !== 0) throw new SearchError('Cannot create index on db != 0');
@@ -162,14 +179,25 @@ async function lead(node: SearchNode, { change, idleIndex, unlessAgreed }: Messa
   if (wereRepaired.includes(true) || !isOneVersion || (isEmpty(changes) && agreed.length > 0)) await advance();
   const idle = definitionsOf(node).find(({ name }) => name === idleIndex);
   const wanted = idle !== undefined && await isIdleEverywhere(node, idle) ? { words: ['FT.DROPINDEX', idle.name] } : change;
-  if (wanted !== undefined) {
-    // The first primary refuses a wrong command before anything has changed.
-    await askApply(node, holders[0]!.primary, wanted);
+  if (wanted !== undefined && await applyFirst(node, holders[0]!.primary, wanted)) {
     await allOf(holders.slice(1).map(({ primary }) => askApply(node, primary, wanted)));
     await advance();
   }
   state.agreed = situationOf(primaries, changes);
   return wanted === undefined ? indexesIn(agreed) : [];
+}
+
+/** The first primary refuses a wrong command before anything has changed. Resolves with false for a repeated one. */
+async function applyFirst(node: SearchNode, primary: Primary, change: Change): Promise<boolean> {
+  const { broadcasts } = stateOf(node.indexes);
+  try {
+    await askApply(node, primary, change);
+  } catch (error) {
+    if (error instanceof SearchError && broadcasts.isContinuedBy(change, node.indexes.clock.now())) return false;
+    throw error;
+  }
+  broadcasts.noteApplied(change, node.indexes.clock.now());
+  return true;
 }
 
 /** Returns a primary with what it holds, or nothing if it is none any more. */

@@ -43,6 +43,8 @@ export interface Change {
   /** The command with its name. */
   readonly words: readonly string[];
   readonly writer?: string | undefined;
+  /** The address of the node that a client has sent it to. Earlier releases do not tell. */
+  readonly origin?: string | undefined;
 }
 
 /** The question and the answer of each kind. */
