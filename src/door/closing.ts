@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { Door } from './door.ts';
+import { invalidateBeforeClose } from './clients/last-invalidation.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 
@@ -51,6 +52,7 @@ export async function withdrawBlocked(door: Door): Promise<void> {
 export async function closeAll(door: Door): Promise<void> {
   for (const session of door.sessions) {
     session.closing = true;
+    invalidateBeforeClose(session);
     session.connection.closeAfterFlush();
   }
   const deadlineMs = door.clock.uptimeMs() + closingMs;

@@ -3,7 +3,7 @@
  * the node knows of them; the work is done in turns (turn.ts).
  */
 import type { Socket } from 'node:net';
-import type { Clock } from '../base/clock.ts';
+import { callAt, type Clock } from '../base/clock.ts';
 import type { Control } from '../channel/control.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
@@ -16,6 +16,7 @@ import { Checks, type NumberedReads } from './checks.ts';
 import { ClientDefects } from './client-defects.ts';
 import { ClientPause } from './client-pause.ts';
 import { KeyWaits } from './clients/key-waits.ts';
+import { invalidateBeforeClose } from './clients/last-invalidation.ts';
 import type { ConnectionEvents, Session, StandInLink } from './clients/session.ts';
 import { Sessions } from './clients/sessions.ts';
 import { Wait } from './clients/wait.ts';
@@ -41,6 +42,9 @@ import type { NodeView } from './threads/node-view.ts';
 import { Throttle } from './throttle.ts';
 import { LoneTransaction } from './transactions/lone-transaction.ts';
 import { Turn } from './turn.ts';
+
+/** The longest time for which the socket of a closed client stays for its last invalidation. */
+const dismissalMs = 100;
 
 export interface DoorParts extends DoorSockets {
   readonly wire?: (DoorSockets['wire'] & ArrivalTimes & NumberedReads) | undefined;
@@ -296,8 +300,18 @@ export class Door {
       this.keyWaits.leave(session);
     } finally {
       if (session.isOrphan) this.#forget(session);
-      else session.connection.closeNow();
+      else this.#closeConnection(session);
     }
+  }
+
+  /** An idle client with a cache gets its invalidation first. Any other sees the close, since it reads. */
+  #closeConnection(session: Session): void {
+    const { connection, replies } = session;
+    const isIdle = replies.isSettled && connection.output.pendingBytes === 0;
+    if (!isIdle || !invalidateBeforeClose(session)) return connection.closeNow();
+    session.isDismissed = true;
+    callAt(this.clock, this.clock.now() + dismissalMs, () => connection.closeNow());
+    return connection.closeAfterFlush();
   }
 
   // What commands and the node ask for.

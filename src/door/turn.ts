@@ -15,6 +15,7 @@ import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import { Check, type Checks } from './checks.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
+import { invalidateBeforeClose } from './clients/last-invalidation.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
@@ -314,6 +315,7 @@ export class Turn {
     if (session.failure !== undefined && replies.isSettled) this.#failProtocol(session, session.failure);
     if (session.ended && replies.isSettled && this.#dispatcher.mayExecute(session)) session.closing = true;
     if (session.closing && replies.isSettled && session.wait.reason !== Wait.command && !session.wait.isAlone) {
+      invalidateBeforeClose(session);
       this.#write(session);
       return session.isOrphan ? this.#parts.close(session) : connection.closeAfterFlush();
     }

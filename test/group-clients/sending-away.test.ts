@@ -44,7 +44,16 @@ test('a member that is cut off closes the clients that it refuses, and the other
   expect(await next(listener)).toBe('closed');
   expect(await say(writer, 'SET a 2', 'GET a')).toEqual([refused, refused]);
   expect(await next(writer)).toBe('closed');
-  for (const greeting of ['HELLO 3', 'PING', 'ECHO a']) {
+  const [examiner, lettuce] = await Promise.all([open(lone), open(lone)]);
+  expect(await say(examiner, 'HELLO 3', 'CLIENT SETINFO lib-name redis-py', 'INFO group')).toEqual([
+    expect.stringContaining('proto :3'),
+    '+OK',
+    expect.stringContaining('group_state:no-majority'),
+  ]);
+  await say(lettuce, 'HELLO 3');
+  lettuce.write('CLIENT SETINFO lib-name Lettuce\r\n');
+  expect(await next(lettuce)).toBe('closed');
+  for (const greeting of ['PING', 'ECHO a']) {
     const client = await open(lone);
     expect([...(await say(client, greeting)), await next(client)]).toEqual([refused, 'closed']);
   }

@@ -35,6 +35,8 @@ export interface RemoteWatch {
 
 /** A client's own link to the primary of a group (src/forward/group/relay.ts). */
 export interface SessionRelay {
+  /** Whether the primary sends the client invalidations for others. */
+  readonly isTarget: boolean;
   /** Whether the primary keeps something for the client, which would be lost with the link. */
   readonly isBound: boolean;
   /** Whether the client's commands wait, since it is being taken along to the next primary. */

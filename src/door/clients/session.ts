@@ -95,6 +95,11 @@ export class Session implements Client, ConnectionOwner {
   reader: ((bytes: Uint8Array) => void) | undefined;
   /** Whether the connection closes when the replies are out. No further command is executed. */
   closing = false;
+  /** Kept for a client that has lost its tracking, and whether it has been sent (last-invalidation.ts). */
+  lastInvalidation: Uint8Array | undefined;
+  isInvalidated = false;
+  /** Whether the client counts as closed, and its socket stays only for that invalidation. */
+  isDismissed = false;
   /** Whether the client sends no more. The connection closes once what it has sent is answered. */
   ended = false;
   /** Whether the connection is lost, and the door still executes what it has read. */

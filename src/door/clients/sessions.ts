@@ -161,6 +161,6 @@ export class Sessions {
   }
 }
 
-function isShown({ who: { isInternal, isPrimary }, connection, isListed }: Session): boolean {
-  return isListed && (!isInternal || isPrimary) && !connection.isClosed;
+function isShown({ who: { isInternal, isPrimary }, connection, isListed, isDismissed }: Session): boolean {
+  return isListed && (!isInternal || isPrimary) && !connection.isClosed && !isDismissed;
 }

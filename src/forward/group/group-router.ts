@@ -19,7 +19,7 @@ import { mayBlock } from '../command.ts';
 import { type Peer, Route, type Router } from '../router.ts';
 import { hasLostWatch } from '../transactions.ts';
 import { Listeners } from './listeners.ts';
-import { isApplication, Outage, testsConnection } from './outage.ts';
+import { endsLettuceHandshake, isApplication, Outage, testsConnection } from './outage.ts';
 import {
   cachingId, countsSubscribers, isForPrimary, isRedirected, isReplicaRead, namesSentinelChannels, selectId, sentinelId,
   trackingId, trackingModeOf, travelsInTransaction,
@@ -74,7 +74,10 @@ export class GroupRouter implements Router {
   }
 
   obstacleOf(session: Session, request: Request): Wait | string {
-    // The usual error names the members, and HELLO needs no login.
+    if (endsLettuceHandshake(request)) {
+      this.#outage.sendAway(session);
+      return Wait.primary;
+    }
     const obstacle = testsConnection[request.id] === 1 ? memberWithoutPrimary : this.#obstacleOf(session, request);
     if (typeof obstacle !== 'string') return obstacle;
     const isOutage = obstacle.startsWith('MASTERDOWN');
@@ -150,7 +153,10 @@ export class GroupRouter implements Router {
     if (id === selectId) return this.#changesDatabaseMidway(session, request);
     // The member knows how the client's keys are tracked, and sends CLIENT CACHING with the next command.
     if (id === cachingId && relay?.isTracking === true && !relay.isPinned) return false;
-    if (isForPrimary[id] === 0) return testsConnection[id] === 1 && this.#outage.isOn && isApplication(session);
+    if (isForPrimary[id] === 0) {
+      const isTest = testsConnection[id] === 1 || endsLettuceHandshake(request);
+      return isTest && this.#outage.isOn && isApplication(session);
+    }
     // Another member's subscriber stays with a former primary until that member takes it along, with all that has been confirmed here.
     if (change !== undefined && session.who.relayed !== undefined && session.subscriptions !== undefined) return relay?.isSubscribed === true;
     if (change !== undefined) {

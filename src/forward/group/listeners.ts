@@ -9,6 +9,7 @@ import { guarded } from '../../base/guarded.ts';
 import type { Client } from '../../commands/call/client.ts';
 import { DoorCall } from '../../commands/call/door-call.ts';
 import { track } from '../../commands/connection/client-tracking.ts';
+import { invalidationFor } from '../../door/clients/last-invalidation.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import { Message } from '../../messages/message.ts';
@@ -128,11 +129,15 @@ export class Listeners {
 
   /** Ends a client that may have missed something. One that would hear of the new primary stays for that. */
   #strand(session: Session, relay: Relay): void {
+    const { door } = this.#primary.parts;
+    session.lastInvalidation = invalidationFor(session);
     const subscriptions = this.#leaveThisNode(session, relay);
     relay.release();
     session.modes.staysInDoor = true;
-    if (subscriptions === undefined || namesOf(subscriptions, '+switch-master').length === 0) this.#close(session);
-    else this.#stranded.set(session, subscriptions);
+    const stays = subscriptions !== undefined && namesOf(subscriptions, '+switch-master').length > 0;
+    if (!stays) return this.#close(session);
+    if (session.lastInvalidation !== undefined) door.push(session, session.lastInvalidation);
+    return void this.#stranded.set(session, subscriptions);
   }
 
   async #rejoin(session: Session, relay: Relay): Promise<void> {
@@ -181,6 +186,7 @@ export class Listeners {
     // The messages that this node has had as a replica come first, since the client has got them from the former primary.
     const isInTime = await door.changeListening(() => {
       if (relay.state !== 'rejoining' || !door.awaitsListeners) return false;
+      if (mode !== undefined) session.lastInvalidation = invalidationFor(session);
       relay.release();
       for (const kind of Object.values(SubscriptionKind)) {
         for (const name of subscriptions?.of(kind) ?? []) node.messages.subscribe(session as Client, kind, name);
@@ -191,6 +197,7 @@ export class Listeners {
     const call = new DoorCall(session, node, new ReplyWriter(new BufferSink()), Request.of(trackingId, trackingWords(mode)));
     await track(call);
     session.modes.isCachingSwitched = isCachingSwitched;
+    if (!call.failed) session.lastInvalidation = undefined;
     return !call.failed && door.awaitsListeners;
   }
 

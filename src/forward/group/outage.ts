@@ -1,15 +1,18 @@
 /**
  * Sends the clients of a member away that cannot serve them, since the other members may. Most libraries keep their
- * connection after an error, so it is closed. They then take the first server that answers their greeting, so the
- * greeting is refused too, which also fails a load balancer's check.
+ * connection after an error, so it is closed. PING is refused too, which fails a load balancer's check. HELLO works, so
+ * that clients of RESP3 can examine the member.
  */
 import { fullNames } from '../../commands/table/table.ts';
 import type { Session } from '../../door/clients/session.ts';
+import type { Request } from '../../protocol/request.ts';
 import type { Primary } from './primary.ts';
 import type { Relay } from './relay.ts';
 
 /** Holds 1 for each command by which libraries and load balancers test a connection. */
-export const testsConnection = Uint8Array.from(fullNames, (name) => Number(['hello', 'ping', 'echo'].includes(name)));
+export const testsConnection = Uint8Array.from(fullNames, (name) => Number(['ping', 'echo'].includes(name)));
+
+const setInfoId = fullNames.indexOf('client|setinfo');
 
 /** A client stays for so long, so that the rest of its pipeline is answered, and it cannot reconnect in a busy loop. */
 const graceMs = 250;
@@ -60,6 +63,14 @@ export class Outage {
     const { kind } = this.#primary.route.standing;
     return kind === 'leading' || (kind === 'following' && (relay as Relay | undefined)?.isReady === true);
   }
+}
+
+/**
+ * Whether a command is the end of Lettuce's handshake. Lettuce asks only the first Sentinel that it can connect to, and
+ * ignores an error here. So this command waits, and its client is closed unless a primary comes.
+ */
+export function endsLettuceHandshake(request: Request): boolean {
+  return request.id === setInfoId && request.length(3) < 256 && request.text(3).startsWith('Lettuce');
 }
 
 /** Whether a client has a connection of its own, which it can open elsewhere. */

@@ -9,6 +9,7 @@ import { host, key, library, mode, ports, type Write, writeForEver } from './loo
 
 const lookUp = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster'];
 const hello = ['HELLO', 3];
+const lettuceGreetings = [hello, ['CLIENT', 'SETINFO', 'lib-name', 'Lettuce']];
 
 class Refusal extends Error {}
 
@@ -79,12 +80,11 @@ function pool(portNow: () => number, open: (port: number) => Promise<RespClient>
   };
 }
 
-/** Asks only the first Sentinel that accepts HELLO, doubles its delay from 1 ms, and resends what had no reply. */
+/** Asks only the first Sentinel that takes its handshake, doubles its delay from 1 ms, and resends commands. */
 async function lettuce(): Promise<Write> {
-  const timeoutMs = 60_000;
-  const find = async () =>
-    mode === 'address' ? ports[0]! : await askOnce(await firstOf(ports, (port) => dial(port, timeoutMs, hello)));
-  const connect = async () => await dial(await find(), timeoutMs, hello);
+  const open = dialer(60_000, ...lettuceGreetings);
+  const find = async () => (mode === 'address' ? ports[0]! : await askOnce(await firstOf(ports, open)));
+  const connect = async () => await open(await find());
   let client = await connect();
   return async (value) => {
     for (;;) {
