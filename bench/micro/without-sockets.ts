@@ -44,6 +44,7 @@ export function services(rules: readonly string[]): DoorServices {
     onConnect: (session) => { if (rules.length > 0) session.authenticate(access.find('worker')!); },
     onDisconnect: () => undefined,
     onDoorCommand: () => undefined,
+    onWaitEnd: () => undefined,
     queryBufferLimitBytes: () => Infinity,
     onQueryBufferLimit: () => undefined,
     onForeignProtocol: () => undefined,

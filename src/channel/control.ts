@@ -231,8 +231,12 @@ export class Control {
    * that has gone.
    */
   readonly claims: Int32Array;
+  /** Holds at a client's position the nanoseconds that it took to serve it, after it had waited for keys. */
+  readonly servingNs: Int32Array;
   /** Holds at a client's position the number of values that are being read from disk for it (door/prefetch.ts). */
   readonly pendingReads: Int32Array;
+  /** Its one word counts the executions of FLUSHALL. */
+  readonly flushAllCount: Int32Array;
   readonly trackedKeys: TrackedKeys;
   readonly figures: DoorFigures;
   /** The memory of door/allowances.ts. */
@@ -292,6 +296,8 @@ export class Control {
     this.texts = new SharedValue(layout, textsBytes, {});
     this.audience = new Audience(layout);
     this.claims = layout.words(clientCountMax);
+    this.flushAllCount = layout.words(1);
+    this.servingNs = layout.words(clientCountMax);
     this.pendingReads = layout.words(clientCountMax);
     this.trackedKeys = new TrackedKeys(layout, doorCount, clientCountMax);
     this.figures = new DoorFigures(layout, doorCount);

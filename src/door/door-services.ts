@@ -31,6 +31,8 @@ export interface DoorServices {
   onDisconnect(session: Session): void;
   /** Called when a door command has been executed in `us` microseconds. */
   onDoorCommand(session: Session, call: AnyDoorCall, us: number): void;
+  /** Called when a command that has waited for keys is answered, which has taken `ns` nanoseconds. */
+  onWaitEnd(session: Session, request: Request, ns: number): void;
   /** Returns client-query-buffer-limit in bytes. */
   queryBufferLimitBytes(): number;
   onQueryBufferLimit(session: Session): void;
@@ -40,7 +42,10 @@ export interface DoorServices {
   endpointOf(session: Session, slot: number, answer: number): string;
   /** Resolves with how many of the keys, in database 0, are here. */
   countPresent(keys: readonly Uint8Array[]): Promise<number>;
-  /** Resolves when the reply may leave of a request that is about to be sent, whose row has `awaitsFreeing`; undefined if it need not wait. */
+  /**
+   * Resolves when the reply may leave of a request that is about to be sent, whose row has `awaitsFreeing`; undefined
+   * if it need not wait. With save points, FLUSHALL also waits for its snapshot.
+   */
   whenFreed(request: Request, db: number): Promise<void> | undefined;
   /** Whether more memory is in use than maxmemory allows, so that no transaction may grow. */
   isOutOfMemory(): boolean;

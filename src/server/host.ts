@@ -6,6 +6,7 @@ import type { OneAtATime } from '../base/one-at-a-time.ts';
 import type { ReplicationPort } from '../cluster/replication-port.ts';
 import type { SlotTable } from '../cluster/slot-table.ts';
 import type { LogFiles, Node, SlotStatistics } from '../commands/call/node.ts';
+import type { Saves } from '../commands/call/saves.ts';
 import type { Door } from '../door/door.ts';
 import type { ShardPool } from '../door/shards/shard-pool.ts';
 import type { LogControl } from '../effects/log-control.ts';
@@ -45,7 +46,7 @@ export interface Host extends Node {
   /** `dump` has what was taken from dump.rdb at the start. */
   readonly persistence: LogFiles & Readonly<{ snapshots: Snapshots; watch: LoadWatch; dump: LoadedDump | undefined; hasDroppedData: boolean }> &
     Readonly<{ isOn: boolean; fileChanges: OneAtATime; compaction: { end(): Promise<void> } }> &
-    { plan(): Promise<RecoveryPlan> };
+    { plan(): Promise<RecoveryPlan>; readonly saves: Saves };
   /**
    * `act` has to be called by the time `atMs`. If the process was stopped for a while and is late, that happens before another
    * command is looked at.

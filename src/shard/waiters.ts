@@ -114,6 +114,8 @@ export class Waiters implements KeyWaits {
     }
     this.#state = State.waits;
     call.host.watchesChanged();
+    // The door counts the command when its wait ends.
+    call.host.noteUncalled();
     this.#stream.postpone();
     call.reply.raw(blocked.set(timeoutMs, cursor).bytes, 0, blocked.bytes.length);
     return true;
@@ -267,10 +269,12 @@ export class Waiters implements KeyWaits {
     this.#state = State.again;
     const start = this.#used;
     const newsBytes = this.#news.length;
+    const fromMs = this.#clock.now();
     this.#answerApart(contextResp(context), () => { call.executeMade(request); });
     // An error that comes before the claim answers the client, too.
     const isServed = this.#stateAfter() === State.claimed;
     if (isServed) {
+      this.#control.servingNs[call.connection] = Math.max(0, Math.min(2 ** 31 - 1, (this.#clock.now() - fromMs) * 1e6));
       const length = (contextFlags(context) & RequestFlag.silent) === 0 ? this.#used - start : 0;
       this.#messages.push({ connection: call.connection, run: this.runInHand, kind: ReplyKind.served, start, length, newsBytes });
     } else {

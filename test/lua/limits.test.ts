@@ -7,13 +7,14 @@ import { evaluate } from './sandbox.ts';
 
 afterEach(() => onCountdown(() => {}));
 
+function call(keepsState: boolean) {
+  onCountdown(() => {}, keepsState);
+  return evaluate("return #string.rep('x', 7e7)");
+}
+
 // This comes first, since the garbage of later tests would count as memory that the thread had before.
 test.runIf(isLong)('the calls of a library that keeps state share one limit', () => {
   const kept: ArrayBuffer[] = [];
-  const call = (keepsState: boolean) => {
-    onCountdown(() => {}, keepsState);
-    return evaluate("return #string.rep('x', 7e7)");
-  };
   expect(call(true)).toBe(7e7);
   kept.push(new ArrayBuffer(1200 * 2 ** 20));
   expect([call(false), call(true), kept.length]).toEqual([7e7, expect.stringContaining('not enough memory'), 1]);

@@ -12,6 +12,9 @@ export interface Saves {
   save(): Promise<void>;
   /** Does what `save` does for all that was answered before. A snapshot that is under way already does not count. */
   saveAll(): Promise<void>;
+  readonly hasSavePoints: boolean;
+  /** With save points, resolves once the file no longer has what FLUSHALL has removed so far, or cannot be written. */
+  saveAfterFlush(): Promise<void>;
 }
 
 export interface Compaction {

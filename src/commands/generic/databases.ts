@@ -61,6 +61,7 @@ export const flushall = shardRow('flushall', {
     if (assertsAll && !isLazy) for (const { arena } of call.heldKeyspaces()) arena.check();
     call.control.definitions.replace([]);
     call.control.settings[Setting.flushes]!++;
+    Atomics.add(call.control.flushAllCount, 0, 1);
     call.effects.changeDatabases(true);
     call.effects.command(call.db, 'FLUSHALL', 0);
     call.host.noteChange?.();

@@ -99,7 +99,10 @@ export class KeyWaits {
   goOn(session: Session): void {
     const keyWait = session.wait.keys!;
     if (keyWait.isLeft || !session.replies.isSettled) return;
-    const isReleased = session.wait.reason !== Wait.keys || Atomics.load(this.#parts.control.claims, session.index) === releasedClaim;
+    const { control, services } = this.#parts;
+    const hasWaited = session.wait.reason === Wait.keys;
+    if (hasWaited) services.onWaitEnd(session, keyWait.request, control.servingNs[session.index]!);
+    const isReleased = !hasWaited || Atomics.load(control.claims, session.index) === releasedClaim;
     this.#end(session, keyWait, keyWait.shards.length > 1 && !isReleased);
   }
 
@@ -137,6 +140,7 @@ export class KeyWaits {
     if (keyWait.isLeft) return;
     const reply = this.#reply;
     reply.resp = session.modes.resp;
+    this.#count(session, keyWait.request, error);
     if (error !== undefined) {
       this.#parts.stats.countError(error);
       reply.error(error);
@@ -147,6 +151,14 @@ export class KeyWaits {
     (reply.sink as BufferSink).clear();
     this.#end(session, keyWait, true);
     this.#parts.agenda.resume(session);
+  }
+
+  /** As in Redis, a command whose user has lost its rights meanwhile counts as rejected. */
+  #count(session: Session, request: Request, error: string | undefined): void {
+    const { stats, services } = this.#parts;
+    if (error?.startsWith('NOPERM') === true) return stats.countRejected(request.id);
+    if (error !== undefined) stats.countFailed(request.id);
+    return services.onWaitEnd(session, request, 0);
   }
 
   /** Ends all waits with an error, and closes those clients behind it. Those of a group's member go on waiting at the next primary. */

@@ -6,7 +6,7 @@ import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { memberUser } from '../../commands/acl/access.ts';
 import type { Client } from '../../commands/call/client.ts';
-import type { AnyDoorCall } from '../../commands/call/door-call.ts';
+import { type AnyDoorCall, DoorCall } from '../../commands/call/door-call.ts';
 import { channelSlot } from '../../commands/pubsub/shard-channels.ts';
 import { CommandFlag } from '../../commands/table/row-facts.ts';
 import { flagsOf, fullNames } from '../../commands/table/table.ts';
@@ -14,7 +14,10 @@ import type { Session } from '../../door/clients/session.ts';
 import { DoorAudit } from '../../door/door-audit.ts';
 import type { Message } from '../../messages/message.ts';
 import { NewsDesk } from '../../messages/news-desk.ts';
+import { BufferSink } from '../../protocol/buffer-sink.ts';
+import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { defaultRequestLimits, type RequestLimits } from '../../protocol/request-limits.ts';
+import type { Request } from '../../protocol/request.ts';
 import type { LargeCommand, ReportedCommand, SlowCommand } from '../../shard/command-reports.ts';
 import { ClientLimits } from './client-limits.ts';
 import { ClientMemory } from './client-memory.ts';
@@ -28,6 +31,9 @@ import { type DenialReport, Guard, type GuardParts } from './guard.ts';
 /** What the members of a group tell each other all the time, which is no load of clients. */
 const heartbeatId = fullNames.indexOf('group|tell');
 const relayId = fullNames.indexOf('client|relay');
+
+/** The reply of calls that are only reported. */
+const noReply = new ReplyWriter(new BufferSink());
 
 export interface DutyParts {
   /** The number of the door. */
@@ -161,19 +167,30 @@ export abstract class DoorDuties {
     return (who.isPrimary || who.isMember || id === relayId || who.user === memberUser) && config.values.group.length > 0;
   }
 
-  /** Counts a command that the door has executed, and reports it if it belongs in a log. */
-  countCall(call: AnyDoorCall, us: number): void {
+  onWaitEnd(session: Session, request: Request, ns: number): void {
+    const call = new DoorCall(session, this.node, noReply, request);
+    call.nowMs = Math.floor(this.#node.clock.now());
+    this.#countTime(call, ns / 1000);
+  }
+
+  #countTime(call: AnyDoorCall, us: number): void {
     const { stats, pool: { control: { settings } } } = this.#node;
     const ns = Math.round(us * 1000);
     stats.countCalls(call.id, 1, ns);
-    if (call.failed) stats.countFailed(call.id);
     stats.add(Counter.commandsProcessed, 1);
     if (settings[Setting.latencyTracking] === 1) stats.countLatency(call.id, ns, 1);
     const isLogged = (flagsOf[call.id]! & CommandFlag.skip_slowlog) === 0;
     const isForSlowLog = isLogged && settings[Setting.slowerThanUs]! >= 0 && us >= settings[Setting.slowerThanUs]!;
     const isForMonitor = settings[Setting.latencyThresholdMs]! > 0 && us >= settings[Setting.latencyThresholdMs]! * 1000;
     if (isForSlowLog || isForMonitor) this.#report({ ...this.#shown(call), kind: 'slow', isForSlowLog, isForMonitor, us });
-    if (!isLogged) return;
+  }
+
+  /** Counts a command that the door has executed, and reports it if it belongs in a log. */
+  countCall(call: AnyDoorCall, us: number): void {
+    const { stats, pool: { control: { settings } } } = this.#node;
+    if (call.failed) stats.countFailed(call.id);
+    this.#countTime(call, us);
+    if ((flagsOf[call.id]! & CommandFlag.skip_slowlog) !== 0) return;
     const replyBytes = call.session.modes.isSilent ? 0 : call.reply.pos;
     if (call.requestBytes >= settings[Setting.largeRequestBytes]!) this.#report({ ...this.#shown(call), kind: 'large', log: 'large-request', bytes: call.requestBytes });
     if (replyBytes >= settings[Setting.largeReplyBytes]!) this.#report({ ...this.#shown(call), kind: 'large', log: 'large-reply', bytes: replyBytes });

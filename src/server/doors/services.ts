@@ -56,8 +56,17 @@ export class Services extends DoorDuties implements DoorServices {
   whenFreed(request: Request, db: number): Promise<void> | undefined {
     const isLazyByDefault = this.wholeNode.config.values['lazyfree-lazy-user-flush'];
     const { awaitsFreeing, databases } = rows[request.id] as ShardCommand;
-    if (!awaitsFreeing!(request, isLazyByDefault)) return undefined;
-    return whenFreed(this.wholeNode, databases === 'all' ? undefined : db);
+    const isAll = databases === 'all';
+    const isSync = awaitsFreeing!(request, isLazyByDefault);
+    const freed = isSync ? whenFreed(this.wholeNode, isAll ? undefined : db) : undefined;
+    return isAll && this.wholeNode.persistence.saves.hasSavePoints ? this.#whenFlushSaved(freed) : freed;
+  }
+
+  async #whenFlushSaved(freed: Promise<void> | undefined): Promise<void> {
+    // FLUSHALL is sent once the caller has returned, and the order has to come behind it.
+    await freed;
+    await this.wholeNode.order(() => ({ order: 'hello' }));
+    await this.wholeNode.persistence.saves.saveAfterFlush();
   }
 
   noteArrival(uptimeMs = this.wholeNode.clock.uptimeMs()): number {

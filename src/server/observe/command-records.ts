@@ -15,6 +15,7 @@ import { parseReport } from './queued-reports.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'config' | 'observer' | 'logger' | 'commandLogs' | 'door' | 'doors' | 'pool'> &
+  Pick<Host, 'persistence'> &
   { readonly access: Pick<AccessControl, 'denials'>; readonly changes: ChangeLog };
 
 export class CommandRecords {
@@ -61,6 +62,8 @@ export class CommandRecords {
   #noteChange({ id, details, connection, number }: ChangeReport): void {
     this.#host.changes.note(id, details.map(shortText), this.#labelAt(connection, number));
     this.#host.pool.control.audit.noteChangeRead();
+    // A transaction or script may have had a FLUSHALL.
+    void this.#host.persistence.saves.saveAfterFlush();
   }
 
   #labelAt(position: number, change?: number): ClientLabel | undefined {

@@ -135,6 +135,7 @@ export class Persistence {
     await this.#loadOrMoveAside(hasOtherCopies).catch((error: unknown) => { throw readableError(error); });
     await this.directory.noteFiles(config.values.appendonly ? 'logs' : 'snapshot');
     this.isOn = config.values.appendonly;
+    this.saves.skipFlushes();
     this.#everySecond = setInterval(() => this.#beginWhatIsDue(), 1000).unref();
     config.onChange(['appendfsync'], ({ appendfsync }) => logControl.setPolicy(appendfsync));
     config.onChange(['appendonly'], ({ appendonly }) => this.#follow(appendonly));

@@ -58,6 +58,13 @@ export class RdbSaves implements Saves {
   /** Whether no client writes after the snapshot that is under way. */
   #isLast = false;
   #running: Promise<void> | undefined;
+  #snapshot: RunningSnapshot | undefined;
+  /** Whether FLUSHALL has made the running snapshot outdated, and whether anything else has asked for that snapshot. */
+  #isOutdated = false;
+  #isAskedFor = false;
+  /** The number of FLUSHALLs that have been seen to, and the snapshot that the last has caused. */
+  #flushCount = 0;
+  #afterFlush: Promise<void> | undefined;
   /** Whether `appendonly` has been on since the start. Files that CONFIG SET begins may be incomplete, or unknown to the next start. */
   #wasAlwaysLogged: boolean;
 
@@ -88,8 +95,25 @@ export class RdbSaves implements Saves {
   }
 
   async save(): Promise<void> {
-    this.#running ??= this.#save().finally(() => { this.#running = undefined; });
-    await this.#running;
+    this.#isAskedFor = true;
+    await (this.#running ??= this.#saveUntilCurrent());
+  }
+
+  /** Leaves the FLUSHALLs so far without a snapshot, as those of a loaded AOF. Returns whether there were any. */
+  skipFlushes(): boolean {
+    const before = this.#flushCount;
+    this.#flushCount = Atomics.load(this.#server.pool.control.flushAllCount, 0);
+    return this.#flushCount !== before;
+  }
+
+  /** As in Redis, a running snapshot is given up, and a failure of this one alone stops no writes. */
+  async saveAfterFlush(): Promise<void> {
+    if (this.skipFlushes() && this.hasSavePoints) {
+      this.#isOutdated = true;
+      this.#snapshot?.cancel();
+      this.#afterFlush = (this.#running ??= this.#saveUntilCurrent()).catch(() => undefined);
+    }
+    await this.#afterFlush;
   }
 
   async saveAll(): Promise<void> {
@@ -110,6 +134,7 @@ export class RdbSaves implements Saves {
       await replication.end.beQuiet();
       await this.#running?.catch(() => undefined);
       this.#isLast = true;
+      this.skipFlushes();
       await this.save();
     } catch (error) {
       if (this.changesSince > 0 || !this.#isEmpty) throw error;
@@ -139,6 +164,7 @@ export class RdbSaves implements Saves {
 
   /** Begins a snapshot if a save point says so. Called once a second. */
   saveIfDue(nowMs: number): void {
+    void this.saveAfterFlush();
     if (this.isRunning || (this.hasFailed && nowMs - this.#triedMs < retryMs)) return;
     const due = this.#savePoints
       .find(({ seconds, changeCount }) => this.changesSince >= changeCount && nowMs - this.lastSavedMs > seconds * 1000);
@@ -147,7 +173,18 @@ export class RdbSaves implements Saves {
     this.save().catch(() => undefined);
   }
 
+  async #saveUntilCurrent(): Promise<void> {
+    try {
+      do await this.#save();
+      while (this.#isOutdated);
+    } finally {
+      this.#running = undefined;
+      this.#isAskedFor = false;
+    }
+  }
+
   async #save(): Promise<void> {
+    this.#isOutdated = false;
     const { clock, config: { values } } = this.#server;
     const startedMs = clock.now();
     const changes = this.#countChanges();
@@ -167,14 +204,16 @@ export class RdbSaves implements Saves {
       this.count++;
       this.#logger.notice(`DB saved on disk: ${values.dbfilename}`, { byteCount, seconds: (clock.now() - startedMs) / 1000 });
     } catch (error) {
-      this.hasFailed = true;
+      if (this.#isOutdated) return;
+      this.hasFailed ||= this.#isAskedFor;
       this.lastError = (readableError(error) as Error).message;
-      this.failureCount++;
+      this.failureCount += Number(this.#isAskedFor);
       const stack = isDefect(error) ? { error } : {};
       this.#logger.warning(`Could not save the DB on disk; ${values.dbfilename} stays as it was: ${this.lastError}`, stack);
       throw error;
     } finally {
       begin();
+      this.#snapshot = undefined;
       this.startedMs = undefined;
       this.lastDurationMs = clock.now() - startedMs;
       this.#judgeWrites();
@@ -214,6 +253,8 @@ export class RdbSaves implements Saves {
       await Promise.allSettled([snapshot?.done]);
       throw error;
     }
+    this.#snapshot = snapshot;
+    if (this.#isOutdated) snapshot!.cancel();
     begin();
     return await snapshot!.done;
   }

@@ -143,6 +143,7 @@ export class DoorRig {
       onConnect: () => undefined,
       onDisconnect: () => undefined,
       onDoorCommand: (session, call) => this.doors[door]!.monitors.noteDoorCommand(session, call),
+      onWaitEnd: () => undefined,
       queryBufferLimitBytes: () => Infinity,
       onQueryBufferLimit: () => undefined,
       onForeignProtocol: (session) => {
