@@ -24,8 +24,8 @@ import { measureSnapshots } from './snapshots.ts';
 import { measureThroughput } from './throughput.ts';
 import { measureVectors } from './vectors.ts';
 
-/** These look for costs of more shards, and run only if they are named. */
-export const surveys = ['shards-commands', 'shards-jobs'];
+/** These look for costly commands and for costs of more shards, and run only if they are named. */
+export const surveys = ['commands', 'shards-commands', 'shards-jobs'];
 
 const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
 export const optionTable = {
@@ -72,6 +72,11 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
         if (obstacle !== undefined) return console.log(`Nothing was counted: ${obstacle}.`);
         const { measureCounts } = await import('./counts/measure.ts');
         return await measureCounts(withPeers(tesseraFor(16)), effort(3), report);
+      },
+      commands: async (report: Report) => {
+        const { measureCommands } = await import('./commands.ts');
+        const contestants = withRedis(tessera(Number(values.shards ?? 16), 1));
+        await measureCommands(contestants, effort(24), Number(values.keys ?? 1000), report);
       },
       mix: mix(false, 20),
       production: mix(true, 100),

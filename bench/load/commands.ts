@@ -1,0 +1,204 @@
+/**
+ * Compares the CPU time of every command with Redis's, on a small and on a large value (test/examples/calls.txt). One
+ * client sends pipelines of 16 calls. Before each round of writes the values are restored, which does not count.
+ */
+import { addressOf, BareSocket } from '../../src/benchmark/bare-socket.ts';
+import { type RoundTrip, roundTrip } from '../../src/benchmark/exchanges.ts';
+import { threadTimes } from '../../src/benchmark/processor-time.ts';
+import { ReplyCounter } from '../../src/benchmark/reply-counter.ts';
+import { median } from '../../src/benchmark/statistics.ts';
+import { fullNames, rows } from '../../src/commands/table/table.ts';
+import { commandsOf, dependsOnSize, type Example, examples, keyOf } from '../../test/examples/example-calls.ts';
+import { commandsToMake, large, type Size, small } from '../../test/examples/values.ts';
+import type { RespClient, Word } from '../../test/support/resp-client.ts';
+import type { Server } from '../../test/support/server.ts';
+import { type Contestant, withClient, withServers } from '../support/contestants.ts';
+import { type Report, round, times } from '../support/report.ts';
+import type { Effort } from '../support/workloads.ts';
+
+const depth = 16;
+/** A round has so many calls at most, and fewer if they take longer than this. */
+const [callsMax, roundUs] = [512, 2000];
+const worstCount = 20;
+const pause = new Int32Array(new SharedArrayBuffer(4));
+const received = Buffer.allocUnsafeSlow(256 * 1024);
+const receivedAddress = addressOf(received);
+
+interface Load {
+  readonly example: Example;
+  readonly size: Size;
+  readonly payloads: ReadonlyMap<string, Uint8Array>;
+}
+
+interface Result extends Load {
+  /** The CPU time of a call. Redis's is NaN if it refuses the call. */
+  readonly ours: number;
+  readonly theirs: number;
+}
+
+export function measureCommands(
+  contestants: readonly Contestant[],
+  { rounds, hurry, only }: Effort,
+  elements: number,
+  report: Report,
+): Promise<void> {
+  const chosen = examples.filter(({ text }) => new RegExp(only, 'i').test(text));
+  const sizes = [small, { ...large, elements, named: Math.min(large.named, elements / 4) }];
+  return withServers(contestants, {}, async (servers) => {
+    const results: Result[] = [];
+    for (const size of sizes) {
+      const payloads = await withClient(servers[0]!, (client) => dumpValues(client, chosen, size));
+      for (const example of chosen.filter((each) => size === small || dependsOnSize(each))) {
+        results.push(compare({ example, size, payloads }, servers, Math.ceil(rounds / hurry)));
+      }
+    }
+    show(results, contestants, report);
+  });
+}
+
+async function dumpValues(client: RespClient, chosen: readonly Example[], size: Size): Promise<Load['payloads']> {
+  const payloads = new Map<string, Uint8Array>();
+  for (const value of new Set(chosen.flatMap(({ values, dumped }) => [...values, ...dumped]))) {
+    await client.pipelineRaw([['FLUSHALL'], ...commandsToMake(value, value, size)]);
+    const reply = await client.callRaw('DUMP', value);
+    if (!value.startsWith('new')) payloads.set(value, reply.subarray(reply.indexOf('\n') + 1, -2));
+  }
+  return payloads;
+}
+
+/** The first three quarters of Tessera's rounds warm it up. Then the servers take turns; the median counts. */
+function compare(load: Load, servers: readonly Server[], rounds: number): Result {
+  const subjects = servers.map((server, i) => new Subject(server, i === 0));
+  const probe = prepareRound(load, depth);
+  const [coldUs, theirUs] = subjects.map((subject) => subject.measure(probe, true));
+  // A first call takes many times as long as later ones.
+  const likelyUs = Math.max(1, coldUs! / 30 || 0, theirUs || 0);
+  const usual = prepareRound(load, depth * Math.ceil(Math.min(callsMax, roundUs / likelyUs) / depth));
+  const isRead = load.example.ids.every((id) => rows[id]!.flags.includes('readonly'));
+  for (let turn = 0, spentUs = 0; turn < rounds * 0.75 && spentUs < rounds * roundUs * 2; turn++) {
+    spentUs += subjects[0]!.measure(usual, turn === 0 || !isRead) * usual.callCount;
+  }
+  const samples = subjects.map((): number[] => []);
+  for (let turn = 0; turn < rounds / 4; turn++) {
+    for (const [i, subject] of subjects.entries()) samples[i]!.push(subject.measure(usual, turn === 0 || !isRead));
+  }
+  for (const subject of subjects) subject.close();
+  const [ours, theirs = Number.NaN] = samples.map(median);
+  return { ...load, ours: ours!, theirs };
+}
+
+interface Round {
+  readonly preparation: readonly RoundTrip[];
+  readonly calls: readonly RoundTrip[];
+  readonly callCount: number;
+}
+
+/** Each call on a small value has keys of its own. Large values serve several calls, unless the first uses them up. */
+function prepareRound({ example, size, payloads }: Load, wantedCount: number): Round {
+  const keySets = !example.text.includes(' @') ? 1 : size === small ? wantedCount : depth;
+  const callCount = example.usesValueUp ? keySets : wantedCount;
+  const preparation: Word[][] = [['FLUSHALL', 'SYNC']];
+  for (let keySet = 0; keySet < keySets; keySet++) {
+    const stored = example.values.filter((value) => payloads.has(value));
+    preparation.push(...stored.map((value) => ['RESTORE', keyOf(value, keySet), 0, payloads.get(value)!]));
+    preparation.push(...commandsOf(example.preparation, { size, keySet, callNumber: 0, payloads }));
+  }
+  const calls = Array.from({ length: callCount }, (_, i) =>
+    commandsOf(example.text, { size, keySet: i % keySets, callNumber: Math.floor(i / keySets), payloads }),
+  );
+  const pipelines = Array.from({ length: callCount / depth }, (_, i) => calls.slice(i * depth, (i + 1) * depth).flat());
+  return { preparation: [roundTrip(preparation)], calls: pipelines.map((each) => roundTrip(each)), callCount };
+}
+
+/** A connection to one of the servers, for one load. */
+class Subject {
+  readonly #pid: number;
+  readonly #socket: BareSocket;
+  readonly #isOurs: boolean;
+  #isRefused = false;
+
+  constructor({ pid, address }: Server, isOurs: boolean) {
+    this.#pid = pid;
+    this.#socket = new BareSocket(address.port, false);
+    this.#isOurs = isOurs;
+  }
+
+  /** Returns the CPU time of a call in microseconds, or NaN once the server has refused a command. */
+  measure({ preparation, calls, callCount }: Round, prepares: boolean): number {
+    if (this.#isRefused) return Number.NaN;
+    try {
+      if (prepares) this.#send(preparation);
+      const before = this.#secondsByThread();
+      this.#send(calls);
+      let seconds = 0;
+      for (const [id, after] of this.#secondsByThread()) seconds += after - (before.get(id) ?? 0);
+      return (seconds * 1e6) / callCount;
+    } catch (error) {
+      if (this.#isOurs)
+        console.error(`${calls[0]!.bytes.toString('latin1', 0, 40).split('\r\n')[2]}: ${String(error)}`);
+      this.#isRefused = true;
+      return Number.NaN;
+    }
+  }
+
+  close(): void {
+    this.#socket.close();
+  }
+
+  /** V8's compiler is left out. The system adds up a thread's time when it sleeps, for which this waits a moment. */
+  #secondsByThread(): Map<string, number> {
+    Atomics.wait(pause, 0, 0, 0.2);
+    return new Map(
+      threadTimes(this.#pid)
+        .filter(({ name }) => !name.includes('V8'))
+        .map(({ id, seconds }) => [id, seconds]),
+    );
+  }
+
+  #send(trips: readonly RoundTrip[]): void {
+    const replies = new ReplyCounter();
+    for (const { address, bytes, replyCount } of trips) {
+      replies.owed = replyCount;
+      this.#socket.write(address, bytes.length);
+      while (replies.owed > 0) replies.take(received, this.#socket.read(receivedAddress, received.length));
+    }
+  }
+}
+
+function show(results: readonly Result[], [tessera, redis]: readonly Contestant[], report: Report): void {
+  const refused = results.filter(({ ours }) => Number.isNaN(ours));
+  if (refused.length > 0) process.exitCode = 1;
+  const ratioOf = ({ ours, theirs }: Result): number => ours / theirs;
+  const compared = results.filter((each) => ratioOf(each) > 0).toSorted((a, b) => ratioOf(b) - ratioOf(a));
+  const alone = results.filter(({ ours, theirs }) => ours > 0 && !(theirs > 0)).toSorted((a, b) => b.ours - a.ours);
+  const headings = ['call', 'value', `${tessera!.name}, µs`, `${redis?.name ?? 'Redis'}, µs`, 'ratio'];
+  const cells = (each: Result): string[] => [
+    `\`${each.example.text}\``,
+    each.size.name,
+    round(each.ours),
+    round(each.theirs),
+    times(ratioOf(each)),
+  ];
+  report.section(`The ${worstCount} calls that take the most CPU time compared with Redis`);
+  report.table(headings, compared.slice(0, worstCount).map(cells));
+  for (const name of ['small', 'large']) {
+    const ratios = compared.filter(({ size }) => size.name === name).map(ratioOf);
+    const mean = Math.exp(ratios.reduce((sum, ratio) => sum + Math.log(ratio), 0) / ratios.length);
+    const ahead = ratios.filter((ratio) => ratio < 1).length;
+    report.remark(
+      `On ${name} values the geometric mean of ${ratios.length} calls is ${times(mean)}, and ${ahead} are below 1.`,
+    );
+  }
+  report.section(`The ${worstCount} slowest calls on small values that this Redis does not have`);
+  report.table(
+    headings,
+    alone
+      .filter(({ size }) => size === small)
+      .slice(0, worstCount)
+      .map(cells),
+  );
+  const commandCount = new Set(results.flatMap(({ example }) => example.ids.map((id) => fullNames[id]))).size;
+  report.remark(`${results.length} loads ran ${commandCount} commands.`);
+  const lines = [...compared, ...alone].map((each) => cells(each).join('\t').replaceAll('`', ''));
+  report.files.set('commands.tsv', `${headings.join('\t')}\n${lines.join('\n')}\n`);
+}
