@@ -7,7 +7,7 @@ import type { DoorCall } from '../call/door-call.ts';
 import type { Words } from '../call/group.ts';
 import { changeInGroup } from '../call/group-change.ts';
 import { type KnownRights, memberUser } from './access.ts';
-import { containerRow, doorRow, helpRow } from './family.ts';
+import { anyDoorRow, containerRow, doorRow, helpRow } from './family.ts';
 
 const usualBits = 256;
 const bitsMax = 4096;
@@ -142,10 +142,10 @@ export const acl = containerRow('acl', {
       since: '6.0.0', summary: 'Lists the names of all users.', syntax: 'ACL USERS',
       execute: (call) => replyTexts(call, call.server.access.listedUsers().map(({ name }) => name)),
     }),
-    doorRow('whoami', {
+    anyDoorRow('whoami', {
       arity: 2, flags: ['noscript', 'loading', 'stale'],
       since: '6.0.0', summary: 'Tells which user the client is.', syntax: 'ACL WHOAMI',
-      execute: (call) => replyText(call, call.session.who.user),
+      execute: (call) => call.reply.bulkLatin1(call.session.who.user),
     }),
   ],
 });

@@ -17,8 +17,17 @@ export interface IdRule {
   readonly endsAtAnyWord: boolean;
 }
 
-export function matchesFilter({ ids, tests }: ClientFilter, session: Client, nowMs: number): boolean {
-  return (ids === undefined || ids.includes(session.id)) && tests.every(({ name, value, excludes }) => conditions.get(name)!.holds(session, value, nowMs) !== excludes);
+/** Returns the test of a filter. What does not depend on the client is done once, since there may be thousands. */
+export function testOf({ ids, tests }: ClientFilter, nowMs: number): (session: Client) => boolean {
+  const wanted = ids === undefined ? undefined : new Set(ids);
+  const holds = tests.map(({ name }) => conditions.get(name)!.holds);
+  return (session) => {
+    if (wanted?.has(session.id) === false) return false;
+    for (let i = 0; i < tests.length; i++) {
+      if (holds[i]!(session, tests[i]!.value, nowMs) === tests[i]!.excludes) return false;
+    }
+    return true;
+  };
 }
 
 /** Reads the arguments from the third on. Returns undefined after an error reply. */

@@ -4,7 +4,6 @@
  * redirects.
  */
 import { bytesOfName } from '../../messages/subscriptions.ts';
-import { encodeRequest } from '../../protocol/encode-request.ts';
 import type { Client } from '../call/client.ts';
 import type { AnyDoorCall } from '../call/door-call.ts';
 
@@ -47,8 +46,17 @@ interface OpenRequest {
 
 /** Returns what the client that asks has sent. Its command is executed where it was read, outside of the client's own memory. */
 function requestInHand(call: AnyDoorCall): OpenRequest {
-  const words = Array.from({ length: call.argc }, (_, i) => call.bytes(i));
-  return { queryBytes: encodeRequest(...words).length, argumentBytes: words.reduce((sum, { length }) => sum + length, 0) };
+  let queryBytes = lineBytes(call.argc);
+  let argumentBytes = 0;
+  for (let i = 0; i < call.argc; i++) {
+    queryBytes += lineBytes(call.length(i)) + call.length(i) + 2;
+    argumentBytes += call.length(i);
+  }
+  return { queryBytes, argumentBytes };
+}
+
+function lineBytes(number: number): number {
+  return `*${number}\r\n`.length;
 }
 
 function waitingRequest({ connection, wait: { held } }: Client): OpenRequest {
@@ -62,21 +70,21 @@ function bytesOf(held: Client['wait']['held']): number {
 
 /** Returns the letters that CLIENT LIST shows under `flags`, or `N` if there are none. */
 export function clientFlags(session: Client): string {
-  const flags = [
-    session.who.isReplica ? 'S' : '',
-    session.who.isPrimary ? 'M' : '',
-    session.transaction === undefined ? '' : 'x',
-    session.wait.isBlocked ? 'b' : '',
-    session.isWatchBroken ? 'd' : '',
-    session.modes.isMonitor ? 'O' : '',
-    session.subscriptions === undefined ? '' : 'P',
-    session.modes.tracking === undefined ? '' : `t${session.modes.tracking.isBroken ? 'R' : ''}${session.modes.tracking.isBroadcast ? 'B' : ''}`,
-    session.closing ? 'c' : '',
-    session.connection.kind === 'unix' ? 'U' : '',
-    session.modes.readonlyMode ? 'r' : '',
-    session.modes.noEvict ? 'e' : '',
-    session.modes.noTouch ? 'T' : '',
-  ].join('');
+  const { who, modes } = session;
+  const { tracking } = modes;
+  const flags = (who.isReplica ? 'S' : '') +
+    (who.isPrimary ? 'M' : '') +
+    (session.transaction === undefined ? '' : 'x') +
+    (session.wait.isBlocked ? 'b' : '') +
+    (session.isWatchBroken ? 'd' : '') +
+    (modes.isMonitor ? 'O' : '') +
+    (session.subscriptions === undefined ? '' : 'P') +
+    (tracking === undefined ? '' : `t${tracking.isBroken ? 'R' : ''}${tracking.isBroadcast ? 'B' : ''}`) +
+    (session.closing ? 'c' : '') +
+    (session.connection.kind === 'unix' ? 'U' : '') +
+    (modes.readonlyMode ? 'r' : '') +
+    (modes.noEvict ? 'e' : '') +
+    (modes.noTouch ? 'T' : '');
   return flags === '' ? 'N' : flags;
 }
 

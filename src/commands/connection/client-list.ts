@@ -31,6 +31,7 @@ export function kill(call: AnyDoorCall): Promise<void> | undefined {
   if (call.argc === 3) return killByAddress(call, call.latin1(2));
   const filter = readClientFilter(call, killIds);
   if (filter === undefined) return undefined;
+  if (filter.ids === undefined) return close(call, filter).then((count) => call.reply.integer(count));
   return Promise.all([close(call, filter), askByIds(call, filter)]).then(([count, replies]) => call.reply.integer(count + sumOfReplies(replies)));
 }
 

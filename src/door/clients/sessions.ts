@@ -53,9 +53,13 @@ export class Sessions {
     for (const session of this.#sessions) if (session !== undefined) yield session;
   }
 
-  /** Returns the clients that CLIENT LIST shows. */
-  clients(): Session[] {
-    return [...this].filter(isShown);
+  /** Returns the clients that CLIENT LIST shows, or those of them that pass a test. */
+  clients(test?: (session: Session) => boolean): Session[] {
+    const found: Session[] = [];
+    for (const session of this.#sessions) {
+      if (session !== undefined && test?.(session) !== false && isShown(session)) found.push(session);
+    }
+    return found;
   }
 
   byId(id: number): Session | undefined {

@@ -1,7 +1,7 @@
 /** Does for one door what the node asks of all. door-node.ts and commands/call/doors.ts say what each task does. */
 import type { Client } from '../../commands/call/client.ts';
 import type { ClientFilter } from '../../commands/call/doors.ts';
-import { matchesFilter } from '../../commands/connection/client-filter.ts';
+import { testOf } from '../../commands/connection/client-filter.ts';
 import { clientBytes, clientLine } from '../../commands/connection/client-line.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { closeAll, isAnswering, withdrawBlocked } from '../../door/closing.ts';
@@ -21,10 +21,8 @@ export interface TaskParts {
 }
 
 export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwarding, disconnectPrimary }: TaskParts): NodeTasks {
-  const matching = (filter: ClientFilter): Session[] => {
-    const nowMs = Math.floor(node.clock.now());
-    return node.door.sessions.clients().filter((session) => matchesFilter(filter, session, nowMs));
-  };
+  const matching = (filter: ClientFilter): Session[] =>
+    node.door.sessions.clients(testOf(filter, Math.floor(node.clock.now())));
   const inOrder = (step: () => void, behind?: Behind): void => void node.door.deliveries.inOrder(step, behind);
   const awaitClosed = async (): Promise<void> => { await node.door.judge.forwarding?.awaitClosed(); };
   return {
@@ -39,7 +37,7 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
         else if (victim.who.isPrimary) disconnectPrimary!();
         else node.door.closeNow(victim);
       }
-      await awaitClosed();
+      await node.door.judge.forwarding?.awaitClosed();
       return victims.length;
     },
     awaitClosed,
