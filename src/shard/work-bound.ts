@@ -31,7 +31,7 @@ const elementsPerUs = 32;
 const never = 0xffff;
 
 const mayReadOtherKeysOf = Uint8Array.from(rows, (row) => Number('readsOtherKeys' in row));
-const weighOf = rows.map((row) => ('weigh' in row ? row.weigh : undefined));
+export const weighOf: readonly ShardCommand['weigh'][] = rows.map((row) => ('weigh' in row ? row.weigh : undefined));
 /** The number of arguments from which on each command may copy or compare what is stored. */
 const copiesFromArgcOf = Uint16Array.from(rows, copiesFromArgc);
 /** The number of arguments up to which each command takes a few steps on a plain shard. */
@@ -142,9 +142,10 @@ export class WorkBound {
     const { id } = call;
     const extent = extentOf[id]!;
     const weigh = weighOf[id];
+    if (extent === Extent.all) return this.#ofEachValue(call, Infinity) + (weigh === undefined ? 0 : weigh(call));
     if (weigh !== undefined) return weigh(call);
     if (extent === Extent.unknown || isQuick) return this.#ofKeys(call, Math.max(1, call.argc - 2));
-    if (extent === Extent.all || extent === Extent.counted) return this.#ofEachValue(call, extent === Extent.all ? Infinity : countAsked(call));
+    if (extent === Extent.counted) return this.#ofEachValue(call, countAsked(call));
     const elements = elementsToRead(call, extent);
     const removes = (flagsOf[id]! & CommandFlag.write) !== 0 && extent !== Extent.bytes;
     const returnsElements = extent === Extent.value || extent === Extent.range || extent === Extent.count;

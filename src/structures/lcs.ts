@@ -38,12 +38,20 @@ export type LcsResult =
 interface Rows {
   readonly words: Int32Array;
   readonly wordCount: number;
+  /** The index at which the last row begins. */
+  readonly lastRow: number;
 }
 
 const STRING_LENGTH_END = 0xffff_fffe;
 const CELL_BYTES = 4;
 const WORD_BITS = 30;
 const WORD_MASK = 2 ** WORD_BITS - 1;
+/** The memory of small tables, since to allocate it would take longer than to fill them. */
+const keptRows = new Int32Array(4096);
+const keptColumns = new Int32Array(4096);
+/** For each byte value, the index of its row in the result of `columnsByByte`. Values that `a` lacks share row 0. */
+const columnsAt = new Int32Array(256);
+const noBytes = new Uint8Array(0);
 
 /**
  * Finds the subsequence. `bytes` and `ranges` of the result are empty without `walk`. Ranges are listed from the end of the
@@ -55,8 +63,8 @@ export function lcs(a: Uint8Array, b: Uint8Array, request: LcsRequest): LcsResul
   try {
     const rows = growRows(a, b, request.walk);
     const length = countGrowth(rows, b.length);
-    if (!request.walk) return { kind: 'found', length, bytes: new Uint8Array(0), ranges: [] };
-    return { kind: 'found', length, ...walkBack(a, b, rows, length, request.minMatchLength) };
+    if (!request.walk) return { kind: 'found', length, bytes: noBytes, ranges: [] };
+    return walkBack(a, b, rows, length, request.minMatchLength);
   } catch (error) {
     if (error instanceof RangeError) return { kind: 'out-of-memory' };
     throw error;
@@ -66,45 +74,46 @@ export function lcs(a: Uint8Array, b: Uint8Array, request: LcsRequest): LcsResul
 /** Computes all rows. Without `keepAll` only the last one is kept. */
 function growRows(a: Uint8Array, b: Uint8Array, keepAll: boolean): Rows {
   const wordCount = Math.ceil(b.length / WORD_BITS);
-  const columnsOf = columnsByByte(a, b, wordCount);
-  const words = new Int32Array(keepAll ? (a.length + 1) * wordCount : wordCount);
-  words.fill(WORD_MASK, 0, wordCount);
+  const columns = columnsByByte(a, b, wordCount);
   const stride = keepAll ? wordCount : 0;
-  for (let i = 0; i < a.length; i++) {
-    growRow(words, i * stride, (i + 1) * stride, columnsOf[a[i]!]!);
+  const lastRow = a.length * stride;
+  const words = lastRow + wordCount <= keptRows.length ? keptRows : new Int32Array(lastRow + wordCount);
+  for (let w = 0; w < wordCount; w++) words[w] = WORD_MASK;
+  for (let i = 0, from = 0; i < a.length; i++, from += stride) {
+    // A row follows from the one above and the columns that have the row's byte.
+    const at = columnsAt[a[i]!]!;
+    for (let w = 0, carry = 0; w < wordCount; w++) {
+      const above = words[from + w]!;
+      const matched = above & columns[at + w]!;
+      const sum = (above + matched + carry) | 0;
+      carry = sum >>> WORD_BITS;
+      words[from + stride + w] = (sum & WORD_MASK) | (above ^ matched);
+    }
   }
-  return { words: keepAll ? words : words.subarray(0, wordCount), wordCount };
-}
-
-/** Computes the row at `to` from the one at `from` and the columns that have the row's byte. */
-function growRow(words: Int32Array, from: number, to: number, columns: Int32Array): void {
-  let carry = 0;
-  for (let w = 0; w < columns.length; w++) {
-    const above = words[from + w]!;
-    const matched = above & columns[w]!;
-    const sum = above + matched + carry;
-    carry = sum >>> WORD_BITS;
-    words[to + w] = (sum & WORD_MASK) | (above ^ matched);
-  }
+  return { words, wordCount, lastRow };
 }
 
 /** Returns the columns of `b` that have a byte value, as a row of bits, for each value that occurs in `a`. */
-function columnsByByte(a: Uint8Array, b: Uint8Array, wordCount: number): readonly (Int32Array | undefined)[] {
-  const columnsOf: (Int32Array | undefined)[] = Array.from({ length: 256 });
-  for (const byte of a) columnsOf[byte] ??= new Int32Array(wordCount);
+function columnsByByte(a: Uint8Array, b: Uint8Array, wordCount: number): Int32Array {
+  let end = wordCount;
+  columnsAt.fill(0);
+  for (let i = 0; i < a.length; i++) {
+    if (columnsAt[a[i]!] !== 0) continue;
+    columnsAt[a[i]!] = end;
+    end += wordCount;
+  }
+  const columns = end <= keptColumns.length ? keptColumns.fill(0, 0, end) : new Int32Array(end);
   for (let w = 0, column = 0; w < wordCount; w++) {
     for (let bit = 0; bit < WORD_BITS && column < b.length; bit++, column++) {
-      const columns = columnsOf[b[column]!];
-      if (columns !== undefined) columns[w] = columns[w]! | (1 << bit);
+      columns[columnsAt[b[column]!]! + w]! |= 1 << bit;
     }
   }
-  return columnsOf;
+  return columns;
 }
 
 function countGrowth(rows: Rows, columnCount: number): number {
   let growth = 0;
-  const lastRow = rows.words.length - rows.wordCount;
-  for (let column = 0; column < columnCount; column++) if (growsAt(rows, lastRow, column)) growth++;
+  for (let column = 0; column < columnCount; column++) if (growsAt(rows, rows.lastRow, column)) growth++;
   return growth;
 }
 
@@ -118,7 +127,7 @@ function walkBack(
   rows: Rows,
   length: number,
   minMatchLength: number,
-): { bytes: Uint8Array; ranges: LcsRange[] } {
+): LcsResult {
   const bytes = new Uint8Array(length);
   const ranges: LcsRange[] = [];
   let left = length;
@@ -138,5 +147,5 @@ function walkBack(
     const run = aEnd - i + 1;
     if (run >= minMatchLength) ranges.push({ aStart: i, aEnd, bStart: j, bEnd, length: run });
   }
-  return { bytes, ranges };
+  return { kind: 'found', length, bytes, ranges };
 }

@@ -3,8 +3,9 @@ import { LISTPACK_HEADER_BYTES, nextOf, readAt } from './listpack-reader.ts';
 import { ListpackValue } from './listpack-value.ts';
 
 /** Up to so many elements are told apart by their hashes, which allocates nothing. */
-const hashedMax = 128;
-const hashes = new Int32Array(hashedMax);
+const hashedMax = 1024;
+/** An open-addressed table of hashes, of which a listpack uses a part that stays half empty. 0 is no hash. */
+const hashes = new Int32Array(2 * hashedMax);
 const element = new ListpackValue();
 const digits = new Uint8Array(20);
 
@@ -16,12 +17,18 @@ export function hasRepeats(bytes: Uint8Array, count: number, width: number): boo
 }
 
 function hasEqualHashes(bytes: Uint8Array, count: number, width: number): boolean {
+  if (count < 2) return false;
+  const shift = Math.clz32(2 * count - 1);
+  const mask = -1 >>> shift;
+  for (let at = 0; at <= mask; at++) hashes[at] = 0;
   for (let i = 0, p = LISTPACK_HEADER_BYTES; i < count; i++) {
     p = readFirst(bytes, p, width);
     let hash = element.length;
     for (let at = element.offset, end = at + element.length, text = element.bytes; at < end; at++) hash = Math.imul(hash ^ text[at]!, 0x01000193);
-    for (let other = 0; other < i; other++) if (hashes[other] === hash) return true;
-    hashes[i] = hash;
+    hash ||= 1;
+    let place = Math.imul(hash, 0x9e3779b1) >>> shift;
+    for (; hashes[place] !== 0; place = (place + 1) & mask) if (hashes[place] === hash) return true;
+    hashes[place] = hash;
   }
   return false;
 }

@@ -7,6 +7,8 @@ import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { isReversedFromEnd } from '../string/range.ts';
 import { BitRange, wholeBytes } from './bit-range.ts';
+import { bytesPerElement, elementsToRead } from '../call/extent.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { shardRow } from './family.ts';
 
 /** What a call asks for. */
@@ -35,6 +37,7 @@ export const bitrangeintarray = shardRow('bitrangeintarray', {
   since: '8.12.0', summary: 'Returns the positions of the bits of a range that are set, or clear.',
   syntax: 'BITRANGEINTARRAY key start end [BYTE | BIT] [LIMIT count] [ZEROS]',
   complexity: 'O(N+M) with N bytes in the range and M positions returned',
+  weigh: (call) => elementsToRead(call, Extent.bytes) * bytesPerElement * 8,
   execute(call) {
     if (!read(call, inHand)) return;
     const { range } = inHand;

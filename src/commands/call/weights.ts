@@ -6,6 +6,7 @@ import { bytesPerElement, copiedBytesPerElement, measuredBlocks, onDisk, peekVal
 
 const [countWord, exactlyWord] = [wordBytes('count'), wordBytes('exactly')];
 const usualCount = 10;
+const patternBytesPerPass = 64;
 /** What an element counts as that is looked up, matched, sorted or stored. */
 export const handledElement = 16;
 /** What it counts as to go through the registers of a HyperLogLog, or through all slots. */
@@ -51,4 +52,11 @@ export function elementsOfGrowth(call: Call, bytes: number): number {
   const isLongEnough = entry !== 0 && valueLength(call.keyspaceOf(1).arena, entry) >= bytes;
   // A string that is long enough may be gone by the time of the command.
   return Math.ceil(bytes / (isLongEnough ? copiedBytesPerElement : bytesPerElement));
+}
+
+/** Bounds KEYS, which may match each part of its pattern against every key. */
+export function weighKeys(call: Call): number {
+  let count = 0;
+  for (const keyspace of call.heldKeyspaces()) count += keyspace.keyCount(call.db);
+  return elementsOfPass + elementsOfNames(call, count) * Math.ceil(call.length(1) / patternBytesPerPass);
 }

@@ -1,4 +1,5 @@
 /** DUMP, RESTORE and RESTORE-ASKING: values in Redis's serialized form, between servers of any kind. */
+import { shortElements } from '../../base/capacities.ts';
 import { INT64_MAX } from '../../base/int64.ts';
 import { freshBuffer } from '../../base/system-memory.ts';
 import { Counter } from '../../channel/shard-stats.ts';
@@ -8,7 +9,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { type PartSink, partsEnd, readPart } from '../../keyspace/value-parts.ts';
 import { BadFormatError } from '../../persistence/rdb/bad-format.ts';
 import { RdbType } from '../../persistence/rdb/rdb-types.ts';
-import { dumpValue, hasValidFooter, restorePayload } from '../../persistence/rdb/value-codec.ts';
+import { dumpValue, hasValidFooter, measurePayload, restorePayload } from '../../persistence/rdb/value-codec.ts';
 import * as errors from '../../protocol/errors.ts';
 import { emitValueAtomically } from '../emit-entry.ts';
 import { beginEffect, logDelete, noteChange } from '../log-change.ts';
@@ -16,6 +17,7 @@ import type { Call } from '../call/call.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import type { FlagName, ShardCommand } from '../table/command.ts';
 import { CommandOptions } from '../call/options.ts';
+import { handledElement } from '../call/weights.ts';
 import { withValue } from '../call/with-value.ts';
 import { shardRow } from './family.ts';
 
@@ -32,6 +34,10 @@ const frequencyMax = 255;
 const firstOption = 4;
 /** Redis and Valkey do not read each other's types above this one. */
 const newestCommonType = RdbType.streamListpacks3;
+/** The bytes of a string that take as long as an element: they are checked, maybe decompressed, and copied. */
+const restoredBytesPerElement = 32;
+/** The types in which each string is one element. In the others a string may be a listpack of many. */
+const plainTypes: readonly number[] = [RdbType.string, RdbType.set, RdbType.hash, RdbType.zset2];
 
 export const dump = shardRow('dump', {
   arity: 2, flags: ['readonly'], keys: 'RO access',
@@ -56,24 +62,45 @@ function restoreRow(name: string, since: string, group: string, flags: readonly 
     group, since, summary: 'Makes a key from a serialized value.',
     syntax: `${name.toUpperCase()} key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]`,
     complexity: 'O(N) with N bytes of the value',
-    leavesValues: true,
+    leavesValues: true, weigh: weighRestore,
     execute: restoreKey,
   });
+}
+
+function weighRestore(call: Call): number {
+  const length = call.length(3);
+  // To measure a longer collection would take long itself.
+  if (length > shortElements && call.bytes[call.offset(3)] !== RdbType.string) return Infinity;
+  const size = measurePayload(call.bytes, call.offset(3), length);
+  if (size === undefined) return Infinity;
+  if (!plainTypes.includes(size.rdbType)) return Math.max(length, size.stringBytes);
+  return size.stringCount * handledElement + Math.ceil(Math.max(length, size.stringBytes) / restoredBytesPerElement);
 }
 
 function restoreKey(call: Call): void {
   if (!options.read(call, firstOption) || !checkUsage(call)) return;
   const old = call.findForWrite(1);
   if (old !== 0 && replace.at === 0) return call.fail(errors.busyKey);
-  const ttlMs = call.int64(2);
-  if (ttlMs === undefined) return call.fail(errors.notInteger);
-  if (ttlMs < 0n) return call.fail(errors.invalidRestoreTtl);
-  const atMs = ttlMs === 0n || absTtl.at !== 0 ? ttlMs : ttlMs + BigInt(call.countedFromMs);
-  if (atMs > INT64_MAX) return call.fail(errors.invalidExpire('restore'));
-  if (join.at === 0) return store(call, old, atMs, call.bytes.subarray(call.offset(3), call.offset(3) + call.length(3)));
+  const expiry = readExpiry(call);
+  if (expiry === undefined) return;
+  if (join.at === 0) return store(call, old, expiry, undefined);
   if (old === 0 || typeOf(call.keyspaceOf(1).arena, old) !== ValueType.list || call.length(3) > 0) return call.fail(errors.badDumpPayload);
   const pieces = withValue(call, 1, old);
-  store(call, pieces, atMs, joined(call.keyspaceOf(1), pieces));
+  store(call, pieces, expiry, joined(call.keyspaceOf(1), pieces));
+}
+
+/** Returns undefined after an error reply. */
+function readExpiry(call: Call): NextExpiry | undefined {
+  const fromMs = absTtl.at === 0 ? call.countedFromMs : 0;
+  const usualMs = call.int(2);
+  if (usualMs === 0) return 'none';
+  if (usualMs > 0 && Number.isSafeInteger(usualMs + fromMs)) return usualMs + fromMs;
+  const ttlMs = call.int64(2);
+  if (ttlMs === undefined) call.fail(errors.notInteger);
+  else if (ttlMs < 0n) call.fail(errors.invalidRestoreTtl);
+  else if (ttlMs + BigInt(fromMs) > INT64_MAX) call.fail(errors.invalidExpire('restore'));
+  else return ttlMs + BigInt(fromMs);
+  return undefined;
 }
 
 /** Returns the elements of a list one behind the other. */
@@ -89,18 +116,20 @@ function joined(keyspace: Keyspace, list: number): Uint8Array {
   return bytes;
 }
 
-function store(call: Call, old: number, atMs: bigint, payload: Uint8Array): void {
-  if (!hasValidFooter(payload, 0, payload.length)) return call.fail(errors.badDumpPayload);
+/** Without a joined payload it is argument 3. */
+function store(call: Call, old: number, expiry: NextExpiry, payload: Uint8Array | undefined): void {
+  const bytes = payload ?? call.bytes;
+  const offset = payload === undefined ? call.offset(3) : 0;
+  const length = payload === undefined ? call.length(3) : payload.length;
+  if (!hasValidFooter(bytes, offset, length)) return call.fail(errors.badDumpPayload);
   const keyspace = call.keyspaceOf(1);
   const isReplaying = call.nowMs === 0;
   let isMended = false;
   if (!isReplaying) call.stats.add(Counter.checkedPayloads, 1);
-  const expiry: NextExpiry = atMs === 0n ? 'none' : atMs <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(atMs) : atMs;
   try {
-    const entry = restorePayload(payload, 0, payload.length, {
+    const entry = restorePayload(bytes, offset, length, {
       keyspace, db: call.db, slot: call.slotOf(1), key: call.bytes, keyAt: call.offset(1), keyBytes: call.length(1), expiry, old,
-      isStored: isReplaying,
-      onMended: () => { isMended = true; },
+      isStored: isReplaying, onMended: () => { isMended = true; },
     });
     // Files of other servers may have values without elements; no key has such a value, and a client may not make one.
     if (entry === 0 && !isReplaying) return call.fail(errors.badDumpFormat);

@@ -11,7 +11,7 @@ import { scanOneSlot, scanWholeSlots, scanWithType } from '../../protocol/privat
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { acceptsPattern, isStar, readCursor, ScanOptions } from '../call/scan-arguments.ts';
-import { countAsked, elementsOfNames, elementsOfPass } from '../call/weights.ts';
+import { countAsked, elementsOfNames, elementsOfPass, weighKeys } from '../call/weights.ts';
 import { FoundKeys, matches, replyKey } from './found-keys.ts';
 import { shardRow } from './family.ts';
 import { scanSlots } from './slot-scan.ts';
@@ -49,6 +49,7 @@ export const scan = shardRow('scan', {
 
 export const keys = shardRow('keys', {
   arity: 2, flags: ['readonly'], acl: ['keyspace', 'dangerous'],
+  weigh: weighKeys,
   since: '1.0.0', summary: 'Lists all keys that match a pattern.', syntax: 'KEYS pattern', complexity: 'O(N) with N keys of the database',
   tips: ['request_policy:all_shards', 'nondeterministic_output_order'], place: 'every-shard',
   execute(call) {

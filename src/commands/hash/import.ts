@@ -9,6 +9,7 @@ import * as errors from '../../protocol/errors.ts';
 import { beginEffect, logBlessedValue, noteChange } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
 import type { AnyDoorCall } from '../call/door-call.ts';
+import { handledElement } from '../call/weights.ts';
 import { oneKey } from '../table/key-specs.ts';
 import { Fieldsets, FieldsetReader } from './fieldsets.ts';
 import { anyDoorRow, containerRow, shardRow } from './family.ts';
@@ -50,6 +51,7 @@ export const himport = containerRow('himport', {
       arity: -5, flags: ['write', 'denyoom'], keys: oneKey('OW update', 2),
       since, summary: 'Makes a hash of the fields of a fieldset.', syntax: 'HIMPORT SET key fieldset-name value [value ...]',
       complexity: 'O(N) with N fields',
+      weigh: (call) => call.argc * handledElement,
       sessionArgument: ({ modes: { fieldsets } }, request) => fieldsets?.packed(request.text(3)) ?? noFieldset,
       execute: set,
     }),

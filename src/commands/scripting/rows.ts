@@ -4,7 +4,9 @@ import { ScriptKind, type ScriptStore, ScriptTrait } from '../../channel/script-
 import { Extent } from '../call/extent-kinds.ts';
 import { Request } from '../../protocol/request.ts';
 import * as errors from '../../protocol/script-errors.ts';
-import type { CommandRow, FlagName, RequestArguments, ShardCommand } from '../table/command.ts';
+import {
+  type CommandRow, type FlagName, type RequestArguments, type ShardCommand, usualQuickArgc,
+} from '../table/command.ts';
 import { countedKeys } from '../table/key-specs.ts';
 import { containerRow, doorRow, helpRow, shardRow } from './family.ts';
 import { functionCommands } from './function-rows.ts';
@@ -70,7 +72,7 @@ const script = containerRow('script', {
       execute: (call) => call.fail(errors.debuggerMissing),
     }),
     shardRow('exists', {
-      ...anyShard, arity: -3, flags: ['noscript'],
+      ...anyShard, arity: -3, flags: ['noscript'], quickArgc: usualQuickArgc,
       since: '2.6.0', summary: 'Tells which scripts are known.', syntax: 'SCRIPT EXISTS sha1 [sha1 ...]',
       complexity: 'O(N) with N being the number of scripts to check.',
       tips: ['request_policy:all_shards', 'response_policy:agg_logical_and'],

@@ -1,4 +1,5 @@
 /** Values that SORT's patterns lead to: strings, and fields of hashes, under keys that the elements make. */
+import { copyBytes } from '../../base/copy-bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
 import { typeOf, valueLength, valueOffset, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -33,9 +34,9 @@ function makeKey({ before, behind }: SortPattern, elements: ByteStrings, i: numb
   const length = elements.lengthOf(i);
   out.clear();
   out.reserve(before.length + length + behind.length);
-  out.bytes.set(before, 0);
-  out.bytes.set(elements.bytes.subarray(offset, offset + length), before.length);
-  out.bytes.set(behind, before.length + length);
+  copyBytes(out.bytes, 0, before, 0, before.length);
+  copyBytes(out.bytes, before.length, elements.bytes, offset, length);
+  copyBytes(out.bytes, before.length + length, behind, 0, behind.length);
 }
 
 function addString({ arena }: Keyspace, entry: number, out: ByteStrings): boolean {

@@ -5,16 +5,19 @@
  */
 import { parseDecimal } from '../../base/parse-double.ts';
 import { ByteStrings } from '../../structures/byte-strings.ts';
+import { type Compare, DistributionSort } from '../../structures/distribution-sort.ts';
 import { typeOf, ValueType } from '../../keyspace/entry.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { liveLength } from '../call/overdue-fields.ts';
 import { oneKey } from '../table/key-specs.ts';
-import { byBytes, byStrings, byWeight, ordered } from './order.ts';
+import { byBytes, fillKeysOfStrings, notFound, putInOrder } from './order.ts';
 import { lookUp } from './sort-lookup.ts';
 import { destinationOf, readSortRequest, readsOtherKeys, type SortRequest } from './sort-request.ts';
 import { loadAll, loadRange } from './sort-source.ts';
 import { storeList } from './sort-store.ts';
+import { weighPatterns } from './sort-weight.ts';
 import { shardRow } from './family.ts';
 
 const complexity = 'O(N+M*log(M)) where N is the number of elements, and M of those that are returned; O(N) without sorting.';
@@ -29,7 +32,7 @@ export const sort = shardRow('sort', {
   patternOptions: ['by', 'get'],
   since: '1.0.0', summary: 'Sorts the elements of a list, a set or a sorted set, and may store the result.',
   syntax: 'SORT key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] [STORE destination]', complexity,
-  readsOtherKeys,
+  readsOtherKeys, extent: Extent.all, weigh: weighPatterns,
   execute: (call) => run(call, true),
 });
 
@@ -37,16 +40,17 @@ export const sortRo = shardRow('sort_ro', {
   arity: -2, flags: ['readonly', 'movablekeys'], keys: [...oneKey('RO access'), otherKeys], patternOptions: ['by', 'get'],
   since: '7.0.0', summary: 'Sorts the elements of a list, a set or a sorted set.',
   syntax: 'SORT_RO key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA]', complexity,
-  readsOtherKeys,
+  readsOtherKeys, extent: Extent.all, weigh: weighPatterns,
   execute: (call) => run(call, false),
 });
 
 const elements = new ByteStrings();
 const values = new ByteStrings();
+const stored = new ByteStrings();
+const sorter = new DistributionSort();
 
-/** The numbers of the elements in order, of which `count` are wanted from `first` on. */
+/** The part of the sorter's order that is wanted. */
 interface Sorted {
-  readonly order: readonly number[];
   readonly first: number;
   readonly count: number;
 }
@@ -59,11 +63,13 @@ function run(call: Call, mayStore: boolean): void {
   elements.clear();
   values.clear();
   const sorted = sortEntry(call, entry, request);
-  if (sorted === undefined) return call.fail(errors.sortNotDouble);
-  if (request.destination === 0) reply(call, request, sorted);
+  if (sorted === undefined) call.fail(errors.sortNotDouble);
+  else if (request.destination === 0) reply(call, request, sorted);
   else store(call, request, sorted);
   elements.clear();
   values.clear();
+  stored.clear();
+  sorter.end();
 }
 
 function isSortable(type: number): boolean {
@@ -79,16 +85,19 @@ function sortEntry(call: Call, entry: number, request: SortRequest): Sorted | un
   if (request.isUnsorted && !isSet) {
     const { isDescending: isBackwards } = request;
     if (count > 0) loadRange(keyspace, entry, { index: isBackwards ? length - 1 - first : first, count, isBackwards }, elements);
-    return { order: Array.from({ length: count }, (_, i) => i), first: 0, count };
+    sorter.begin(count);
+    return { first: 0, count };
   }
   if (entry !== 0) loadAll(keyspace, entry, call.nowMs, elements);
+  sorter.begin(length);
   // A set has no order, but what is stored, or given to a script, must not depend on that.
-  if (request.isUnsorted && request.destination === 0 && !call.isMade) return { order: Array.from({ length }, (_, i) => i), first, count };
+  if (request.isUnsorted && request.destination === 0 && !call.isMade) return { first, count };
   const by = request.isUnsorted ? undefined : request.by;
-  const compare = request.isUnsorted || request.isAlphabetic ? byText(call, by, request) : byNumber(call, by);
-  if (compare === undefined) return undefined;
+  const ties = request.isUnsorted || request.isAlphabetic ? byText(call, by, request) : byNumber(call, by);
+  if (ties === undefined) return undefined;
   const part = by === undefined || count === length ? undefined : { first, last: first + count - 1 };
-  return { order: ordered(length, compare, request.isDescending, part), first, count };
+  putInOrder(sorter, length, ties, request.isDescending, part);
+  return { first, count };
 }
 
 /** Returns what LIMIT leaves of the elements that there are. */
@@ -98,35 +107,37 @@ function limits({ offset, count }: SortRequest, length: number): { first: number
   return { first, count: count < 0 ? left : Math.min(count, left) };
 }
 
-function byText(call: Call, by: SortRequest['by'], { destination }: SortRequest): ReturnType<typeof byBytes> {
+/** Gives the sorter its keys, and returns the order of elements with equal ones. */
+function byText(call: Call, by: SortRequest['by'], { destination }: SortRequest): Compare {
   const isText = destination === 0;
-  if (by === undefined) return byBytes(elements, isText);
-  const isFound = new Uint8Array(elements.length);
-  for (let i = 0; i < isFound.length; i++) {
-    if (lookUp(call, by, elements, i, values)) isFound[i] = 1;
-    else values.reserve(0);
+  const { keys } = sorter;
+  for (let i = 0; i < elements.length; i++) {
+    keys[i] = by === undefined || lookUp(call, by, elements, i, values) ? 0 : notFound;
+    if (keys[i] === notFound) values.reserve(0);
   }
-  return byStrings(values, isFound, isText);
+  const strings = by === undefined ? elements : values;
+  fillKeysOfStrings(keys, strings, isText);
+  return byBytes(strings, isText);
 }
 
-function byNumber(call: Call, by: SortRequest['by']): ReturnType<typeof byWeight> | undefined {
-  const weights = new Float64Array(elements.length);
+/** Does the same with weights. Returns undefined if one is no number. */
+function byNumber(call: Call, by: SortRequest['by']): Compare | undefined {
+  const { keys } = sorter;
   let areNumbers = true;
-  for (let i = 0; i < weights.length; i++) {
-    if (by !== undefined) {
+  for (let i = 0; i < elements.length; i++) {
+    if (by === undefined) {
+      keys[i] = parseDecimal(elements.bytes, elements.offsetOf(i), elements.lengthOf(i));
+    } else {
       values.clear();
-      if (!lookUp(call, by, elements, i, values)) continue;
+      keys[i] = lookUp(call, by, elements, i, values) ? parseDecimal(values.bytes, 0, values.lengthOf(0)) : 0;
     }
-    const from = by === undefined ? elements : values;
-    const at = by === undefined ? i : 0;
-    const weight = parseDecimal(from.bytes, from.offsetOf(at), from.lengthOf(at));
-    if (Number.isNaN(weight)) areNumbers = false;
-    weights[i] = weight;
+    if (Number.isNaN(keys[i])) areNumbers = false;
   }
-  return areNumbers ? byWeight(weights, elements) : undefined;
+  return areNumbers ? byBytes(elements, false) : undefined;
 }
 
-function reply(call: Call, { get }: SortRequest, { order, first, count }: Sorted): void {
+function reply(call: Call, { get }: SortRequest, { first, count }: Sorted): void {
+  const { order } = sorter;
   call.reply.array(count * Math.max(1, get.length));
   for (let at = first; at < first + count; at++) {
     const i = order[at]!;
@@ -139,8 +150,9 @@ function reply(call: Call, { get }: SortRequest, { order, first, count }: Sorted
   }
 }
 
-function store(call: Call, { get, destination }: SortRequest, { order, first, count }: Sorted): void {
-  const stored = new ByteStrings();
+function store(call: Call, { get, destination }: SortRequest, { first, count }: Sorted): void {
+  const { order } = sorter;
+  stored.clear();
   if (get.length === 0) stored.expect(count, elements.offsetOf(elements.length));
   for (let at = first; at < first + count; at++) {
     const i = order[at]!;

@@ -7,6 +7,7 @@ import { HeadWord } from '../../keyspace/streams/stream-head.ts';
 import * as errors from '../../protocol/errors.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
 import { StreamId } from '../../structures/stream-id.ts';
+import { onDisk, peekValue } from '../call/extent.ts';
 import { handledElement } from '../call/weights.ts';
 import { logVerbatim, noteChange } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
@@ -65,12 +66,12 @@ export const xgroup = containerRow('xgroup', {
       execute: createConsumer,
     }),
     shardRow('delconsumer', {
-      arity: 5, flags: ['write'], keys: oneKey('RW delete', KEY_AT),
+      arity: 5, flags: ['write'], keys: oneKey('RW delete', KEY_AT), weigh: weighGroup,
       since: '5.0.0', summary: 'Removes a consumer and what is pending for it.', syntax: 'XGROUP DELCONSUMER key group consumer',
       execute: deleteConsumer,
     }),
     shardRow('destroy', {
-      arity: 4, flags: ['write'], keys: oneKey('RW delete', KEY_AT),
+      arity: 4, flags: ['write'], keys: oneKey('RW delete', KEY_AT), weigh: weighGroup,
       since: '5.0.0', summary: 'Removes a group of consumers.', syntax: 'XGROUP DESTROY key group',
       complexity: 'O(N) with N pending entries of the group',
       execute: destroy,
@@ -119,6 +120,15 @@ function createGroup(call: Call, head: number, { entriesRead }: GroupSettings): 
 /** These subcommands look a group or a consumer up, and touch no entry. */
 function weighLookUp(): number {
   return handledElement;
+}
+
+/** Bounds the removal of a group or of one of its consumers. */
+function weighGroup(call: Call): number {
+  const entry = peekValue(call, KEY_AT, ValueType.stream);
+  if (entry === 0 || entry === onDisk) return entry === 0 ? 0 : Infinity;
+  const { streams } = call.keyspaceOf(KEY_AT);
+  const group = streams.groups.find(streams.headOf(entry), call.bytes, call.offset(GROUP_AT), call.length(GROUP_AT));
+  return group === 0 ? 0 : (streams.groups.pendingCount(group) + streams.groups.consumerCount(group)) * handledElement;
 }
 
 function setId(call: Call): void {

@@ -4,6 +4,8 @@ import { ValueType, typeOf, valueLength, valueOffset } from '../../keyspace/entr
 import * as errors from '../../protocol/errors.ts';
 import { type LcsRange, type LcsResult, lcs as findLcs } from '../../structures/lcs.ts';
 import type { Call } from '../call/call.ts';
+import { onDisk, peekValue } from '../call/extent.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { keyRange } from '../table/key-specs.ts';
 import { CommandOptions } from '../call/options.ts';
 import { shardRow } from './family.ts';
@@ -13,6 +15,9 @@ const lengthOnly = options.flag('len');
 const asRanges = options.flag('idx');
 const minMatchLength = options.integer('minmatchlen');
 const withLengths = options.flag('withmatchlen');
+
+/** The cells of the table that take as long as an element. */
+const cellsPerElement = 256;
 
 const failures: Readonly<Record<Exclude<LcsResult['kind'], 'found'>, string>> = {
   'string-too-long': errors.lcsStringTooLong,
@@ -25,6 +30,7 @@ export const lcs = shardRow('lcs', {
   since: '7.0.0', summary: 'Finds the longest common subsequence of two string values.',
   syntax: 'LCS key1 key2 [LEN] [IDX] [MINMATCHLEN min-match-len] [WITHMATCHLEN]',
   complexity: 'O(N*M) where N and M are the lengths of s1 and s2, respectively',
+  extent: Extent.all, weigh: (call) => (lengthAt(call, 1) * lengthAt(call, 2)) / cellsPerElement,
   execute(call) {
     const [a, b] = [textAt(call, 1), textAt(call, 2)];
     if (a === undefined || b === undefined) return call.fail(errors.lcsNotStrings);
@@ -41,6 +47,12 @@ export const lcs = shardRow('lcs', {
     else call.reply.bulk(result.bytes, 0, result.bytes.length);
   },
 });
+
+/** A value on disk counts as long. */
+function lengthAt(call: Call, i: number): number {
+  const entry = peekValue(call, i, ValueType.string);
+  return entry === onDisk ? 2 ** 29 : entry === 0 ? 0 : valueLength(call.keyspaceOf(i).arena, entry);
+}
 
 /** The string of key argument `i`, or undefined if the key holds something else. */
 function textAt(call: Call, i: number): Uint8Array | undefined {

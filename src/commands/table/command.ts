@@ -56,7 +56,8 @@ export interface ShardCommand extends RowBase {
   readonly quickArgc?: number;
   /**
    * Returns a bound on the work of a call in elements (shard/work-bound.ts), where options or the value can make a quick command long, or
-   * `extent` does not tell all. It changes nothing, and the arguments may be wrong.
+   * `extent` does not tell all. It changes nothing, and the arguments may be wrong. It adds to `Extent.all`, and
+   * replaces any other extent.
    */
   readonly weigh?: (call: Call) => number;
   /** How much the command reads or removes of its keys' values, if its time goes with that. */

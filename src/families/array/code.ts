@@ -5,6 +5,7 @@ import { arop } from './aggregate.ts';
 import { argrep } from './grep.ts';
 import { arcount, arget, argetrange, arinfo, arlen, armget, arscan } from './read.ts';
 import { arinsert, arlastitems, arnext, arring, arseek } from './ring.ts';
+import { weights } from './weights.ts';
 import { ardel, ardelrange, armset, arset } from './write.ts';
 
 export const code: FamilyCode = {
@@ -12,5 +13,6 @@ export const code: FamilyCode = {
     arcount, ardel, ardelrange, arget, argetrange, argrep, arinfo, arinsert, arlastitems, arlen, armget, armset, arnext, arop, arring,
     arscan, arseek, arset,
   },
+  weights,
   kinds: { array: ({ arena }) => new StoredArrays(arena) },
 };

@@ -13,7 +13,7 @@ const rows: Record<string, FamilyRow> = {
     complexity: 'O(N) with N indexes',
   },
   ardelrange: {
-    arity: -4, flags: ['write'], keys: 'RW delete',
+    arity: -4, flags: ['write'], keys: 'RW delete', isWeighed: true,
     since: '8.8.0', summary: 'Removes the elements of an array in ranges; with the last one goes the key.',
     syntax: 'ARDELRANGE key start end [start end ...]', complexity: 'O(N) with N elements in the ranges',
   },
@@ -22,12 +22,12 @@ const rows: Record<string, FamilyRow> = {
     since: '8.8.0', summary: 'Returns the element of an array at an index.', syntax: 'ARGET key index', complexity: 'O(1)',
   },
   argetrange: {
-    arity: 4, flags: ['readonly'], keys: 'RO access',
+    arity: 4, flags: ['readonly'], keys: 'RO access', isWeighed: true,
     since: '8.8.0', summary: 'Returns the elements of an array in a range, with nil for gaps.', syntax: 'ARGETRANGE key start end',
     complexity: 'O(N) with N indexes in the range',
   },
   argrep: {
-    arity: -6, flags: ['readonly'], keys: 'RO access',
+    arity: -6, flags: ['readonly'], keys: 'RO access', extent: Extent.all, isWeighed: true,
     since: '8.8.0', summary: 'Returns the indexes of the elements of an array whose text fits.',
     syntax: 'ARGREP key start end <EXACT string | MATCH string | GLOB pattern | RE pattern> ' +
       '[EXACT string MATCH string GLOB pattern RE pattern ...] ' +
@@ -44,7 +44,7 @@ const rows: Record<string, FamilyRow> = {
     complexity: 'O(N) with N values',
   },
   arlastitems: {
-    arity: -3, flags: ['readonly'], keys: 'RO access',
+    arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.count,
     since: '8.8.0', summary: 'Returns the elements that were inserted last into an array.', syntax: 'ARLASTITEMS key count [REV]',
     complexity: 'O(N) with N elements',
   },
@@ -67,17 +67,17 @@ const rows: Record<string, FamilyRow> = {
     since: '8.8.0', summary: 'Returns the index that ARINSERT uses next.', syntax: 'ARNEXT key', complexity: 'O(1)',
   },
   arop: {
-    arity: -5, flags: ['readonly'], keys: 'RO access',
+    arity: -5, flags: ['readonly'], keys: 'RO access', isWeighed: true,
     since: '8.8.0', summary: 'Returns what an operation makes of the elements of an array in a range.',
     syntax: 'AROP key start end <SUM | MIN | MAX | AND | OR | XOR | MATCH value | USED>', complexity: 'O(N) with N elements in the range',
   },
   arring: {
-    arity: -4, flags: ['write', 'denyoom'], keys: 'RW update',
+    arity: -4, flags: ['write', 'denyoom'], keys: 'RW update', quickArgc: 32, isWeighed: true,
     since: '8.8.0', summary: 'Adds elements to an array that keeps only so many: the oldest are written over.',
     syntax: 'ARRING key size value [value ...]', complexity: 'O(N) with N values, or with N elements when the size changes',
   },
   arscan: {
-    arity: -4, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
+    arity: -4, flags: ['readonly'], keys: 'RO access', isWeighed: true,
     since: '8.8.0', summary: 'Returns the elements of an array in a range with their indexes.', syntax: 'ARSCAN key start end [LIMIT limit]',
     complexity: 'O(N) with N elements in the range',
   },

@@ -38,11 +38,10 @@ export function arring(call: Call): void {
   const roughSize = call.int(2);
   if (Number.isNaN(roughSize)) return call.fail(invalidRingSize);
   if (roughSize <= 0) return call.fail(ringSizeNotPositive);
-  parseIndex(call, 2, size);
   const entry = openArray(call, call.argc - 3);
   if (entry === wrongTypeEntry) return;
   const arrays = arraysOf(call.keyspaceOf(1));
-  if (arrays.length(entry) > 0) reshape(call, entry);
+  if (changesRingSize(call, entry)) reshape(call, entry);
   for (let i = 3; i < call.argc; i++) {
     if (arrays.readInserted(entry, at)) wrapAround(at.step(1), size);
     else at.setNumber(0);
@@ -111,6 +110,15 @@ function wrapAround(index: WideIndex, length: WideIndex): void {
   else index.setNumber(0);
 }
 
+/** Whether an ARRING has to call `reshape`, for which this sets `size`, `span`, `last` and `at`. */
+export function changesRingSize(call: Call, entry: number): boolean {
+  const arrays = arraysOf(call.keyspaceOf(1));
+  if (!parseIndex(call, 2, size) || arrays.length(entry) === 0) return false;
+  span.copy(arrays.seekLast(entry, last)).step(1);
+  if (!arrays.readInserted(entry, at)) at.copy(last);
+  return size.isBefore(span) || (span.isBefore(size) && at.isBefore(last));
+}
+
 /**
  * Gives a ring another size: its elements are put in order from index 0 on, the oldest first, and at most `size` of them stay. That is
  * needed when it shrinks, or grows after it has begun to write over its beginning. As in Redis, a gap ends what is kept, and ARSEEK 0
@@ -119,9 +127,6 @@ function wrapAround(index: WideIndex, length: WideIndex): void {
 function reshape(call: Call, entry: number): void {
   const { arena } = call.keyspaceOf(1);
   const arrays = arraysOf(call.keyspaceOf(1));
-  span.copy(arrays.seekLast(entry, last)).step(1);
-  if (!arrays.readInserted(entry, at)) at.copy(last);
-  if (!size.isBefore(span) && !(span.isBefore(size) && at.isBefore(last))) return;
   const kept: Uint8Array[] = [];
   wrapAround(at, span);
   while (kept.length < Math.min(size.distanceFrom(zero), span.distanceFrom(zero))) {

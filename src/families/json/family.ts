@@ -17,6 +17,7 @@ const rows: Record<string, FamilyRow> = {
   },
   'json.mset': {
     arity: -4, flags: ['write', 'denyoom'], keys: allKeys('RW update', 3), since: '2.6.0', complexity: ofDocument.complexity,
+    isWeighed: true,
     summary: 'Sets values in one or more documents, atomically.', syntax: 'JSON.MSET key path value [key path value ...]',
   },
   'json.merge': { ...adds, arity: -4, keys: 'RW update', since: '2.6.0', summary: 'Applies a merge patch to the values at a path.', syntax: 'JSON.MERGE key path value' },

@@ -18,6 +18,7 @@ const mgetKeysMax = 256;
 const special: Record<string, Weigh> = {
   'json.get': weighGet,
   'json.mget': weighMget,
+  'json.mset': weighMset,
   'json.arrindex': (call) => weighOnePath(call, true) * Math.ceil(call.length(3) / comparedBytes),
 };
 
@@ -49,6 +50,18 @@ function weighMget(call: Call): number {
     const entry = peekValue(call, i, jsonType);
     if (entry === onDisk) return Infinity;
     if (entry !== 0) elements += elementsOfBytes(call.keyspaceOf(i), entry);
+  }
+  return elements;
+}
+
+/** Each triple may read what all before it have written. */
+function weighMset(call: Call): number {
+  if (call.argc > mgetKeysMax) return Infinity;
+  let elements = 0;
+  for (let i = 1; i + 2 < call.argc; i += 3) {
+    const entry = peekValue(call, i, jsonType);
+    if (entry === onDisk || !isLinear(call, i + 1, false)) return Infinity;
+    elements += call.spanBytes / bytesPerElement + (entry === 0 ? 0 : elementsOfBytes(call.keyspaceOf(i), entry));
   }
   return elements;
 }

@@ -45,7 +45,7 @@ const rows: Record<string, FamilyRow> = {
     since: '9.2.0', summary: 'Tells whether a path hash has a path.', syntax: 'PHPATHEXISTS key path', complexity: 'O(L) with a path of L bytes',
   },
   phpathscan: {
-    arity: -3, flags: ['readonly'], keys: 'RO access',
+    arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.counted,
     since: '9.2.0', summary: 'Walks through the paths of a path hash in the order of their bytes.',
     syntax: 'PHPATHSCAN key cursor [PREFIX prefix] [COUNT count]', complexity: 'O(L + N) with a cursor of L bytes and N paths returned',
   },
@@ -57,7 +57,7 @@ const rows: Record<string, FamilyRow> = {
     complexity: 'O(L + N) with a path of L bytes and N elements returned',
   },
   phscan: {
-    arity: -4, flags: ['readonly'], keys: 'RO access',
+    arity: -4, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
     since: '9.2.0', summary: 'Walks through the fields of a path in a path hash.', syntax: 'PHSCAN key path cursor [MATCH pattern] [COUNT count]',
     complexity: 'O(L + N) with a path of L bytes and N fields to look at in this call', tips: ['nondeterministic_output'],
   },

@@ -10,14 +10,17 @@ type Rows = Readonly<Record<string, FamilyRow>>;
  * Those that may go through a whole sketch say `movesValue`.
  */
 const quickArgc = 32;
-const creates = { flags: ['write', 'denyoom', 'fast'], keys: 'RW insert', movesValue: true } as const;
+const creates = { flags: ['write', 'denyoom', 'fast'], keys: 'RW insert', movesValue: true, isWeighed: true } as const;
 const writes = { flags: ['write', 'denyoom'], keys: 'RW access update' } as const;
 const adds = { ...writes, quickArgc, isWeighed: true } as const;
-const removes = { flags: ['write', 'fast'], keys: 'RW access delete', movesValue: true } as const;
-const merges = { flags: ['write', 'denyoom', 'movablekeys'], keys: [...oneKey('RW access update'), ...countedKeys('RO access', 2)] } as const;
+const removes = { flags: ['write', 'fast'], keys: 'RW access delete', movesValue: true, extent: Extent.all } as const;
+const merges = {
+  flags: ['write', 'denyoom', 'movablekeys'], keys: [...oneKey('RW access update'), ...countedKeys('RO access', 2)],
+  extent: Extent.all,
+} as const;
 const looksUp = { flags: ['readonly', 'fast'], keys: 'RO access' } as const;
 const probes = { ...looksUp, isWeighed: true } as const;
-const dumps = { ...looksUp, movesValue: true } as const;
+const dumps = { ...looksUp, movesValue: true, extent: Extent.all } as const;
 const estimates = { flags: ['readonly'], keys: 'RO access' } as const;
 
 export const bloomRows: Rows = {
@@ -57,6 +60,7 @@ export const bloomRows: Rows = {
   },
   'bf.debug': {
     ...looksUp, quickArgc: 0, arity: 2, since: '1.0.0', summary: 'Describes each layer of a Bloom filter.',
+    extent: Extent.all,
     syntax: 'BF.DEBUG key', complexity: 'O(L) with L layers',
   },
   'bf.scandump': {
@@ -103,7 +107,7 @@ export const cuckooRows: Rows = {
     syntax: 'CF.COUNT key item', complexity: 'O(L) with L layers',
   },
   'cf.del': {
-    ...removes, arity: 3, since: '1.0.0', summary: 'Removes an item from a Cuckoo filter once.', extent: Extent.all,
+    ...removes, arity: 3, since: '1.0.0', summary: 'Removes an item from a Cuckoo filter once.',
     syntax: 'CF.DEL key item', complexity: 'O(L) with L layers, and O(B) with B bytes when it compacts the filter',
   },
   'cf.compact': {
@@ -167,6 +171,7 @@ export const topKRows: Rows = {
   },
   'topk.incrby': {
     ...writes, arity: -4, since: '2.0.0', summary: 'Raises the counts of items in a top-k sketch, and returns those that leave its list.',
+    extent: Extent.all, isWeighed: true,
     syntax: 'TOPK.INCRBY key item increment [item increment ...]', complexity: 'O(N × (K + D)) with N items, K listed items and depth D',
   },
   'topk.query': {
@@ -201,7 +206,7 @@ export const tDigestRows: Rows = {
     syntax: 'TDIGEST.ADD key value [value ...]', complexity: 'O(N × log(C)) on average with N values and compression C',
   },
   'tdigest.merge': {
-    ...merges, arity: -4, since: '2.4.0', summary: 'Merges t-digests into one.',
+    ...merges, arity: -4, since: '2.4.0', summary: 'Merges t-digests into one.', isWeighed: true,
     syntax: 'TDIGEST.MERGE destination numkeys source [source ...] [COMPRESSION compression] [OVERRIDE]',
     complexity: 'O(N × C × log(C)) with N digests of compression C',
   },

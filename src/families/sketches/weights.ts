@@ -1,4 +1,5 @@
-/** Bounds the work of the sketches' quick commands by the shape of the sketch (`weigh` of rows). */
+/** Bounds the work of the sketches' commands by the shape of the sketch (`weigh` of rows). */
+import { parseDouble } from '../../base/parse-double.ts';
 import type { Call } from '../../commands/call/call.ts';
 import { onDisk, peekValue } from '../../commands/call/extent.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
@@ -8,9 +9,11 @@ import { itemBytes } from './calls.ts';
 import type { CountMinSketches } from './count-min/count-min-sketches.ts';
 import type { CuckooFilters } from './cuckoo/cuckoo-filters.ts';
 import { Digest, type TDigests } from './t-digest/t-digests.ts';
+import type { TopKSketches } from './top-k/top-k-sketches.ts';
 
 /** A new layer is cleared. That is rare, so it counts for less than it takes, but for enough that no door clears gigabytes. */
 const clearedBytesPerElement = 8192;
+const cellsPerElement = 8;
 /** The centroids are sorted once in many additions. */
 const centroidsPerElement = 32;
 /** More items than a door adds at once. */
@@ -31,6 +34,14 @@ export const weights: Record<string, Weigh> = {
   'cf.add': cuckooAdd, 'cf.addnx': cuckooAdd, 'cf.insert': withoutOptions(cuckooAdd), 'cf.insertnx': withoutOptions(cuckooAdd),
   'cf.exists': cuckooLookUp, 'cf.mexists': cuckooLookUp, 'cf.count': cuckooLookUp,
   'cms.incrby': countMin, 'cms.query': countMin,
+  'bf.reserve': weighCreation, 'cf.reserve': weighCreation, 'cms.initbydim': weighCreation,
+  'cms.initbyprob': weighCreation, 'topk.reserve': weighCreation,
+  'tdigest.create': weighCreation, 'tdigest.merge': weighCreation,
+  'topk.incrby': weighing<TopKSketches>('TopK-TYPE', (call, sketches, entry) => {
+    let steps = 0;
+    for (let i = 3; i < call.argc; i += 2) steps += sketches.maxDecaySteps(entry, Math.max(0, call.int(i) || 0));
+    return steps;
+  }),
   'tdigest.add': weighing<TDigests>('TDIS-TYPE', (call, digests, entry) => itemsOf(call) + digests.get(entry, Digest.count) / centroidsPerElement),
 };
 
@@ -42,6 +53,16 @@ function weighing<Kind>(typeName: string, weigh: (call: Call, kind: Kind, entry:
     if (entry === onDisk) return Infinity;
     return Math.ceil(entry === 0 ? (capacityOfNew?.(call) ?? 0) / 64 : weigh(call, call.keyspaceOf(1).kindOfType(type) as Kind, entry));
   };
+}
+
+/** A new sketch has at most as many cells as the product of its sizes and of the inverses of its error rates. */
+function weighCreation(call: Call): number {
+  let cells = 1;
+  for (let i = 2; i < call.argc; i++) {
+    const number = parseDouble(call.bytes, call.offset(i), call.length(i));
+    if (number > 0) cells *= Math.max(number, 1 / number);
+  }
+  return cells / cellsPerElement;
 }
 
 /** The options of an INSERT may ask for a filter of any size, and the key may be gone by the time it is executed. */

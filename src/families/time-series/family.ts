@@ -9,6 +9,7 @@ const buckets = '[COUNT count] [ALIGN align] [AGGREGATION aggregators bucket-dur
 const labels = '[WITHLABELS | SELECTED_LABELS label [label ...]]';
 const argumentTypes = { 'retention': 'integer', 'bucket-duration': 'integer', 'min': 'double', 'max': 'double', 'max-value-diff': 'double' };
 const write = { flags: ['write', 'denyoom'], keys: 'RW update', argumentTypes } as const;
+const creates = { ...write, isWeighed: true } as const;
 const adds = { ...write, linkedKeys: 'uses', quickArgc: 32, isWeighed: true } as const;
 const read = { flags: ['readonly'], keys: 'RO access', argumentTypes, linkedKeys: 'uses' } as const;
 const query = { flags: ['readonly'], place: 'every-shard', argumentTypes, tips: ['request_policy:all_shards'] } as const;
@@ -18,6 +19,7 @@ const increment = (name: string, summary: string): FamilyRow => ({
   ...adds, arity: -3, since: '1.0.0', summary, syntax: `${name} key value [TIMESTAMP timestamp] ${settings} ${ignoreAndLabels}`,
 });
 const range = (name: string, order: string): FamilyRow => ({
+  isWeighed: true,
   ...read, arity: -4, since: '1.0.0', summary: `Returns the samples of a time series in a range, ${order} first.`,
   syntax: `${name} key from to ${samples} ${buckets}`, complexity: 'O(N) with N samples in the chunks of the range',
 });
@@ -30,6 +32,7 @@ const ranges = (name: string, order: string): FamilyRow => ({
 const joinedRanges = (name: string, order: string): FamilyRow => ({
   ...read, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'), arity: -5, since: '8.10.0', summary: `Returns the ranges of several time series joined by time, ${order} first.`,
   syntax: `${name} numkeys key [key ...] from to ${samples} ${buckets.replace('aggregators', 'aggregators [aggregators ...]')}`,
+  isWeighed: true,
   complexity: 'O(N) with N samples in the chunks of all ranges',
 });
 
@@ -42,10 +45,10 @@ const rows: Record<string, FamilyRow> = {
     syntax: `TS.ADD key timestamp value ${settings} [ON_DUPLICATE policy] ${ignoreAndLabels}`,
   },
   'ts.alter': {
-    ...write, arity: -2, since: '1.0.0', summary: 'Changes the settings or labels of a time series.',
+    ...creates, arity: -2, since: '1.0.0', summary: 'Changes the settings or labels of a time series.',
     syntax: `TS.ALTER key [RETENTION retention] [CHUNK_SIZE size] [DUPLICATE_POLICY policy] ${ignoreAndLabels}`,
   },
-  'ts.create': { ...write, arity: -2, since: '1.0.0', summary: 'Creates a time series.', syntax: `TS.CREATE key ${settings} ${ignoreAndLabels}` },
+  'ts.create': { ...creates, arity: -2, since: '1.0.0', summary: 'Creates a time series.', syntax: `TS.CREATE key ${settings} ${ignoreAndLabels}` },
   'ts.createrule': {
     ...write, arity: -6, keys: twoKeys, linkedKeys: 'creates', since: '1.0.0', summary: 'Has the buckets of one time series aggregated into another.',
     syntax: 'TS.CREATERULE source destination AGGREGATION aggregator bucket-duration [align]',
@@ -53,7 +56,7 @@ const rows: Record<string, FamilyRow> = {
   'ts.decrby': increment('TS.DECRBY', 'Adds a sample whose value is that of the newest less a number.'),
   'ts.del': {
     arity: 4, flags: ['write'], keys: 'RW delete', linkedKeys: 'uses', since: '1.6.0', summary: 'Removes the samples of a time series in a range.',
-    syntax: 'TS.DEL key from to', complexity: 'O(N) with N chunks in the range',
+    syntax: 'TS.DEL key from to', complexity: 'O(N) with N chunks in the range', isWeighed: true,
   },
   'ts.deleterule': {
     arity: 3, flags: ['write'], keys: twoKeys, since: '1.0.0', summary: 'Removes a compaction rule.', syntax: 'TS.DELETERULE source destination',
@@ -62,7 +65,7 @@ const rows: Record<string, FamilyRow> = {
   'ts.incrby': increment('TS.INCRBY', 'Adds a sample whose value is that of the newest plus a number.'),
   'ts.info': {
     ...read, arity: -2, since: '1.0.0', summary: 'Returns the settings, labels, rules and size of a time series.', syntax: 'TS.INFO key [DEBUG]',
-    complexity: 'O(N) with N chunks',
+    complexity: 'O(N) with N chunks', isWeighed: true,
   },
   'ts.madd': {
     ...adds, arity: -4, keys: allKeys('RW update', 3), since: '1.0.0', summary: 'Adds samples to time series that exist.',
@@ -88,6 +91,7 @@ const rows: Record<string, FamilyRow> = {
   'ts.read': {
     arity: -3, flags: ['readonly'], keys: 'RO access', since: '8.10.0', summary: 'Returns the samples of a time series from a time on, and may wait for them.',
     syntax: 'TS.READ key timestamp [BLOCK milliseconds min-count] [MAX_COUNT max-count]', complexity: 'O(N) with N samples',
+    isWeighed: true,
     mayWait: (request) => blockPlaces.some((at) => at < request.argc && request.text(at).toLowerCase() === 'block'),
     afterTimeout: (words) => words.toSpliced(blockPlaces.find((at) => words[at]?.toLowerCase() === 'block')!, 3),
   },

@@ -4,7 +4,7 @@ import { StoredVectorSets } from './store/codec.ts';
 import { vrem, vsetattr } from './change.ts';
 import { vrandmember } from './random.ts';
 import { vrange } from './range.ts';
-import { vcard, vdim, vemb, vgetattr, vinfo, vismember } from './read.ts';
+import { vcard, vdim, vemb, vgetattr, vinfo, vismember, weighVector } from './read.ts';
 import { vadd } from './vadd.ts';
 import { vlinks } from './vlinks.ts';
 import { vsim } from './vsim.ts';
@@ -13,5 +13,6 @@ export const code: FamilyCode = {
   handlers: {
     vadd, vcard, vdim, vemb, vgetattr, vinfo, vismember, vlinks, vrandmember, vrange, vrem, vsetattr, vsim,
   },
+  weights: { vemb: weighVector },
   kinds: { vectorset: (keyspace) => new StoredVectorSets(keyspace) },
 };

@@ -1,4 +1,5 @@
 /** The facts about vector sets. */
+import { Extent } from '../../commands/call/extent-kinds.ts';
 import type { Family, FamilyRow } from '../family.ts';
 
 const rows: Record<string, FamilyRow> = {
@@ -19,7 +20,7 @@ const rows: Record<string, FamilyRow> = {
     since: '8.0.0', summary: 'Returns the number of components that the vectors of a vector set have.', syntax: 'VDIM key',
   },
   vemb: {
-    arity: -3, flags: ['readonly', 'fast'], keys: 'RO access', quickArgc: 0,
+    arity: -3, flags: ['readonly', 'fast'], keys: 'RO access', quickArgc: 0, isWeighed: true,
     since: '8.0.0', summary: 'Returns the vector of an element, as exactly as the vector set keeps it.', syntax: 'VEMB key element [RAW]',
     complexity: 'O(N) with N components of the vector',
   },
@@ -36,16 +37,16 @@ const rows: Record<string, FamilyRow> = {
     since: '8.2.0', summary: 'Tells whether a vector set has an element.', syntax: 'VISMEMBER key element',
   },
   vlinks: {
-    arity: -3, flags: ['readonly', 'fast'], keys: 'RO access', quickArgc: 0,
+    arity: -3, flags: ['readonly', 'fast'], keys: 'RO access', quickArgc: 0, extent: Extent.all,
     since: '8.0.0', summary: 'Returns the elements to which an element is linked, layer by layer from the highest.', syntax: 'VLINKS key element [WITHSCORES]',
   },
   vrandmember: {
-    arity: -2, flags: ['readonly'], keys: 'RO access',
+    arity: -2, flags: ['readonly'], keys: 'RO access', extent: Extent.count,
     since: '8.0.0', summary: 'Returns elements of a vector set by chance.', syntax: 'VRANDMEMBER key [count]',
     complexity: 'O(N) with N elements to return',
   },
   vrange: {
-    arity: -4, flags: ['readonly'], keys: 'RO access',
+    arity: -4, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
     since: '8.4.0', summary: 'Returns the elements of a vector set whose names are in a range.', syntax: 'VRANGE key start end [count]',
     complexity: 'O(log(N)+M) with N elements of the vector set and M to return',
     argumentTypes: { start: 'string', end: 'string' },

@@ -7,6 +7,8 @@ import { savedVectorBytes, VectorForm } from './graph/vector-form.ts';
 import { floatAt, NodeWord, vectorOffset } from './graph/vector-node.ts';
 import type { Call } from '../../commands/call/call.ts';
 import { findCollection, wrongTypeEntry } from '../../commands/call/collection.ts';
+import { onDisk, peekValue } from '../../commands/call/extent.ts';
+import { handledElement } from '../../commands/call/weights.ts';
 import { findElement, replyAttribute } from './vector-argument.ts';
 import { vectorSetType, vectorSetsOf } from './type.ts';
 
@@ -24,6 +26,13 @@ export function vdim(call: Call): void {
   if (entry === wrongTypeEntry) return;
   if (entry === 0) call.fail(vectorErrors.noVectorKey);
   else call.reply.integer(vectorSetsOf(call.keyspaceOf(1)).shapeOf(entry).dimension);
+}
+
+/** Bounds VEMB, which formats a double for each component. */
+export function weighVector(call: Call): number {
+  const entry = peekValue(call, 1, vectorSetType);
+  if (entry === 0 || entry === onDisk) return entry === 0 ? 0 : Infinity;
+  return vectorSetsOf(call.keyspaceOf(1)).shapeOf(entry).dimension * handledElement;
 }
 
 export function vemb(call: Call): void {

@@ -25,7 +25,7 @@ export class RdbReader implements ShapeSource {
   end: number;
   pos: number;
   /** Whether the payload comes from a log. It was accepted once then, so what earlier versions accepted is still read. */
-  readonly isStored: boolean;
+  isStored: boolean;
   /**
    * Whether the value contradicts itself, as in a count that is wrong, and was put right. redis-server takes such values as they
    * are, so there are data sets with some.
@@ -40,7 +40,11 @@ export class RdbReader implements ShapeSource {
   text: Uint8Array;
   textAt = 0;
   textBytes = 0;
-  #view: DataView;
+  /** The number of strings that have been skipped, and their bytes without compression. */
+  skippedCount = 0;
+  skippedBytes = 0;
+  /** Most values need none. */
+  #view: DataView | undefined;
   readonly #digits = new Uint8Array(2 * DIGITS_MAX);
   #digitsAt = 0;
   /** A reader of many values decompresses the first string of each into this. */
@@ -53,13 +57,13 @@ export class RdbReader implements ShapeSource {
     this.text = bytes;
     this.pos = offset;
     this.end = offset + length;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
   /** Begins another value. No string of the last one is valid any more. */
   pointAt(bytes: Uint8Array, offset: number, end: number): this {
-    if (bytes !== this.bytes) this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    this.bytes = bytes;
+    if (bytes !== this.bytes) this.#view = undefined;
+    this.bytes = this.text = bytes;
+    this.skippedCount = this.skippedBytes = 0;
     this.pos = offset;
     this.end = end;
     this.isMended = false;
@@ -93,7 +97,7 @@ export class RdbReader implements ShapeSource {
   count64(): bigint {
     if (this.pos === this.end || this.bytes[this.pos] !== LONG_COUNT) return BigInt(this.count());
     this.pos++;
-    return this.#view.getBigUint64(this.#take(8));
+    return this.#viewOf().getBigUint64(this.#take(8));
   }
 
   /** Reads a string into `text`, `textAt` and `textBytes`, and allocates nothing unless it is compressed. */
@@ -146,17 +150,17 @@ export class RdbReader implements ShapeSource {
 
   /** Reads a double of 8 bytes, little-endian. */
   double(): number {
-    return this.#view.getFloat64(this.#take(8), true);
+    return this.#viewOf().getFloat64(this.#take(8), true);
   }
 
   /** Reads an unsigned integer of 4 bytes, little-endian. */
   uint32(): number {
-    return this.#view.getUint32(this.#take(4), true);
+    return this.#viewOf().getUint32(this.#take(4), true);
   }
 
   /** Reads an integer of 8 bytes, little-endian. */
   int64(): bigint {
-    return this.#view.getBigInt64(this.#take(8), true);
+    return this.#viewOf().getBigInt64(this.#take(8), true);
   }
 
   skipCount(): void {
@@ -174,8 +178,11 @@ export class RdbReader implements ShapeSource {
 
   skipString(): void {
     const first = this.byte();
+    this.skippedCount++;
     if (first >>> 6 !== 3) {
-      this.#take(this.#countFrom(first));
+      const length = this.#countFrom(first);
+      this.#take(length);
+      this.skippedBytes += length;
       return;
     }
     const form = first & 63;
@@ -185,25 +192,29 @@ export class RdbReader implements ShapeSource {
       return;
     }
     const compressedBytes = this.count();
-    this.count();
+    this.skippedBytes += this.count();
     this.#take(compressedBytes);
+  }
+
+  #viewOf(): DataView {
+    return (this.#view ??= new DataView(this.bytes.buffer, this.bytes.byteOffset, this.bytes.byteLength));
   }
 
   #countFrom(first: number): number {
     if (first < 0x40) return first;
     if (first < 0x80) return ((first & 63) << 8) | this.byte();
     expectFormat(first === COUNT || first === LONG_COUNT, 'a count has a form that is known');
-    if (first === COUNT) return this.#view.getUint32(this.#take(4));
-    const n = this.#view.getBigUint64(this.#take(8));
+    if (first === COUNT) return this.#viewOf().getUint32(this.#take(4));
+    const n = this.#viewOf().getBigUint64(this.#take(8));
     expectFormat(n <= BigInt(Number.MAX_SAFE_INTEGER), 'a count is within bounds');
     return Number(n);
   }
 
   #readEncoded(form: number): void {
     switch (form) {
-      case 0: return this.#readInteger(this.#view.getInt8(this.#take(1)));
-      case 1: return this.#readInteger(this.#view.getInt16(this.#take(2), true));
-      case 2: return this.#readInteger(this.#view.getInt32(this.#take(4), true));
+      case 0: return this.#readInteger(this.#viewOf().getInt8(this.#take(1)));
+      case 1: return this.#readInteger(this.#viewOf().getInt16(this.#take(2), true));
+      case 2: return this.#readInteger(this.#viewOf().getInt32(this.#take(4), true));
       default:
         expectFormat(form === 3, 'a string has an encoding that is known');
         this.#readCompressed();

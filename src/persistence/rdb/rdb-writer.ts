@@ -110,6 +110,12 @@ export class RdbWriter {
     this.length = this.bytes.writeDoubleLE(value, this.length);
   }
 
+  /** Writes an integer in 4 bytes, little-endian. */
+  int32(value: number): void {
+    this.#reserve(4);
+    for (let shift = 0; shift < 32; shift += 8) this.bytes[this.length++] = value >> shift;
+  }
+
   /** Writes an integer in 8 bytes, little-endian. */
   int64(value: bigint): void {
     this.#reserve(8);

@@ -28,6 +28,7 @@ import { sortedSetCodec } from './sorted-set-codec.ts';
 import { setCodec } from './set-codec.ts';
 import { streamCodec } from './stream-codec.ts';
 import type { TypeCodec } from './type-codec.ts';
+import { skipParts, valueShapes } from './value-shapes.ts';
 
 const codecs: readonly TypeCodec[] = [
   listCodec,
@@ -51,6 +52,9 @@ const STRING_BYTES_MAX = 2 ** 29;
 /** Holds values that are dumped. A value that takes more than `keptBytes` of memory gets a writer that nobody keeps. */
 let kept = new RdbWriter();
 const keptBytes = 2 ** 23;
+const nothing = Buffer.alloc(0);
+const payloadReader = new RdbReader(nothing, 0, 0);
+const checksum = new Crc64();
 
 /** Returns the value of an entry as DUMP sends it. It is valid until the next value is dumped. */
 export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect = 'redis'): Buffer {
@@ -68,8 +72,9 @@ export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect
   dumped.bytes[0] = typeByte(rdbType, rdbType >= valkeyTypes);
   dumped.byte(payloadVersion(rdbType, WRITTEN_VERSION));
   dumped.byte(0);
-  const { low, high } = new Crc64().update(dumped.bytes, 0, dumped.length);
-  dumped.int64((BigInt(high) << 32n) | BigInt(low >>> 0));
+  const { low, high } = checksumOf(dumped.bytes, 0, dumped.length);
+  dumped.int32(low);
+  dumped.int32(high);
   return dumped.view();
 }
 
@@ -118,10 +123,52 @@ export function hasValidFooter(bytes: Uint8Array, offset: number, length: number
   const footer = offset + length - FOOTER_BYTES;
   const version = versionAt(bytes, footer);
   if (version > READ_VERSION_MAX) return false;
-  const [statedLow, statedHigh] = [int32At(bytes, footer + 2), int32At(bytes, footer + 6)];
+  const statedLow = int32At(bytes, footer + 2);
+  const statedHigh = int32At(bytes, footer + 6);
   if ((statedLow | statedHigh) === 0) return true;
-  const { low, high } = new Crc64().update(bytes, offset, length - 8);
+  const { low, high } = checksumOf(bytes, offset, length - 8);
   return statedLow === low && statedHigh === high;
+}
+
+function checksumOf(bytes: Uint8Array, offset: number, length: number): Crc64 {
+  checksum.low = checksum.high = 0;
+  return checksum.update(bytes, offset, length);
+}
+
+/** What a payload holds. */
+export interface PayloadSize {
+  readonly rdbType: number;
+  /** The number of its strings, and their bytes without compression. */
+  readonly stringCount: number;
+  readonly stringBytes: number;
+}
+
+/** Measures a payload without building its value. Returns undefined if it is malformed, or its form tells nothing. */
+export function measurePayload(bytes: Uint8Array, offset: number, length: number): PayloadSize | undefined {
+  if (length <= FOOTER_BYTES) return undefined;
+  const rdbType = beginPayload(bytes, offset, length);
+  const shape = rdbType === RdbType.bitmap ? undefined : valueShapes.get(rdbType);
+  try {
+    if (shape === undefined) return undefined;
+    skipParts(payloadReader, shape);
+    return { rdbType, stringCount: payloadReader.skippedCount, stringBytes: payloadReader.skippedBytes };
+  } catch (error) {
+    if (error instanceof BadFormatError) return undefined;
+    throw error;
+  } finally {
+    endPayload();
+  }
+}
+
+/** Points `payloadReader` at the value of a payload, and returns its type. */
+function beginPayload(bytes: Uint8Array, offset: number, length: number): number {
+  const end = offset + length - FOOTER_BYTES;
+  return rdbTypeOf(payloadReader.pointAt(bytes, offset, end).byte(), versionAt(bytes, end) >= valkeyVersionMin);
+}
+
+/** Lets the payload be collected, which may be large. */
+function endPayload(): void {
+  payloadReader.pointAt(nothing, 0, 0);
 }
 
 /** The place where a value is to be stored. */
@@ -146,8 +193,12 @@ export interface RestoreTarget {
  * or ArenaFullError; nothing has changed then.
  */
 export function restorePayload(bytes: Uint8Array, offset: number, length: number, target: RestoreTarget): number {
-  const reader = new RdbReader(bytes, offset, length - FOOTER_BYTES, target.isStored);
-  return readValue(reader, rdbTypeOf(reader.byte(), versionAt(bytes, offset + length - FOOTER_BYTES) >= valkeyVersionMin), target);
+  try {
+    payloadReader.isStored = target.isStored === true;
+    return readValue(payloadReader, beginPayload(bytes, offset, length), target);
+  } finally {
+    endPayload();
+  }
 }
 
 /** Stores a value that `writeValue` has written. Returns its entry. Throws ArenaFullError; nothing has changed then. */

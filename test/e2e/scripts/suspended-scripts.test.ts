@@ -49,7 +49,7 @@ describe('with an AOF and a replica', () => {
     test.each([
       'spin()',
       "for _ = 1, 500 do redis.call('EXISTS', KEYS[1]) end",
-      "redis.call('KEYS', '*')",
+      "redis.call('BLESS', 'SCAN', 0, 'NO-EVICT')",
       "redis.call('INFO', 'server')",
       "string.rep('x', 1e7)",
       'pcall(spin)',

@@ -48,8 +48,10 @@ describe.runIf(linuxFfi() !== undefined && existsSync('/proc/self/io'))('a door'
     const config = { 'slowlog-log-slower-than': '0', 'slowlog-max-len': '1000' };
     const { server, client, costOf } = await start({ shards: 2, config });
     const sender = await connect(server);
-    // A worker executes KEYS.
-    const sent = Array.from({ length: repeats }, (_, i) => [i % 150 === 7 ? 'KEYS' : 'GET', `key\n${i}*`]);
+    // A worker executes VREM.
+    const sent = Array.from({ length: repeats }, (_, i) =>
+      i % 150 === 7 ? ['VREM', 'key', `${i}`] : ['GET', `key\n${i}*`],
+    );
     await sender.call('CLIENT', 'SETNAME', 'sender');
     expect(await costOf((i) => sender.call(...sent[i]!))).toMatchObject({ doorWrites: 0, mainSleeps: 0 });
     await sender.call('CLIENT', 'SETNAME', 'renamed');

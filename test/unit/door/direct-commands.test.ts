@@ -6,6 +6,9 @@ import { LockMode } from '../../../src/channel/shard-locks.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { KeyEvent } from '../../../src/effects/key-events.ts';
 import { DoorRig, type DoorRigOptions } from './door-rig.ts';
+import { takeSortAsLong } from '../shard/spy-on-handler.ts';
+
+takeSortAsLong();
 
 function open(options: DoorRigOptions = {}) {
   const rig = new DoorRig(3, { doorsExecute: true, ...options });

@@ -3,6 +3,9 @@ import { expect, it } from 'vitest';
 import { Reason, retriesMax } from '../../../src/channel/reasons.ts';
 import { queuedCounterOf, waitedCounterOf } from '../../../src/channel/shard-stats.ts';
 import { DoorRig } from './door-rig.ts';
+import { takeSortAsLong } from '../shard/spy-on-handler.ts';
+
+takeSortAsLong();
 
 function open() {
   const rig = new DoorRig(3, { doorsExecute: true });

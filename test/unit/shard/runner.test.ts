@@ -4,6 +4,9 @@ import { Reason, retriesMax } from '../../../src/channel/reasons.ts';
 import { noOwner } from '../../../src/channel/shard-owners.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { DoorRig, type RigClient } from '../door/door-rig.ts';
+import { takeSortAsLong } from './spy-on-handler.ts';
+
+takeSortAsLong();
 
 function open(doorCount = 1) {
   const rig = new DoorRig(3, { doorsExecute: true, doorCount });

@@ -4,6 +4,9 @@ import { Horizon } from '../../../../src/channel/sequence.ts';
 import type { FsyncPolicyName } from '../../../../src/effects/log-control.ts';
 import { respCommand, takePublished } from '../../effects/effect-bytes.ts';
 import { DoorRig } from '../door-rig.ts';
+import { takeSortAsLong } from '../../shard/spy-on-handler.ts';
+
+takeSortAsLong();
 
 const ENOSPC = 28;
 

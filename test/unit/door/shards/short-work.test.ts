@@ -48,7 +48,7 @@ describe('a door', () => {
     const [a, b] = [rig.keyOf(0), rig.keyOf(1)];
     expect(await executes(rig, `SET ${a} 1`, `INCR ${b}`)).toBe(true);
     expect(await executes(rig, `MSET ${a} 1 ${b} 2`)).toBe(true);
-    expect(await executes(rig, `SORT ${a}`)).toBe(false);
+    expect(await executes(rig, `VREM ${a} x`)).toBe(false);
     expect(await executes(rig, `EVAL "return 1" 2 ${a} ${b}`)).toBe(false);
   });
 
@@ -173,6 +173,12 @@ describe('a door', () => {
 
 const times = (count: number, make: (i: number) => string): string[] => Array.from({ length: count }, (_, i) => make(i));
 
+const rdbCount = (n: number): string => `80${n.toString(16).padStart(8, '0')}`;
+/** In LZF, a literal byte and then references that each repeat it 264 times. */
+const compressedString = (n: number): string =>
+  `00c3${rdbCount(2 + 3 * n)}${rdbCount(1 + 264 * n)}0078${'e0ff00'.repeat(n)}`;
+const setOf = (n: number): string => `02${rdbCount(n)}${times(n, (i) => `02${(0x4000 + i).toString(16)}`).join('')}`;
+
 async function rigWith(lines: readonly string[]): Promise<DoorRig> {
   const rig = new DoorRig(1, { doorsExecute: true });
   for (const [i, directive] of familyDirectives.entries()) {
@@ -199,7 +205,19 @@ describe('the bound on work', () => {
     ['several JSON documents', [document, `JSON.SET d $ '"${large}"'`], ['JSON.MGET k d none $.a[*]'],
       ['JSON.MGET k k $..*', 'JSON.MGET k d d d d d d $']],
     ['trimming', [...stream, 'XGROUP CREATE k g 0'], ['XADD k * f v', 'XADD k MAXLEN ~ 6000 * f v', 'XADD k MINID 150 * f v', 'XAUTOCLAIM k g c 0 0'],
-      ['XADD k ACKED MAXLEN 0 * f v', 'XADD k MINID = 5900 ACKED * f v', 'XAUTOCLAIM k g c 0 0 COUNT 100000', 'XGROUP DELCONSUMER k g c']],
+      ['XADD k ACKED MAXLEN 0 * f v', 'XADD k MINID = 5900 ACKED * f v', 'XAUTOCLAIM k g c 0 0 COUNT 100000']],
+    ['groups', [...stream, 'XGROUP CREATE k g 0', 'XGROUP CREATE k idle 0', 'XREADGROUP GROUP g c STREAMS k >'],
+      ['XGROUP DELCONSUMER k idle c', 'XGROUP DESTROY k idle'], ['XGROUP DELCONSUMER k g c']],
+    ['sorting', [`RPUSH l ${fields}`, `RPUSH a ${ten}`, `RPUSH m ${`${ten} `.repeat(100)}`],
+      ['SORT a DESC STORE b', 'SORT a BY w* GET # GET h*->f', 'SORT_RO m'], ['SORT l ALPHA', 'SORT m BY w* GET v*']],
+    ['sorting by large values', [`RPUSH a ${ten}`, 'SETRANGE w1 2000000 x'], ['SORT a'], ['SORT a GET w*']],
+    ['pairs of strings', ['SETRANGE a 999 x', 'SETRANGE b 9999 x'], ['LCS a a', 'LCS b none'], ['LCS a b LEN']],
+    ['all keys', times(3000, (i) => `SET k${i} 1`), ['DBSIZE'], ['KEYS x']],
+    ['arrays', [`ARINSERT k ${fields}`, ...times(3, () => `ARINSERT k ${fields}`)],
+      ['ARGETRANGE k 5 99', 'AROP k 0 999 USED', 'ARRING k 20000 x', 'ARLASTITEMS k 9', 'ARDELRANGE k 1 2 7 9'],
+      ['ARGETRANGE none 0 99999', 'ARSCAN k 0 99999', 'ARGREP none - + RE x', 'ARRING k 19000 x']],
+    ['new sketches', [], ['BF.RESERVE a 0.01 1000', 'CMS.INITBYDIM b 2000 5', 'TDIGEST.CREATE c'],
+      ['BF.RESERVE d 0.01 1000000', 'CMS.INITBYPROB e 0.000001 0.5', 'TOPK.RESERVE f 50 9000 9 0.9']],
     ['reads of streams', [...stream, 'XGROUP CREATE k g 0'],
       ['XREADGROUP GROUP g count COUNT 20 STREAMS k >', 'XREAD COUNT 9 STREAMS k none 0 0', 'XREAD STREAMS k $', 'XREVRANGE k + - COUNT 1'],
       ['XREAD COUNT 1 COUNT 0 STREAMS k 0', 'XRANGE k - +', 'XREADGROUP GROUP g c STREAMS k 0', 'XREADGROUP GROUP g c STREAMS k >']],
@@ -223,10 +241,24 @@ describe('the bound on work', () => {
     ['sketches', ['CMS.INITBYDIM k 1 60000', 'CMS.INITBYDIM c 100 5', 'CF.RESERVE cf 100 MAXITERATIONS 60000', 'BF.RESERVE bf 0.01 10 EXPANSION 30000'],
       ['CMS.INCRBY c a 1', 'BF.ADD new a', 'BF.INSERT new ITEMS a', 'CF.ADD other a', 'CF.EXISTS cf a', 'BF.EXISTS bf a'],
       ['CMS.QUERY k a', 'CF.ADD cf a', 'BF.ADD bf a', 'BF.INSERT third CAPACITY 1000 ITEMS a']],
-    ['time series', series, ['TS.ADD k 20001 1', 'TS.INCRBY k 1 TIMESTAMP 20002', 'TS.GET k'], ['TS.ADD k 5 1 ON_DUPLICATE LAST']],
+    ['time series', series, ['TS.ADD k 20001 1', 'TS.INCRBY k 1 TIMESTAMP 20002', 'TS.GET k', 'TS.RANGE k 7900 +'],
+      ['TS.ADD k 5 1 ON_DUPLICATE LAST', 'TS.RANGE k - +',
+        'TS.RANGE k 7900 + AGGREGATION min 1 EMPTY', 'TS.DEL k 1 2']],
   ])('knows %s', async (_, before, short, long) => {
     const rig = await rigWith(before);
     for (const line of [...short, ...long]) expect([line, await executes(rig, line)]).toEqual([line, short.includes(line)]);
+  });
+
+  it('goes by what a payload holds, and not by its length', async () => {
+    const rig = await rigWith([]);
+    const short = [compressedString(99), setOf(99)];
+    for (const hex of [...short, compressedString(4500), setOf(3000)]) {
+      // The footer has a version, and zeros for a checksum.
+      const payload = `${hex}0a00${'00'.repeat(8)}`.replace(/../g, '\\x$&');
+      expect(await executes(rig, `RESTORE k 0 "${payload}"`)).toBe(short.includes(hex));
+      expect(rig.node.keyspaces[0]!.keyCount(0)).toBe(1);
+      await executes(rig, 'DEL k');
+    }
   });
 
   it('counts the entries that a pipeline of XADD may trim', async () => {
@@ -277,12 +309,12 @@ describe('the bound on work', () => {
   it('takes these commands for a few steps without looking at them', () => {
     expect(fullNames.filter((_, id) => plainArgcOf[id]! > 0).map((name) => name.toLowerCase()).toSorted()).toEqual(`
       arcount ardel arget arinsert arlen armget armset arnext arseek arset bf.card bitfield_ro bless|clear bless|get bless|set blpop brpop
-      bzpopmax bzpopmin cf.debug cms.info decr decrby del delex delifeq digest exists expire expireat expiretime geoadd geodist geohash geopos
+      bzpopmax bzpopmin cf.debug cms.info decr decrby del delex delifeq digest exists expire expireat expiretime ft.suglen geoadd geodist geohash geopos
       get getbit getdel getex getset hdel hexists hexpire hexpireat hexpiretime hget hgetdel hgetex hincrby hincrbyfloat hlen hmget hmset
       hpersist hpexpire hpexpireat hpexpiretime hpttl hset hsetex hsetnx hstrlen httl incr incrby incrbyfloat increx llen lpop lpush lpushx mget
       mset msetex msetnx object|encoding object|freq object|idletime object|refcount
       persist pexpire pexpireat pexpiretime pfadd phget phmget phmset phpathexists phset psetex pttl publish rpop rpush rpushx
-      sadd saddex scard set setex setnx sexpire sexpireat sexpiretime sismember smismember smove spersist spexpire spexpireat spexpiretime spop
+      sadd saddex scard script|exists set setex setnx sexpire sexpireat sexpiretime sismember smismember smove spersist spexpire spexpireat spexpiretime spop
       spttl spublish srandmember srem strlen sttl tdigest.info tdigest.max tdigest.min topk.info touch ts.get ttl type unlink vcard vdim vgetattr
       vinfo vismember vsetattr watch xack xclaim xdel xidmprecord xlen xnack xsetid zadd zcard zcount zincrby zlexcount zmscore zpopmax zpopmin
       zrank zrem zrevrank zscore
