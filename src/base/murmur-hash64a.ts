@@ -12,26 +12,26 @@ export class MurmurHash64A {
   /** The two int32 words of the last hash. */
   hi = 0;
   lo = 0;
-  #seedHi = 0;
-  #seedLo = 0;
+  protected seedHi = 0;
+  protected seedLo = 0;
 
   /** An unsigned seed of at most 32 bits. */
   constructor(seed: number) {
-    this.#seedLo = seed | 0;
+    this.seedLo = seed | 0;
   }
 
   /** Sets a seed of 64 bits, in two int32 words. */
   reseed(hi: number, lo: number): void {
-    this.#seedHi = hi;
-    this.#seedLo = lo;
+    this.seedHi = hi;
+    this.seedLo = lo;
   }
 
   /** Hashes `length` bytes from `offset`. */
   hash(bytes: Uint8Array, offset: number, length: number): void {
     let lo = Math.imul(length, MULTIPLIER_LOW);
     let hi = (Math.imul(length, MULTIPLIER_HIGH) + highProduct(length)) | 0;
-    hi ^= this.#seedHi;
-    lo ^= this.#seedLo;
+    hi ^= this.seedHi;
+    lo ^= this.seedLo;
     const tail = offset + length - (length % BLOCK_BYTES);
     for (let at = offset; at < tail; at += BLOCK_BYTES) {
       const low = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);

@@ -10,7 +10,7 @@
  *   end
  */
 
-const numbers = { i32: 0x7f, i64: 0x7e, f32: 0x7d, v128: 0x7b } as const;
+const numbers = { i32: 0x7f, i64: 0x7e, f32: 0x7d, f64: 0x7c, v128: 0x7b } as const;
 
 /** The opcodes of instructions without an argument. Those of vectors follow a prefix. */
 const plain: Readonly<Record<string, number>> = {
@@ -31,6 +31,7 @@ const plain: Readonly<Record<string, number>> = {
   'i64.mul': 0x7e,
   'i64.or': 0x84,
   'i64.shr_u': 0x88,
+  'i64.rotl': 0x89,
   'i32.eqz': 0x45,
   'i32.lt_u': 0x49,
   'i32.add': 0x6a,
@@ -52,12 +53,22 @@ const plain: Readonly<Record<string, number>> = {
   'f64.sub': 0xa1,
   'f64.mul': 0xa2,
   'i64.extend_i32_u': 0xad,
+  'i64.trunc_f64_s': 0xb0,
   'f32.convert_i32_s': 0xb2,
   'f32.convert_i64_u': 0xb5,
   'f32.demote_f64': 0xb6,
+  'f64.convert_i64_s': 0xb9,
   'f64.promote_f32': 0xbb,
 };
 const vectors: Readonly<Record<string, number>> = {
+  'i8x16.swizzle': 0x0e,
+  'v128.and': 0x4e,
+  'v128.andnot': 0x4f,
+  'v128.or': 0x50,
+  'v128.xor': 0x51,
+  'i8x16.max_u': 0x79,
+  'i32x4.shl': 0xab,
+  'i32x4.shr_u': 0xad,
   'i16x8.extend_low_i8x16_s': 0x87,
   'i16x8.extend_high_i8x16_s': 0x88,
   'i32x4.dot_i16x8_s': 0xba,
@@ -85,7 +96,11 @@ const memory: Readonly<Record<string, readonly [opcode: readonly number[], align
   'v128.store': [[0xfd, 0x0b], 3],
 };
 const locals: Readonly<Record<string, number>> = { 'local.get': 0x20, 'local.set': 0x21, 'local.tee': 0x22 };
-const lanes: Readonly<Record<string, number>> = { 'i32x4.extract_lane': 0x1b, 'f32x4.extract_lane': 0x1f };
+const lanes: Readonly<Record<string, number>> = {
+  'i32x4.extract_lane': 0x1b,
+  'i64x2.extract_lane': 0x1d,
+  'f32x4.extract_lane': 0x1f,
+};
 const blocks: Readonly<Record<string, number>> = { block: 0x02, loop: 0x03, if: 0x04 };
 const branches: Readonly<Record<string, number>> = { br: 0x0c, br_if: 0x0d };
 const vectorPrefix = 0xfd;
@@ -105,7 +120,7 @@ interface Scope {
   readonly labels: string[];
 }
 
-/** A shared memory may grow to `pages`. Any other has exactly so many, which makes its bounds checks cheaper. */
+/** A shared memory has a page at least, and may grow to `pages`. Any other has exactly so many, which makes its bounds checks cheaper. */
 export interface MemoryImport {
   readonly pages: number;
   readonly isShared: boolean;
@@ -122,7 +137,7 @@ export function assemble(text: string, memories: Readonly<Record<string, MemoryI
   const sharedWithMaximum = 0x07;
   const ownWithMaximum = 0x05;
   const imports = Object.entries(memories).map(([title, { pages, isShared }]) => {
-    const least = isShared ? [sharedWithMaximum, 0] : [ownWithMaximum, ...unsigned(pages)];
+    const least = isShared ? [sharedWithMaximum, 1] : [ownWithMaximum, ...unsigned(pages)];
     return name(title).concat(name('memory'), 2, least, unsigned(pages));
   });
   return Uint8Array.from([
@@ -211,7 +226,8 @@ function instruction(word: string, argument: string, { functions, variables, lab
     case 'f32.const':
       return [0x43, ...new Uint8Array(Float32Array.of(Number(argument)).buffer)];
     case 'v128.const':
-      return [vectorPrefix, 0x0c, ...new Uint8Array(16).fill(Number(argument))];
+      // The bytes are repeated until they are 16.
+      return [vectorPrefix, 0x0c, ...Buffer.alloc(16, Uint8Array.from(argument.split(','), Number))];
     default:
       return memoryInstruction(word);
   }

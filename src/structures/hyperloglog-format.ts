@@ -10,7 +10,7 @@
  *   then         dense: the registers, lowest bits first, 12288 bytes
  *                sparse: opcodes that run over all registers (hyperloglog-sparse.ts)
  */
-import { MurmurHash64A } from '../base/murmur-hash64a.ts';
+import { WideMurmurHash64A } from './kernels/wide-murmur-hash64a.ts';
 
 export const HEADER_BYTES = 16;
 export const INDEX_BITS = 14;
@@ -28,7 +28,7 @@ const countByte = 8;
 const staleByte = 15;
 const staleFlag = 0x80;
 const magic = Buffer.from('HYLL', 'latin1');
-const hash = new MurmurHash64A(0xadc83b19);
+const hash = new WideMurmurHash64A(0xadc83b19);
 
 /** Whether a string may be a HyperLogLog. Sparse ones are checked more closely when they are read. */
 export function isHyperLogLog(u8: Uint8Array, offset: number, length: number): boolean {

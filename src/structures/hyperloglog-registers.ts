@@ -1,6 +1,7 @@
 /** Reads and writes the registers of HyperLogLogs. `at` is the position at which the registers of a dense one begin. */
-import { DENSE_BYTES, Encoding, encodingAt, HEADER_BYTES, REGISTER_BITS, REGISTER_COUNT, REGISTER_MAX } from './hyperloglog-format.ts';
+import { Encoding, encodingAt, HEADER_BYTES, REGISTER_BITS, REGISTER_COUNT, REGISTER_MAX } from './hyperloglog-format.ts';
 import { mergeSparse } from './hyperloglog-sparse.ts';
+import { mergePacked, pack } from './kernels/register-kernels.ts';
 
 /** All registers of a HyperLogLog, with a byte for each. */
 export class Registers {
@@ -40,26 +41,11 @@ export function raiseRegister(u8: Uint8Array, at: number, index: number, value: 
 /** Raises each of `registers` to that of the HyperLogLog of `length` bytes at `offset`. Returns false if that one is corrupt. */
 export function mergeInto({ bytes: registers }: Registers, u8: Uint8Array, offset: number, length: number): boolean {
   if (encodingAt(u8, offset) === Encoding.sparse) return mergeSparse(registers, u8, offset + HEADER_BYTES, offset + length);
-  for (let index = 0, at = offset + HEADER_BYTES; index < REGISTER_COUNT; index += 4, at += 3) {
-    const four = u8[at]! | (u8[at + 1]! << 8) | (u8[at + 2]! << 16);
-    raise(registers, index, four & REGISTER_MAX);
-    raise(registers, index + 1, (four >>> 6) & REGISTER_MAX);
-    raise(registers, index + 2, (four >>> 12) & REGISTER_MAX);
-    raise(registers, index + 3, four >>> 18);
-  }
+  mergePacked(registers, u8, offset + HEADER_BYTES);
   return true;
 }
 
 /** Writes all registers of the dense HyperLogLog at `offset`. */
 export function packRegisters({ bytes: registers }: Registers, u8: Uint8Array, offset: number): void {
-  for (let index = 0, at = offset + HEADER_BYTES; at < offset + DENSE_BYTES; index += 4, at += 3) {
-    const four = registers[index]! | (registers[index + 1]! << 6) | (registers[index + 2]! << 12) | (registers[index + 3]! << 18);
-    u8[at] = four;
-    u8[at + 1] = four >>> 8;
-    u8[at + 2] = four >>> 16;
-  }
-}
-
-function raise(registers: Uint8Array, index: number, value: number): void {
-  if (value > registers[index]!) registers[index] = value;
+  pack(registers, u8, offset + HEADER_BYTES);
 }

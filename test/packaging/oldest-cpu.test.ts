@@ -43,7 +43,12 @@ async function fill(client: RespClient, prefix: string): Promise<void> {
 
 function read(client: RespClient, prefix: string): Promise<unknown[]> {
   const searches = forms.map((form) => ['VSIM', prefix + form, 'VALUES', 37, ...vectorOf(9), 'WITHSCORES']);
-  return client.pipeline([['GET', `${prefix}text`], ...searches, ['EVAL', 'return math.floor(7.5)', 0]]);
+  const bits = [
+    ['BITOP', 'ONE', 'bits', `${prefix}text`, 'none'],
+    ['BITCOUNT', 'bits'],
+    ['DIGEST', 'bits'],
+  ];
+  return client.pipeline([['GET', `${prefix}text`], ...searches, ['EVAL', 'return math.floor(7.5)', 0], ...bits]);
 }
 
 /** Passes a snapshot from this CPU to the old one and back. Returns what was read on the way. */
@@ -53,7 +58,12 @@ async function passAround(oldCpu: readonly string[]): Promise<unknown[][]> {
   const firstClient = await connect(first);
   await fill(firstClient, 'new:');
   const expected = await read(firstClient, 'new:');
-  expect(expected).toEqual([text, ...forms.map(() => expect.objectContaining({ length: 8 })), 7]);
+  expect(expected.slice(0, -2)).toEqual([
+    text,
+    ...forms.map(() => expect.objectContaining({ length: 8 })),
+    7,
+    text.length,
+  ]);
   await first.kill();
 
   const old = await start(oldCpu, dir);
@@ -65,7 +75,7 @@ async function passAround(oldCpu: readonly string[]): Promise<unknown[][]> {
   return [expected, ...onOldCpu, await read(await connect(await startTessera({ dir })), 'old:')];
 }
 
-describe('a server loads and saves snapshots, and compares vectors as on any other CPU', () => {
+describe('a server loads and saves snapshots, and works on vectors and bits as on any other CPU', () => {
   test.runIf(isX64)('when V8 uses nothing beyond SSE2', async () => {
     const [expected, ...others] = await passAround(withoutFeatures);
     expect(others).toEqual([expected, expected, expected]);

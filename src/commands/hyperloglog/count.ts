@@ -25,7 +25,7 @@ const count = new Int64Words();
 
 export const pfcount = shardRow('pfcount', {
   arity: -2, flags: ['readonly', 'may_replicate'], keys: allKeys('RW access'),
-  weigh: (call) => (call.argc - 1) * elementsOfPass,
+  weigh: (call) => (call.argc * elementsOfPass) / 4,
   since: '2.8.9', summary: 'Estimates how many different elements have been added to one or more HyperLogLogs.',
   syntax: 'PFCOUNT key [key ...]',
   complexity: 'O(N) with N keys; for one key O(1), and little more than a look-up while nothing has been added.',

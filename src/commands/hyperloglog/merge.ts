@@ -15,7 +15,7 @@ const registers = new Registers();
 
 export const pfmerge = shardRow('pfmerge', {
   arity: -2, flags: ['write', 'denyoom'], keys: [...oneKey('RW access insert'), ...allKeys('RO access', 1, 2)],
-  weigh: (call) => 4 * call.argc * elementsOfPass,
+  weigh: (call) => call.argc * elementsOfPass,
   since: '2.8.9', summary: 'Merges HyperLogLogs into one, which may hold elements already.',
   syntax: 'PFMERGE destkey [sourcekey [sourcekey ...]]', complexity: 'O(N) with N HyperLogLogs, whose registers are all looked at.',
   execute(call) {

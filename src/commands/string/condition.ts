@@ -1,15 +1,15 @@
 /** Comparing a stored string with an argument: by its bytes, or by its digest. */
 import { compareBytes } from '../../base/compare-bytes.ts';
-import { xxh3 } from '../../base/xxh3.ts';
 import { valueLength, valueOffset } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
+import { xxh3 } from '../../structures/kernels/xxh3.ts';
 import type { Call } from '../call/call.ts';
 import { WordChoice } from '../call/word-choice.ts';
 
 export type ConditionKind = 'ifeq' | 'ifne' | 'ifdeq' | 'ifdne';
 
-const digestLength = 16;
+export const digestLength = 16;
 const kinds = new WordChoice('ifeq', 'ifne', 'ifdeq', 'ifdne');
 
 /** The condition that argument `i` names, or undefined. */
@@ -24,7 +24,7 @@ export function meetsCondition(call: Call, keyspace: Keyspace, entry: number, ki
     call.fail(errors.invalidDigest);
     return undefined;
   }
-  const isEqual = digestOf(keyspace, entry) === call.latin1(i).toLowerCase();
+  const isEqual = call.is(i, digestOf(keyspace, entry));
   return isEqual === (kind === 'ifdeq');
 }
 
@@ -34,7 +34,7 @@ export function equalsArgument(call: Call, { arena }: Keyspace, entry: number, i
   return compareBytes(arena.u8, valueOffset(arena, entry), length, call.bytes, call.offset(i), length) === 0;
 }
 
-/** Returns the digest of the string at `entry`, in 16 hexadecimal digits. */
-export function digestOf({ arena }: Keyspace, entry: number): string {
+/** Returns the digest of the string at `entry`, in 16 hexadecimal digits, valid until the next call. */
+export function digestOf({ arena }: Keyspace, entry: number): Uint8Array {
   return xxh3(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
 }

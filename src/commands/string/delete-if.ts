@@ -4,7 +4,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { logDelete } from '../log-change.ts';
-import { conditionKindAt, digestOf, equalsArgument, meetsCondition } from './condition.ts';
+import { conditionKindAt, digestLength, digestOf, equalsArgument, meetsCondition } from './condition.ts';
 import { shardRow } from './family.ts';
 
 export const digest = shardRow('digest', {
@@ -15,7 +15,7 @@ export const digest = shardRow('digest', {
     const entry = call.findForRead(1);
     const keyspace = call.keyspaceOf(1);
     if (entry === 0) call.reply.nil();
-    else if (call.hasType(keyspace, entry, ValueType.string)) call.reply.bulkLatin1(digestOf(keyspace, entry));
+    else if (call.hasType(keyspace, entry, ValueType.string)) call.reply.bulk(digestOf(keyspace, entry), 0, digestLength);
   },
 });
 

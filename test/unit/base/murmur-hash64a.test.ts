@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MurmurHash64A } from '../../../src/base/murmur-hash64a.ts';
+import { WideMurmurHash64A } from '../../../src/structures/kernels/wide-murmur-hash64a.ts';
 import { seed } from './seed.ts';
 
 const mask = 2n ** 64n - 1n;
@@ -28,7 +29,9 @@ function hashWithBigInts(bytes: Uint8Array, seedValue: number): bigint {
 
 function hashOf(bytes: Uint8Array, offset: number, length: number, seedValue: number): bigint {
   const hash = new MurmurHash64A(seedValue);
-  hash.hash(bytes, offset, length);
+  const wide = new WideMurmurHash64A(seedValue);
+  for (const each of [hash, wide]) each.hash(bytes, offset, length);
+  expect([wide.hi, wide.lo]).toEqual([hash.hi, hash.lo]);
   return (BigInt(hash.hi >>> 0) << 32n) | BigInt(hash.lo >>> 0);
 }
 
@@ -37,6 +40,11 @@ test('the hash in two words is the hash in 64 bits', () => {
     const shifted = Uint8Array.from([...new Uint8Array(skew).fill(0xee), ...bytes, 0xee, 0xee]);
     expect(hashOf(shifted, skew, bytes.length, seedValue)).toBe(hashWithBigInts(bytes, seedValue));
   }), { seed, numRuns: 2000 });
+});
+
+test.each([16_383, 16_384, 16_385, 32_768, 40_001])('%d bytes are hashed in windows', (length) => {
+  const bytes = Uint8Array.from({ length }, (_, at) => at * 7 + (at >> 8));
+  expect(hashOf(bytes, 0, length, 1)).toBe(hashWithBigInts(bytes, 1));
 });
 
 // These are the values of redis-server 7.0.15, where PFADD of one element and PFDEBUG DECODE tell the register and the run of

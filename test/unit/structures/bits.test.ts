@@ -2,15 +2,17 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Arena, Purpose } from '../../../src/memory/arena.ts';
-import { type BitOperation, type BitSource, combineBits } from '../../../src/structures/bit-operation.ts';
-import { countBits, countBitsBetween, countWord, findBit } from '../../../src/structures/bits.ts';
+import { hasSimd } from '../../../src/memory/wasm-program.ts';
+import { type BitOperation, type BitSources, combineBits } from '../../../src/structures/bit-operation.ts';
+import { countBits, countBitsBetween, findBit } from '../../../src/structures/bits.ts';
+import { linkBitKernels } from '../../../src/structures/kernels/bit-kernels.ts';
 import { roundsOf, sized } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 
 const arena = Arena.create({ initialBytes: 2 ** 20, maxBytes: 2 ** 26 });
 const block = arena.alloc(200_000, Purpose.value) * 8;
 const uniform = fc.tuple(fc.constantFrom(0, 0xff, 0x55), fc.nat(300)).map(([byte, length]) => Uint8Array.from({ length }, () => byte));
-const bytes = fc.array(fc.oneof(fc.uint8Array({ maxLength: 40 }), uniform), { maxLength: 4 }).map((parts) => Uint8Array.from(Buffer.concat(parts)));
+const bytes = fc.array(fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ minLength: 150, maxLength: 200 }), uniform), { maxLength: 4 }).map((parts) => Uint8Array.from(Buffer.concat(parts)));
 
 function bitsOf(range: Uint8Array): string {
   return Array.from(range, (byte) => byte.toString(2).padStart(8, '0')).join('');
@@ -20,13 +22,8 @@ function ones(bits: string): number {
   return bits.replaceAll('0', '').length;
 }
 
-test('a word has its bits counted', () => {
-  fc.assert(fc.property(fc.integer(), (word) => {
-    expect(countWord(word)).toBe(ones((word >>> 0).toString(2)));
-  }), { seed });
-});
-
-test('bits are counted and found as in a string of digits', () => {
+test.each([false, hasSimd])('bits are counted and found as in a string of digits (SIMD: %s)', (usesSimd) => {
+  linkBitKernels(arena, usesSimd);
   fc.assert(fc.property(bytes, fc.nat(3), fc.nat(), fc.nat(), fc.constantFrom(0, 1), (range, skew, a, b, bit) => {
     const offset = block + 64 + skew;
     // The bytes around the range must not count.
@@ -65,18 +62,24 @@ function combineNaively(operation: BitOperation, sources: readonly Uint8Array[],
  * Places the sources one behind the other in the arena, each at a distance from a word of its own. Also returns how long the
  * longest is.
  */
-function place(sources: readonly Uint8Array[]): { placed: BitSource[]; length: number } {
+function place(sources: readonly Uint8Array[]): { placed: BitSources; length: number } {
   let at = block;
-  const placed = sources.map((source, i) => {
+  const offsets = sources.map((source, i) => {
     const offset = at + i % 4;
     arena.u8.set(source, offset);
     at += Math.ceil(source.length / 8) * 8 + 8;
-    return { arena, offset, length: source.length };
+    return offset;
   });
+  const placed: BitSources = {
+    count: sources.length, arenaOf: () => arena, offsetOf: (i) => offsets[i]!, lengthOf: (i) => sources[i]!.length,
+  };
   return { placed, length: Math.max(...sources.map((source) => source.length)) };
 }
 
-test.each(Object.keys(modelOf) as BitOperation[])('%s combines strings of different lengths bit by bit', (operation) => {
+const forms = (Object.keys(modelOf) as BitOperation[]).flatMap((name) => [[name, false], [name, hasSimd]] as const);
+
+test.each(forms)('%s combines strings of different lengths bit by bit (SIMD: %s)', (operation, usesSimd) => {
+  linkBitKernels(arena, usesSimd);
   const target = new Uint8Array(100_000);
   fc.assert(fc.property(fc.array(bytes, { minLength: 1, maxLength: operation === 'not' ? 1 : 5 }), (sources) => {
     const { placed, length } = place(sources);
@@ -94,4 +97,12 @@ test.each(Object.keys(modelOf) as BitOperation[])('%s combines long strings piec
   const target = new Uint8Array(length);
   combineBits(operation, placed, target, 0, length);
   expect(Buffer.compare(target, combineNaively(operation, sources, length))).toBe(0);
+});
+
+test('the last bytes of an arena that has grown are counted, and none behind them is read', () => {
+  expect(countBits(arena, block, 0)).toBe(0);
+  arena.alloc(2 ** 22, Purpose.value);
+  const end = arena.u8.length;
+  arena.u8.fill(0x0f, end - 300);
+  for (let length = 0; length < 300; length++) expect(countBits(arena, end - length, length)).toBe(4 * length);
 });

@@ -4,7 +4,7 @@
  *
  * An item has two hashes a and b of 64 bits. Its bit number i in a layer is ((a + i × b) mod 2^64) mod the layer's bits.
  */
-import { MurmurHash64A } from '../../../base/murmur-hash64a.ts';
+import { WideMurmurHash64A } from '../../../structures/kernels/wide-murmur-hash64a.ts';
 import { changeMark } from '../../../keyspace/change-mark.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import { murmurHash2 } from '../murmur-hash2.ts';
@@ -62,7 +62,7 @@ export function layerShape(capacity: number, errorRate: number, options: number)
 }
 
 export class BloomFilters extends SketchKind {
-  readonly #murmur = new MurmurHash64A(0);
+  readonly #murmur = new WideMurmurHash64A(0);
   /** The two hashes of the current item, as int32 words. */
   #aHi = 0;
   #aLo = 0;

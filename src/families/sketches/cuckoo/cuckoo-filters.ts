@@ -3,7 +3,7 @@
  * place. A filter is a list of layers, one row each. A layer is a power of two of buckets, and a bucket some slots of one byte: a
  * fingerprint, or 0. A fingerprint may be in two buckets of a layer, of which each follows from the other.
  */
-import { MurmurHash64A } from '../../../base/murmur-hash64a.ts';
+import { WideMurmurHash64A } from '../../../structures/kernels/wide-murmur-hash64a.ts';
 import { changeMark } from '../../../keyspace/change-mark.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import { firstField, firstRowField, Row, SketchKind } from '../sketch-kind.ts';
@@ -44,7 +44,7 @@ export function layerBuckets({ layers, buckets, expansion }: CuckooShape): numbe
 export class CuckooFilters extends SketchKind {
   /** The steps (limits.ts) that additions have taken to move other items, since somebody has last set this to 0. */
   movingSteps = 0;
-  readonly #murmur = new MurmurHash64A(0);
+  readonly #murmur = new WideMurmurHash64A(0);
   /** The current item: its fingerprint, and the lower 32 bits of its hash, which hold the number of its first bucket. */
   #print = 0;
   #hash = 0;

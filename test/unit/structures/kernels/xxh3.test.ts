@@ -1,9 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { xxh3 } from '../../../src/base/xxh3.ts';
+import { xxh3 as digitsOf } from '../../../../src/structures/kernels/xxh3.ts';
 import { xxh3Input, xxh3Lengths } from './xxh3-input.ts';
 
-const recorded = readFileSync(new URL('xxh3.recorded.txt', import.meta.url), 'utf8').trimEnd().split('\n');
+const xxh3 = (...range: Parameters<typeof digitsOf>): string => Buffer.from(digitsOf(...range)).toString();
+const recorded = readFileSync(new URL('xxh3.recorded.txt', import.meta.url), 'utf8')
+  .trimEnd()
+  .split('\n');
 
 describe('xxh3', () => {
   it('digests every recorded length as xxhsum does', () => {
@@ -37,9 +40,9 @@ describe('xxh3', () => {
       const bytes = xxh3Input.slice(0, length);
       const before = xxh3(bytes, 0, length);
       for (let at = 0; at < length; at++) {
-        bytes[at] = bytes[at]! ^ (1 << at % 8);
+        bytes[at] = bytes[at]! ^ (1 << (at % 8));
         expect(xxh3(bytes, 0, length)).not.toBe(before);
-        bytes[at] = bytes[at]! ^ (1 << at % 8);
+        bytes[at] = bytes[at]! ^ (1 << (at % 8));
       }
     }
   });
