@@ -6,6 +6,8 @@
 import { assert } from './assert.ts';
 
 const LOOP_MOST_BYTES = 24;
+const ZEROED_BY_LOOP_MOST_BYTES = 96;
+const zeros = new Uint8Array(4096);
 /** The length from which on `fill` is faster than anything else, even with the view that it needs. */
 export const FILL_LEAST_BYTES = 2048;
 
@@ -39,6 +41,12 @@ export function copyAligned(target: Uint8Array, targetOffset: number, source: Ui
 
 /** The same for any alignment, where one of the two memories is not shared. */
 export const copyUnshared: typeof copyAligned = copyAligned;
+
+/** Sets the bytes from `start` to before `end` to 0. With a number, shared memory is filled byte by byte. */
+export function zeroBytes(target: Uint8Array, start: number, end: number): void {
+  if (end - start > ZEROED_BY_LOOP_MOST_BYTES) nativeFill.call(target, zeros, start, end);
+  else for (let at = start; at < end; at++) target[at] = 0;
+}
 
 /** Returns a copy of [start, end) that shares no memory with its source, as the result of Buffer's own slice does. */
 export function copyOf(source: Uint8Array, start: number, end: number): Uint8Array {

@@ -45,7 +45,7 @@ export function writeInteger(bytes: Uint8Array, pos: number, n: number): number 
 }
 
 /** Fills the bytes from `start` to before `end` with the digits of an int32, which has no more digits than fit there. */
-function writeDigits(bytes: Uint8Array, start: number, end: number, n: number): void {
+export function writeDigits(bytes: Uint8Array, start: number, end: number, n: number): void {
   let rest = n | 0;
   for (let at = end - 1; at >= start; at--) {
     const quotient = (rest / 10) | 0;

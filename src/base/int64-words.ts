@@ -6,7 +6,7 @@
  * spaces, no leading zeros, no "-0", within int64.
  */
 import { uint32Range } from './uint32-range.ts';
-import { integerLength, writeInteger } from './decimal.ts';
+import { integerLength, writeDigits, writeInteger } from './decimal.ts';
 import type { Int64 } from './int64.ts';
 
 const MINUS = 0x2d;
@@ -14,6 +14,10 @@ const DIGIT_ZERO = 0x30;
 const SAFE_DIGITS = 15;
 const LONGEST_DIGITS = 19;
 const SIGN = 0x80000000 | 0;
+/** Long numbers are read and printed in two parts, of which the lower has so many digits. */
+const LOWER_DIGITS = 8;
+const LOWER_BASE = 10 ** LOWER_DIGITS;
+const counted = new Uint8Array(LONGEST_DIGITS + 1);
 
 export class Int64Words {
   hi = 0;
@@ -53,6 +57,15 @@ export class Int64Words {
     this.lo = lo;
   }
 
+  /** Adds another integer. Returns false if the sum has wrapped around. */
+  add(other: Int64Words): boolean {
+    const lo = (this.lo + other.lo) | 0;
+    const hi = (this.hi + other.hi + (lo >>> 0 < this.lo >>> 0 ? 1 : 0)) | 0;
+    const isInRange = ((this.hi ^ hi) & (other.hi ^ hi)) >= 0;
+    this.setWords(hi, lo);
+    return isInRange;
+  }
+
   /** Reads the integer in `length` bytes of text. Returns false and changes nothing if the text is no integer. */
   setText(bytes: Uint8Array, offset: number, length: number): boolean {
     if (length === 0) return false;
@@ -82,30 +95,29 @@ export class Int64Words {
     const integer = this.integer;
     if (Number.isSafeInteger(integer)) return integerLength(integer);
     // The nearest number may have one digit more than the integer, so the digits are counted exactly.
-    return writeLong(undefined, 0, this.hi, this.lo);
+    return writeLong(counted, 0, this.hi, this.lo);
   }
 
   /** Prints the integer at `pos` (at most 20 bytes) and returns the position behind it. */
   writeText(bytes: Uint8Array, pos: number): number {
     const integer = this.integer;
     if (Number.isSafeInteger(integer)) return writeInteger(bytes, pos, integer);
-    const end = pos + this.textLength();
-    writeLong(bytes, end, this.hi, this.lo);
-    return end;
+    return writeLong(bytes, pos, this.hi, this.lo);
   }
 
   #setLongText(bytes: Uint8Array, first: number, end: number, isNegative: boolean): boolean {
     // The magnitude of 19 digits fits an unsigned 64-bit integer.
-    let hi = 0;
-    let lo = 0;
+    let upper = 0;
+    let lower = 0;
     for (let at = first; at < end; at++) {
       const digit = bytes[at]! - DIGIT_ZERO;
       if (digit < 0 || digit > 9) return false;
-      lo = lo * 10 + digit;
-      const carry = Math.floor(lo / uint32Range);
-      lo -= carry * uint32Range;
-      hi = hi * 10 + carry;
+      if (at < end - LOWER_DIGITS) upper = upper * 10 + digit;
+      else lower = lower * 10 + digit;
     }
+    const lo = (Math.imul(upper | 0, LOWER_BASE) + lower) >>> 0;
+    // The product is off by some thousands at most.
+    const hi = Math.round((upper * LOWER_BASE + (lower - lo)) / uint32Range);
     const isLeast = isNegative && hi === 2 ** 31 && lo === 0;
     if (hi >= 2 ** 31 && !isLeast) return false;
     if (isNegative) this.setWords(~hi + (lo === 0 ? 1 : 0) | 0, -lo | 0);
@@ -122,23 +134,17 @@ export function compareInt64Words(aHi: number, aLo: number, bHi: number, bLo: nu
   return aHi !== bHi ? aHi - bHi : (aLo >>> 0) - (bLo >>> 0);
 }
 
-/** Prints an integer beyond the safe ones so that it ends at `end`; returns its length. Without `bytes` it only counts. */
-function writeLong(bytes: Uint8Array | undefined, end: number, hi: number, lo: number): number {
+/** Prints an integer beyond the safe ones at `pos`, and returns the position behind it. */
+function writeLong(bytes: Uint8Array, pos: number, hi: number, lo: number): number {
   const isNegative = (hi & SIGN) !== 0;
-  let high = isNegative ? (~hi + (lo === 0 ? 1 : 0)) >>> 0 : hi;
-  let low = isNegative ? -lo >>> 0 : lo >>> 0;
-  let length = 0;
-  while (high !== 0 || low !== 0) {
-    const quotientHigh = Math.floor(high / 10);
-    const rest = (high - quotientHigh * 10) * uint32Range + low;
-    const quotientLow = Math.floor(rest / 10);
-    length++;
-    if (bytes !== undefined) bytes[end - length] = DIGIT_ZERO + (rest - quotientLow * 10);
-    high = quotientHigh;
-    low = quotientLow;
-  }
-  if (!isNegative) return length;
-  length++;
-  if (bytes !== undefined) bytes[end - length] = MINUS;
-  return length;
+  const high = isNegative ? (~hi + (lo === 0 ? 1 : 0)) >>> 0 : hi;
+  const low = isNegative ? -lo >>> 0 : lo >>> 0;
+  // The quotient may be off by one. The lower words tell the exact rest, and so that too.
+  const estimate = Math.floor((high * uint32Range + low) / LOWER_BASE);
+  const rest = (low - Math.imul(estimate | 0, LOWER_BASE)) | 0;
+  const carry = Math.floor(rest / LOWER_BASE);
+  if (isNegative) bytes[pos] = MINUS;
+  const at = writeInteger(bytes, isNegative ? pos + 1 : pos, estimate + carry);
+  writeDigits(bytes, at, at + LOWER_DIGITS, rest - carry * LOWER_BASE);
+  return at + LOWER_DIGITS;
 }

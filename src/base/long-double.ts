@@ -56,6 +56,15 @@ export function parseLongDouble(bytes: Uint8Array, offset: number, length: numbe
   return value !== undefined && Number.isFinite(value.exponent) ? value : undefined;
 }
 
+/** Converts a finite double, which is exact. */
+export function longDoubleOf(value: number): LongDouble {
+  if (value === 0) return LONG_DOUBLE_ZERO;
+  let exponent = 0;
+  let integer = Math.abs(value);
+  for (; !Number.isInteger(integer); exponent -= 32) integer *= 2 ** 32;
+  return roundedScaled(value < 0, BigInt(integer), exponent, false);
+}
+
 /** a + b rounded once; Infinity when too large, NaN for Infinity - Infinity. */
 export function addLongDoubles(a: LongDouble, b: LongDouble): LongDouble {
   if (!Number.isFinite(a.exponent) || !Number.isFinite(b.exponent)) return addNonFinite(a, b);

@@ -2,7 +2,7 @@
  * Strings under their keys. A short one stands in its entry, a longer one in a block of its own, where it can grow
  * (entry.ts). Addresses of entries change: what is returned holds from then on.
  */
-import { copyBytes } from '../base/copy-bytes.ts';
+import { copyBytes, zeroBytes } from '../base/copy-bytes.ts';
 import { storeBytes } from '../base/store-bytes.ts';
 import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
@@ -25,22 +25,33 @@ export class Strings {
 
   /** Stores a string and returns the address of its entry. Throws ArenaFullError. */
   put(string: NewString): number {
+    return this.store(string, this.reserve(string));
+  }
+
+  /**
+   * The first half of `put`, after which the old value can still be read. Returns the entry that the string is to have,
+   * which may be the present one. Throws ArenaFullError.
+   */
+  reserve(string: NewString): number {
     changeMark.isSet = true;
+    const { entry } = string;
+    return entry !== 0 && this.#fitsInPlace(entry, string.valueBytes, string.expiry) ? entry : this.#newEntry(string);
+  }
+
+  /** The second half. It can lack memory only for a new key. */
+  store(string: NewString, target: number): number {
     const { entry, value, valueAt, valueBytes, expiry } = string;
-    if (entry !== 0 && this.#fitsInPlace(entry, valueBytes, expiry)) {
-      const { i32, u8 } = this.#arena;
-      const at = entry * 2;
-      replacement.replaced = Replaced.sameType;
-      i32[at] = (i32[at]! & ~(15 << 24)) | (string.encoding << 24);
-      i32[at + 1] = valueBytes;
-      storeBytes(u8, keyOffset(this.#arena, entry) + keyLength(this.#arena, entry), value, valueAt, valueBytes);
-      if (typeof expiry !== 'string') this.#keyspace.setExpiry(string.db, string.slot, entry, expiry);
-      return entry;
+    const { i32, u8 } = this.#arena;
+    storeBytes(u8, valueOffset(this.#arena, target), value, valueAt, valueBytes);
+    if (target !== entry) {
+      this.#keyspace.install(string.db, string.slot, entry, target);
+      return target;
     }
-    const fresh = this.#newEntry(string);
-    storeBytes(this.#arena.u8, valueOffset(this.#arena, fresh), value, valueAt, valueBytes);
-    this.#keyspace.install(string.db, string.slot, entry, fresh);
-    return fresh;
+    replacement.replaced = Replaced.sameType;
+    i32[entry * 2] = (i32[entry * 2]! & ~(15 << 24)) | (string.encoding << 24);
+    i32[entry * 2 + 1] = valueBytes;
+    if (typeof expiry !== 'string') this.#keyspace.setExpiry(string.db, string.slot, entry, expiry);
+    return entry;
   }
 
   /** Changes the length of a string value, keeping its bytes up to there and zeroing new ones. Returns the entry. */
@@ -49,7 +60,7 @@ export class Strings {
     const keep = Math.min(valueLength(this.#arena, entry), valueBytes);
     const target = this.#resizeInPlace(entry, valueBytes, encoding) ? entry : this.#move(db, slot, entry, valueBytes, encoding);
     const start = valueOffset(this.#arena, target);
-    if (valueBytes > keep) this.#arena.u8.fill(0, start + keep, start + valueBytes);
+    zeroBytes(this.#arena.u8, start + keep, start + valueBytes);
     return target;
   }
 

@@ -5,16 +5,16 @@
  * int64. `parseInteger` returns a plain number or one of two special values: NaN (NOT_AN_INTEGER), and ±Infinity for an int64
  * beyond the safe range, for which the caller uses `parseInteger64`.
  */
+import { Int64Words } from '../base/int64-words.ts';
+
 export { integerLength, writeInteger } from '../base/decimal.ts';
 
 export const NOT_AN_INTEGER = Number.NaN;
 
 const MINUS = 0x2d;
 const DIGIT_ZERO = 0x30;
-const LONGEST_INT64 = 20;
 const SAFE_DIGITS = 15;
-const INT64_MIN = -(2n ** 63n);
-const INT64_MAX = 2n ** 63n - 1n;
+const long = new Int64Words();
 
 /**
  * Returns the integer in `length` bytes from `offset`. The result is NaN if it is no integer, or beyond int64, and Infinity or
@@ -39,11 +39,7 @@ export function parseInteger(bytes: Uint8Array, offset: number, length: number):
 
 /** Returns the int64 in `length` bytes from `offset`, or undefined if there is none. It allocates memory. */
 export function parseInteger64(bytes: Uint8Array, offset: number, length: number): bigint | undefined {
-  if (length === 0 || length > LONGEST_INT64) return undefined;
-  const text = latin1(bytes, offset, length);
-  if (!/^(?:0|-?[1-9][0-9]*)$/.test(text)) return undefined;
-  const value = BigInt(text);
-  return value < INT64_MIN || value > INT64_MAX ? undefined : value;
+  return long.setText(bytes, offset, length) ? BigInt(long.toInt64()) : undefined;
 }
 
 /** Returns a lower-case ASCII word as bytes, for `equalsIgnoreCase`. */
@@ -109,9 +105,8 @@ function view(bytes: Uint8Array): Buffer {
 
 /** Deals with the rare texts that are no integers, or that may be too long for a number to hold exactly. */
 function parseLong(bytes: Uint8Array, offset: number, length: number): number {
-  const value = parseInteger64(bytes, offset, length);
-  if (value === undefined) return NOT_AN_INTEGER;
-  const rounded = Number(value);
+  if (!long.setText(bytes, offset, length)) return NOT_AN_INTEGER;
+  const rounded = long.integer;
   if (Number.isSafeInteger(rounded)) return rounded;
   return rounded > 0 ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
 }

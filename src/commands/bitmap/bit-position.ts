@@ -23,7 +23,8 @@ function numberBehindMark(call: Call, i: number): number {
 
 /** Argument `i` as the position of a bit, or -1 after an error reply. With `fieldBits`, `#n` is where field n begins. */
 export function readBitPosition(call: Call, i: number, fieldBits: number): number {
-  const [offset, length] = [call.offset(i), call.length(i)];
+  const offset = call.offset(i);
+  const length = call.length(i);
   const isField = fieldBits > 0 && length > 0 && call.bytes[offset] === hash;
   const position = isField ? parseInteger(call.bytes, offset + 1, length - 1) * fieldBits : parseInteger(call.bytes, offset, length);
   if (position >= 0 && !isTooLong(call, Math.floor(position / 8) + 1)) return position;

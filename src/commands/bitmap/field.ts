@@ -120,7 +120,8 @@ function takeStep(step: FieldStep, call: Call, i: number, action: FieldStep['act
 
 /** Reads a type from argument `i`: the letter `i` or `u`, and a number of bits. */
 function readType(call: Call, i: number, step: FieldStep): boolean {
-  const [offset, length] = [call.offset(i), call.length(i)];
+  const offset = call.offset(i);
+  const length = call.length(i);
   if (length < 2) return false;
   const sign = call.bytes[offset];
   step.isSigned = sign === signedSign;

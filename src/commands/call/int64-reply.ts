@@ -2,9 +2,12 @@
 import type { Int64Words } from '../../base/int64-words.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 
-/** Answers with an int64. A bigint is made only beyond the safe integers, which is rare. */
+const line = Uint8Array.from(Buffer.from(':'.padEnd(24)));
+
 export function replyInt64Words(reply: ReplyWriter, words: Int64Words): void {
-  const { integer } = words;
-  if (Number.isSafeInteger(integer)) reply.integer(integer);
-  else reply.integer64(BigInt(words.toInt64()));
+  if (words.isSafe) return reply.integer(words.integer);
+  const end = words.writeText(line, 1);
+  line[end] = 0x0d;
+  line[end + 1] = 0x0a;
+  reply.raw(line, 0, end + 2);
 }

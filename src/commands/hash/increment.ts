@@ -1,6 +1,6 @@
 /** HINCRBY on int64 values, HINCRBYFLOAT on long doubles. A field that is counted keeps its expiry. */
+import { FloatSum } from '../../base/float-sum.ts';
 import { addInt64, type Int64 } from '../../base/int64.ts';
-import { addLongDoubles, formatLongDouble, LONG_DOUBLE_ZERO, parseLongDouble } from '../../base/long-double.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { NewField } from '../../keyspace/hashes/new-field.ts';
 import { parseInteger, parseInteger64, writeInteger } from '../../protocol/ascii.ts';
@@ -16,6 +16,7 @@ import { shardRow } from './family.ts';
 
 const digits = Buffer.alloc(24);
 const counted = new NewField();
+const floatSum = new FloatSum();
 
 export const hincrby = shardRow('hincrby', {
   arity: 4, flags: ['write', 'denyoom', 'fast'], keys: 'RW access update',
@@ -34,16 +35,13 @@ export const hincrbyfloat = shardRow('hincrbyfloat', {
   since: '2.6.0', summary: 'Adds a floating point number to the value of a field; an absent field counts as 0.',
   syntax: 'HINCRBYFLOAT key field increment', argumentTypes: { increment: 'double' },
   execute(call) {
-    const amount = parseLongDouble(call.bytes, call.offset(3), call.length(3));
-    if (amount === undefined) return call.fail(errors.notFloat);
-    if (!Number.isFinite(amount.exponent)) return call.fail(errors.infiniteIncrement);
+    if (!floatSum.begin(call.bytes, call.offset(3), call.length(3))) return call.fail(errors.notFloat);
+    if (!floatSum.isFinite) return call.fail(errors.infiniteIncrement);
     const entry = findHashForWrite(call);
     if (entry === wrongTypeEntry) return;
-    const value = hasField(call, entry, 2) ? readFloat(call) : LONG_DOUBLE_ZERO;
-    if (value === undefined) return call.fail(errors.hashValueNotFloat);
-    const sum = addLongDoubles(value, amount);
-    if (!Number.isFinite(sum.exponent)) return call.fail(errors.nanOrInfinity);
-    storeFloat(call, entry, Buffer.from(formatLongDouble(sum), 'latin1'));
+    if (hasField(call, entry, 2) && !addStoredFloat(call)) return call.fail(errors.hashValueNotFloat);
+    if (!floatSum.isFinite) return call.fail(errors.nanOrInfinity);
+    storeFloat(call, entry);
   },
 });
 
@@ -83,9 +81,9 @@ function readInteger(call: Call): Int64 | undefined {
   return Number.isFinite(integer) ? integer : parseInteger64(bytes, offset, length);
 }
 
-function readFloat(call: Call): ReturnType<typeof parseLongDouble> {
+function addStoredFloat(call: Call): boolean {
   const { bytes, offset, length } = elementText(call.keyspaceOf(1).hashes.value);
-  return parseLongDouble(bytes, offset, length);
+  return floatSum.addText(bytes, offset, length);
 }
 
 /** Sets the field of the hash `found`, or of a new one for 0, to the first `length` of `text`. Returns the hash. */
@@ -103,8 +101,10 @@ function store(call: Call, found: number, text: Uint8Array, length: number): num
 }
 
 /** Stores a sum and leaves it as the effect: other versions may add otherwise. */
-function storeFloat(call: Call, found: number, text: Buffer): void {
-  const entry = store(call, found, text, text.length);
+function storeFloat(call: Call, found: number): void {
+  const length = floatSum.print();
+  const { text } = floatSum;
+  const entry = store(call, found, text, length);
   const { effects } = call;
   if (effects.enabled) {
     effects.beginTransaction();
@@ -112,9 +112,9 @@ function storeFloat(call: Call, found: number, text: Buffer): void {
     tellPairs(call, 2, 3);
     beginEffect(call, 1, 'HSET', 3);
     effects.bytes(call.bytes, call.offset(2), call.length(2));
-    effects.bytes(text, 0, text.length);
+    effects.bytes(text, 0, length);
     logFieldExpiry(call, entry, 2);
     effects.endTransaction();
   }
-  call.reply.bulk(text, 0, text.length);
+  call.reply.bulk(text, 0, length);
 }

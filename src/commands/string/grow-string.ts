@@ -1,4 +1,5 @@
 /** Strings that grow under a command that writes into them, and how long they may become. */
+import { zeroBytes } from '../../base/copy-bytes.ts';
 import { Setting } from '../../channel/control.ts';
 import { StringEncoding, valueOffset } from '../../keyspace/entry.ts';
 import type { Call } from '../call/call.ts';
@@ -22,7 +23,7 @@ export function growString(call: Call, i: number, entry: number, bytes: number):
   if (entry !== 0) return keyspace.strings.resize(call.db, slot, entry, bytes, StringEncoding.raw);
   const fresh = keyspace.strings.prepare(call.bytes, call.offset(i), call.length(i), bytes, StringEncoding.raw);
   const start = valueOffset(keyspace.arena, fresh);
-  keyspace.arena.u8.fill(0, start, start + bytes);
+  zeroBytes(keyspace.arena.u8, start, start + bytes);
   keyspace.install(call.db, slot, 0, fresh);
   call.touch(keyspace, fresh);
   return fresh;

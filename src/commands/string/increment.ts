@@ -1,21 +1,25 @@
 /**
- * INCR, DECR, INCRBY, DECRBY on int64 values, INCRBYFLOAT on long doubles. Within the safe integers
- * counting allocates nothing, and a new number that fits is written over the old one.
+ * INCR, DECR, INCRBY, DECRBY on int64 values, INCRBYFLOAT on long doubles. A new number that fits is written
+ * over the old one.
  */
-import { addInt64, INT64_MIN, type Int64, subtractInt64 } from '../../base/int64.ts';
-import { addLongDoubles, formatLongDouble, LONG_DOUBLE_ZERO, parseLongDouble } from '../../base/long-double.ts';
+import { FloatSum } from '../../base/float-sum.ts';
+import { INT64_MIN, type Int64, subtractInt64 } from '../../base/int64.ts';
+import { Int64Words } from '../../base/int64-words.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { StringEncoding, ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { parseInteger, parseInteger64, writeInteger } from '../../protocol/ascii.ts';
+import { parseInteger, writeInteger } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
+import { replyInt64Words } from '../call/int64-reply.ts';
 import { logVerbatim } from '../log-change.ts';
 import { encodingOfLength } from '../../keyspace/string-encoding.ts';
 import { stringUnder, writeString } from './write-string.ts';
 import { shardRow } from './family.ts';
 
-const digits = Buffer.alloc(24);
+const digits = new Uint8Array(24);
+const [large, largeAmount] = [new Int64Words(), new Int64Words()];
+const floatSum = new FloatSum();
 
 export const incr = shardRow('incr', {
   arity: 2, flags: ['write', 'denyoom', 'fast'], keys: 'RW access update',
@@ -82,13 +86,13 @@ function add(call: Call, amount: Int64, name: string): void {
 /** Adds in 64 bits what a number may not hold exactly. */
 function addLarge(call: Call, keyspace: Keyspace, entry: number, amount: Int64, name: string): void {
   const { arena } = keyspace;
-  const value = entry === 0 ? 0n : parseInteger64(arena.u8, valueOffset(arena, entry), valueLength(arena, entry))!;
-  const sum = addInt64(value, amount);
-  if (sum === undefined) return call.fail(errors.overflow);
-  const text = sum.toString();
-  store(call, keyspace, entry, digits.write(text, 'latin1'));
+  if (entry === 0) large.setInteger(0);
+  else large.setText(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
+  largeAmount.setInt64(amount);
+  if (!large.add(largeAmount)) return call.fail(errors.overflow);
+  store(call, keyspace, entry, large.writeText(digits, 0));
   logVerbatim(call, name, KeyEvent.incrby);
-  call.reply.integer64(BigInt(sum));
+  replyInt64Words(call.reply, large);
 }
 
 /** Stores the first `length` of `digits` under the key. */
@@ -102,12 +106,13 @@ function addFloat(call: Call): void {
   const entry = call.findForWrite(1);
   if (entry !== 0 && !call.hasType(keyspace, entry, ValueType.string)) return;
   const { arena } = keyspace;
-  const value = entry === 0 ? LONG_DOUBLE_ZERO : parseLongDouble(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
-  const amount = value === undefined ? undefined : parseLongDouble(call.bytes, call.offset(2), call.length(2));
-  if (value === undefined || amount === undefined) return call.fail(errors.notFloat);
-  const sum = addLongDoubles(value, amount);
-  if (!Number.isFinite(sum.exponent)) return call.fail(errors.nanOrInfinity);
-  const text = Buffer.from(formatLongDouble(sum), 'latin1');
-  writeString(call, 1, stringUnder(call, 1, entry).of(text, 0, text.length, encodingOfLength(text.length), 'keep'), KeyEvent.incrbyfloat);
-  call.reply.bulk(text, 0, text.length);
+  if (!floatSum.begin(call.bytes, call.offset(2), call.length(2))) return call.fail(errors.notFloat);
+  if (entry !== 0 && !floatSum.addText(arena.u8, valueOffset(arena, entry), valueLength(arena, entry))) {
+    return call.fail(errors.notFloat);
+  }
+  if (!floatSum.isFinite) return call.fail(errors.nanOrInfinity);
+  const length = floatSum.print();
+  const { text } = floatSum;
+  writeString(call, 1, stringUnder(call, 1, entry).of(text, 0, length, encodingOfLength(length), 'keep'), KeyEvent.incrbyfloat);
+  call.reply.bulk(text, 0, length);
 }

@@ -2,15 +2,14 @@
  * SET with all its options, and the commands that are some of them: SETNX, SETEX, PSETEX, GETSET.
  * Conditions have been judged by the time of the effect, which is a plain SET.
  */
-import { type NextExpiry, ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
-import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { type NextExpiry, ValueType } from '../../keyspace/entry.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { withValue } from '../call/with-value.ts';
 import { type ConditionKind, meetsCondition } from './condition.ts';
 import { ExpiryOptions, readExpiry } from './expiry-options.ts';
 import { replyValue } from './get.ts';
-import { writeArgument } from './write-string.ts';
+import { argumentUnder, logSet, writeArgument, writeString } from './write-string.ts';
 import { usualQuickArgc } from '../table/command.ts';
 import { shardRow } from './family.ts';
 
@@ -92,7 +91,7 @@ function setWithOptions(call: Call): void {
   const atMs = expiry.isGiven ? expiry.read(call, 'set') : 'none';
   if (atMs === undefined) return;
   const found = returnOld.at !== 0 ? call.findForRead(1) : call.findForWrite(1);
-  const comparison = presence.given === undefined ? undefined : comparisons.find(({ option }) => option.at !== 0);
+  const comparison = presence.given === undefined || (nx.at | xx.at) !== 0 ? undefined : comparisons.find(isGiven);
   const entry = returnOld.at !== 0 || comparison !== undefined ? withValue(call, 1, found) : found;
   const isMet = judge(call, entry, comparison);
   if (isMet === undefined) return;
@@ -103,6 +102,10 @@ function setWithOptions(call: Call): void {
   } else {
     call.reply.nil();
   }
+}
+
+function isGiven({ option }: (typeof comparisons)[number]): boolean {
+  return option.at !== 0;
 }
 
 /** Whether the key is to be set; undefined after an error reply. */
@@ -129,17 +132,18 @@ function overwrite(call: Call, entry: number, next: NextExpiry): void {
 }
 
 /**
- * Stores argument 2 under the key and answers with the string that was there. The answer comes last,
- * from a copy: written before the change it could not be taken back if the change finds no memory.
+ * Stores argument 2 under the key and answers with the string that was there. Memory is reserved before the answer,
+ * which could not be taken back.
  */
 function replaceAndReply(call: Call, entry: number, next: NextExpiry): void {
-  const old = entry === 0 ? undefined : copyOf(call.keyspaceOf(1), entry);
-  writeArgument(call, 1, entry, 2, next);
-  if (old === undefined) call.reply.nil();
-  else call.reply.bulk(old, 0, old.length);
-}
-
-function copyOf({ arena }: Keyspace, entry: number): Uint8Array {
-  const start = valueOffset(arena, entry);
-  return arena.u8.slice(start, start + valueLength(arena, entry));
+  const string = argumentUnder(call, 1, entry, 2, next);
+  if (entry === 0) {
+    writeString(call, 1, string);
+    return call.reply.nil();
+  }
+  const keyspace = call.keyspaceOf(1);
+  const target = keyspace.strings.reserve(string);
+  replyValue(call, 1, entry);
+  call.touch(keyspace, keyspace.strings.store(string, target));
+  logSet(call, 1, string);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { copyAligned, copyBytes } from '../../../src/base/copy-bytes.ts';
+import { copyAligned, copyBytes, zeroBytes } from '../../../src/base/copy-bytes.ts';
 import { Arena } from '../../../src/memory/arena.ts';
 
 test.each([copyBytes, copyAligned])('%o copies to and from offsets around 4 GiB', (copy) => {
@@ -14,4 +14,10 @@ test.each([copyBytes, copyAligned])('%o copies to and from offsets around 4 GiB'
       expect(back).toEqual(source.subarray(8, -8));
     }
   }
+});
+
+test.each([0, 1, 96, 97, 4096, 10_001])('%d bytes are set to 0, and no others', (length) => {
+  const bytes = new Uint8Array(new SharedArrayBuffer(length + 8)).fill(7);
+  zeroBytes(bytes, 3, 3 + length);
+  expect(bytes.every((byte, at) => byte === (at >= 3 && at < 3 + length ? 0 : 7))).toBe(true);
 });
