@@ -34,6 +34,7 @@ const names: ReadonlyMap<number, string> = new Map([
   ...Object.entries(ValueType).filter(([, type]) => type !== ValueType.module).map(([name, type]) => [type, name] as const),
   ...familyTypes.map(({ type, facts }) => [type, facts.name] as const),
 ]);
+const typesByName = new Map([...names].map(([type, name]) => [name.toLowerCase(), type]));
 
 /** Returns the name that TYPE answers. */
 export function typeName(type: number): string {
@@ -42,5 +43,5 @@ export function typeName(type: number): string {
 
 /** Returns the type with this name in any letter case, or -1. */
 export function findType(name: string): number {
-  return [...names].find(([, own]) => own.toLowerCase() === name.toLowerCase())?.[0] ?? -1;
+  return typesByName.get(name.toLowerCase()) ?? -1;
 }

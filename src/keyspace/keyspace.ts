@@ -299,7 +299,7 @@ export class Keyspace {
     this.table.remove(this.#roots.of(db, slot), hash, entry);
     arena.open(open);
     this.ahead.forget(entry);
-    this.#roots.countKeys(db, -1);
+    this.#roots.countKeys(db, slot, -1);
     this.dueTimes.shrink(db, slot);
     this.unlinked.freeEntry(entry);
     chargeTo(former);
@@ -399,7 +399,7 @@ export class Keyspace {
     this.changedKeys.addAll(db);
     const former = chargeTo(db);
     this.arena.open(0);
-    this.#roots.countKeys(db, -this.table.count(root));
+    this.#roots.countKeys(db, slot, -this.table.count(root));
     this.#eachOf(db, slot, (entry) => {
       this.#roots.countFlags(db, slot, entry, this.arena.i32[entry * 2]!, 0);
       this.candidates.remove(db, entry);
@@ -432,8 +432,8 @@ export class Keyspace {
     this.dueTimes.swapSlot(a, b, slot);
     this.ahead.forgetAll();
     const moved = fromB.map((count, i) => count - fromA[i]!);
-    this.#roots.addCounts(a, moved as SlotCounts);
-    this.#roots.addCounts(b, moved.map((count) => -count) as SlotCounts);
+    this.#roots.addCounts(a, slot, moved as SlotCounts);
+    this.#roots.addCounts(b, slot, moved.map((count) => -count) as SlotCounts);
   }
 
   hashOf(key: Uint8Array, offset: number, length: number): number {
@@ -475,7 +475,7 @@ export class Keyspace {
       throw error;
     }
     this.arena.open(open);
-    this.#roots.countKeys(db, 1);
+    this.#roots.countKeys(db, slot, 1);
     if (this.newKeys !== undefined) this.#noteNew(this.newKeys, db, fresh);
   }
 

@@ -5,10 +5,13 @@
  * the next free root when it gets its first key, and doubles when it is full, until it is dense.
  *
  *   head   DirectoryWord. It never moves, so its address identifies the database
- *   body   the roots; the due times; if sparse, each root's slot, and then `slot << 16 | root` in ascending order
+ *   body   the roots; the due times; if sparse, each root's slot, and then `slot << 16 | root` in ascending order;
+ *          if dense, the number of keys in each group of roots, by which walks pass over empty ones
  */
+import { zeroBytes } from '../base/copy-bytes.ts';
 import { type Arena, ArenaFullError, Purpose } from '../memory/arena.ts';
 import { formatTree, leafValue, lowerLeaf, treeFloats } from '../structures/min-tree.ts';
+import { COUNT } from '../structures/segments.ts';
 
 export const rootWords = 4;
 
@@ -31,6 +34,8 @@ export const DirectoryWord = {
 } as const;
 const headWords = Object.keys(DirectoryWord).length;
 const firstCapacity = 4;
+/** A group has 32 roots. */
+const groupShift = 5;
 /** A sparse directory has room for at most this share of the slots. */
 const sparseShare = 1 / 4;
 
@@ -39,12 +44,15 @@ export class SlotDirectories {
   readonly #shard: number = 0;
   readonly #shardCount: number = 0;
   readonly #slotsHere: number = 0;
+  /** The words of a dense body before the counts of its groups. */
+  readonly #groupsAt: number = 0;
 
   constructor(arena: Arena, shard: number, shardCount: number, slotsHere: number) {
     this.#arena = arena;
     this.#shard = shard;
     this.#shardCount = shardCount;
     this.#slotsHere = slotsHere;
+    this.#groupsAt = slotsHere * rootWords + 2 + treeFloats(slotsHere) * 2;
   }
 
   /** Throws ArenaFullError. */
@@ -104,19 +112,54 @@ export class SlotDirectories {
     return this.#word(directory, DirectoryWord.body) + this.#word(directory, DirectoryWord.capacity) * (rootWords / 2);
   }
 
-  /** Returns the first slot at or after `slot` in whose root a word is not 0, or -1. */
+  /** Has to be called when the number of keys changes in a slot of a dense body. */
+  countInGroup(body: number, slot: number, change: number): void {
+    this.#arena.i32[body * 2 + this.#groupsAt + ((slot / this.#shardCount) >> groupShift)]! += change;
+  }
+
+  /** Returns the first slot at or after `slot` in whose root a word is not 0, or -1. Only a slot with keys may have such a word. */
   nextSlotWith(word: number, directory: number, slot: number): number {
     if (directory === 0) return -1;
+    if (this.isDense(directory)) return this.#nextDenseSlotWith(word, this.rootAt(directory, 0), slot);
     const { i32 } = this.#arena;
-    const isDense = this.isDense(directory);
     const words = this.rootAt(directory, 0) + word;
-    const pairs = isDense ? 0 : this.#pairs(directory);
-    const first = isDense ? Math.ceil((slot - this.#shard) / this.#shardCount) : this.#rankOf(directory, slot);
-    for (let rank = Math.max(0, first), end = this.rootCount(directory); rank < end; rank++) {
-      const number = isDense ? rank : i32[pairs + rank]! & 0xffff;
-      if (i32[words + number * rootWords] !== 0) return this.slotAt(directory, number);
+    const pairs = this.#pairs(directory);
+    for (let rank = this.#rankOf(directory, slot), end = this.rootCount(directory); rank < end; rank++) {
+      if (i32[words + (i32[pairs + rank]! & 0xffff) * rootWords] !== 0) return i32[pairs + rank]! >> 16;
     }
     return -1;
+  }
+
+  #nextDenseSlotWith(word: number, roots: number, slot: number): number {
+    const { i32 } = this.#arena;
+    const end = this.#slotsHere;
+    let number = ((slot - this.#shard + this.#shardCount - 1) / this.#shardCount) | 0;
+    for (let group = number >> groupShift; number < end; number = ++group << groupShift) {
+      if (i32[roots + this.#groupsAt + group] === 0) continue;
+      for (const groupEnd = Math.min(end, (group + 1) << groupShift); number < groupEnd; number++) {
+        if (i32[roots + number * rootWords + word] !== 0) return number * this.#shardCount + this.#shard;
+      }
+    }
+    return -1;
+  }
+
+  /** Returns the Int32 index of the root that has the key with `rank` others before it, or 0. */
+  rootOfRank(directory: number, rank: number): number {
+    if (directory === 0) return 0;
+    const { i32 } = this.#arena;
+    const roots = this.rootAt(directory, 0);
+    const end = this.rootCount(directory);
+    let left = rank;
+    let number = 0;
+    if (this.isDense(directory)) {
+      for (let at = roots + this.#groupsAt; number < end && left >= i32[at]!; number += 1 << groupShift)
+        left -= i32[at++]!;
+    }
+    for (; number < end; number++) {
+      left -= i32[roots + number * rootWords + COUNT]!;
+      if (left < 0) return roots + number * rootWords;
+    }
+    return 0;
   }
 
   /** Gives a root to a slot that has none. Throws ArenaFullError. */
@@ -150,6 +193,8 @@ export class SlotDirectories {
       const to = this.numberOf(directory, i32[at]! >> 16);
       for (let word = 0; word < rootWords; word++)
         i32[body * 2 + to * rootWords + word] = i32[oldBody * 2 + from * rootWords + word]!;
+      if (capacity === this.#slotsHere)
+        this.countInGroup(body, i32[at]! >> 16, i32[body * 2 + to * rootWords + COUNT]!);
       lowerLeaf(f64, times + 1, to, leafValue(f64, oldTimes + 1, from));
     }
     this.#arena.free(oldBody, Purpose.index);
@@ -158,9 +203,10 @@ export class SlotDirectories {
   #newBody(capacity: number): number {
     const arena = this.#arena;
     const zeroedWords = capacity * rootWords + 2;
-    const words = zeroedWords + treeFloats(capacity) * 2 + (capacity === this.#slotsHere ? 0 : 2 * capacity);
+    const treeEnd = zeroedWords + treeFloats(capacity) * 2;
+    const words = treeEnd + (capacity === this.#slotsHere ? ((capacity - 1) >> groupShift) + 1 : 2 * capacity);
     const body = arena.alloc(words * 4, Purpose.index);
-    arena.i32.fill(0, body * 2, body * 2 + zeroedWords);
+    zeroBytes(arena.u8, body * 8, body * 8 + words * 4);
     formatTree(arena.f64, body + zeroedWords / 2, capacity, Infinity);
     return body;
   }

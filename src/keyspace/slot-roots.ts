@@ -144,15 +144,7 @@ export class SlotRoots {
 
   /** Returns the table root of the slot that has the key with `rank` others before it, or 0. */
   rootOfRank(db: number, rank: number): number {
-    const { i32 } = this.#arena;
-    const directory = this.directory(db);
-    if (directory === 0) return 0;
-    const end = this.directories.rootAt(directory, this.directories.rootCount(directory));
-    for (let root = this.directories.rootAt(directory, 0), left = rank; root < end; root += rootWords) {
-      left -= i32[root + COUNT]!;
-      if (left < 0) return root;
-    }
-    return 0;
+    return this.directories.rootOfRank(this.directory(db), rank);
   }
 
   /** Appends the table roots of the keys with the ranks `first`, `first + step` and so on. */
@@ -178,8 +170,12 @@ export class SlotRoots {
     return this.#database(db) + unlinkedWord;
   }
 
-  countKeys(db: number, change: number): void {
-    this.#arena.i32[this.#database(db) + keysWord]! += change;
+  /** Has to be called whenever the table of a slot gains or loses keys. */
+  countKeys(db: number, slot: number, change: number): void {
+    const { i32 } = this.#arena;
+    const at = this.#database(db);
+    i32[at + keysWord]! += change;
+    if (i32[at + denseWord] !== 0) this.directories.countInGroup(i32[at + denseWord]!, slot, change);
   }
 
   /** Counts an entry whose head word was `before` and is `after` now. 0 stands for no entry. */
@@ -223,10 +219,11 @@ export class SlotRoots {
     exchange(this.#arena.i32, rootA, rootB, rootWords);
   }
 
-  /** Adds to what a database counts. */
-  addCounts(db: number, counts: SlotCounts): void {
+  /** Adds to what a database counts, for a slot. */
+  addCounts(db: number, slot: number, counts: SlotCounts): void {
     const at = this.#database(db) + keysWord;
-    for (let i = 0; i < counts.length; i++) this.#arena.i32[at + i]! += counts[i]!;
+    this.countKeys(db, slot, counts[0]);
+    for (let i = 1; i < counts.length; i++) this.#arena.i32[at + i]! += counts[i]!;
   }
 
   #database(db: number): number {

@@ -49,6 +49,8 @@ const { latin1Write } = Buffer.prototype as unknown as {
 /** The length up to which a loop over a text's characters is faster than the native encoder. */
 const LOOP_MOST_CHARACTERS = 40;
 
+const SCRATCH_BYTES = 16 * 1024;
+
 const doubleText = new Uint8Array(DOUBLE_TEXT_BYTES_MAX);
 
 /** Gives room for the elements of deferred arrays. */
@@ -84,6 +86,8 @@ export class ReplyWriter {
   /** A view of the bytes, from their first use on. */
   #view: DataView | undefined;
   readonly #copier = new WordCopier();
+  /** The elements of the outermost deferred array begin here. */
+  #scratch: Uint8Array | undefined;
 
   constructor(sink: ReplySink) {
     this.sink = sink;
@@ -299,9 +303,9 @@ export class ReplyWriter {
    */
   arrayDeferred(): DeferredReply {
     this.#suspended.push({ bytes: this.bytes, pos: this.pos, end: this.end, sink: this.sink });
-    this.bytes = new Uint8Array(0);
+    this.bytes = this.#suspended.length === 1 ? (this.#scratch ??= new Uint8Array(SCRATCH_BYTES)) : new Uint8Array(0);
     this.pos = 0;
-    this.end = 0;
+    this.end = this.bytes.length;
     this.sink = scratchSink;
     return this.#suspended.length as DeferredReply;
   }

@@ -83,6 +83,8 @@ export class WorkBound {
    */
   admits(call: Call, further = 0, flags = -1): boolean {
     this.#flags = flags;
+    // A direct command's predecessors have been executed, so their results are measured with its keys.
+    if (flags >= 0) this.#storedElements = 0;
     try {
       this.#elements += further + this.#of(call);
     } catch (error) {

@@ -1,6 +1,9 @@
 /** A growable list of arena addresses. It is filled and cleared many times, and keeps its memory. */
+const firstCapacity = 64;
+const keptCapacity = 16_384;
+
 export class AddressList {
-  #items = new Int32Array(64);
+  #items = new Int32Array(firstCapacity);
   #length = 0;
 
   get length(): number {
@@ -20,6 +23,12 @@ export class AddressList {
   /** Empties the list and keeps its memory. */
   clear(): void {
     this.#length = 0;
+  }
+
+  /** Empties the list, and keeps its memory only if that is small. */
+  release(): void {
+    this.#length = 0;
+    if (this.#items.length > keptCapacity) this.#items = new Int32Array(firstCapacity);
   }
 
   #grow(): void {

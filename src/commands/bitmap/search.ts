@@ -4,14 +4,18 @@ import * as errors from '../../protocol/errors.ts';
 import { countBits, countBitsBetween, findBit } from '../../structures/bits.ts';
 import type { Call } from '../call/call.ts';
 import { Extent } from '../call/extent-kinds.ts';
+import { elementsOfPart, unitsOfRange } from '../call/weights.ts';
 import { isReversedFromEnd } from '../string/range.ts';
 import { BitRange } from './bit-range.ts';
 import { shardRow } from './family.ts';
 
+/** The bytes whose bits are counted or searched in the time of an element. */
+const scannedBytesPerElement = 256;
 const inHand = new BitRange();
 
 export const bitcount = shardRow('bitcount', {
   arity: -2, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
+  weigh: (call) => elementsOfPart(call, unitsOfRange(call, 2), scannedBytesPerElement),
   since: '2.6.0', summary: 'Counts the bits of a string value that are set.', syntax: 'BITCOUNT key [start end [BYTE | BIT]]',
   complexity: 'O(N)',
   execute: (call) => countSetBits(call, inHand),
@@ -19,6 +23,7 @@ export const bitcount = shardRow('bitcount', {
 
 export const bitpos = shardRow('bitpos', {
   arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
+  weigh: (call) => elementsOfPart(call, unitsOfRange(call, 3), scannedBytesPerElement),
   since: '2.8.7', summary: 'Finds the first bit of a string value that is set, or clear.',
   syntax: 'BITPOS key bit [start [end [BYTE | BIT]]]', complexity: 'O(N)',
   execute: (call) => findFirstBit(call, inHand),
@@ -34,7 +39,8 @@ function countSetBits(call: Call, range: BitRange): void {
   const keyspace = call.keyspaceOf(1);
   if (!call.hasType(keyspace, entry, ValueType.string)) return;
   const { arena } = keyspace;
-  const [offset, length] = [valueOffset(arena, entry), valueLength(arena, entry)];
+  const offset = valueOffset(arena, entry);
+  const length = valueLength(arena, entry);
   if (call.argc === 2) return call.reply.integer(countBits(arena, offset, length));
   if (isReversedFromEnd(call, range.start, range.end)) return call.reply.integer(0);
   range.fit(length);

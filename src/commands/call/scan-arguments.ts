@@ -14,6 +14,8 @@ const glob = new Glob();
  * The cursor in argument `i`, or undefined after an error reply. As in Redis, it ends at a NUL, and white space may stand before it.
  */
 export function readCursor(call: Call, i: number): number | undefined {
+  const plain = call.int(i);
+  if (plain >= 0 && plain < 2 ** cursorBits) return plain;
   const digits = /^[ \t\n\v\f\r]*\+?(\d+)(?:\0|$)/.exec(call.latin1(i))?.[1];
   if (digits === undefined || BigInt(digits) >= 2n ** 64n) {
     call.fail(errors.invalidCursor);

@@ -2,7 +2,8 @@
 import { isCold, typeOf, valueLength, ValueType } from '../../keyspace/entry.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import type { Call } from './call.ts';
-import { bytesPerElement, copiedBytesPerElement, measuredBlocks, onDisk, peekValue } from './extent.ts';
+import { bytesPerElement, copiedBytesPerElement, elementsToRead, measuredBlocks, onDisk, peekValue } from './extent.ts';
+import { Extent } from './extent-kinds.ts';
 
 const [countWord, exactlyWord] = [wordBytes('count'), wordBytes('exactly')];
 const usualCount = 10;
@@ -11,6 +12,8 @@ const patternBytesPerPass = 64;
 export const handledElement = 16;
 /** What it counts as to go through the registers of a HyperLogLog, or through all slots. */
 export const elementsOfPass = 1024;
+/** What it counts as to find the next slots that have keys. */
+export const elementsOfSlots = 128;
 /** Keys and fields that expire within this time may be over when the command is executed. */
 export const soonMs = 100;
 
@@ -58,5 +61,21 @@ export function elementsOfGrowth(call: Call, bytes: number): number {
 export function weighKeys(call: Call): number {
   let count = 0;
   for (const keyspace of call.heldKeyspaces()) count += keyspace.keyCount(call.db);
-  return elementsOfPass + elementsOfNames(call, count) * Math.ceil(call.length(1) / patternBytesPerPass);
+  return elementsOfSlots + elementsOfNames(call, count) * (1 + Math.floor(call.length(1) / patternBytesPerPass));
+}
+
+/** Bounds a read of up to `bytes` bytes of the first argument's string, where `bytesOfElement` take as long as an element. */
+export function elementsOfPart(call: Call, bytes: number, bytesOfElement: number): number {
+  const entry = peekValue(call, 1, ValueType.string);
+  if (entry === 0 || entry === onDisk) return elementsToRead(call, Extent.bytes);
+  return Math.ceil(Math.min(bytes, valueLength(call.keyspaceOf(1).arena, entry)) / bytesOfElement);
+}
+
+/** Returns how many units the range in the arguments `i` and `i + 1` has at most; Infinity if only the value tells. */
+export function unitsOfRange(call: Call, i: number): number {
+  if (call.argc < i + 2) return Infinity;
+  const start = call.int(i);
+  const end = call.int(i + 1);
+  const units = end - start + 1;
+  return start >= 0 === end >= 0 && Number.isFinite(units) ? Math.max(1, units) : Infinity;
 }

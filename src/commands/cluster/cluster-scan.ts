@@ -14,7 +14,7 @@ import * as errors from '../../protocol/errors.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { ScanOptions } from '../call/scan-arguments.ts';
-import { FoundKeys } from '../generic/found-keys.ts';
+import { type FoundKeys, foundKeys } from '../generic/found-keys.ts';
 import { shardRow } from './family.ts';
 
 const options = new ScanOptions();
@@ -39,12 +39,12 @@ export const clusterscan = shardRow('clusterscan', {
     const onlySlot = slotOption.at === 0 ? undefined : call.int(slotOption.at);
     if (onlySlot !== undefined && !(onlySlot >= 0 && onlySlot < SLOT_COUNT)) return call.fail(clusterErrors.invalidSlotArgument);
     if (type !== 0 && findType(call.latin1(type)) < 0) return call.fail(errors.unknownTypeName(call.latin1(type)));
-    const found = new FoundKeys(call);
+    const found = foundKeys.begin();
     const next = call.latin1(1) === '0' ? beginningOf(onlySlot ?? 0) : walk(call, found, onlySlot, options.count);
     if (next === undefined) return undefined;
     call.reply.array(2);
     call.reply.bulkString(next);
-    return found.reply(options.match, type);
+    return found.reply(call, options.match, type);
   },
 });
 
@@ -60,7 +60,7 @@ function walk(call: Call, found: FoundKeys, onlySlot: number | undefined, count:
   const fingerprint = call.keyspaceOfSlot(slot).fingerprint;
   let position = givenBy === fingerprint ? Number(given) : 0;
   while (found.length < count) {
-    position = found.collect(slot, Math.min(position, scanEnd));
+    position = found.collect(call, slot, Math.min(position, scanEnd));
     if (position < scanEnd) continue;
     slot++;
     position = 0;

@@ -7,8 +7,8 @@ import { readCursor } from '../call/scan-arguments.ts';
 import { logVerbatim } from '../log-change.ts';
 import { oneKey } from '../table/key-specs.ts';
 import { containerRow, shardRow } from './family.ts';
-import { replyKey } from './found-keys.ts';
-import { KeyWalk } from './scan.ts';
+import { foundKeys, isAlive } from './found-keys.ts';
+import { walkKeys } from './scan.ts';
 
 const KEY_AT = 2;
 /** The only mark that there is. */
@@ -77,18 +77,17 @@ function scan(call: Call): void {
   const keyspaces = [...call.heldKeyspaces()];
   const keyCount = keyspaces.reduce((sum, keyspace) => sum + keyspace.keyCount(call.db), 0);
   const blessedCount = keyspaces.reduce((sum, keyspace) => sum + keyspace.blessings.count(call.db), 0);
-  const walk = new KeyWalk(call, cursor);
-  if (blessedCount === 0) walk.cursor = 0;
-  else walk.collect(Math.ceil(count * Math.min(looksPerKeyMax, keyCount / blessedCount)));
+  const looks = Math.ceil(count * Math.min(looksPerKeyMax, keyCount / blessedCount));
+  foundKeys.begin();
   call.reply.array(2);
-  call.reply.bulkInteger(walk.cursor);
-  const deferred = call.reply.arrayDeferred();
-  call.reply.closeArray(deferred, walk.found.each((keyspace, entry) => {
-    if (!isBlessed(keyspace.arena, entry) || call.isExpired(keyspace, entry)) return false;
-    replyKey(call, keyspace, entry);
-    return true;
-  }));
-  return undefined;
+  call.reply.bulkInteger(blessedCount === 0 ? 0 : walkKeys(call, cursor, looks));
+  foundKeys.keep(call, isAliveAndBlessed, 0);
+  call.reply.array(foundKeys.length);
+  return foundKeys.replyEach(call);
+}
+
+function isAliveAndBlessed(call: Call, slot: number, entry: number): boolean {
+  return isBlessed(call.keyspaceOfSlot(slot).arena, entry) && isAlive(call, slot, entry);
 }
 
 function namesMark(call: Call, i: number): boolean {

@@ -12,7 +12,7 @@ import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
 import type { RequestArguments } from '../table/command.ts';
 import { bytesPerElement } from '../call/extent.ts';
-import { elementsOfNames, elementsOfPass, handledElement, soonMs } from '../call/weights.ts';
+import { elementsOfNames, elementsOfPass, elementsOfSlots, handledElement, soonMs } from '../call/weights.ts';
 import { shardRow } from './family.ts';
 
 const asyncWord = wordBytes('async');
@@ -24,7 +24,7 @@ const expiredDrawsMax = 100;
 
 export const dbsize = shardRow('dbsize', {
   arity: 1, flags: ['readonly', 'fast'],
-  weigh: () => elementsOfPass,
+  weigh: (call) => (call.control.settings[Setting.hasHiddenSlots] === 1 ? elementsOfPass : call.shardCount),
   group: 'server', since: '1.0.0', summary: 'Counts the keys of the database.', syntax: 'DBSIZE',
   tips: ['request_policy:all_shards', 'response_policy:agg_sum'], place: 'every-shard',
   execute: (call) => call.reply.integer(countKeys(call) - countHiddenKeys(call)),
@@ -136,7 +136,7 @@ function weighFlush(call: Call): number {
 function weighDraw(call: Call): number {
   if (call.control.settings[Setting.hasHiddenSlots] === 1) return Infinity;
   for (const { dueTimes } of call.heldKeyspaces()) if (dueTimes.earliestMs(call.db) <= call.nowMs + soonMs) return Infinity;
-  return 16 * elementsOfPass + elementsOfNames(call, 1);
+  return elementsOfSlots + elementsOfNames(call, 1);
 }
 
 /** Counts hidden keys too. */

@@ -1,77 +1,109 @@
 /** The keys that a walk has come to, and the reply with those of them that are wanted. */
 import { keyLength, keyOffset, typeOfKey } from '../../keyspace/entry.ts';
 import { findType, typeName } from '../../keyspace/family-types.ts';
-import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { AddressList } from '../../structures/address-list.ts';
+import { touched } from '../../structures/touch-records.ts';
 import type { Call } from '../call/call.ts';
 import { matchesPattern } from '../call/scan-arguments.ts';
 
-export class FoundKeys {
-  readonly #call: Call;
-  readonly #entries = new AddressList();
-  readonly #slots: number[] = [];
-  readonly #showsHidden: boolean;
+/** So many entries are brought into the processor's cache together. */
+const touchedCount = 32;
 
-  /** `showsHidden` is for a walk that has chosen its slots itself. One that is hidden meanwhile would else seem to be empty. */
-  constructor(call: Call, showsHidden = false) {
-    this.#call = call;
-    this.#showsHidden = showsHidden;
-  }
+export class FoundKeys {
+  readonly #entries = new AddressList();
+  readonly #slots = new AddressList();
+  #showsHidden = false;
 
   get length(): number {
     return this.#entries.length;
   }
 
-  clear(): void {
+  /** `showsHidden` is for a walk that has chosen its slots itself. One that is hidden meanwhile would else seem to be empty. */
+  begin(showsHidden = false): this {
+    this.#showsHidden = showsHidden;
     this.#entries.clear();
-    this.#slots.length = 0;
+    this.#slots.clear();
+    return this;
   }
 
   /** Adds the next keys of a slot from a position on. Returns the position behind them, which is `scanEnd` once all were found. */
-  collect(slot: number, position: number): number {
-    const next = this.#call.keyspaceOfSlot(slot).scanSlot(this.#call.db, slot, position, this.#entries);
+  collect(call: Call, slot: number, position: number): number {
+    const next = call.keyspaceOfSlot(slot).scanSlot(call.db, slot, position, this.#entries);
     while (this.#slots.length < this.#entries.length) this.#slots.push(slot);
     return next;
   }
 
-  /** Calls `visit` for each key that is not hidden. Returns how often it answered true. */
-  each(visit: (keyspace: Keyspace, entry: number, slot: number) => boolean): number {
-    let count = 0;
-    for (let i = 0; i < this.#entries.length; i++) {
-      const slot = this.#slots[i]!;
-      if (!this.#showsHidden && this.#call.control.isHidden(slot)) continue;
-      if (visit(this.#call.keyspaceOfSlot(slot), this.#entries.at(i), slot)) count++;
+  /** Forgets the keys that are hidden, and those for which `isWanted` returns false. It is handed `argument`. */
+  keep(call: Call, isWanted: KeyTest, argument: number): void {
+    const entries = this.#entries;
+    const slots = this.#slots;
+    const count = entries.length;
+    // The lists are filled again behind the place that is read.
+    entries.clear();
+    slots.clear();
+    for (let i = 0; i < count; i++) {
+      if (i % touchedCount === 0) this.#touch(call, i, Math.min(count, i + touchedCount));
+      const entry = entries.at(i);
+      const slot = slots.at(i);
+      if ((!this.#showsHidden && call.control.isHidden(slot)) || !isWanted(call, slot, entry, argument)) continue;
+      entries.push(entry);
+      slots.push(slot);
     }
-    return count;
   }
 
   /**
    * Answers with the keys that match the pattern in argument `match` (0: all), and whose values have the type in argument `type` (0: any).
    * With `withTypes` each key is followed by its type.
    */
-  reply(match: number, type: number, withTypes = false): void {
-    const call = this.#call;
-    const deferred = call.reply.arrayDeferred();
-    const wantedType = type === 0 ? undefined : findType(call.latin1(type));
-    const count = this.each((keyspace, entry, slot) => {
-      if (match !== 0 && !matches(call, match, keyspace, entry)) return false;
-      if (wantedType !== undefined && typeOfKey(keyspace.arena, entry) !== wantedType) return false;
-      if (call.isExpired(keyspace, entry)) {
-        call.expire(keyspace, slot, entry);
-        return false;
-      }
-      replyKey(call, keyspace, entry);
-      if (withTypes) call.reply.bulkLatin1(typeName(typeOfKey(keyspace.arena, entry)));
-      return true;
-    });
-    call.reply.closeArray(deferred, withTypes ? count * 2 : count);
+  reply(call: Call, match: number, type: number, withTypes = false): void {
+    if (match !== 0) this.keep(call, matches, match);
+    if (type !== 0) this.keep(call, hasType, findType(call.latin1(type)));
+    this.keep(call, staysAlive, 0);
+    call.reply.array(withTypes ? this.length * 2 : this.length);
+    this.replyEach(call, withTypes);
+  }
+
+  /** Writes the keys as elements of an array, and forgets them. */
+  replyEach(call: Call, withTypes = false): void {
+    for (let i = 0; i < this.length; i++) {
+      const { arena } = call.keyspaceOfSlot(this.#slots.at(i));
+      const entry = this.#entries.at(i);
+      call.reply.bulk(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+      if (withTypes) call.reply.bulkLatin1(typeName(typeOfKey(arena, entry)));
+    }
+    this.#entries.release();
+    this.#slots.release();
+  }
+
+  #touch(call: Call, start: number, end: number): void {
+    let words = 0;
+    for (let i = start; i < end; i++)
+      words ^= call.keyspaceOfSlot(this.#slots.at(i)).arena.i32[this.#entries.at(i) * 2]!;
+    touched.words = words;
   }
 }
 
-export function replyKey(call: Call, { arena }: Keyspace, entry: number): void {
-  call.reply.bulk(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+type KeyTest = (call: Call, slot: number, entry: number, argument: number) => boolean;
+
+/** The keys of the command in hand. */
+export const foundKeys: FoundKeys = new FoundKeys();
+
+export function matches(call: Call, slot: number, entry: number, pattern: number): boolean {
+  const { arena } = call.keyspaceOfSlot(slot);
+  return matchesPattern(call, pattern, arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
 }
 
-export function matches(call: Call, pattern: number, { arena }: Keyspace, entry: number): boolean {
-  return matchesPattern(call, pattern, arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+export function isAlive(call: Call, slot: number, entry: number): boolean {
+  return !call.isExpired(call.keyspaceOfSlot(slot), entry);
+}
+
+/** Removes the key if its time is over. */
+function staysAlive(call: Call, slot: number, entry: number): boolean {
+  if (isAlive(call, slot, entry)) return true;
+  call.expire(call.keyspaceOfSlot(slot), slot, entry);
+  return false;
+}
+
+function hasType(call: Call, slot: number, entry: number, type: number): boolean {
+  return typeOfKey(call.keyspaceOfSlot(slot).arena, entry) === type;
 }

@@ -5,17 +5,19 @@
  * through each shard's slots, and through each slot in hash order, so it returns every key that is
  * there throughout, whatever is added, removed or resized in between. 0 is the beginning and the end.
  */
-import { slotCount, type Keyspace } from '../../keyspace/keyspace.ts';
+import { slotCount } from '../../keyspace/keyspace.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import { scanOneSlot, scanWholeSlots, scanWithType } from '../../protocol/private-options.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { acceptsPattern, isStar, readCursor, ScanOptions } from '../call/scan-arguments.ts';
-import { countAsked, elementsOfNames, elementsOfPass, weighKeys } from '../call/weights.ts';
-import { FoundKeys, matches, replyKey } from './found-keys.ts';
+import { countAsked, elementsOfNames, elementsOfSlots, weighKeys } from '../call/weights.ts';
+import { foundKeys, isAlive, matches } from './found-keys.ts';
 import { shardRow } from './family.ts';
 import { scanSlots } from './slot-scan.ts';
 
+/** KEYS takes so many at a time, which stay in the processor's cache until they are in the reply. */
+const keysAtOnce = 256;
 const options = new ScanOptions();
 const type = options.valued('type');
 const withType = options.flag(scanWithType);
@@ -32,18 +34,12 @@ export const scan = shardRow('scan', {
   execute(call) {
     const cursor = readCursor(call, 1);
     if (cursor === undefined || !options.read(call, 2)) return;
-    if (wholeSlots.at !== 0 || oneSlot.at !== 0) {
-      const found = new FoundKeys(call, true);
-      call.reply.array(2);
-      call.reply.bulkString(scanSlots(call, found, cursor, options.count, oneSlot.at !== 0));
-      found.reply(options.match, type.at, withType.at !== 0);
-      return;
-    }
-    const walk = new KeyWalk(call, cursor);
-    walk.collect(options.count);
+    const choosesSlots = wholeSlots.at !== 0 || oneSlot.at !== 0;
+    foundKeys.begin(choosesSlots);
     call.reply.array(2);
-    call.reply.bulkInteger(walk.cursor);
-    walk.found.reply(options.match, type.at, withType.at !== 0);
+    if (choosesSlots) call.reply.bulkString(scanSlots(call, foundKeys, cursor, options.count, oneSlot.at !== 0));
+    else call.reply.bulkInteger(walkKeys(call, cursor, options.count));
+    foundKeys.reply(call, options.match, type.at, withType.at !== 0);
   },
 });
 
@@ -54,18 +50,17 @@ export const keys = shardRow('keys', {
   tips: ['request_policy:all_shards', 'nondeterministic_output_order'], place: 'every-shard',
   execute(call) {
     if (!acceptsPattern(call, 1)) return;
-    const walk = new KeyWalk(call, 0);
     const deferred = call.reply.arrayDeferred();
     let count = 0;
-    const isAll = isStar(call, 1);
+    let cursor = 0;
     do {
-      walk.collect(1024);
-      count += walk.found.each((keyspace, entry) => {
-        if (call.isExpired(keyspace, entry) || !(isAll || matches(call, 1, keyspace, entry))) return false;
-        replyKey(call, keyspace, entry);
-        return true;
-      });
-    } while (walk.cursor !== 0);
+      foundKeys.begin();
+      cursor = walkKeys(call, cursor, keysAtOnce);
+      if (!isStar(call, 1)) foundKeys.keep(call, matches, 1);
+      foundKeys.keep(call, isAlive, 0);
+      count += foundKeys.length;
+      foundKeys.replyEach(call);
+    } while (cursor !== 0);
     call.reply.closeArray(deferred, count);
   },
 });
@@ -73,60 +68,28 @@ export const keys = shardRow('keys', {
 /** Our own options may ask for whole slots, whatever the count. */
 function weighScan(call: Call): number {
   for (let i = 2; i < call.argc; i++) if (call.is(i, wholeSlotsWord) || call.is(i, oneSlotWord)) return Infinity;
-  return elementsOfPass + elementsOfNames(call, countAsked(call));
+  return elementsOfSlots + elementsOfNames(call, countAsked(call));
 }
 
-/** Collects keys from a cursor on. */
-export class KeyWalk {
-  cursor: number;
-  readonly #call: Call;
-  readonly #keyspaces: readonly Keyspace[];
-  readonly found: FoundKeys;
-
-  constructor(call: Call, cursor: number) {
-    this.#call = call;
-    this.cursor = cursor;
-    this.found = new FoundKeys(call);
-    this.#keyspaces = [...call.heldKeyspaces()].toSorted((a, b) => a.shard - b.shard);
+/** Adds to `foundKeys` from a cursor on, until they are at least `count` or all are seen. Returns the next cursor. */
+export function walkKeys(call: Call, cursor: number, count: number): number {
+  const first = cursor % slotCount;
+  let slot = usedSlotFrom(call, first % call.shardCount, first);
+  let position = slot === first ? Math.floor(cursor / slotCount) : 0;
+  while (slot >= 0 && foundKeys.length < count) {
+    position = foundKeys.collect(call, slot, position);
+    if (position < scanEnd) continue;
+    position = 0;
+    slot = usedSlotFrom(call, slot % call.shardCount, slot + 1);
   }
+  return slot < 0 ? 0 : position * slotCount + slot;
+}
 
-  /** Walks on until at least `count` entries are found or all is seen. */
-  collect(count: number): void {
-    this.found.clear();
-    let slot = this.cursor % slotCount;
-    let position = Math.floor(this.cursor / slotCount);
-    while (this.found.length < count) {
-      const keyspace = this.#keyspaces[slot % this.#keyspaces.length]!;
-      const used = keyspace.nextUsedSlot(this.#call.db, slot);
-      if (used !== slot) position = 0;
-      if (used < 0) {
-        if (keyspace.shard + 1 === this.#keyspaces.length) {
-          this.cursor = 0;
-          return;
-        }
-        slot = keyspace.shard + 1;
-        continue;
-      }
-      slot = used;
-      position = this.found.collect(slot, position);
-      if (position < scanEnd) continue;
-      position = 0;
-      slot += this.#keyspaces.length;
-      if (slot < slotCount) continue;
-      if (keyspace.shard + 1 === this.#keyspaces.length) {
-        this.cursor = 0;
-        return;
-      }
-      slot = keyspace.shard + 1;
-    }
-    this.cursor = this.#isAtEnd(slot, position) ? 0 : position * slotCount + slot;
+/** Returns the first slot with keys from `slot` of a shard on, in the order of the walk; -1 if there is none. */
+function usedSlotFrom(call: Call, first: number, slot: number): number {
+  for (let shard = first; shard < call.shardCount; shard++) {
+    const used = call.keyspaceOfSlot(shard).nextUsedSlot(call.db, shard === first ? slot : 0);
+    if (used >= 0) return used;
   }
-
-  /** Whether nothing is left behind a cursor, so that a walk of few keys ends with its first call. */
-  #isAtEnd(slot: number, position: number): boolean {
-    if (position > 0) return false;
-    const shard = slot % this.#keyspaces.length;
-    if (this.#keyspaces[shard]!.nextUsedSlot(this.#call.db, slot) >= 0) return false;
-    return this.#keyspaces.slice(shard + 1).every((keyspace) => keyspace.keyCount(this.#call.db) === 0);
-  }
+  return -1;
 }

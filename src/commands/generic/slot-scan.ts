@@ -17,7 +17,7 @@ export function scanSlots(call: Call, found: FoundKeys, cursor: number, count: n
   let slot = first;
   let hash = (Math.floor(cursor / SLOT_COUNT) % slotPositionCount) * hashesPerPosition;
   while (found.length < count && slot < SLOT_COUNT && (isOneSlot ? slot === first : isWhole(call, slot))) {
-    do hash = found.collect(slot, hash);
+    do hash = found.collect(call, slot, hash);
     while (hash % hashesPerPosition !== 0);
     if (hash < scanEnd) continue;
     slot++;

@@ -1,26 +1,27 @@
 /** GETRANGE, SUBSTR, SETRANGE and APPEND: parts of a string value. */
-import { copyBytes } from '../../base/copy-bytes.ts';
+import { storeBytes } from '../../base/store-bytes.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
+import { copiedBytesPerElement } from '../call/extent.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { logVerbatim } from '../log-change.ts';
-import { elementsOfGrowth } from '../call/weights.ts';
+import { elementsOfGrowth, elementsOfPart, unitsOfRange } from '../call/weights.ts';
 import { growString, isTooLong } from './grow-string.ts';
 import { argumentUnder, writeString } from './write-string.ts';
 import { shardRow } from './family.ts';
 
 export const getrange = shardRow('getrange', {
-  arity: 4, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
+  arity: 4, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes, weigh: weighRange,
   since: '2.4.0', summary: 'Returns a part of a string value.', syntax: 'GETRANGE key start end',
   complexity: 'O(N) where N is the length of the returned string.',
   execute: replyRange,
 });
 
 export const substr = shardRow('substr', {
-  arity: 4, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
+  arity: 4, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes, weigh: weighRange,
   since: '1.0.0', summary: 'Returns a part of a string value: the old name of GETRANGE.', syntax: 'SUBSTR key start end',
   complexity: 'O(N) where N is the length of the returned string.',
   execute: replyRange,
@@ -69,8 +70,13 @@ export const append = shardRow('append', {
   },
 });
 
+function weighRange(call: Call): number {
+  return elementsOfPart(call, unitsOfRange(call, 2), copiedBytesPerElement);
+}
+
 function replyRange(call: Call): void {
-  const [start, end] = [call.int(2), call.int(3)];
+  const start = call.int(2);
+  const end = call.int(3);
   if (Number.isNaN(start) || Number.isNaN(end)) return call.fail(errors.notInteger);
   const entry = call.findForRead(1);
   if (entry === 0) return call.reply.bulk(call.bytes, 0, 0);
@@ -101,6 +107,6 @@ function overlay(call: Call, keyspace: Keyspace, entry: number, start: number, i
   const bytes = Math.max(oldBytes, start + partBytes);
   const grown = growString(call, 1, entry, bytes);
   const { arena } = keyspace;
-  copyBytes(arena.u8, valueOffset(arena, grown) + start, call.bytes, call.offset(i), partBytes);
+  storeBytes(arena.u8, valueOffset(arena, grown) + start, call.bytes, call.offset(i), partBytes);
   return bytes;
 }

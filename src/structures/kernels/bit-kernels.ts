@@ -75,6 +75,9 @@ function loops(step: Step, widest: Width): string {
 
 const countWord: Step = (width, offset) => `(local.set sum (i64.add sum (i64.popcnt ${source(width, offset)})))`;
 
+const countVector = (vector: string, level: number): string => `(local.set sum (i64.add sum (i64.shl
+    (i64.add (i64.popcnt (i64x2.extract_lane 0 ${vector})) (i64.popcnt (i64x2.extract_lane 1 ${vector}))) ${level})))`;
+
 /**
  * Adds vectors up in carry-save form, column by column, so that only one in eight has its bits counted (Harley and
  * Seal; H. S. Warren, "Hacker's Delight", 5-1). Meanwhile the processor's scalar units count four further words.
@@ -88,10 +91,8 @@ function countVectors(): string {
       (v128.or (v128.and a b) (v128.and (local.tee a (v128.xor a b)) ${column}))
       (local.set ${column} (v128.xor a ${column}))`;
   };
-  const count = (vector: string, level: number): string => `(local.set sum (i64.add sum (i64.shl
-    (i64.add (i64.popcnt (i64x2.extract_lane 0 ${vector})) (i64.popcnt (i64x2.extract_lane 1 ${vector}))) ${level})))`;
-  const body = `${carry(3, 0)} local.set a ${count('a', 3)} ${steps(countWord, eightBytes, 4, 128)}`;
-  return loop(160, body) + [0, 1, 2].map((level) => count(`column${level}`, level)).join('\n');
+  const body = `${carry(3, 0)} local.set a ${countVector('a', 3)} ${steps(countWord, eightBytes, 4, 128)}`;
+  return loop(160, body) + [0, 1, 2].map((level) => countVector(`column${level}`, level)).join('\n');
 }
 
 const onceStep: Step = (width, offset) => {

@@ -37,15 +37,17 @@ function decimal(): string {
 }
 
 test('random sums are those of long doubles', () => {
+  const wrong: unknown[] = [];
   for (let round = 0; round < sized(4000, 400_000); round++) {
     const amount = decimal();
     let value = random.below(10) === 0 ? undefined : decimal();
     for (let step = 0; step < 3; step++) {
       const [got, expected] = [add(value, amount), addInBigInts(value, amount)];
-      if (got !== expected) expect([value, amount, got]).toEqual([value, amount, expected]);
+      if (got !== expected) wrong.push({ value, amount, got, expected });
       value = random.below(4) === 0 ? `-${got}` : got;
     }
   }
+  expect(wrong.slice(0, 5)).toEqual([]);
 });
 
 test('other spellings, and what is no number, are read as long doubles are', () => {

@@ -1,4 +1,8 @@
 import { expect, it } from 'vitest';
+import { keySlot } from '../../../src/base/crc16.ts';
+import { Random } from '../../../src/base/random.ts';
+import { keyLength, keyOffset } from '../../../src/keyspace/entry.ts';
+import { seed } from '../base/seed.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 
 const usedBytes = ({ keyspaces }: CommandBench): number =>
@@ -32,3 +36,39 @@ it('a database keeps its keys, their order and their due times while its directo
   expect(usedBytes(growing!)).toBe(usedBytes(dense!));
   growing!.checkAndFlush();
 });
+
+it.each([0, 1])('walks and draws in database %i find the slots with keys, whichever groups are empty', (db) => {
+  const bench = Object.assign(new CommandBench({ shards: 3 }), { db });
+  const random = new Random(seed);
+  const keys = Array.from({ length: 6000 }, (_, i) => `key:${i}`);
+  for (const key of keys) bench.run(`SET ${key} v`);
+  for (const keptCount of [6000, 300, 9, 0]) {
+    while (keys.length > keptCount) bench.run(`DEL ${keys.splice(random.below(keys.length), 1)[0]}`);
+    const slots = keys.map((key) => keySlot(Buffer.from(key), 0, key.length)).toSorted((a, b) => a - b);
+    for (const keyspace of bench.keyspaces) {
+      const own = slots.filter((slot) => slot % 3 === keyspace.shard);
+      for (const from of [0, 16_383, 16_384, ...Array.from({ length: 50 }, () => random.below(16_384))]) {
+        expect(keyspace.nextUsedSlot(db, from)).toBe(own.find((slot) => slot >= from) ?? -1);
+      }
+      const { arena } = keyspace;
+      const drawn = own.map((_, rank) => keyspace.random(db, new FirstDraw(rank)));
+      expect(drawn.map((entry) => keySlot(arena.u8, keyOffset(arena, entry), keyLength(arena, entry)))).toEqual(own);
+    }
+  }
+});
+
+/** Draws a given rank first. */
+class FirstDraw extends Random {
+  #rank: number | undefined;
+
+  constructor(rank: number) {
+    super(rank);
+    this.#rank = rank;
+  }
+
+  override below(end: number): number {
+    const drawn = this.#rank ?? super.below(end);
+    this.#rank = undefined;
+    return drawn;
+  }
+}
