@@ -8,6 +8,7 @@
  *   npm run sim:core -- --switch                             turns synchronous replication on and off: see switching.ts
  *   npm run sim:core -- --broken 'votes twice'               runs nodes that are broken on purpose: see variants.ts
  *   npm run sim:core -- --figures [--nodes 100]              prints what a cluster costs and how fast it learns: see figures.ts
+ *   npm run sim:core -- --zones [--nodes 100] [--sync]       prints how long the loss of a zone takes: see zone-loss.ts
  *   npm run sim:core -- --record                             makes the transcripts anew: see transcript.ts
  *
  * A failure prints its seed, what did not hold and the last lines of its course. Exits with 1 after a failure.
@@ -25,6 +26,7 @@ import { syncVariants } from './sync-variants.ts';
 import { readTranscript, record } from './transcript.ts';
 import { variantNamed, variants } from './variants.ts';
 import { Violation } from './violation.ts';
+import { SyncMember, zoneLossLine } from './zone-loss.ts';
 
 const traceLinesMax = 40;
 
@@ -39,6 +41,8 @@ const { values } = toolOptions(import.meta.filename, {
     moves: { type: 'boolean', default: false },
     broken: { type: 'string' },
     figures: { type: 'boolean', default: false },
+    zones: { type: 'boolean', default: false },
+    timeout: { type: 'string', default: '15000' },
     record: { type: 'boolean', default: false },
   },
 });
@@ -48,6 +52,7 @@ const nodeCount = values.nodes === undefined ? undefined : wholeNumber('nodes', 
 const nodeClass = values.broken === undefined ? (values.sync ? SyncNode : SimNode) : variantNamed(values.broken, values.sync ? syncVariants : variants).nodeClass;
 const play = values.switch ? simulateSwitching : values.sync ? simulateSync : simulate;
 if (values.figures) printFigures(nodeCount ?? 100);
+else if (values.zones) await printZoneLosses(nodeCount ?? 30);
 else if (values.record) recordTranscripts();
 else await run();
 
@@ -81,6 +86,12 @@ function printFigures(count: number): void {
     console.log(figuresTable({ seed: firstSeed, nodeCount: count, nodeTimeoutMs, restMs: restMsOf(nodeTimeoutMs), joinCount: 5, crashCount: 5 }));
     console.log(`  (measured in ${((performance.now() - startMs) / 1000).toFixed(1)} s)\n`);
   }
+}
+
+async function printZoneLosses(count: number): Promise<void> {
+  const nodeTimeoutMs = wholeNumber('timeout', values.timeout);
+  const options = { seed: firstSeed, nodeCount: count, nodeTimeoutMs, nodeClass: values.sync ? SyncMember : SimNode };
+  for (const loss of ['killed', 'silent'] as const) console.log(await zoneLossLine(options, loss, runCount));
 }
 
 function recordTranscripts(): void {

@@ -19,7 +19,7 @@ export const LIGHT_HEADER_KINDS = ['publish', 'publishshard'] as const satisfies
 export const MessageFlag = {
   /** The sender has paused its clients for a manual failover. */
   paused: 1,
-  /** The receiver is to vote even though the primary is up. */
+  /** The receiver is to vote even though the primary is up. In a pong: the sender is about to ask for that. */
   forceAck: 2,
   /** The sender understands extensions. Those of this packet follow the gossip. */
   extensions: 4,
@@ -31,6 +31,10 @@ export const MessageFlag = {
   syncReplication: 1 << 20,
   /** It does, and is moving some of the slots that it claims key by key. */
   movesKeys: 1 << 21,
+  /** The sender misses the pongs of those nodes in its gossip that have the time of a ping (core/alarm.ts). */
+  alarm: 1 << 22,
+  /** In the answer to a ping: as a candidate, the sender waits for its turn (core/turns.ts). */
+  takesTurns: 1 << 23,
 } as const;
 
 /** A bit of the node flags in a header: the sender can read publish packets with the light header. */

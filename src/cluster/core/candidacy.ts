@@ -1,10 +1,13 @@
 /**
- * How a replica takes its failed primary's place. It waits a little, so that all voters know of the failure, and it waits longer
- * the more other replicas have newer data. Then it takes a new epoch and asks everybody for a vote. With the votes of a majority
- * of the voters, it takes the place and the slots under that epoch.
+ * How a replica takes its failed primary's place. It waits a little, so that all voters know of the failure, then for
+ * its primary's turn (turns.ts), and then for the replicas with newer data. It takes a new epoch and asks everybody
+ * for a vote. With the votes of a majority of the voters in one epoch, it takes the place and the slots under that.
  *
- *   failed ──500 to 1000 ms + 1 s for each better replica──▶ asks ──votes──▶ leads
- *                                                              └──two node timeouts without──▶ waits for two more, and begins again
+ *   failed ──200 to 500 ms──▶ its turn ──1 s for each better replica──▶ asks ──votes──▶ leads
+ *                                ▲──────── 0.4 s, 0.8 s, 1.6 s, ... without ──┘
+ *
+ * The requests of one series take about a node timeout. Then the replica rests for two, after which every Redis that
+ * has voted for it does so again. If it went on asking, their pauses might never end at the same time.
  *
  * With synchronous replication only a replica that is in sync stands, and it asks the keepers of its roster instead (sync/leadership.ts).
  */
@@ -24,35 +27,29 @@ import { rosterOf } from '../sync/register.ts';
 import { copiesToLeadWith } from '../sync/restart.ts';
 import { broadcastPong, composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
+import { type Candidacy, isPauseDoubtful, mayStandByHand } from './election-state.ts';
 import { majority } from './failure.ts';
 import { inheritMarks } from './open-slots.ts';
+import { electionDelayMs, firstRetryMs, isMyTurn, isWithin, newQueue, turnMs } from './turns.ts';
 import { voteForMyself } from './vote.ts';
 
-const delayMinMs = 500;
-const delaySpreadMs = 500;
 const delayPerRankMs = 1000;
+/** Of replicas with the same data, the one with the smaller id asks so much earlier. */
+const delayPerTieMs = 2 * turnMs;
+const requestsMin = 3;
 const votingMinMs = 2000;
 /** How long votes are waited for, in node timeouts. */
 const votingTime = 2;
-/** How long after asking a new attempt may begin, as a multiple of the time for voting. */
+/** How long after a bid under synchronous replication a new one may begin, as a multiple of the time for voting. */
 const retryTime = 2;
 /** The same reason is logged again only after this time. */
 const reasonPauseMs = 10_000;
 
-export interface Candidacy {
-  readonly primaryId: string;
-  askAtMs: number;
-  rank: number;
-  /** The epoch for which the replica asks for votes; 0 until it has asked. */
-  epoch: bigint;
-  readonly votes: Set<string>;
-}
-
-/** Takes the next step of a candidacy, or begins one if it is due. Called at each tick. */
+/** Takes the next step of a candidacy, or begins one if it is due. Called at each tick, and at news of members. */
 export function stand(core: CoreContext): void {
   const primary = core.state.nodes.get(core.me.primaryId);
   if (primary !== undefined && hasCopied(core.progress())) core.copyOf = shardOf(primary);
-  const isManual = core.manual?.mayStart === true;
+  const isManual = mayStandByHand(core);
   if (!isReplica(core.me) || primary === undefined || !isToBeReplaced(core, primary, isManual)) {
     core.candidacy = undefined;
     return;
@@ -64,8 +61,9 @@ export function stand(core: CoreContext): void {
     return;
   }
   const { candidacy } = core;
-  if (candidacy === undefined || candidacy.primaryId !== primary.id || core.nowMs > candidacy.askAtMs + votingMs(core) * retryTime) plan(core, primary, isManual);
-  else if (candidacy.epoch === 0n) wait(core, candidacy, isManual);
+  const isBidOver = core.sync !== undefined && candidacy?.epoch !== 0n && core.nowMs > (candidacy?.readyMs ?? 0);
+  if (candidacy?.primaryId !== primary.id || isBidOver) plan(core, primary, isManual);
+  if (isDue(core, core.candidacy!, isManual)) ask(core, core.candidacy!, isManual);
 }
 
 /** Returns how long after a request its votes count. */
@@ -128,56 +126,95 @@ function explain(core: CoreContext, reason: string): void {
   core.log('warning', `Currently unable to failover: ${reason}`);
 }
 
-/** Begins a candidacy. The other replicas are told at once how far this one's data is. */
+/** Begins a candidacy. The replicas tell each other at once how far their data is. */
 function plan(core: CoreContext, primary: NodeInfo, isManual: boolean): void {
+  // Two bids for one roster can stop each other, and must not do so again.
+  const spreadMs = core.sync === undefined ? 0 : core.random.below(turnMs);
+  const delayMs = isManual ? 0 : Math.round(electionDelayMs(core)) + spreadMs;
+  core.candidacy = {
+    primaryId: primary.id, readyMs: core.nowMs + delayMs, queue: newQueue(), turnMs: undefined,
+    epoch: 0n, requestCount: 0, ballots: [],
+  };
   const rank = isManual ? 0 : rankOf(core);
-  const delayMs = isManual ? 0 : delayMinMs + core.random.below(delaySpreadMs) + rank * delayPerRankMs;
-  core.candidacy = { primaryId: primary.id, askAtMs: core.nowMs + delayMs, rank, epoch: 0n, votes: new Set() };
-  core.log('notice', `Start of election delayed for ${delayMs} milliseconds (rank #${rank}, offset ${core.progress().offset}).`);
-  for (const { id } of replicasOf(core.state, primary.id)) if (id !== core.me.id) sendPing(core, core.peer(id).outLink, 'pong');
-  if (isManual) ask(core, core.candidacy, true);
-}
-
-function wait(core: CoreContext, candidacy: Candidacy, isManual: boolean): void {
-  const rank = isManual ? candidacy.rank : rankOf(core);
-  if (rank > candidacy.rank) {
-    const addedMs = (rank - candidacy.rank) * delayPerRankMs;
-    candidacy.askAtMs += addedMs;
-    candidacy.rank = rank;
-    core.log('notice', `Replica rank updated to #${rank}, added ${addedMs} milliseconds of delay.`);
+  const standing = `rank #${rank}, offset ${core.progress().offset}`;
+  core.log('notice', `Start of election delayed for ${delayMs + rank * delayPerRankMs} milliseconds (${standing}).`);
+  for (const { id } of rivalsOf(core)) {
+    const { outLink, pingSentMs } = core.peer(id);
+    sendPing(core, outLink, pingSentMs === 0 ? 'ping' : 'pong');
   }
-  if (core.nowMs >= candidacy.askAtMs) ask(core, candidacy, isManual);
 }
 
-/** Returns how many replicas of the same primary have more of its data. */
+function isDue(core: CoreContext, candidacy: Candidacy, isManual: boolean): boolean {
+  // Each shard has a register of its own, so their bids do not compete.
+  const isTurn = core.sync !== undefined || isMyTurn(core, candidacy.queue);
+  if (!isTurn || core.nowMs < candidacy.readyMs || (isManual && isPauseDoubtful(core))) {
+    candidacy.turnMs = undefined;
+    return false;
+  }
+  candidacy.turnMs ??= core.nowMs;
+  // Two replicas that ask together share the votes, and each voter then stays with its choice (vote.ts).
+  const asking = rivalsOf(core).filter(({ id }) => isWithin(core, core.peer(id).askedMs, delayPerRankMs));
+  if (isManual) return asking.every(({ id }) => id > core.me.id);
+  if (asking.length > 0) return false;
+  return core.nowMs >= candidacy.turnMs + rankOf(core) * delayPerRankMs + tiesOf(core) * delayPerTieMs;
+}
+
+/** Returns the other replicas of the same primary that may stand. */
+function rivalsOf(core: CoreContext): NodeInfo[] {
+  return replicasOf(core.state, core.me.primaryId).filter(({ id, flags }) =>
+    id !== core.me.id && (flags & (NodeFlag.noFailover | NodeFlag.failed)) === 0);
+}
+
+/** Returns how many of them have more of its data. */
 function rankOf(core: CoreContext): number {
   const mine = BigInt(core.progress().offset);
-  return replicasOf(core.state, core.me.primaryId).filter(({ id, flags }) =>
-    id !== core.me.id && (flags & (NodeFlag.noFailover | NodeFlag.failed)) === 0 && core.peer(id).replicationOffset > mine).length;
+  return rivalsOf(core).filter(({ id }) => core.peer(id).replicationOffset > mine).length;
+}
+
+/** Returns how many have the same data, a smaller id, and answer. */
+function tiesOf(core: CoreContext): number {
+  const mine = BigInt(core.progress().offset);
+  return rivalsOf(core).map(({ id }) => core.peer(id)).filter(({ id, replicationOffset, pingSentMs }) =>
+    id < core.me.id && replicationOffset === mine && (pingSentMs === 0 || isWithin(core, pingSentMs, turnMs))).length;
 }
 
 function ask(core: CoreContext, candidacy: Candidacy, isManual: boolean): void {
   const currentEpoch = epochAfter(core.state.currentEpoch);
   if (currentEpoch === core.state.currentEpoch) return;
+  const ballot = { epoch: currentEpoch, untilMs: core.nowMs + votingMs(core), votes: new Set<string>() };
   candidacy.epoch = currentEpoch;
+  candidacy.ballots = [ballot, ...candidacy.ballots.filter(({ untilMs }) => untilMs >= core.nowMs)];
+  candidacy.readyMs = core.nowMs + nextPauseMs(core, candidacy);
+  candidacy.turnMs = undefined;
   core.log('notice', `Starting a failover election for epoch ${currentEpoch}.`);
   if (core.sync !== undefined) return bid(core, core.sync);
   core.state = { ...core.state, currentEpoch };
   const header = composeHeader(core, isManual ? MessageFlag.forceAck : 0);
   for (const { id } of core.members()) core.send(core.peer(id).outLink, { kind: 'auth-req', header });
-  if (voteForMyself(core, header)) candidacy.votes.add(core.me.id);
+  if (voteForMyself(core, header)) ballot.votes.add(core.me.id);
+}
+
+/** Counts a request, and returns the time until the next. */
+function nextPauseMs(core: CoreContext, candidacy: Candidacy): number {
+  if (core.sync !== undefined) return votingMs(core) * retryTime;
+  const pauseMs = firstRetryMs * 2 ** candidacy.requestCount++;
+  if (candidacy.requestCount < requestsMin || pauseMs < core.settings.nodeTimeoutMs / 2) return pauseMs;
+  candidacy.requestCount = 0;
+  return votingMs(core) + firstRetryMs;
 }
 
 export function takeVote(core: CoreContext, voter: NodeInfo, { currentEpoch }: MessageHeader): void {
   const { candidacy } = core;
-  if (candidacy === undefined || candidacy.epoch === 0n || currentEpoch < candidacy.epoch || !core.isVoter(voter)) return;
-  if (core.nowMs > candidacy.askAtMs + votingMs(core)) return;
-  candidacy.votes.add(voter.id);
-  if (candidacy.votes.size < majority(core)) return;
-  // A full sync may have taken the data since the votes were asked for.
-  if (core.progress().lacksData === true && core.manual?.mayStart !== true) return;
+  const ballot = candidacy?.ballots.find(({ epoch }) => epoch <= currentEpoch);
+  if (ballot === undefined || core.nowMs > ballot.untilMs || !core.isVoter(voter)) return;
+  ballot.votes.add(voter.id);
+  if (ballot.votes.size < majority(core)) return;
+  // Since the votes were asked for, a full sync may have taken the data, or the primary's pause may have ended.
+  const primary = core.state.nodes.get(core.me.primaryId);
+  if (primary === undefined || primary.id !== candidacy!.primaryId) return;
+  if (!mayStandByHand(core) && (core.progress().lacksData === true || !hasFailed(primary))) return;
   core.log('notice', "Failover election won: I'm the new master.");
-  replacePrimary(core, candidacy.epoch);
+  replacePrimary(core, ballot.epoch);
 }
 
 /** Takes the place and the slots of this node's primary under `epoch`, and tells all members. */

@@ -1,7 +1,7 @@
 /** Composes the messages that this node sends: the header with its own configuration, and the gossip about others. */
 import { LIGHT_HEADER_FLAG, MessageFlag } from '../bus/message.ts';
 import type { GossipEntry, MessageHeader, PingExtensions, PingMessage, UpdateMessage } from '../bus/message.ts';
-import { NodeFlag, WITNESS_FLAGS } from '../node-info.ts';
+import { NodeFlag, WITNESS_FLAGS, hasFailed } from '../node-info.ts';
 import type { AnnouncedAddress, NodeInfo } from '../node-info.ts';
 import { rangesInMoves } from '../migration/moves.ts';
 import { withoutSlots } from '../slot-bitmap.ts';
@@ -60,12 +60,14 @@ export function sendPing(core: CoreContext, linkId: number, kind: PingMessage['k
   if (link === undefined) return;
   const peer = core.peers.get(link.nodeId);
   if (kind === 'ping' && !link.isInbound && peer !== undefined) peer.pingSentMs = core.nowMs;
-  core.send(linkId, { kind, header: composeHeader(core, messageFlags), gossip: composeGossip(core, link.nodeId), extensions: composeExtensions(core, peer) });
+  if (!link.isConnected) return;
+  const gossip = composeGossip(core, link.nodeId, (messageFlags & MessageFlag.alarm) !== 0);
+  core.send(linkId, { kind, header: composeHeader(core, messageFlags), gossip, extensions: composeExtensions(core, peer) });
 }
 
 /** Sends a pong to every member, to tell them at once of a change of our configuration. */
-export function broadcastPong(core: CoreContext): void {
-  for (const { id } of core.members()) sendPing(core, core.peer(id).outLink, 'pong');
+export function broadcastPong(core: CoreContext, messageFlags = 0): void {
+  for (const { id } of core.members()) sendPing(core, core.peer(id).outLink, 'pong', messageFlags);
 }
 
 export function broadcastFail(core: CoreContext, nodeId: string): void {
@@ -115,12 +117,15 @@ function forgottenNodes(blacklist: ReadonlyMap<string, number>, nowMs: number): 
 
 /**
  * Chooses the nodes that a ping tells about: some at random, and all that may have failed. The receiver, this node and nodes that
- * are no members are never among them.
+ * are no members are never among them. An alarm also names all whose pongs are missed.
  */
-function composeGossip(core: CoreContext, receiver: string): GossipEntry[] {
+function composeGossip(core: CoreContext, receiver: string, isAlarm: boolean): GossipEntry[] {
   const { random, settings, state } = core;
   const others = core.members().filter(({ id }) => id !== receiver);
-  const [suspects, candidates] = [others.filter(isSuspect), others.filter((node) => !isSuspect(node) && isWorthTelling(core, node))];
+  const isUrgent = (node: NodeInfo): boolean =>
+    isSuspect(node) || (isAlarm && core.peer(node.id).isMissed && !hasFailed(node));
+  const suspects = others.filter(isUrgent);
+  const candidates = others.filter((node) => !isUrgent(node) && isWorthTelling(core, node));
   const wanted = Math.min(candidates.length, Math.max(gossipCountMin, Math.floor((state.nodes.size * settings.gossipPercent) / 100)));
   const chosen = new Set<NodeInfo>();
   if (wanted === candidates.length) candidates.forEach((node) => chosen.add(node));

@@ -16,8 +16,7 @@ import type { ClusterState } from '../state.ts';
 import type { SyncState } from '../sync/sync-state.ts';
 import { votersOf } from '../voters.ts';
 import type { ReplicationProgress } from '../replication-port.ts';
-import type { Candidacy } from './candidacy.ts';
-import type { ManualFailover } from './manual-failover.ts';
+import type { Candidacy, ManualFailover, Vote } from './election-state.ts';
 import type { PrimaryMarks } from './open-slots.ts';
 import type { CoreLink, Output } from './output.ts';
 import { newPeer } from './peer.ts';
@@ -54,8 +53,8 @@ export class CoreContext {
   readonly blacklist = new Map<string, number>();
   /** Slots that their owner no longer claims. What we know about them is not passed on. */
   readonly unclaimed = new Set<number>();
-  /** The primaries for whose place a replica got this node's vote, each with the time of the vote. */
-  readonly votedMs = new Map<string, number>();
+  /** This node's last vote about each primary. */
+  readonly votes = new Map<string, Vote>();
   readonly sent = messageKinds.map(() => 0);
   readonly received = messageKinds.map(() => 0);
   outputs: Output[] = [];
@@ -64,6 +63,8 @@ export class CoreContext {
   manual: ManualFailover | undefined;
   /** The open slots of this replica's primary. */
   primaryMarks: PrimaryMarks | undefined;
+  /** The ip that this node had at its start, or at which it was last met (address.ts). */
+  preferredIp: string;
   /** The shard whose data this replica has received from a primary since the start. */
   copyOf = '';
   /** The last reason that was logged why this replica does not stand for election, or this witness does not vote. */
@@ -86,6 +87,9 @@ export class CoreContext {
   /** The time of the last ping to a node chosen at random. */
   lastRandomPingMs = 0;
   #nextLink = 1;
+  /** The nodes for which the peers were last made. */
+  #nodesOfPeers: ClusterState['nodes'] | undefined;
+  #members: { readonly nodes: ClusterState['nodes']; readonly list: readonly NodeInfo[] } | undefined;
   #voters: { readonly state: ClusterState; readonly ids: ReadonlySet<string> } | undefined;
   #health: ClusterHealth | undefined;
   #healthOf: { readonly state: ClusterState; readonly settings: ClusterSettings } | undefined;
@@ -101,6 +105,7 @@ export class CoreContext {
     this.sync = sync;
     this.nowMs = nowMs;
     this.startedMs = nowMs;
+    this.preferredIp = this.me.ip;
     this.isNew = state.nodes.size === 1;
     if ([...state.moves.values()].some(({ role }) => role === 'taken')) this.takenEpoch = this.me.configEpoch;
     this.syncPeers();
@@ -117,8 +122,8 @@ export class CoreContext {
   /** Returns the health of the current state, which is computed once for each state. */
   health(): ClusterHealth {
     const { state, settings } = this;
-    const isKnown = this.#healthOf?.state === state && this.#healthOf.settings === settings;
-    if (!isKnown || this.#health === undefined) this.#health = clusterHealth(state, settings.requireFullCoverage);
+    if (this.#healthOf?.state === state && this.#healthOf.settings === settings) return this.#health!;
+    this.#health = clusterHealth(state, settings.requireFullCoverage);
     this.#healthOf = { state, settings };
     return this.#health;
   }
@@ -143,8 +148,12 @@ export class CoreContext {
   }
 
   /** Returns the members other than this node, without those that are still shaking hands. */
-  members(): NodeInfo[] {
-    return [...this.state.nodes.values()].filter(({ id, flags }) => id !== this.state.myId && (flags & NodeFlag.handshake) === 0);
+  members(): readonly NodeInfo[] {
+    const { nodes, myId } = this.state;
+    if (this.#members?.nodes === nodes) return this.#members.list;
+    const list = [...nodes.values()].filter(({ id, flags }) => id !== myId && (flags & NodeFlag.handshake) === 0);
+    this.#members = { nodes, list };
+    return list;
   }
 
   ownsSlots(id: string): boolean {
@@ -197,6 +206,8 @@ export class CoreContext {
 
   /** Makes the peers match the members in the state. Links of nodes that are no longer members are closed. */
   syncPeers(): void {
+    if (this.#nodesOfPeers === this.state.nodes) return;
+    this.#nodesOfPeers = this.state.nodes;
     for (const node of this.state.nodes.values()) {
       if (node.id !== this.state.myId && !this.peers.has(node.id)) this.peers.set(node.id, newPeer(node, this.nowMs, this.uptimeMs()));
     }

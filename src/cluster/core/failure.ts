@@ -40,7 +40,8 @@ export function failIfAgreed(core: CoreContext, id: string): void {
   if (countReports(core, core.peer(id)) + Number(hasVoice) < majority(core)) return;
   core.log('notice', `Marking node ${id} as failing (quorum reached).`);
   markFailed(core, node);
-  if (hasVoice) broadcastFail(core, id);
+  // The only node that has asked the voters may be a replica (alarm.ts).
+  if (hasVoice || id === core.me.primaryId) broadcastFail(core, id);
 }
 
 /**

@@ -8,6 +8,7 @@ import { isBlacklisted } from './blacklist.ts';
 import { namedPorts } from './compose.ts';
 import type { CoreContext } from './context.ts';
 import { countReports, failIfAgreed, report, withdrawReport } from './failure.ts';
+import { dialSoon } from './peer.ts';
 
 const down = NodeFlag.failed | NodeFlag.maybeFailed;
 /** The flags of a new node that are believed, beside its role. */
@@ -45,6 +46,7 @@ function takeEntry(core: CoreContext, sender: NodeInfo, node: NodeInfo, entry: G
 function moveIfUnreachable(core: CoreContext, id: string, entry: GossipEntry): void {
   const node = nodeOf(core.state, id);
   if ((node.flags & (down | NodeFlag.noAddress)) === 0) return;
+  dialSoon(core.peer(id));
   const address = { ip: entry.ip, ...namedPorts(core, entry) };
   const isSame = node.ip === address.ip && node.port === address.port && node.tlsPort === address.tlsPort && node.busPort === address.busPort;
   if (isSame) return;

@@ -1,11 +1,11 @@
 /**
  * Decides how long a primary may take writes without hearing from others. A replica can only be elected by a majority that has
- * not heard the primary for the node timeout, and not before half a second after that. So a primary stops earlier: when it has
+ * not heard the primary for the node timeout, and not before 200 to 500 ms after that. So a primary stops earlier: when it has
  * not heard most voters for the node timeout. What it has answered is then not lost to a failover that it knows
  * nothing of.
  */
 import type { CoreContext } from './context.ts';
-import type { Peer } from './peer.ts';
+import { dialSoon, type Peer } from './peer.ts';
 
 /**
  * Has to be called before the node timeout changes. Pings have gone at the pace of the former timeout, so the lease
@@ -38,4 +38,5 @@ export function noteHeard(core: CoreContext, peer: Peer): void {
   if (silentMs > core.settings.nodeTimeoutMs) core.hearsMajority &&= hearsMajority(core);
   peer.dataReceivedMs = core.nowMs;
   peer.heardAtUptimeMs = uptimeMs;
+  dialSoon(peer);
 }

@@ -7,6 +7,8 @@
  *   has applied all of it: stands for election, which the others grant though the primary is up
  *                                           becomes a replica, and its clients are sent on
  *
+ * The replica asks again while it hears of no pause, and asks the new primary if another replica has been faster.
+ *
  * With FORCE it begins with the election, for a primary that cannot be asked. With TAKEOVER nobody is asked: the replica gives
  * itself an epoch. That is for an operator who knows that most primaries are gone for good.
  */
@@ -19,32 +21,19 @@ import type { NodeInfo } from '../node-info.ts';
 import { maxEpoch } from '../state.ts';
 import { isInSync, takeOver } from '../sync/bid.ts';
 import { rosterOf } from '../sync/register.ts';
-import { replacePrimary, stand, votingMs } from './candidacy.ts';
-import { composeHeader, sendPing } from './compose.ts';
+import { replacePrimary, stand } from './candidacy.ts';
+import { broadcastPong, composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
+import { type ManualFailover, isPauseDoubtful } from './election-state.ts';
+import { isWithin } from './turns.ts';
 
 /** `while-silent` is a FORCE that is called off when the primary's synchronous stream runs again. */
 export type FailoverKind = 'agreed' | 'force' | 'while-silent' | 'takeover';
 
 /** Writes are paused for this many times the longest duration of a failover, so that its end is known before they go on. */
 const pauseTime = 2;
-/** A paused primary says so at each tick. One that has not for this time may have restarted, and take writes again. */
-const pauseTrustedMs = 1000;
-
-/** A manual failover that is under way, as either side sees it. */
-export interface ManualFailover {
-  readonly untilMs: number;
-  /** The replica that is to replace this primary; '' at the replica itself. */
-  readonly replicaId: string;
-  /** Whether no write is under way any more at this primary, so that its offset is final. */
-  isPaused: boolean;
-  /** The offset at which the primary's stream ends, as this replica knows it; undefined until the primary tells it. */
-  endOffset: bigint | undefined;
-  /** When the primary last said that it is paused. */
-  heardMs: number;
-  mayStart: boolean;
-  readonly needsSilence?: boolean;
-}
+/** A replica repeats its request after this time. */
+const requestMs = 1000;
 
 /** Begins a failover to this replica, as an operator wants. Returns the text of an error reply, or undefined. */
 export function beginFailover(core: CoreContext, kind: FailoverKind): string | undefined {
@@ -59,6 +48,8 @@ export function beginFailover(core: CoreContext, kind: FailoverKind): string | u
   if (isOutOfSync && kind !== 'takeover') return clusterErrors.failoverOutOfSync;
   core.candidacy = undefined;
   core.manual = { ...newFailover(core, '', isForced), needsSilence: kind === 'while-silent' };
+  // Replicas of other primaries that are told at the same time take turns with this one (turns.ts).
+  if (kind !== 'takeover' && core.sync === undefined) broadcastPong(core, MessageFlag.forceAck);
   if (kind === 'takeover' && core.sync !== undefined) takeOver(core, core.sync);
   else if (kind === 'takeover') {
     core.log('notice', 'Taking over the master (user request).');
@@ -70,15 +61,30 @@ export function beginFailover(core: CoreContext, kind: FailoverKind): string | u
     stand(core);
   } else {
     core.log('notice', 'Manual failover user request accepted.');
-    core.send(link, { kind: 'mfstart', header: composeHeader(core) });
+    requestPause(core, core.manual);
   }
   return undefined;
 }
 
+function requestPause(core: CoreContext, manual: ManualFailover): void {
+  const link = core.peers.get(core.me.primaryId)?.outLink ?? 0;
+  if (core.links.get(link)?.isConnected !== true) return;
+  manual.requestedMs = core.nowMs;
+  core.send(link, { kind: 'mfstart', header: composeHeader(core) });
+}
+
+/** Ends a failover because this node follows another primary now. An operator's wish passes to a successor. */
+export function followWithFailover(core: CoreContext, primaryId: string): void {
+  const { manual, me, state } = core;
+  const isWanted = manual?.replicaId === '' && manual.needsSilence !== true && isReplica(me);
+  endFailover(core);
+  if (isWanted && state.nodes.get(primaryId)?.shardId === me.shardId) core.manual = newFailover(core, '', false);
+}
+
 /** Takes the request of a replica of this primary that wants its place. */
 export function takeFailoverRequest(core: CoreContext, replica: NodeInfo): void {
-  if (replica.primaryId !== core.me.id) return;
-  endFailover(core);
+  if (replica.primaryId !== core.me.id || !core.isPrimary) return;
+  // A pause goes on without a gap, since a replica may be standing with the offset that it was told.
   core.manual = newFailover(core, replica.id, false);
   core.log('warning', `Manual failover requested by replica ${replica.id}.`);
   core.outputs.push({ do: 'pause-writes', untilMs: core.nowMs + core.settings.manualFailoverMs * pauseTime });
@@ -110,11 +116,11 @@ export function advanceFailover(core: CoreContext): void {
     if (!isStranded) core.log('warning', 'Manual failover timed out.');
     endFailover(core);
   } else if (manual.isPaused) sendPing(core, core.peer(manual.replicaId).outLink, 'ping');
-  else if (isPauseDoubtful(core, manual)) [manual.endOffset, manual.mayStart] = [undefined, false];
+  else if (isPauseDoubtful(core) && !isVoting(core)) [manual.endOffset, manual.mayStart] = [undefined, false];
   else if (!manual.mayStart && hasWholeStream(core, manual)) {
     core.log('notice', 'All master replication stream processed, manual failover can start.');
     manual.mayStart = true;
-  }
+  } else if (isUnanswered(core, manual)) requestPause(core, manual);
 }
 
 /** A primary that has restarted counts its stream anew, so a higher offset, or one from a former link, says nothing. */
@@ -123,10 +129,14 @@ function hasWholeStream(core: CoreContext, { endOffset }: ManualFailover): boole
   return isConnected && BigInt(offset) === endOffset;
 }
 
-/** Whether the primary has to tell its offset anew before another election. One that is under way goes on, since its voters would not vote again. */
-function isPauseDoubtful(core: CoreContext, { endOffset, heardMs }: ManualFailover): boolean {
-  const isVoting = core.candidacy !== undefined && core.nowMs <= core.candidacy.askAtMs + votingMs(core);
-  return endOffset !== undefined && !isVoting && core.nowMs > heardMs + pauseTrustedMs;
+/** An election that is under way goes on, since a Redis would not vote again. */
+function isVoting({ candidacy, nowMs }: CoreContext): boolean {
+  return nowMs <= (candidacy?.ballots[0]?.untilMs ?? 0);
+}
+
+function isUnanswered(core: CoreContext, { replicaId, mayStart, endOffset, requestedMs }: ManualFailover): boolean {
+  const isWaiting = replicaId === '' && !mayStart && endOffset === undefined && isReplica(core.me);
+  return isWaiting && !isWithin(core, requestedMs, requestMs);
 }
 
 export function endFailover(core: CoreContext): void {
@@ -135,5 +145,8 @@ export function endFailover(core: CoreContext): void {
 }
 
 function newFailover({ nowMs, settings }: CoreContext, replicaId: string, mayStart: boolean): ManualFailover {
-  return { untilMs: nowMs + settings.manualFailoverMs, replicaId, isPaused: false, endOffset: undefined, heardMs: 0, mayStart };
+  const untilMs = nowMs + settings.manualFailoverMs;
+  return {
+    beganMs: nowMs, untilMs, requestedMs: 0, replicaId, isPaused: false, endOffset: undefined, heardMs: 0, mayStart,
+  };
 }

@@ -16,9 +16,9 @@ import { isUsurper, yieldsOwnSlot } from '../sync/claims.ts';
 import type { Claim } from '../sync/claims.ts';
 import { parseHolding } from '../sync/holding.ts';
 import type { Roster } from '../sync/register.ts';
-import { sendUpdate } from './compose.ts';
+import { broadcastPong, sendUpdate } from './compose.ts';
 import type { CoreContext } from './context.ts';
-import { endFailover } from './manual-failover.ts';
+import { followWithFailover } from './manual-failover.ts';
 import { followClaim } from './open-slots.ts';
 
 /**
@@ -129,11 +129,13 @@ export function disownReplicas(core: CoreContext, primaryId: string): void {
   }
 }
 
-/** Makes this node a replica of `primaryId`. */
+/** Makes this node a replica of `primaryId`, and tells all members. */
 export function follow(core: CoreContext, primaryId: string): void {
   core.log('notice', `Configuration change detected. Reconfiguring myself as a replica of ${primaryId}`);
-  endFailover(core);
+  followWithFailover(core, primaryId);
   core.state = { ...asReplica(core.state, core.state.myId, primaryId), migratingTo: new Map(), importingFrom: new Map() };
+  // Voters refuse a node that they take for a primary.
+  broadcastPong(core);
 }
 
 /** Has this primary follow the one that a roster names. */
@@ -147,19 +149,15 @@ export function followRoster(core: CoreContext, { primaryId, configEpoch, holdin
 
 /** Tells a sender that claims slots which others own under a greater epoch about one of these owners. */
 export function correctClaim(core: CoreContext, sender: NodeInfo, configEpoch: bigint, claimed: Uint8Array): void {
-  for (const { start, end, ownerId } of core.state.owners.ranges) {
-    if (ownerId === sender.id || nodeOf(core.state, ownerId).configEpoch <= configEpoch) continue;
-    if (!isClaimed(core, claimed, start, end)) continue;
+  const { owners } = core.state;
+  for (const slot of slotsIn(exceptSlots(claimed, owners.slotsOf(sender.id)))) {
+    const ownerId = owners.at(slot);
+    if (ownerId === NO_OWNER || nodeOf(core.state, ownerId).configEpoch <= configEpoch) continue;
+    if (core.unclaimed.has(slot)) continue;
     core.log('verbose', `Node ${sender.id} has old slots configuration, sending an UPDATE message about ${ownerId}`);
     sendUpdate(core, core.peer(sender.id).outLink, nodeOf(core.state, ownerId));
     return;
   }
-}
-
-/** Whether one of the slots from `start` to `end` is claimed by the sender, and by its owner too. */
-function isClaimed(core: CoreContext, claimed: Uint8Array, start: number, end: number): boolean {
-  for (let slot = start; slot <= end; slot++) if (hasSlot(claimed, slot) && !core.unclaimed.has(slot)) return true;
-  return false;
 }
 
 /**

@@ -19,7 +19,17 @@ export interface Peer {
   dataReceivedMs: number;
   /** When the node was last heard, by the clock that nobody sets. A new node counts as heard. */
   heardAtUptimeMs: number;
+  /** Whether the members have been told that its pong is overdue (alarm.ts). */
+  isMissed: boolean;
   failedSinceMs: number;
+  /** When the node last said that an operator has chosen it for its primary's place. */
+  chosenMs: number;
+  /** When it last asked for votes, and for which primary's place. */
+  askedMs: number;
+  askedAboutId: string;
+  /** How long the next connection to it waits after the last has ended, and until which uptime (open-link.ts). */
+  dialPauseMs: number;
+  dialAtUptimeMs: number;
   /** For how many ticks in a row the node has had no address while most voters were heard. */
   noAddressTicks: number;
   replicationOffset: bigint;
@@ -51,8 +61,13 @@ export function newPeer({ id, pingSentMs, pongReceivedMs, replicationOffset }: N
     replicationOffset: BigInt(replicationOffset), answeredPingMs: 0, roundTripsMs: [], noAddressTicks: 0,
     hasHadReplicas: false, orphanedSinceMs: 0, needsMeet: false, takesExtensions: false, tellsShardId: false, shardIdTrials: 0,
     takesLightHeader: false, pongFlags: undefined, outLink: 0, inLink: 0,
-    reports: new Map(),
+    reports: new Map(), isMissed: false, chosenMs: 0, askedMs: 0, askedAboutId: '', dialPauseMs: 0, dialAtUptimeMs: 0,
   };
+}
+
+/** Has the next tick connect to a node that has no link, since it may be back. */
+export function dialSoon(peer: Peer): void {
+  peer.dialPauseMs = peer.dialAtUptimeMs = 0;
 }
 
 /** Notes a pong to the ping that waits. */

@@ -8,7 +8,8 @@ import { sameSlots } from '../slot-bitmap.ts';
 import { memberOf, nodeOf, withNode } from '../state.ts';
 import { takeStatement } from '../sync/keeper.ts';
 import { dropIfAsynchronous } from '../sync/switching.ts';
-import { takeVote } from './candidacy.ts';
+import { takeAlarm } from './alarm.ts';
+import { stand, takeVote } from './candidacy.ts';
 import { learnMyIp, updateAddress } from './address.ts';
 import { sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
@@ -31,6 +32,7 @@ export function receive(core: CoreContext, link: CoreLink, message: BusMessage):
     return;
   }
   link.saidId = header.sender;
+  const { nodes } = core.state;
   const senderId = identify(core, link, header);
   if (senderId !== undefined) {
     noteSender(core, senderId, header);
@@ -40,6 +42,8 @@ export function receive(core: CoreContext, link: CoreLink, message: BusMessage):
   else if (senderId === undefined) core.log('verbose', `Ignoring a ${message.kind} message from unknown node ${header.sender}`);
   else if (message.kind === 'module') takeStatement(core, link.id, message);
   else receiveFromMember(core, senderId, message, header);
+  // A failure begins a candidacy, and another replica's victory may make it this one's turn.
+  if (core.state.nodes !== nodes) stand(core);
 }
 
 function isPing(message: BusMessage): message is PingMessage {
@@ -70,6 +74,7 @@ function noteSender(core: CoreContext, id: string, header: MessageHeader): void 
   if ((header.messageFlags & MessageFlag.extensions) !== 0) peer.takesExtensions = true;
   peer.takesLightHeader = (header.flags & LIGHT_HEADER_FLAG) !== 0;
   peer.replicationOffset = header.replicationOffset;
+  if ((header.messageFlags & MessageFlag.forceAck) !== 0) peer.chosenMs = core.nowMs;
   noteWitnessFlags(core, id, header);
   takeEpoch(core, header.currentEpoch);
   takeEpoch(core, header.configEpoch);
@@ -87,7 +92,7 @@ function receivePing(core: CoreContext, link: CoreLink, message: PingMessage, kn
   if (kind !== 'pong') {
     learnMyIp(core, link, kind === 'meet');
     if (kind === 'meet') receiveMeet(core, link, header, knownId);
-    sendPing(core, link.id, 'pong', answerToWitness(core, header));
+    sendPing(core, link.id, 'pong', answerToWitness(core, header) | MessageFlag.takesTurns);
   }
   if (!link.isInbound && !checkWhoAnswers(core, link, header)) return;
   const senderId = knownId ?? identify(core, link, header);
@@ -105,6 +110,7 @@ function receivePing(core: CoreContext, link: CoreLink, message: PingMessage, kn
   followToTheTop(core);
   takeSlots(core, senderId, header, isPrimary(sender));
   takeGossip(core, nodeOf(core.state, senderId), message.gossip);
+  takeAlarm(core, message);
   takeExtensions(core, senderId, message);
 }
 
@@ -125,6 +131,7 @@ function takePong(core: CoreContext, id: string, { messageFlags }: MessageHeader
   noteRoundTrip(peer, core.nowMs);
   peer.answeredPingMs = peer.pingSentMs || peer.answeredPingMs;
   peer.pingSentMs = 0;
+  peer.isMissed = false;
   const node = nodeOf(core.state, id);
   if ((node.flags & NodeFlag.maybeFailed) !== 0) core.setFlags(node, 0, NodeFlag.maybeFailed);
   else forgiveIfDue(core, id);
@@ -193,6 +200,8 @@ function receiveFromMember(core: CoreContext, senderId: string, message: Exclude
       takeUpdate(core, message);
       break;
     case 'auth-req':
+      core.peer(senderId).askedMs = core.nowMs;
+      core.peer(senderId).askedAboutId = header.primaryId;
       voteIfDue(core, nodeOf(core.state, senderId), header);
       break;
     case 'auth-ack':

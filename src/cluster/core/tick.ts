@@ -10,6 +10,7 @@ import { NodeFlag } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
 import { nodeOf } from '../state.ts';
 import { tidyRegisters } from '../sync/keeper.ts';
+import { primaryPingTime, watchPrimaries } from './alarm.ts';
 import { dropOld } from './blacklist.ts';
 import { stand } from './candidacy.ts';
 import { sendPing } from './compose.ts';
@@ -18,7 +19,7 @@ import { failIfAgreed, failReplaced } from './failure.ts';
 import { dropHandshake, handshakeTimeoutMs } from './handshake.ts';
 import { hearsMajority } from './lease.ts';
 import { advanceFailover } from './manual-failover.ts';
-import { openLink } from './open-link.ts';
+import { delayNextDial, openLink } from './open-link.ts';
 import { followSuccessor } from './ownership.ts';
 import { migrateIfMissed } from './replica-migration.ts';
 import { countWitness } from './witness.ts';
@@ -59,6 +60,7 @@ export function tick(core: CoreContext): void {
     else watchReplaced(core, node.id);
   }
   if (!core.hearsMajority && !isLate) suspectUnheard(core);
+  watchPrimaries(core);
   advanceFailover(core);
   stand(core);
   followSuccessor(core);
@@ -93,7 +95,9 @@ export function lose(core: CoreContext, linkId: number): void {
   if (link === undefined) return;
   const peer = core.peers.get(link.nodeId);
   core.dropLink(linkId);
-  if (!link.isInbound && !link.isConnected && peer?.pingSentMs === 0) peer.pingSentMs = core.nowMs;
+  if (link.isInbound || peer === undefined) return;
+  delayNextDial(core, peer);
+  if (!link.isConnected && peer.pingSentMs === 0) peer.pingSentMs = core.nowMs;
 }
 
 /** Returns whether this process did not run for a while, and forgives the others that time. */
@@ -149,7 +153,8 @@ function watch(core: CoreContext, id: string): void {
   if (isStuck) core.closeLink(link.id);
   // Gossip advances the time of the last pong, but only a voter's own messages renew the lease (lease.ts).
   const unheardMs = core.voters().has(id) ? core.uptimeMs() - peer.heardAtUptimeMs : 0;
-  const isPingDue = Math.max(sinceMs(peer.pongReceivedMs), unheardMs) > nodeTimeoutMs / 2;
+  const isPingDue = Math.max(sinceMs(peer.pongReceivedMs), unheardMs) > nodeTimeoutMs / 2 ||
+    (id === core.me.primaryId && unheardMs > nodeTimeoutMs * primaryPingTime);
   if (peer.outLink !== 0 && peer.pingSentMs === 0 && isPingDue) sendPing(core, peer.outLink, 'ping');
   suspectIfSilent(core, id);
 }

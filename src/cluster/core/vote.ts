@@ -1,7 +1,10 @@
 /**
  * Decides on this node's vote for a replica that wants to replace its failed primary. The node votes once in an epoch, and the
- * vote is saved before it leaves. It votes for replicas of the same primary at most once in two node timeouts, and never for a
- * replica whose claim to a slot is older than what the slot's owner still claims.
+ * vote is saved before it leaves. It never votes for a replica whose claim to a slot is older than what the slot's
+ * owner still claims.
+ *
+ * A replica that got the vote may have won, and serve until its lease ends. So another replica of the same primary
+ * waits for two node timeouts, or for a second if an operator has chosen it. The same replica may ask again at once.
  */
 import { assert } from '../../base/assert.ts';
 import { MessageFlag } from '../bus/message.ts';
@@ -16,6 +19,7 @@ import { composeHeader, sendUpdate } from './compose.ts';
 import type { CoreContext } from './context.ts';
 
 const pause = 2;
+const forcedPauseMs = 1000;
 
 export function voteIfDue(core: CoreContext, candidate: NodeInfo, request: MessageHeader): void {
   if (!core.isVoter(core.me)) return;
@@ -39,9 +43,10 @@ export function voteForMyself(core: CoreContext, request: MessageHeader): boolea
   return true;
 }
 
-function noteVote(core: CoreContext, { primaryId }: NodeInfo): void {
+function noteVote(core: CoreContext, { id, primaryId }: NodeInfo): void {
   assert(core.state.lastVoteEpoch !== core.state.currentEpoch, 'a node votes once in an epoch');
-  core.votedMs.set(primaryId, core.nowMs);
+  const primaryEpoch = nodeOf(core.state, primaryId).configEpoch;
+  core.votes.set(primaryId, { candidateId: id, primaryEpoch, atMs: core.nowMs });
   core.state = { ...core.state, lastVoteEpoch: core.state.currentEpoch };
 }
 
@@ -55,9 +60,10 @@ function refusalOf(core: CoreContext, candidate: NodeInfo, request: MessageHeade
   if (primary === undefined) return "I don't know its master";
   if (rosterOf(core.state, primary.id) !== undefined) return 'its master has sync-replication yes, and it has not';
   if (!hasFailed(primary) && !isForced) return 'its master is up';
-  const sinceMs = core.nowMs - (core.votedMs.get(primary.id) ?? 0);
-  if (sinceMs >= core.settings.nodeTimeoutMs * pause) return undefined;
-  return `can't vote about this master before ${Math.ceil(core.settings.nodeTimeoutMs * pause - sinceMs)} milliseconds`;
+  const last = core.votes.get(primary.id);
+  if (last === undefined || last.candidateId === candidate.id || last.primaryEpoch < primary.configEpoch) return undefined;
+  const leftMs = last.atMs + (isForced ? forcedPauseMs : core.settings.nodeTimeoutMs * pause) - core.nowMs;
+  return leftMs > 0 ? `can't vote about this master before ${Math.ceil(leftMs)} milliseconds` : undefined;
 }
 
 /**

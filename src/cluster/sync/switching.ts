@@ -17,13 +17,13 @@ import type { Register, Roster, Statement } from './register.ts';
 
 /** Returns this node's register, into which a statement is to be merged; undefined if an election by votes stands against the statement's roster. */
 export function registerToMerge(core: CoreContext, { shardId, register: { roster } }: Statement): Register | undefined {
-  const { state, nowMs, votedMs } = core;
+  const { state, nowMs, votes } = core;
   const mine = registerOf(state, shardId);
   if (roster === undefined || mine.roster?.holding) return mine;
   const leaders = [...state.owners.ids()].map((id) => nodeOf(state, id)).filter((node) => node.shardId === shardId && isPrimary(node));
   if (leaders.some(({ id, configEpoch }) => isOvertaken(roster, id, configEpoch))) return undefined;
   if (mine.roster !== undefined || roster.holding !== '') return mine;
-  if (nowMs - (votedMs.get(roster.primaryId) ?? 0) <= votingMs(core)) return undefined;
+  if (nowMs - (votes.get(roster.primaryId)?.atMs ?? 0) <= votingMs(core)) return undefined;
   return state.lastVoteEpoch < mine.epoch ? mine : { epoch: state.lastVoteEpoch, writerId: '', roster: undefined };
 }
 

@@ -35,8 +35,7 @@ describe('a replica whose primary has failed', () => {
     const play = replica();
     cFails(play);
     const ticks = asksAfter(play);
-    expect(ticks).toBeGreaterThan(4);
-    expect(ticks).toBeLessThan(12);
+    expect(ticks).toBe(2);
     expect(play.state.currentEpoch).toBe(10n);
     expect(play.from('b', 'auth-ack', voters)).not.toContain("log Failover election won: I'm the new master.");
     expect(play.from('b', 'auth-ack', voters)).not.toContain("log Failover election won: I'm the new master.");
@@ -74,12 +73,12 @@ describe('a replica whose primary has failed', () => {
     const play = replica();
     play.from('d', 'pong', { primaryId: idOf('c'), flags: NodeFlag.replica, replicationOffset: 101n });
     cFails(play);
-    expect(asksAfter(play)).toBeGreaterThan(14);
+    expect(asksAfter(play)).toBe(12);
     const late = replica();
     cFails(late);
-    late.pass(200);
+    late.pass(100);
     late.from('d', 'pong', { primaryId: idOf('c'), flags: NodeFlag.replica, replicationOffset: 101n });
-    expect(asksAfter(late)).toBeGreaterThan(12);
+    expect(asksAfter(late)).toBe(11);
   });
 
   test('tells the others at once how far it is', () => {
@@ -93,9 +92,36 @@ describe('a replica whose primary has failed', () => {
     const play = replica();
     cFails(play);
     asksAfter(play);
-    expect(asksAfter(play, 3000)).toBe(0);
-    expect(asksAfter(play)).toBeGreaterThan(0);
-    expect(play.state.currentEpoch).toBe(11n);
+    // The third pause is longer than that of a Redis between two votes.
+    expect(Array.from({ length: 4 }, () => asksAfter(play))).toEqual([4, 8, 24, 4]);
+    expect(play.state.currentEpoch).toBe(14n);
+  });
+
+  test('wins with late votes for an earlier request, but not with votes of different epochs', () => {
+    const play = replica();
+    cFails(play);
+    asksAfter(play);
+    asksAfter(play);
+    play.from('b', 'auth-ack', voters);
+    play.from('e', 'auth-ack', { currentEpoch: 11n, configEpoch: 3n });
+    expect(isPrimary(play.node('a')!)).toBe(false);
+    play.from('e', 'auth-ack', { currentEpoch: 10n, configEpoch: 3n });
+    expect([isPrimary(play.node('a')!), play.node('a')!.configEpoch]).toEqual([true, 10n]);
+  });
+
+  test('leaves a second to another replica of its primary that has asked', () => {
+    const play = replica();
+    cFails(play);
+    play.from('d', 'auth-req', { currentEpoch: 10n, primaryId: idOf('c'), flags: NodeFlag.replica });
+    expect(asksAfter(play)).toBe(10);
+  });
+
+  test.each([[0, 12], [MessageFlag.takesTurns, 2]])('lets a replica go first that takes no turns: flags %i', (messageFlags, ticks) => {
+    const play = replica();
+    play.backFrom('d', 'pong', { primaryId: idOf('e'), flags: NodeFlag.replica, slots: [7], configEpoch: 3n, currentEpoch: 9n, messageFlags });
+    play.from('b', 'fail', {}, { nodeId: idOf('e') });
+    cFails(play);
+    expect(asksAfter(play)).toBe(ticks);
   });
 
   test('does not want the place without its data, with old data, or when it is not to', () => {
@@ -121,7 +147,7 @@ describe('CLUSTER FAILOVER', () => {
   test('has the primary pause, and begins when all of its stream is applied', () => {
     const play = replica();
     expect(play.core.failOver(play.nowMs, 'agreed')).toBeUndefined();
-    expect(quiet(play.outputs())).toEqual(['c <- mfstart']);
+    expect(quiet(play.outputs()).filter((line) => line.startsWith('c'))).toEqual(['c <- pong', 'c <- mfstart']);
     play.from('c', 'ping', { configEpoch: 2n, slots: [5, 6], replicationOffset: 120n, messageFlags: MessageFlag.paused });
     expect(asksAfter(play, 500)).toBe(0);
     play.progress = { offset: 120, isConnected: true, heardMs: play.nowMs };
@@ -148,6 +174,7 @@ describe('CLUSTER FAILOVER', () => {
     play.core.failOver(play.nowMs, 'agreed');
     play.from('c', 'ping', paused);
     expect(asksAfter(play, 500)).toBe(1);
+    expect(asksAfter(play, 500)).toBe(4);
     expect(asksAfter(play, 10 * nodeTimeoutMs)).toBe(0);
     play.from('c', 'ping', paused);
     expect(asksAfter(play, 500)).toBe(1);
@@ -160,6 +187,23 @@ describe('CLUSTER FAILOVER', () => {
     play.pass(2000, 'bcde');
     play.progress = { offset: 120, isConnected: true, heardMs: play.nowMs };
     expect(asksAfter(play, 500)).toBe(0);
+  });
+
+  test('asks the primary again while it hears of no pause', () => {
+    const play = replica();
+    play.core.failOver(play.nowMs, 'agreed');
+    play.outputs();
+    expect(play.pass(900, 'bcde')).not.toContain('c <- mfstart');
+    expect(play.pass(200, 'bcde')).toContain('c <- mfstart');
+  });
+
+  test('takes no vote after its time is over, since the primary takes writes again', () => {
+    const play = replica({ manualFailoverMs: 1000 });
+    play.core.failOver(play.nowMs, 'force');
+    play.nowMs += 1100;
+    play.from('b', 'auth-ack', voters);
+    play.from('e', 'auth-ack', { ...voters, configEpoch: 3n });
+    expect(isPrimary(play.node('a')!)).toBe(false);
   });
 
   test('is over when the primary does not answer in time', () => {
@@ -192,6 +236,7 @@ describe('CLUSTER FAILOVER', () => {
     play.core.writesPaused(play.nowMs);
     expect(quiet(play.outputs())).toEqual(['b <- ping']);
     expect(play.lastSent('b', 'ping')?.header).toMatchObject({ replicationOffset: 300n, messageFlags: MessageFlag.paused | MessageFlag.extensions });
+    expect(quiet(play.from('b', 'mfstart', asReplica))).toEqual(['pause writes for 10000 ms']);
     expect(quiet(play.pass(5100))).toContain('resume writes');
   });
 

@@ -27,6 +27,8 @@ export class Play {
   readonly sent: { readonly to: string; readonly message: BusMessage }[] = [];
   progress = noProgress;
   readonly keysBySlot = new Map<number, number>();
+  /** The addresses at which peers reach the node, where that is not 10.0.0.1. */
+  readonly reachedAt = new Map<string, string>();
   readonly #inbound = new Map<string, number>();
   readonly #outbound = new Map<number, string>();
   #ids = 0;
@@ -106,7 +108,7 @@ export class Play {
   #linkFrom(letter: string): number {
     const known = this.#inbound.get(letter);
     if (known !== undefined && this.core.link(known) !== undefined) return known;
-    const link = this.core.accepted(this.nowMs, ipOf(letter), '10.0.0.1');
+    const link = this.core.accepted(this.nowMs, ipOf(letter), this.reachedAt.get(letter) ?? '10.0.0.1');
     this.#inbound.set(letter, link);
     return link;
   }

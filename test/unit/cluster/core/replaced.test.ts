@@ -62,13 +62,19 @@ test('is suspected if it had no address at the start', () => {
   expect(play.flags('b')).toMatch(/fail/);
 });
 
-test("a node stops naming an address as its own that has become another member's", () => {
+test('a node names the address at which members reach it, once none uses the one that it knows', () => {
   const play = new Play(stateWith({ id: me, ip: '10.0.0.9', busPort: 17_000 }, peerOf('b'), peerOf('c')));
-  play.from('c', 'ping');
+  play.from('d', 'ping');
   expect(play.node('a')!.ip).toBe('10.0.0.9');
-  play.from('b', 'ping', { announcedIp: '10.0.0.9' });
   play.from('c', 'ping');
   expect(play.node('a')!.ip).toBe('10.0.0.1');
+});
+
+test('a node that members reach at several addresses keeps the one that it had', () => {
+  const play = new Play(stateWith({ id: me, ip: '10.0.0.9', busPort: 17_000 }, peerOf('b'), peerOf('c')));
+  play.reachedAt.set('b', '10.0.0.9');
+  for (const letter of 'cbc') play.from(letter, 'ping');
+  expect(play.node('a')!.ip).toBe('10.0.0.9');
 });
 
 test('a vote goes to the candidate, and not to whoever has its address', () => {

@@ -1,4 +1,4 @@
-/** This node's vote for a replica of a failed primary. a is this node; d replicates c. */
+/** This node's vote for a replica of a failed primary. a is this node; d and e replicate c. */
 import { expect, test } from 'vitest';
 import { MessageFlag } from '../../../../src/cluster/bus/message.ts';
 import { NodeFlag } from '../../../../src/cluster/node-info.ts';
@@ -9,13 +9,13 @@ import { peerOf, Play, quiet } from './play.ts';
 const failed = NodeFlag.primary | NodeFlag.failed;
 
 function voter(cEpoch = 2n, cFlags: number = failed): Play {
-  const members = stateWith(peerOf('b', { configEpoch: 9n }), peerOf('c', { configEpoch: cEpoch, flags: cFlags }), peerOf('d', { flags: NodeFlag.replica, primaryId: idOf('c') }));
+  const members = stateWith(peerOf('b', { configEpoch: 9n }), peerOf('c', { configEpoch: cEpoch, flags: cFlags }), ...['d', 'e'].map((letter) => peerOf(letter, { flags: NodeFlag.replica, primaryId: idOf('c') })));
   const play = new Play({ ...owning(members, { 1: me, 5: idOf('c'), 6: idOf('c'), 7: idOf('b') }), currentEpoch: 9n });
-  play.pass(100, 'bd');
+  play.pass(100, 'bde');
   return play;
 }
 
-const asks = (play: Play, header: object = {}): string[] => quiet(play.from('d', 'auth-req', {
+const asks = (play: Play, header: object = {}, letter = 'd'): string[] => quiet(play.from(letter, 'auth-req', {
   currentEpoch: 10n, configEpoch: 2n, primaryId: idOf('c'), flags: NodeFlag.replica, slots: [5, 6], ...header,
 }));
 
@@ -26,12 +26,25 @@ test('a replica of a failed primary gets this node\'s vote, once an epoch', () =
   expect(asks(play)).toEqual([]);
 });
 
-test('a second vote about one primary waits for two node timeouts', () => {
+test('the same replica gets another vote at once, and its rival after two node timeouts', () => {
   const play = voter();
   asks(play);
-  expect(asks(play, { currentEpoch: 11n })).toEqual([]);
-  play.pass(2100, 'bd');
-  expect(asks(play, { currentEpoch: 12n })).toEqual(['d <- auth-ack']);
+  expect(asks(play, { currentEpoch: 11n })).toEqual(['d <- auth-ack']);
+  play.pass(1900, 'bde');
+  expect(asks(play, { currentEpoch: 12n }, 'e')).toEqual([]);
+  play.pass(200, 'bde');
+  expect(asks(play, { currentEpoch: 13n }, 'e')).toEqual(['e <- auth-ack']);
+});
+
+test('a rival that an operator has chosen waits for a second, and not at all once the primary leads anew', () => {
+  const play = voter(2n, NodeFlag.primary);
+  const forced = { messageFlags: MessageFlag.forceAck };
+  asks(play, forced);
+  expect(asks(play, { ...forced, currentEpoch: 11n }, 'e')).toEqual([]);
+  play.pass(1000, 'bde');
+  expect(asks(play, { ...forced, currentEpoch: 12n }, 'e')).toEqual(['e <- auth-ack']);
+  play.from('c', 'ping', { currentEpoch: 13n, configEpoch: 13n, slots: [5, 6] });
+  expect(asks(play, { ...forced, currentEpoch: 14n, configEpoch: 13n })).toEqual(['d <- auth-ack']);
 });
 
 test('a replica of a primary that runs gets it only when an operator forces that', () => {
