@@ -33,8 +33,8 @@ import { memberOf, myself, replicasOf } from './state.ts';
 import type { ClusterState, Outcome } from './state.ts';
 import { SyncState } from './sync/sync-state.ts';
 import { Term } from './sync/term.ts';
-import { clusterShards, servedRanges, splitShards } from './topology.ts';
-import type { ClusterShard, ServedRange } from './topology.ts';
+import { clusterShards, servingNodes, splitShards } from './topology.ts';
+import type { ClusterShard } from './topology.ts';
 
 const tickMs = 100;
 
@@ -427,12 +427,12 @@ export class ClusterNode {
     return nodeLines(seen, replicasOf(seen, node.id), overTls ? 'tls-client' : 'tcp-client', overIpv6);
   }
 
-  servedRanges(): ServedRange[] {
-    return servedRanges(this.#core.seen());
+  servingNodes(): Map<string, NodeInfo[]> {
+    return servingNodes(this.#core.seen());
   }
 
   shards(): ClusterShard[] {
-    return clusterShards(this.#core.seen());
+    return clusterShards(this.#core.seen(), (id) => this.isRedis(id));
   }
 
   /** Returns the host that clients are told for `node`, or null if they are to stay with the one that they have asked. */

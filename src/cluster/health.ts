@@ -37,8 +37,8 @@ function countSlots(state: ClusterState): Omit<ClusterHealth, 'up' | 'inMajority
   let slotsAssigned = 0;
   let slotsMaybeFailed = 0;
   let slotsFailed = 0;
-  for (const { start, end, ownerId } of state.owners.ranges) {
-    const count = end - start + 1;
+  for (const ownerId of state.owners.ids()) {
+    const count = state.owners.countOf(ownerId);
     slotsAssigned += count;
     const owner = nodeOf(state, ownerId);
     if (hasFailed(owner)) slotsFailed += count;

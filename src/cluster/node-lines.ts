@@ -8,11 +8,15 @@
  */
 import { NodeFlag, clientIp, clientPort, isReplica, printFlags } from './node-info.ts';
 import type { NodeInfo } from './node-info.ts';
+import { perObject } from '../base/per-object.ts';
 import type { SlotRange } from './slot-owners.ts';
 import type { ClusterState } from './state.ts';
 
 /** The reader of the line: a client over TCP or TLS, or nodes.conf. */
 export type LineFor = 'tcp-client' | 'tls-client' | 'file';
+
+const rangesText = perObject((ranges: readonly SlotRange[]) =>
+  ranges.map(({ start, end }) => (start === end ? `${start}` : `${start}-${end}`)).join(' '));
 
 /** Returns a line for every member, without its line end. */
 export function nodeLines(state: ClusterState, nodes: Iterable<NodeInfo>, lineFor: LineFor, overIpv6 = false): string[] {
@@ -31,7 +35,7 @@ function nodeLine(state: ClusterState, node: NodeInfo, ranges: readonly SlotRang
     node.pongReceivedMs,
     epoch,
     isMe || node.linked ? 'connected' : 'disconnected',
-    ...ranges.map(({ start, end }) => (start === end ? `${start}` : `${start}-${end}`)),
+    ...(ranges.length === 0 ? [] : [rangesText(ranges)]),
     ...(isMe ? openSlots(state) : []),
   ].join(' ');
 }

@@ -5,7 +5,8 @@
  */
 import { assert } from '../base/assert.ts';
 import { SLOT_COUNT } from '../base/crc16.ts';
-import type { Range } from './migration/ranges.ts';
+import { type Range, printRanges } from './migration/ranges.ts';
+import { perObject } from '../base/per-object.ts';
 import { bitmapOfRanges, noSlots } from './slot-bitmap.ts';
 
 export const NO_OWNER = '';
@@ -14,12 +15,18 @@ export interface SlotRange extends Range {
   readonly ownerId: string;
 }
 
+const slotCountOf = perObject((ranges: readonly Range[]) =>
+  ranges.reduce((count, { start, end }) => count + end - start + 1, 0));
+const textOf = perObject((ranges: readonly Range[]) => printRanges(ranges, ','));
+const noRanges: readonly SlotRange[] = [];
+
 export class SlotOwners {
   static readonly none = new SlotOwners([]);
 
   /** The longest ranges of slots with the same owner, in ascending order. Slots without an owner are left out. */
   readonly ranges: readonly SlotRange[];
   #byOwner: ReadonlyMap<string, readonly SlotRange[]> | undefined;
+  #places: Int16Array | undefined;
   readonly #bitmaps = new Map<string, Uint8Array>();
 
   private constructor(ranges: readonly SlotRange[]) {
@@ -69,10 +76,30 @@ export class SlotOwners {
 
   /** Returns the ranges of one owner. */
   rangesOf(id: string): readonly SlotRange[] {
-    return this.#ranges().get(id) ?? [];
+    return this.#ranges().get(id) ?? noRanges;
   }
 
-  /** Returns the ids of all nodes that own a slot. */
+  /** Returns how many slots one owner has. */
+  countOf(id: string): number {
+    return slotCountOf(this.rangesOf(id));
+  }
+
+  /** Returns the ranges of one owner as text, such as `0-100,200-200`. */
+  textOf(id: string): string {
+    return textOf(this.rangesOf(id));
+  }
+
+  /** Returns for each slot the place of its owner among `ids`, or -1. The result must not be changed. */
+  places(): Int16Array {
+    if (this.#places !== undefined) return this.#places;
+    const places = new Int16Array(SLOT_COUNT).fill(-1);
+    for (const [place, ranges] of [...this.#ranges().values()].entries()) {
+      for (const { start, end } of ranges) places.fill(place, start, end + 1);
+    }
+    return (this.#places = places);
+  }
+
+  /** Returns the ids of all nodes that own a slot, in the order of their first slots. */
   ids(): Iterable<string> {
     return this.#ranges().keys();
   }

@@ -15,7 +15,9 @@ import { clusterHealth } from './health.ts';
 import type { ClusterHealth } from './health.ts';
 import { rangesInMoves } from './migration/moves.ts';
 import type { Range } from './migration/ranges.ts';
-import { hasSlot } from './slot-bitmap.ts';
+import { perObject } from '../base/per-object.ts';
+import { exceptSlots, slotsIn } from './slot-bitmap.ts';
+import type { SlotOwners } from './slot-owners.ts';
 import { myself } from './state.ts';
 import type { ClusterState } from './state.ts';
 
@@ -74,8 +76,7 @@ export function buildSlotTable(state: ClusterState, requireFullCoverage: boolean
   const found = clusterHealth(state, requireFullCoverage);
   const health = { ...found, up: found.up && !isHeld };
   const down = health.up ? 0 : CLUSTER_DOWN;
-  const situations = new Uint8Array(SLOT_COUNT).fill(down | SlotOwner.nobody);
-  for (const { start, end, ownerId } of state.owners.ranges) situations.fill(down | relation(state, ownerId), start, end + 1);
+  const situations = ownerSituations(state, down).slice();
   for (const slot of openSlots(state)) situations[slot]! |= openness(state, slot);
   mark(situations, handover.paused, SlotHold.writes);
   mark(situations, rangesInMoves(state, 'granted'), handover.isPatient ? SlotHold.all : SlotHold.refuse);
@@ -87,6 +88,7 @@ export function buildSlotTable(state: ClusterState, requireFullCoverage: boolean
 export function changedSlots(former: ClusterState, state: ClusterState): number[] {
   const [before, after] = [buildSlotTable(former, false, true), buildSlotTable(state, false, true)];
   const slots: number[] = [];
+  if (Buffer.compare(before.situations, after.situations) === 0) return slots;
   for (let slot = 0; slot < SLOT_COUNT; slot++) {
     if (before.situations[slot] !== after.situations[slot]) slots.push(slot);
   }
@@ -101,10 +103,25 @@ export interface WholeSlotsOf {
 
 /** Marks the other slots of that primary as migrating, in a table that nobody has seen yet. */
 export function markIncomplete({ situations, state }: SlotTable, whole: WholeSlotsOf): void {
-  for (const { start, end } of state.owners.rangesOf(whole.primaryId)) {
-    for (let slot = start; slot <= end; slot++) if (!hasSlot(whole.slots, slot)) situations[slot]! |= SlotOpen.migrating;
-  }
+  const incomplete = exceptSlots(state.owners.slotsOf(whole.primaryId), whole.slots);
+  for (const slot of slotsIn(incomplete)) situations[slot]! |= SlotOpen.migrating;
 }
+
+/** Returns what the owners alone say. Most changes of the state leave that as it is, and there may be 16,384 ranges. */
+function ownerSituations(state: ClusterState, down: number): Uint8Array {
+  const known = situationsOf(state.owners);
+  const key = `${down} ${state.myId} ${myself(state).primaryId}`;
+  if (!known.has(key)) {
+    const situations = new Uint8Array(SLOT_COUNT).fill(down | SlotOwner.nobody);
+    for (const { start, end, ownerId } of state.owners.ranges) {
+      situations.fill(down | relation(state, ownerId), start, end + 1);
+    }
+    known.set(key, situations);
+  }
+  return known.get(key)!;
+}
+
+const situationsOf = perObject<SlotOwners, Map<string, Uint8Array>>(() => new Map());
 
 function mark(situations: Uint8Array, ranges: readonly Range[], bits: number): void {
   for (const { start, end } of ranges) for (let slot = start; slot <= end; slot++) situations[slot]! |= bits;

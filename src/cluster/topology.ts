@@ -5,14 +5,9 @@ import type { SlotRange } from './slot-owners.ts';
 import { nodeOf, replicasOf } from './state.ts';
 import type { ClusterState } from './state.ts';
 
-export interface ServedRange extends SlotRange {
-  /** The primary, then its replicas that are ready to serve. */
-  readonly nodes: readonly NodeInfo[];
-}
-
 export interface ClusterShard {
   readonly ranges: readonly SlotRange[];
-  /** The primary, then all its replicas. */
+  /** The primary, then its replicas and the primaries that it has replaced. */
   readonly nodes: readonly ShardNode[];
 }
 
@@ -22,18 +17,33 @@ export interface ShardNode extends NodeInfo {
   readonly health: 'fail' | 'loading' | 'online';
 }
 
-export function servedRanges(state: ClusterState): ServedRange[] {
-  return state.owners.ranges.map((range) => {
-    const replicas = replicasOf(state, range.ownerId).filter((node) => !hasFailed(node) && node.replicationOffset !== 0);
-    return { ...range, nodes: [nodeOf(state, range.ownerId), ...replicas] };
-  });
+/** Returns for each owner of slots the nodes that serve them: itself, then its replicas that are ready. */
+export function servingNodes(state: ClusterState): Map<string, NodeInfo[]> {
+  const serving = new Map(Array.from(state.owners.ids(), (id) => [id, [nodeOf(state, id)]]));
+  for (const node of state.nodes.values()) {
+    if (!hasFailed(node) && node.replicationOffset !== 0) serving.get(node.primaryId)?.push(node);
+  }
+  return serving;
 }
 
-/** Returns a shard for each primary, including those without slots. */
-export function clusterShards(state: ClusterState): ClusterShard[] {
-  return [...state.nodes.values()].filter(isPrimary).map((primary) => ({
-    ranges: state.owners.rangesOf(primary.id),
-    nodes: [primary, ...replicasOf(state, primary.id)].map(shardNode),
+/**
+ * Returns a shard for each primary, including those without slots. One without slots stays in the shard of the owner
+ * that has its shard id, and has so replaced it. A Redis that runs does not, since it keeps that id through a reset.
+ */
+export function clusterShards(state: ClusterState, isRedis: (id: string) => boolean): ClusterShard[] {
+  const members = [...state.nodes.values()].filter((node) => isPrimary(node) || isReplica(node));
+  const owners = members.filter((node) => isPrimary(node) && node.shardId !== '' && state.owners.owns(node.id));
+  const ownerOfShard = new Map(owners.map((node) => [node.shardId, node]));
+  const leaderOf = (node: NodeInfo): NodeInfo => {
+    const primary = state.nodes.get(node.primaryId);
+    if (primary !== undefined && isPrimary(primary)) return leaderOf(primary);
+    const leads = isPrimary(node) && (state.owners.owns(node.id) || (isRedis(node.id) && !hasFailed(node)));
+    return leads ? node : ownerOfShard.get(node.shardId) ?? node;
+  };
+  const shards = Map.groupBy(members, leaderOf);
+  return members.filter((node) => shards.has(node)).map((leader) => ({
+    ranges: state.owners.rangesOf(leader.id),
+    nodes: [leader, ...shards.get(leader)!.filter((node) => node !== leader)].map(shardNode),
   }));
 }
 

@@ -203,7 +203,9 @@ export class LocalCommands {
 
   readonly #deliverReply = ({ id, reply, session: client }: AnyDoorCall): void => {
     const session = client as Session;
-    if (!session.connection.isClosed) this.#deliver(session, reply.bytes, reply.pos);
+    const isHeard = !session.connection.isClosed && !session.modes.isSilent;
+    if (isHeard && (reply.sink as BufferSink).isLasting) session.replies.deliverLasting(reply.bytes);
+    else if (isHeard) session.replies.deliverLocal(reply.bytes, reply.pos);
     session.endCommand(id >= topLevelCount);
   };
 

@@ -18,10 +18,24 @@ const NOTHING = Buffer.alloc(0);
 
 export class BufferSink implements ReplySink {
   #writer: ReplyWriter | undefined;
+  #lasting: Uint8Array | undefined;
 
   makeRoom(writer: ReplyWriter, neededBytes: number): void {
     this.#writer = writer;
     growBuffer(writer, neededBytes);
+  }
+
+  /** Writes a whole reply whose bytes never change. A large one is not copied, unless more is written behind it. */
+  writeLasting(writer: ReplyWriter, bytes: Uint8Array): void {
+    if (writer.pos > 0 || bytes.length <= RETAINED_BYTES) return writer.raw(bytes, 0, bytes.length);
+    this.#writer = writer;
+    writer.bytes = this.#lasting = bytes;
+    writer.pos = writer.end = bytes.length;
+  }
+
+  /** Whether the writer's bytes are those that `writeLasting` was given. */
+  get isLasting(): boolean {
+    return this.#lasting !== undefined && this.#writer!.bytes === this.#lasting;
   }
 
   /** The number of bytes that were written and not taken. */
@@ -55,6 +69,7 @@ export class BufferSink implements ReplySink {
 
   #restart(bytes: Uint8Array): void {
     const writer = this.#writer!;
+    this.#lasting = undefined;
     writer.bytes = bytes;
     writer.pos = 0;
     writer.end = bytes.length;

@@ -85,6 +85,13 @@ export class ChunkPool {
     return chunk;
   }
 
+  /** Returns a chunk whose memory is `bytes`, which are more than `wholeBytes`. */
+  around({ buffer, byteOffset, length }: Uint8Array): Chunk {
+    const chunk = this.#chunkOf(new Uint8Array(buffer, byteOffset, length));
+    chunk.used = length;
+    return chunk;
+  }
+
   #takeOwn(byteCount: number): Chunk {
     const spare = this.#spare?.deref();
     this.#spare = undefined;
@@ -97,10 +104,13 @@ export class ChunkPool {
   }
 
   #make(byteCount: number): Chunk {
-    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(byteCount).buffer, 0, byteCount);
+    return this.#chunkOf(new Uint8Array(Buffer.allocUnsafeSlow(byteCount).buffer, 0, byteCount));
+  }
+
+  #chunkOf(bytes: Uint8Array): Chunk {
     const address = this.#addressOf?.(bytes) ?? 0n;
     const [addressLow, addressHigh] = [Number(BigInt.asIntN(32, address)), Number(address >> 32n)];
-    const view = new DataView(bytes.buffer, 0, byteCount);
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     return { bytes, view, used: 0, address, addressLow, addressHigh, views: [], lastView: undefined };
   }
 }

@@ -80,6 +80,12 @@ export abstract class Output {
     return chunk.bytes.length > wholeBytes ? this.#fill() : undefined;
   }
 
+  /** Adds bytes that never change. If no chunk of the pool holds them, they are sent from where they are. */
+  appendLasting(bytes: Uint8Array): void {
+    if (bytes.length <= wholeBytes) this.append(bytes, 0, bytes.length);
+    else this.appendChunk(this.pool.around(bytes));
+  }
+
   get isEmpty(): boolean {
     return this.#used === 0 && this.#fullBytes === 0;
   }

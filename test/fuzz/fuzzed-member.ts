@@ -17,7 +17,7 @@ import { buildSlotTable } from '../../src/cluster/slot-table.ts';
 import { NO_OWNER } from '../../src/cluster/slot-owners.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { maxEpoch } from '../../src/cluster/state.ts';
-import { clusterShards, servedRanges } from '../../src/cluster/topology.ts';
+import { clusterShards, servingNodes } from '../../src/cluster/topology.ts';
 import { settings } from '../unit/cluster/support.ts';
 import { pick } from './spoil-packet.ts';
 
@@ -94,8 +94,8 @@ export class FuzzedMember {
     assert(at < 0, `nodes.conf comes back as it was, not ${after[at]} for ${before[at]}`);
     const seen = this.core.seen();
     nodeLines(seen, seen.nodes.values(), 'tcp-client');
-    servedRanges(seen);
-    clusterShards(seen);
+    servingNodes(seen);
+    clusterShards(seen, () => false);
     buildSlotTable(state, true, this.core.isHeld);
   }
 

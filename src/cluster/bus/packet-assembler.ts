@@ -26,7 +26,7 @@ export class PacketAssembler {
   /** The length of the packet that has begun; 0 while that is not known. */
   #wanted = 0;
 
-  /** `onPacket` is given each complete packet, in memory of its own. */
+  /** `onPacket` is given each complete packet, which may be a view of the bytes that were fed. */
   constructor(onPacket: (packet: Uint8Array) => void) {
     this.#onPacket = onPacket;
   }
@@ -39,10 +39,15 @@ export class PacketAssembler {
   /** Takes bytes as they come. Throws BusFormatError, after which the link cannot be used any more. */
   feed(chunk: Uint8Array): void {
     for (let at = 0; at < chunk.length; ) {
+      const wholeBytes = this.#length === 0 && chunk.length - at >= PREFIX_BYTES ? this.#lengthOf(chunk, at) : Infinity;
+      if (at + wholeBytes <= chunk.length) {
+        this.#onPacket(chunk.subarray(at, (at += wholeBytes)));
+        continue;
+      }
       const count = Math.min(chunk.length - at, (this.#wanted || PREFIX_BYTES) - this.#length);
       this.#append(chunk.subarray(at, at + count));
       at += count;
-      if (this.#wanted === 0 && this.#length === PREFIX_BYTES) this.#begin();
+      if (this.#wanted === 0 && this.#length === PREFIX_BYTES) this.#wanted = this.#lengthOf(this.#bytes, 0);
       if (this.#length === this.#wanted) this.#finish();
     }
   }
@@ -58,13 +63,13 @@ export class PacketAssembler {
     this.#length = length;
   }
 
-  #begin(): void {
-    const prefix = readPrefix(new PacketCursor(this.#bytes));
+  #lengthOf(bytes: Uint8Array, at: number): number {
+    const prefix = readPrefix(new PacketCursor(bytes, at));
     const { least, most } = lengthLimits(prefix, this.bytesMax);
     if (prefix.byteCount < least || prefix.byteCount > most) {
       throw new BusFormatError(`it claims ${prefix.byteCount} bytes, a ${prefix.kind} has ${least} to ${most}`);
     }
-    this.#wanted = prefix.byteCount;
+    return prefix.byteCount;
   }
 
   #finish(): void {

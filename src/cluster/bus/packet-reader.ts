@@ -32,7 +32,7 @@ export interface PacketPrefix {
 }
 
 export function readPrefix(cursor: PacketCursor): PacketPrefix {
-  cursor.text(SIGNATURE.length, signature, 'the signature');
+  if (cursor.u32() !== signature) throw new BusFormatError('the signature is malformed');
   const byteCount = cursor.u32();
   const version = cursor.u16();
   if (version !== PROTOCOL_VERSION) throw new BusFormatError(`it is of version ${version}`);
@@ -45,7 +45,7 @@ export function readPrefix(cursor: PacketCursor): PacketPrefix {
   return { byteCount, kind, isLight, port, gossipCount };
 }
 
-const signature = new RegExp(`^${SIGNATURE}$`);
+const signature = Buffer.from(SIGNATURE).readUInt32BE();
 
 /** Converts a packet into a message. Throws BusFormatError. */
 export function readPacket(packet: Uint8Array): BusMessage {

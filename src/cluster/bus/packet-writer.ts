@@ -169,7 +169,7 @@ class PacketWriter {
   #at = 0;
 
   constructor(byteCount: number) {
-    this.bytes = Buffer.alloc(byteCount);
+    this.bytes = Buffer.allocUnsafe(byteCount).fill(0);
   }
 
   u8(value: number): void {

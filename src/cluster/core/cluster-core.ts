@@ -158,17 +158,18 @@ export class ClusterCore {
     });
   }
 
-  /** Sends a message to every member, or every one of this node's shard, which hands it to its clients. */
+  /** Sends a message to every member, or every one of this node's shard, which hands it to its clients. No state changes. */
   publish(nowMs: number, channel: Uint8Array, message: Uint8Array, isSharded: boolean): void {
     const kind = isSharded ? 'publishshard' : 'publish';
-    this.#step(nowMs, (core) => {
-      const header = composeHeader(core);
-      for (const node of core.members()) {
-        const { outLink, takesLightHeader } = core.peer(node.id);
-        if (isSharded && !isOfMyShard(core.me, node)) continue;
-        core.send(outLink, takesLightHeader ? { kind, channel, message } : { kind, header, channel, message });
-      }
-    });
+    const core = this.#core;
+    core.nowMs = nowMs;
+    const light: BusMessage = { kind, channel, message };
+    let full: BusMessage | undefined;
+    for (const node of core.members()) {
+      if (isSharded && !isOfMyShard(core.me, node)) continue;
+      const { outLink, takesLightHeader } = core.peer(node.id);
+      core.send(outLink, takesLightHeader ? light : (full ??= { kind, header: composeHeader(core), channel, message }));
+    }
   }
 
   // These methods take what a replica hears from its primary. They leave the state as it is.

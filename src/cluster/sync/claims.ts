@@ -7,7 +7,8 @@ import type { MessageHeader } from '../bus/message.ts';
 import type { CoreContext } from '../core/context.ts';
 import { isInRanges } from '../migration/ranges.ts';
 import type { NodeInfo } from '../node-info.ts';
-import { bitmapOfRanges, exceptSlots } from '../slot-bitmap.ts';
+import { perObject } from '../../base/per-object.ts';
+import { bitmapOfRanges, exceptSlots, sameSlots } from '../slot-bitmap.ts';
 import { parseHolding } from './holding.ts';
 import { rosterOf } from './register.ts';
 import type { Roster } from './register.ts';
@@ -17,15 +18,17 @@ export interface Claim {
   readonly slots: Uint8Array;
 }
 
-const bitmaps = new WeakMap<Roster, Uint8Array>();
+const slotsOf = perObject(({ holding }: Roster) => bitmapOfRanges(parseHolding(holding)!.ranges));
+const movesKeys = perObject(({ holding }: Roster) => holding.includes('>'));
 
 /** Returns what this node may tell of its own claim: under synchronous replication, the part that is committed. */
 export function committedPart({ sync }: CoreContext, claim: Claim): Claim {
   if (sync === undefined) return claim;
   const roster = sync.tenure?.committed;
   if (roster === undefined) return { configEpoch: 0n, slots: bitmapOfRanges([]) };
-  if (!bitmaps.has(roster)) bitmaps.set(roster, bitmapOfRanges(parseHolding(roster.holding)!.ranges));
-  return { configEpoch: roster.configEpoch, slots: exceptSlots(claim.slots, exceptSlots(claim.slots, bitmaps.get(roster)!)) };
+  const { configEpoch } = roster;
+  if (sameSlots(claim.slots, slotsOf(roster))) return { configEpoch, slots: claim.slots };
+  return { configEpoch, slots: exceptSlots(claim.slots, exceptSlots(claim.slots, slotsOf(roster))) };
 }
 
 /** Whether a claim is void here, since it comes from a member of this node's shard that the roster does not name as the primary. */
@@ -53,5 +56,6 @@ export function yieldsOwnSlot(core: CoreContext, claimant: NodeInfo, slot: numbe
 /** Returns the message flags of this node's headers. */
 export function syncFlags({ sync }: CoreContext): number {
   if (sync === undefined) return 0;
-  return MessageFlag.syncReplication | (sync.tenure?.committed?.holding.includes('>') === true ? MessageFlag.movesKeys : 0);
+  const roster = sync.tenure?.committed;
+  return MessageFlag.syncReplication | (roster !== undefined && movesKeys(roster) ? MessageFlag.movesKeys : 0);
 }

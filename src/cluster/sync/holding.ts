@@ -6,9 +6,10 @@
  */
 import { parseMove, printMoves } from '../migration/moves.ts';
 import type { SlotMove } from '../migration/moves.ts';
-import { parseRanges, printRanges } from '../migration/ranges.ts';
+import { parseRanges } from '../migration/ranges.ts';
 import type { Range } from '../migration/ranges.ts';
 import { isPrimary } from '../node-info.ts';
+import { perObject } from '../../base/per-object.ts';
 import { bitmapOfRanges, slotsIn, withoutSlots } from '../slot-bitmap.ts';
 import { parseSlot } from '../slot-operations.ts';
 import type { ClusterState } from '../state.ts';
@@ -21,14 +22,14 @@ export interface Holding {
 }
 
 /** Returns this node's holding; '' if it has nothing to do with slots. */
-export function printHolding({ myId, owners, migratingTo, importingFrom, moves }: ClusterState): string {
+export const printHolding = perObject(({ myId, owners, migratingTo, importingFrom, moves }: ClusterState): string => {
   return [
-    printRanges(owners.rangesOf(myId), ','),
+    owners.textOf(myId),
     ...[...migratingTo].map(([slot, id]) => `${slot}>${id}`),
     ...[...importingFrom].map(([slot, id]) => `${slot}<${id}`),
     ...printMoves(moves).map((words) => words.replace(' ', '=')),
   ].join(' ').trim();
-}
+});
 
 /** Returns undefined if the text is malformed. */
 export function parseHolding(text: string): Holding | undefined {
@@ -58,6 +59,7 @@ export function withMarksAndMoves(state: ClusterState, { migratingTo, importingF
 
 /** Returns the slots that this node has got, or begun to move key by key, since it had the holding `text`. */
 export function slotsNewSince(state: ClusterState, text: string): number[] {
+  if (text === printHolding(state)) return [];
   const former = parseHolding(text)!;
   const marked = (['migratingTo', 'importingFrom'] as const).flatMap((marks) => [...state[marks].keys()].filter((slot) => !former[marks].has(slot)));
   return [...slotsIn(withoutSlots(state.owners.slotsOf(state.myId), former.ranges)), ...marked];

@@ -16,6 +16,7 @@ import { registerToMerge } from './switching.ts';
 const moduleId = 0x74_65_73_73_65_72_61_00n;
 
 export function sendStatement(core: CoreContext, link: number, shardId: string, wantsAnswer: boolean): void {
+  if (core.links.get(link)?.isConnected !== true) return;
   const copyId = core.sync?.port.copyId() ?? '';
   const register = registerOf(core.state, shardId);
   const { roster } = register;

@@ -6,6 +6,7 @@
  */
 import { type Evidence, isEvidence } from '../../replication/reach.ts';
 import { isNodeId } from '../node-info.ts';
+import { perObject } from '../../base/per-object.ts';
 import type { ClusterState } from '../state.ts';
 import { parseHolding } from './holding.ts';
 
@@ -89,8 +90,10 @@ export function merge(mine: Register, told: Register): Register {
 }
 
 export function printRegisters({ registers }: ClusterState): string[] {
-  return [...registers ?? []].map(([shardId, register]) => `${prefix}${shardId} ${encode(register).toString('hex')}`);
+  return [...registers ?? []].map(([shardId, register]) => `${prefix}${shardId} ${hexOf(register)}`);
 }
+
+const hexOf = perObject((register: Register) => encode(register).toString('hex'));
 
 /** Reads the register in a variable. Returns undefined if the variable is none, and null if it is malformed. */
 export function parseRegister(name: string, value: string): [shardId: string, Register] | undefined | null {

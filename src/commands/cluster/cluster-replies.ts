@@ -1,19 +1,62 @@
 /** The nested replies of CLUSTER SLOTS and CLUSTER SHARDS: arrays, and maps where RESP3 has them. */
 import type { ClusterNode } from '../../cluster/cluster-node.ts';
 import type { NodeInfo } from '../../cluster/node-info.ts';
+import { perObject } from '../../base/per-object.ts';
+import type { SlotOwners, SlotRange } from '../../cluster/slot-owners.ts';
 import type { ClusterShard, ShardNode } from '../../cluster/topology.ts';
-import type { ReplyWriter } from '../../protocol/reply-writer.ts';
+import { BufferSink } from '../../protocol/buffer-sink.ts';
+import { ReplyWriter } from '../../protocol/reply-writer.ts';
 
-/** Answers with an array for each range: start, end, then for each node endpoint, port, id, and a map of its other addresses. */
-export function replySlots(reply: ReplyWriter, cluster: ClusterNode, overTls: boolean, overIpv6: boolean): void {
-  const ranges = cluster.servedRanges();
-  reply.array(ranges.length);
-  for (const { start, end, nodes } of ranges) {
-    reply.array(2 + nodes.length);
+/** The last reply of CLUSTER SLOTS for each kind of client, and what it says of the nodes. */
+const slotsReplies = perObject<SlotOwners, Map<string, { nodes: Buffer; bytes: Buffer }>>(() => new Map());
+
+const rangeBounds = perObject((ranges: readonly SlotRange[]) => written(2, (reply) => {
+  reply.array(ranges.length * 2);
+  for (const { start, end } of ranges) {
     reply.integer(start);
     reply.integer(end);
-    for (const node of nodes) replySlotNode(reply, cluster, node, overTls, overIpv6);
   }
+}));
+
+/**
+ * Answers with an array for each range: start, end, then for each node endpoint, port, id, and a map of its other
+ * addresses. Clients ask at each redirect, and the reply may have megabytes, so it is kept while it holds.
+ */
+export function replySlots(reply: ReplyWriter, cluster: ClusterNode, overTls: boolean, overIpv6: boolean): void {
+  const { owners } = cluster.state;
+  const serving = new Map(Array.from(cluster.servingNodes(), ([id, nodes]) => [id, {
+    count: nodes.length,
+    bytes: written(reply.resp, (part) => nodes.forEach((node) => replySlotNode(part, cluster, node, overTls, overIpv6))),
+  }]));
+  const nodes = Buffer.concat(Array.from(serving.values(), ({ bytes }) => bytes));
+  const [kept, kind] = [slotsReplies(owners), `${reply.resp} ${overTls} ${overIpv6}`];
+  if (kept.get(kind)?.nodes.equals(nodes) !== true) kept.set(kind, { nodes, bytes: slotsReply(owners, serving) });
+  const { bytes } = kept.get(kind)!;
+  if (reply.sink instanceof BufferSink) reply.sink.writeLasting(reply, bytes);
+  else reply.raw(bytes, 0, bytes.length);
+}
+
+function slotsReply({ ranges }: SlotOwners, serving: ReadonlyMap<string, { count: number; bytes: Buffer }>): Buffer {
+  return written(2, (reply) => {
+    reply.array(ranges.length);
+    for (const { start, end, ownerId } of ranges) {
+      const { count, bytes } = serving.get(ownerId)!;
+      reply.array(2 + count);
+      reply.integer(start);
+      reply.integer(end);
+      reply.raw(bytes, 0, bytes.length);
+    }
+  });
+}
+
+const scratchSink = new BufferSink();
+const scratch = new ReplyWriter(scratchSink);
+
+function written(resp: 2 | 3, write: (reply: ReplyWriter) => void): Buffer {
+  scratchSink.clear();
+  scratch.resp = resp;
+  write(scratch);
+  return scratchSink.take();
 }
 
 /** Answers with a map for each shard: its slots as pairs of start and end, and its nodes. */
@@ -56,11 +99,8 @@ function replySlotNode(reply: ReplyWriter, cluster: ClusterNode, node: NodeInfo,
 function replyShard(reply: ReplyWriter, cluster: ClusterNode, shard: ClusterShard, overIpv6: boolean): void {
   reply.map(2);
   reply.bulkString('slots');
-  reply.array(shard.ranges.length * 2);
-  for (const { start, end } of shard.ranges) {
-    reply.integer(start);
-    reply.integer(end);
-  }
+  const bounds = rangeBounds(shard.ranges);
+  reply.raw(bounds, 0, bounds.length);
   reply.bulkString('nodes');
   reply.array(shard.nodes.length);
   for (const node of shard.nodes) replyShardNode(reply, cluster, node, overIpv6);

@@ -204,6 +204,14 @@ export class Replies implements ChunkReceiver {
     else this.#deliverTrailing(offset === 0 ? bytes : bytes.subarray(offset), length);
   }
 
+  /** The same for bytes that never change. */
+  deliverLasting(bytes: Uint8Array): void {
+    const isBehind = this.batch !== undefined || this.forwarded !== undefined;
+    if (isBehind || this.#output.appendLasting === undefined) return this.deliverLocal(bytes, bytes.length);
+    this.#localBytes += bytes.length;
+    return this.#output.appendLasting(bytes);
+  }
+
   #deliverTrailing(bytes: Uint8Array, length: number): void {
     if (this.#trailing !== undefined) this.#trailing.push(copyOf(bytes, 0, length));
     else if (this.forwarded?.addLocal(bytes, length) !== true) this.#trailing = [copyOf(bytes, 0, length)];

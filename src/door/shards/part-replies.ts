@@ -16,6 +16,8 @@ export interface Receiver {
 export interface ChunkReceiver extends Receiver {
   /** Takes a chunk over, with the reply in it. */
   appendChunk(chunk: OutputChunk): void;
+  /** Takes bytes that never change, and so need no copy. */
+  appendLasting?(bytes: Uint8Array): void;
 }
 
 export const nobody: ChunkReceiver = { append: () => undefined, appendChunk: () => undefined };

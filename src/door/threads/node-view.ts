@@ -9,8 +9,10 @@ import type { Reasons } from '../refusals.ts';
 export interface SlotView {
   /** The situation of each slot (cluster/slot-table.ts). */
   readonly situations: Uint8Array;
-  /** For each range of slots that has an owner, where MOVED sends clients: over TCP, TCP and IPv6, TLS, TLS and IPv6. */
-  readonly owners: readonly { readonly start: number; readonly end: number; readonly endpoints: readonly string[] }[];
+  /** For each slot the place of its owner in `owners`, or -1. */
+  readonly places?: Int16Array | undefined;
+  /** For each owner, where MOVED sends clients: over TCP, TCP and IPv6, TLS, TLS and IPv6. */
+  readonly owners: readonly (readonly string[])[];
   /** The same for ASK, by the slots that are migrating. */
   readonly importers: ReadonlyMap<number, readonly string[]>;
 }

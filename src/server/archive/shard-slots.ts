@@ -24,7 +24,7 @@ export function followSlots(cluster: ClusterNode, replication: Pick<Replication,
 function slotsOf(state: ClusterState): Slots {
   const { myId, nodes, owners, importingFrom, migratingTo } = state;
   return {
-    owned: printRanges(owners.rangesOf(nodes.get(myId)!.primaryId || myId), ','),
+    owned: owners.textOf(nodes.get(myId)!.primaryId || myId),
     importing: printRanges(single(importingFrom.keys().filter((slot) => owners.at(slot) !== myId)), ','),
     migrating: printRanges([...single(migratingTo.keys()), ...rangesInMoves(state, 'granted')].filter(({ start }) => owners.at(start) === myId), ','),
   };

@@ -10,7 +10,6 @@ import { MEMBER_BYTES_MAX, PacketAssembler } from '../../cluster/bus/packet-asse
 import { messageKinds } from '../../cluster/bus/message.ts';
 import type { BusMessage } from '../../cluster/bus/message.ts';
 import { readPacket } from '../../cluster/bus/packet-reader.ts';
-import { writePacket } from '../../cluster/bus/packet-writer.ts';
 import type { BusDriver } from '../../cluster/bus-driver.ts';
 import type { ClusterNode } from '../../cluster/cluster-node.ts';
 import type { Output } from '../../cluster/core/output.ts';
@@ -18,6 +17,7 @@ import { Message } from '../../messages/message.ts';
 import type { BusLink } from '../../socket/bus-link.ts';
 import { BusSockets } from '../../socket/bus-sockets.ts';
 import type { Host } from '../host.ts';
+import { BusOutbox } from './bus-outbox.ts';
 
 /** What is needed of the node to run the cluster bus. */
 export interface BusHost extends Pick<Host, 'config' | 'clock' | 'disk' | 'door' | 'logger' | 'messages' | 'due' | 'setting' | 'settleWrites' | 'onFault'> {}
@@ -34,6 +34,7 @@ export class ClusterBus implements BusDriver {
   readonly #sockets: BusSockets;
   readonly #links = new Map<number, BusLink>();
   readonly #onKeysLost: (slots: readonly number[]) => void;
+  readonly #outbox = new BusOutbox();
   readonly #message = new Message();
   #timer: NodeJS.Timeout | undefined;
   linksOverLimit = 0;
@@ -65,8 +66,7 @@ export class ClusterBus implements BusDriver {
     this.#server.due.atMs = Infinity;
     this.#server.setting(Setting.tickDueMs, 0);
     this.#sockets.close();
-    for (const link of this.#links.values()) link.close();
-    this.#links.clear();
+    for (const id of this.#links.keys()) this.#close(id);
     const failure = await this.#node.close();
     if (failure !== undefined) this.#server.logger.warning(failure);
   }
@@ -89,12 +89,13 @@ export class ClusterBus implements BusDriver {
       case 'connect':
         this.#connect(output.link, output.ip, output.port);
         break;
-      case 'send':
-        this.#links.get(output.link)?.send(writePacket(output.message));
+      case 'send': {
+        const link = this.#links.get(output.link);
+        if (link !== undefined) this.#outbox.send(link, output.message);
         break;
+      }
       case 'close':
-        this.#links.get(output.link)?.close();
-        this.#links.delete(output.link);
+        this.#close(output.link);
         break;
       case 'log':
         this.#server.logger[output.level](output.text);
@@ -167,7 +168,9 @@ export class ClusterBus implements BusDriver {
   #take(id: number, link: BusLink): void {
     this.#links.set(id, link);
     // The sender may become a member by its own packet, or by gossip between two of them.
-    const raiseLimit = (): void => { if (this.#node.isMemberLink(id)) assembler.bytesMax = MEMBER_BYTES_MAX; };
+    const raiseLimit = (): void => {
+      if (assembler.bytesMax < MEMBER_BYTES_MAX && this.#node.isMemberLink(id)) assembler.bytesMax = MEMBER_BYTES_MAX;
+    };
     const assembler = new PacketAssembler((packet) => {
       if (!this.#links.has(id)) return;
       const message = readPacket(packet);
@@ -187,7 +190,7 @@ export class ClusterBus implements BusDriver {
   /** Whether a test has messages of this kind dropped (DEBUG DROP-CLUSTER-PACKET-FILTER). */
   #isDropped(id: number, { kind }: BusMessage): boolean {
     const { type, closesLink } = this.#node.dropped;
-    if (type !== allTypes && messageKinds[type] !== kind) return false;
+    if (type !== allTypes && (type < 0 || messageKinds[type] !== kind)) return false;
     this.#server.logger.warning('Packet that matches debug drop filter');
     if (closesLink) this.#drop(id);
     return true;
@@ -204,8 +207,16 @@ export class ClusterBus implements BusDriver {
   }
 
   #drop(id: number): void {
-    this.#links.get(id)?.close();
+    this.#close(id);
     this.#ended(id);
+  }
+
+  #close(id: number): void {
+    const link = this.#links.get(id);
+    if (link === undefined) return;
+    this.#outbox.flush(link);
+    link.close();
+    this.#links.delete(id);
   }
 
   #ended(id: number): void {

@@ -362,9 +362,11 @@ export class DoorThreads implements AllDoors, SocketTakers {
     const { door: { situations }, cluster } = this.#parts.host;
     const endpointsOf = (redirect: 'moved' | 'ask', slot: number): string[] =>
       [false, true].flatMap((overTls) => [false, true].map((overIpv6) => cluster!.redirectEndpoint(redirect, slot, overTls, overIpv6)));
+    const owners = cluster?.state.owners;
     return situations && {
       situations,
-      owners: cluster?.state.owners.ranges.map(({ start, end }) => ({ start, end, endpoints: endpointsOf('moved', start) })) ?? [],
+      places: owners?.places(),
+      owners: Array.from(owners?.ids() ?? [], (id) => endpointsOf('moved', owners!.rangesOf(id)[0]!.start)),
       importers: new Map(Array.from(cluster?.state.migratingTo.keys() ?? [], (slot) => [slot, endpointsOf('ask', slot)])),
     };
   }

@@ -141,7 +141,12 @@ export function followView(cluster: ClusterNode, config: Config, follow: (view: 
     follow(view);
   };
   tell(config.values);
-  cluster.onChange(() => tell(config.values));
+  let { nodes, owners } = cluster.state;
+  cluster.onChange(({ state }) => {
+    if (state.nodes === nodes && state.owners === owners) return;
+    ({ nodes, owners } = state);
+    tell(config.values);
+  });
   config.onChange([...socketOptions, ...otherOptions], tell);
 }
 

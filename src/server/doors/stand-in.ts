@@ -180,6 +180,10 @@ class StandInOutput extends Output {
     this.#post(bytes, offset, length);
   }
 
+  override appendLasting(bytes: Uint8Array): void {
+    this.append(bytes, 0, bytes.length);
+  }
+
   /** Returns the memory in which the door tells from now on how far the client has read (letters.ts). */
   follow(): Float64Array {
     this.writtenBytes = 0;

@@ -86,8 +86,8 @@ export class ThreadServices extends DoorDuties implements DoorServices {
   }
 
   endpointOf({ connection: { kind, isIpv6 } }: Session, slot: number, answer: number): string {
-    const { owners, importers } = this.#slots!;
-    const endpoints = (answer === SlotAnswer.ask ? importers.get(slot) : undefined) ?? owners.find(({ start, end }) => start <= slot && slot <= end)?.endpoints;
+    const { places, owners, importers } = this.#slots!;
+    const endpoints = (answer === SlotAnswer.ask ? importers.get(slot) : undefined) ?? owners[places?.[slot] ?? -1];
     return endpoints?.[(kind === 'tls' ? 2 : 0) + (isIpv6 ? 1 : 0)] ?? '';
   }
 

@@ -86,7 +86,7 @@ export async function takeWholeSlots(host: Pick<Host, 'cluster' | 'order'>, byte
 
 function wholeSlotsOf(state: ClusterState): Uint8Array {
   const leaving = [...rangesInMoves(state, 'granted'), ...Array.from(state.migratingTo.keys(), (slot) => ({ start: slot, end: slot }))];
-  return withoutSlots(bitmapOfRanges(state.owners.rangesOf(state.myId)), leaving);
+  return withoutSlots(state.owners.slotsOf(state.myId), leaving);
 }
 
 function rangesOf(slots: Uint8Array): Range[] {

@@ -5,7 +5,7 @@ import { NodeFlag } from '../../../src/cluster/node-info.ts';
 import { parseNodesConf } from '../../../src/cluster/nodes-conf.ts';
 import { noProgress } from '../../../src/cluster/replication-port.ts';
 import type { ReplicationPort } from '../../../src/cluster/replication-port.ts';
-import type { ClusterState } from '../../../src/cluster/state.ts';
+import { type ClusterState, withNode } from '../../../src/cluster/state.ts';
 import { ClusterClient, address, idOf, me, myShard, other, owning, owningAll, settings, stateWith, third } from './support.ts';
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
@@ -315,6 +315,31 @@ describe('views', () => {
         node(['id', idOf('d')], ['port', 7004], ['ip', '10.0.0.4'], ['endpoint', '10.0.0.4'], ['role', 'replica'], ['replication-offset', 0], ['health', 'loading']) +
         node(['id', idOf('e')], ['port', 7005], ['ip', '10.0.0.5'], ['endpoint', '10.0.0.5'], ['role', 'replica'], ['replication-offset', 30], ['health', 'fail']),
     );
+  });
+
+  test('SHARDS keeps a replaced primary and its replicas in the shard of its successor', async () => {
+    const [shardId, dead] = [idOf('f'), NodeFlag.primary | NodeFlag.failed];
+    const members = stateWith(
+      { id: other, shardId, flags: dead }, { id: idOf('d'), shardId, flags: NodeFlag.replica, primaryId: other }, { id: third, shardId },
+    );
+    const reply = await ClusterClient.of(owning(members, { 1: me, 2: third })).call('CLUSTER', 'SHARDS');
+    expect(reply.slice(0, 4)).toBe('*2\r\n');
+    expect(reply.match(/[\da-f]{40}|nodes|fail/g)).toEqual(['nodes', me, 'nodes', third, other, 'fail', idOf('d')]);
+  });
+
+  test('SLOTS is kept while it holds, and follows owners, addresses, replicas and the protocol', async () => {
+    const client = ClusterClient.of(state);
+    const node = client.node!;
+    const slots = (): Promise<string> => client.call('CLUSTER', 'SLOTS');
+    expect(await slots()).toBe(await slots());
+    node.adopt(withNode(node.state, other, { ip: '10.0.0.7' }));
+    expect(await slots()).toContain(bulk('10.0.0.7'));
+    node.adopt(withNode(node.state, third, { flags: NodeFlag.replica | NodeFlag.failed }));
+    expect(await slots()).not.toContain(third);
+    await client.call('CLUSTER', 'ADDSLOTS', '77');
+    expect(await slots()).toContain(':77\r\n:77\r\n');
+    client.resp = 3;
+    expect(await slots()).toContain('%0\r\n');
   });
 
   test('INFO shows a replica its primary\'s epoch and the bus its messages', () => {
