@@ -39,7 +39,7 @@ import { SecretWatch } from './secret-watch.ts';
 import { makeServer, type Server } from './server.ts';
 import { followSettings } from './settings.ts';
 import { listeningLine, pageLine } from './start-lines.ts';
-import { whileRunning, whileSaving, whileShardsWork, whileSyncing } from './stop-progress.ts';
+import { behindLongCommands, whileRunning, whileSaving, whileShardsWork, whileSyncing } from './stop-progress.ts';
 import { TlsConfiguration } from './tls-configuration.ts';
 
 /** The time beyond shutdown-timeout that a busy machine may need to notice that it is over. */
@@ -193,8 +193,8 @@ export async function openServer(
       sync(),
       ...flushLogs,
     ] : [
-      ...archiver?.stopSteps.first ?? [],
-      ...leavingSteps(server, isForced),
+      ...[...archiver?.stopSteps.first ?? [], ...leavingSteps(server, isForced)]
+        .map((step) => behindLongCommands(node, step)),
       { name: 'pass the last commands on to the primary', timeoutMs: 5000, run: () => groupClients?.drain() },
       { ...sync(), get mustSucceed() { return !isForced && !mayStopUnsaved(server); } },
       saveStep(server, isForced),

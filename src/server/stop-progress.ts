@@ -30,6 +30,13 @@ export function whileShardsWork(host: Surroundings, timeoutMs: number): Patience
   };
 }
 
+/** Makes a step wait for a long command or script too, behind which its own work may be queued. */
+export function behindLongCommands(host: Surroundings, step: ShutdownStep): ShutdownStep {
+  let looks = 0;
+  const isHeldUp = (): boolean => ++looks < busyLooksMax && isExecuting(host);
+  return { ...step, isProgressing: () => step.isProgressing?.() === true || isHeldUp() };
+}
+
 /** For a step that syncs the AOF. */
 export function whileSyncing({ pool: { effectLogs } }: Pick<Host, 'pool'>): Patience {
   let hasMoved: (() => boolean) | undefined;

@@ -34,12 +34,15 @@ test.runIf(process.platform === 'linux')('a stuck node sends no keep-alives, and
   expect(notices()).toContain('EXTEND_TIMEOUT_USEC=200000');
 });
 
-test.runIf(isLong)('SIGTERM during a long script answers it, and exits with 0', async () => {
-  const server = await startTessera({ shards: 1, config: { appendonly: 'yes', 'busy-reply-threshold': '100' } });
+test.runIf(isLong).for([0, 1])('SIGTERM waits for a long script, with %i replicas', async (replicaCount) => {
+  const config = { appendonly: 'yes', 'busy-reply-threshold': '100', 'shutdown-timeout': '1' };
+  const server = await startTessera({ shards: 1, config });
+  if (replicaCount > 0) await startTessera({ shards: 1, config: { replicaof: `127.0.0.1 ${server.address.port}` } });
+  await until('replicas follow', async () => (await ask(server, 'WAIT', replicaCount, 10)) === replicaCount);
   const seconds = "tonumber(redis.call('TIME')[1])";
-  const script = `local last = ${seconds} + 14 while ${seconds} < last do end return redis.call('INCR', KEYS[1])`;
+  const script = `local last = ${seconds} + 15 while ${seconds} < last do end return redis.call('INCR', KEYS[1])`;
   const reply = ask(server, 'EVAL', script, 1, 'a');
-  await until('it runs', async () => String(await ask(server, 'GET', 'a')).includes('BUSY'));
+  await until('it runs', async () => JSON.stringify(await ask(server, 'GET', 'a')).includes('BUSY'));
   process.kill(server.pid, 'SIGTERM');
   expect(await Promise.all([reply, server.exited])).toEqual([1, 0]);
 });
