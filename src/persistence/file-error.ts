@@ -4,6 +4,8 @@ import { ArenaFullError } from '../memory/arena.ts';
 import { errnoText } from '../base/errno-text.ts';
 import { DamageError, PersistenceError } from './persistence-error.ts';
 
+export const noMemory = 'There is not enough memory for the data';
+
 /** A PersistenceError as plain data for another thread. */
 export interface Failure {
   readonly failure: string;
@@ -22,7 +24,7 @@ export function failureOf(error: unknown): Failure | undefined {
  * errors are returned as they are.
  */
 export function readableError(error: unknown): unknown {
-  if (error instanceof ArenaFullError) return new PersistenceError(`There is not enough memory for the data: ${error.message}`, { cause: error });
+  if (error instanceof ArenaFullError) return new PersistenceError(`${noMemory}: ${error.message}`, { cause: error });
   if (error instanceof ColdReadError) return new PersistenceError(`The value of a key cannot be read from cold-directory: ${error.message}`, { cause: error });
   const { errno, syscall, path } = error as NodeJS.ErrnoException;
   if (errno === undefined || error instanceof PersistenceError) return error;

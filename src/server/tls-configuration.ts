@@ -65,6 +65,7 @@ export class TlsConfiguration {
   #checkedState = '';
   #waitedSeconds = 0;
   #isReloading = false;
+  #hasExpired = false;
   /** Why the last reload has failed; '' if it has not. */
   #reloadFailure: string | undefined = '';
 
@@ -97,7 +98,10 @@ export class TlsConfiguration {
   /** Reloads changed files when the interval is over. Refused files are tried again, since their key may yet come. */
   async everySecond(): Promise<void> {
     const { config, logger, clock, certificateEnds } = this.#host;
-    const hasExpired = certificateEnds.values().some((endMs) => endMs < clock.now());
+    const expired = certificateEnds.entries().find(([, endMs]) => endMs < clock.now())?.[0];
+    const hasExpired = expired !== undefined;
+    if (hasExpired && !this.#hasExpired) logger.warning(`The ${expired} certificate has expired. Replace its file`);
+    this.#hasExpired = hasExpired;
     const wantedSeconds = config.values['tls-auto-reload-interval'];
     const intervalSeconds = hasExpired ? Math.min(wantedSeconds || Infinity, expiredIntervalSeconds) : wantedSeconds;
     if (intervalSeconds === 0 || ++this.#waitedSeconds < intervalSeconds || this.#isReloading) return;

@@ -68,11 +68,12 @@ test.runIf(canInjectFaults)('a replica without room stops without a snapshot, an
   process.kill(replica.pid, 'SIGTERM');
   expect(await replica.exited).toBe(1);
   const again = await restart(replica);
-  const syncCount = (): number => again.log.split('does not take the data set').length - 1;
-  await until('two syncs have failed', () => syncCount() >= 2);
+  const syncCount = (): number => again.log.split('Full resync from master').length - 1;
+  await until('two syncs have begun', () => syncCount() >= 2);
   const fromMs = performance.now();
   await until('a third has', () => syncCount() >= 3);
   expect(performance.now() - fromMs).toBeGreaterThan(2000);
+  expect(again.log.split('does not take the data set')).toHaveLength(2);
 });
 
 test.runIf(canLimitFiles)('members without descriptors still drop a replica', async () => {

@@ -3,6 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { claimPorts, listOf, settled, startMember, viewOf } from '../group/members.ts';
 import { claimPort } from '../support/free-port.ts';
 import { isLong } from '../support/long-run.ts';
 import { Server } from '../support/server.ts';
@@ -15,8 +16,10 @@ const launcher = new URL('../../src/launch.sh', import.meta.url).pathname;
 const isLinux = process.platform === 'linux';
 
 /** Starts the launcher behind `prefix`, a command that becomes the one it is given, with a configuration file of these lines. */
-async function launch([command, ...args]: readonly string[], lines: readonly string[], dir = makeTempDir('host')): Promise<Server> {
-  const port = await claimPort();
+async function launch(
+  [command, ...args]: readonly string[], lines: readonly string[], dir = makeTempDir('host'), givenPort?: number,
+): Promise<Server> {
+  const port = givenPort ?? await claimPort();
   const config = join(dir, 'tessera.conf');
   writeFileSync(config, ['bind 127.0.0.1', `port ${port}`, `dir ${dir}`, 'save ""', ...lines, ''].join('\n'));
   return new Server({ command: command!, args: [...args, launcher, config], address: { host: '127.0.0.1', port }, dir });
@@ -46,6 +49,24 @@ describe.runIf(isLinux)('under ulimit -v', () => {
     expect(await client.pipeline([['VADD', '{b}', 'VALUES', '2', '1', '2', 'point'], ['EVAL', 'return 1', '0'], ['SAVE']])).toEqual([1, 1, 'OK']);
     expect(await client.call('GET', '{a}0') === value).toBe(true);
     await server.stop();
+  });
+
+  test.runIf(isLong)('a replica without memory for a write is out of sync until the data fits', async () => {
+    const ports = await claimPorts(2);
+    const lines = ['shards 2', 'io-threads 1', `group "${listOf(ports)}"`, 'group-timeout 3600000'];
+    const refused = await launch(within(3_000_000), lines);
+    await refused.exited;
+    const limit = within(Number(/at least (\d+)/.exec(refused.log)![1]));
+    const limited = await launch(limit, lines, undefined, ports[1]);
+    const starts = [startMember(ports[0]!, ports), limited.ready()];
+    const [primary, replica] = await settled(await Promise.all(starts)) as [Server, Server];
+    const client = await connect(primary);
+    const value = 'v'.repeat(1_000_000);
+    for (let count = 0; count < 70; count++) expect(await client.call('SET', `{a}${count}`, value)).toBe('OK');
+    await until('a full sync has failed', () => replica.log.includes('not enough memory for the data'));
+    expect((await viewOf(primary)).members.map(({ isInSync }) => isInSync)).toEqual([true, false]);
+    await client.call('FLUSHALL');
+    await settled([primary, replica]);
   });
 
   test('shards leave room for the threads that start later, whatever the limit', async () => {

@@ -88,6 +88,7 @@ export class Follower {
   #executor: StreamExecutor | undefined;
   #connection: PrimaryConnection | undefined;
   #isStopped = false;
+  #lastFailure = '';
   #file: ReceivedFile | undefined;
   /** When this replica was last taking over a data set, during which the primary is silent. */
   #occupiedMs = 0;
@@ -194,7 +195,10 @@ export class Follower {
       this.attempts.current = 0;
     }
     if (!this.#isStopped) primary.source?.onEnd(error);
-    if (!this.#isStopped) logger.warning(`The link to the primary ${primary.host}:${primary.port} ended: ${message}`);
+    const level = message === this.#lastFailure && this.state !== 'connected' ? 'verbose' : 'warning';
+    this.#lastFailure = message;
+    if (this.#isStopped) return;
+    logger[level](`The link to the primary ${primary.host}:${primary.port} ended: ${message}`);
   }
 
   #tidyUp(): void {

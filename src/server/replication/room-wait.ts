@@ -1,9 +1,10 @@
 /**
- * Spaces out the full syncs of a replica whose disk has no room for them, since each costs the primary a snapshot.
- * A pause ends early once the disk has more room.
+ * Spaces out the full syncs of a replica that has no room for them on its disk or in memory, since each costs the
+ * primary a snapshot. A pause ends early once the disk has more room.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileSystem } from '../../base/lazy-modules.ts';
+import { noMemory } from '../../persistence/file-error.ts';
 import { isFullDisk } from '../../persistence/full-disk.ts';
 
 const lookMs = 1000;
@@ -17,7 +18,8 @@ export class RoomWait {
 
   /** Takes the error with which a link has ended. */
   noteFailure(error: Error): void {
-    const lacksRoom = isFullDisk(error) || (error.cause instanceof Error && isFullDisk(error.cause));
+    const causes = error.cause instanceof Error ? [error, error.cause] : [error];
+    const lacksRoom = causes.some(isFullDisk) || error.message.includes(noMemory);
     this.#failureCount = lacksRoom ? this.#failureCount + 1 : 0;
   }
 

@@ -59,6 +59,8 @@ export class StreamExecutor {
   #plannedBytes = 0;
   #pending: Step;
   #isToDisconnect = false;
+  /** Whether a synchronous replica has had no memory for a write. It must not stay in sync without that. */
+  #lacksWrite = false;
 
   constructor(parts: ExecutorParts, connection: PrimaryConnection, hooks: ExecutorHooks) {
     const { host, history, sync } = parts;
@@ -69,7 +71,7 @@ export class StreamExecutor {
     this.#soon = connection.isOnWire ? host.wire!.soon : queueMicrotask;
     const router = new StreamRouter(host.door.shardCount, history.db, sync === undefined ? 1 : roundsRoutingFactor);
     this.#stream = new ReceivedStream({ databaseCount, router });
-    this.#client = new ReplayClient(host.door, hooks.onError, connection.address);
+    this.#client = new ReplayClient(host.door, this.#noteError, connection.address);
     this.#client.onClose = () => connection.close(closedHere);
     this.#client.db = history.db;
   }
@@ -192,14 +194,21 @@ export class StreamExecutor {
     } catch (error) {
       applied = Promise.reject(error as Error);
     }
-    return applied === undefined ? this.#count(piece.bytes) : this.#countAfter(applied, piece.bytes);
+    const isDone = applied === undefined && !this.#lacksWrite;
+    return isDone ? this.#count(piece.bytes) : this.#countAfter(applied, piece.bytes);
   }
 
+  readonly #noteError = (error: Error): void => {
+    if (this.#parts.sync !== undefined && error.message.startsWith('OOM ')) this.#lacksWrite = true;
+    else this.#hooks.onError(error);
+  };
+
   /** If a piece fails, the data has no place in the stream any more, and only a full sync helps. */
-  async #countAfter(applied: Promise<void>, bytes: Uint8Array): Promise<void> {
+  async #countAfter(applied: Step, bytes: Uint8Array): Promise<void> {
     const { history, feed, sync } = this.#parts;
     try {
       await applied;
+      if (this.#lacksWrite) throw new Error('there is not enough memory here for its last write');
     } catch (error) {
       history.isExact = false;
       feed.end();

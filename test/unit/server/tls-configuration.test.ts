@@ -155,7 +155,8 @@ test('an expired certificate is replaced without a command, which nobody could s
   };
   writeFileSync(path, '');
   await wait();
-  expect(lines.filter((line) => line.includes('cannot be used yet'))).toHaveLength(1);
+  const reports = lines.flatMap((line) => /server certificate has expired|cannot be used yet/.exec(line) ?? []);
+  expect(reports).toEqual(['server certificate has expired', 'cannot be used yet']);
   writeFileSync(path, cert);
   await wait();
   expect(await seenByPeer()).toMatchObject({ subject: 'CN=server' });
