@@ -17,7 +17,9 @@ const POINT = 0x2e;
 const DIGIT_ZERO = 0x30;
 /** Below this value, a decimal number has at most 15 digits, and no other such number is the same double. */
 const FIFTEEN_DIGITS = 1e15;
+const MOST_PRINTED_BYTES = 16;
 const MOST_DECIMALS = 6;
+const MOST_DECIMALS_POWER = 1e6;
 
 /** The most bytes that `writeDouble` needs. */
 export const DOUBLE_TEXT_BYTES_MAX = 32;
@@ -26,16 +28,31 @@ export const DOUBLE_TEXT_BYTES_MAX = 32;
 export function writeDouble(bytes: Uint8Array, pos: number, value: number): number {
   if (Number.isSafeInteger(value) && !Object.is(value, -0)) return writeInteger(bytes, pos, value);
   const magnitude = value < 0 ? -value : value;
-  for (let decimals = 1, power = 10; decimals <= MOST_DECIMALS; decimals++, power *= 10) {
-    const digits = Math.round(magnitude * power);
-    if (!(digits > 0 && digits < FIFTEEN_DIGITS)) break;
-    if (digits / power !== magnitude) continue;
+  let power = MOST_DECIMALS_POWER;
+  while (power > 1 && magnitude * power >= FIFTEEN_DIGITS) power /= 10;
+  const digits = Math.round(magnitude * power);
+  if (power > 1 && digits > 0 && digits < FIFTEEN_DIGITS && digits / power === magnitude) {
     if (value < 0) bytes[pos] = MINUS;
-    return writeDecimal(bytes, value < 0 ? pos + 1 : pos, digits, decimals, power);
+    return writeDecimal(bytes, value < 0 ? pos + 1 : pos, digits, power);
   }
   const text = formatDouble(value);
   for (let i = 0; i < text.length; i++) bytes[pos + i] = text.charCodeAt(i);
   return pos + text.length;
+}
+
+/** Whether a text is a short number with a point that `writeDouble` would print again as it is. */
+export function isPrintedDecimal(bytes: Uint8Array, offset: number, length: number): boolean {
+  const first = bytes[offset] === MINUS ? offset + 1 : offset;
+  const end = offset + length;
+  if (end - first > MOST_PRINTED_BYTES) return false;
+  let point = -1;
+  for (let at = first; at < end; at++) {
+    const digit = bytes[at]! - DIGIT_ZERO;
+    if (bytes[at] === POINT && point < 0) point = at;
+    else if (digit < 0 || digit > 9) return false;
+  }
+  const hasWhole = point === first + 1 || (point > first && bytes[first] !== DIGIT_ZERO);
+  return hasWhole && point < end - 1 && end - point <= MOST_DECIMALS + 1 && bytes[end - 1] !== DIGIT_ZERO;
 }
 
 export function formatDouble(value: number): string {
@@ -48,18 +65,20 @@ export function formatDouble(value: number): string {
   return value < 0 ? `-${layOut(magnitude)}` : layOut(value);
 }
 
-/** Prints digits / power, where power is 10 to the `decimals`. */
-function writeDecimal(bytes: Uint8Array, pos: number, digits: number, decimals: number, power: number): number {
+/** Prints digits / power, which is no integer. `power` is one of ten. */
+function writeDecimal(bytes: Uint8Array, pos: number, digits: number, power: number): number {
   const whole = Math.floor(digits / power);
   const at = writeInteger(bytes, pos, whole);
   bytes[at] = POINT;
-  let rest = digits - whole * power;
-  for (let place = decimals; place > 0; place--) {
+  let rest = ((digits - whole * power) * (MOST_DECIMALS_POWER / power)) | 0;
+  let end = at + MOST_DECIMALS + 1;
+  for (let place = MOST_DECIMALS; place > 0; place--) {
     const quotient = (rest / 10) | 0;
     bytes[at + place] = DIGIT_ZERO + (rest - quotient * 10);
     rest = quotient;
   }
-  return at + decimals + 1;
+  while (bytes[end - 1] === DIGIT_ZERO) end--;
+  return end;
 }
 
 function layOut(value: number): string {

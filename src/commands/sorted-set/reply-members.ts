@@ -2,14 +2,15 @@
  * Members of a sorted set in a reply, with or without their scores. Most ranges are read without the cursor: members are short and every
  * step counts.
  */
-import { parseDouble } from '../../base/parse-double.ts';
+import { isPrintedDecimal } from '../../base/format-double.ts';
 import { valueAddress } from '../../keyspace/entry.ts';
+import { scoreOfElement } from '../../keyspace/sorted-sets/compact-form.ts';
 import type { SortedSetCursor } from '../../keyspace/sorted-sets/cursor.ts';
 import { recordScore } from '../../keyspace/sorted-sets/member-record.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
 import { elementBytesAt, readElement } from '../../structures/listpack-encoding.ts';
-import { seekIn } from '../../structures/listpack-reader.ts';
+import { prevOf, seekIn } from '../../structures/listpack-reader.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
 import { replyElement } from '../call/element.ts';
@@ -34,16 +35,14 @@ export function replyMember(call: Call, cursor: SortedSetCursor, hasScore: boole
 
 /** Answers with `count` members, which there are, from rank `first` on, of the sorted set of key argument 1. */
 export function replyForward(call: Call, entry: number, first: number, count: number, hasScores: boolean): void {
-  if (call.keyspaceOf(1).sortedSets.isCompact(entry)) replyPairs(call, entry, first, count, hasScores);
+  if (call.keyspaceOf(1).sortedSets.isCompact(entry)) replyPairs(call, entry, first, first + count, hasScores);
   else replyRecords(call, entry, first, first + count, hasScores);
 }
 
 /** Answers with `count` members, which there are, from rank `first` back. */
 export function replyBackward(call: Call, entry: number, first: number, count: number, hasScores: boolean): void {
-  const { sortedSets } = call.keyspaceOf(1);
-  if (!sortedSets.isCompact(entry)) return replyRecords(call, entry, first, first - count, hasScores);
-  const { cursor } = sortedSets;
-  for (let on = cursor.moveTo(entry, first), left = count; on && left > 0; left--, on = cursor.prev()) replyMember(call, cursor, hasScores);
+  if (call.keyspaceOf(1).sortedSets.isCompact(entry)) replyPairs(call, entry, first, first - count, hasScores);
+  else replyRecords(call, entry, first, first - count, hasScores);
 }
 
 /** Answers with the members from rank `first` to before `end`, which may be the lower one. */
@@ -68,13 +67,15 @@ function replyRecords(call: Call, entry: number, first: number, end: number, has
   }
 }
 
-function replyPairs(call: Call, entry: number, first: number, count: number, hasScores: boolean): void {
+/** The same for a listpack. */
+function replyPairs(call: Call, entry: number, first: number, end: number, hasScores: boolean): void {
   const { reply } = call;
   const { arena } = call.keyspaceOf(1);
   const { u8 } = arena;
   const base = valueAddress(arena, entry) * 8;
   let at = base + seekIn(u8, base, first * 2);
-  for (let left = count; left > 0; left--) {
+  for (let left = Math.abs(end - first); left > 0; left--) {
+    const memberAt = at;
     if (hasScores && reply.resp === 3) reply.array(2);
     const head = u8[at]!;
     if (head >= 0x80 && head < 0xc0) {
@@ -86,11 +87,14 @@ function replyPairs(call: Call, entry: number, first: number, count: number, has
       at += elementBytesAt(u8, at);
     }
     if (hasScores) replyScoreAt(call, u8, at);
-    at += elementBytesAt(u8, at);
+    if (end > first) at += elementBytesAt(u8, at);
+    else if (left > 1) at = base + prevOf(u8, base, prevOf(u8, base, memberAt - base));
   }
 }
 
 function replyScoreAt(call: Call, u8: Uint8Array, at: number): void {
   readElement(u8, at, element);
-  call.reply.double(element.isInteger ? element.integer : parseDouble(element.bytes, element.offset, element.length));
+  const { offset, length } = element;
+  if (!element.isInteger && call.reply.resp === 2 && isPrintedDecimal(u8, offset, length)) call.reply.bulk(u8, offset, length);
+  else call.reply.double(scoreOfElement(element));
 }

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { DOUBLE_TEXT_BYTES_MAX, formatDouble, writeDouble } from '../../../src/base/format-double.ts';
+import { DOUBLE_TEXT_BYTES_MAX, formatDouble, isPrintedDecimal, writeDouble } from '../../../src/base/format-double.ts';
 import { seed } from './seed.ts';
 
 /** Each pair has the IEEE 754 bits in hex, big-endian, and the text. */
@@ -116,6 +116,19 @@ describe('writeDouble', () => {
     fc.assert(fc.property(fc.oneof(fc.double(), short, fc.double({ min: -1000, max: 1000 })), (value) => {
       expect(printed(value)).toBe(formatDouble(value));
     }), { numRuns: 5000, seed });
+  });
+});
+
+describe('isPrintedDecimal', () => {
+  test.each(['0.5', '-0.000001', '120.25', '123456789.123456'])('knows %s', (text) => {
+    expect(isPrintedDecimal(Buffer.from(`1${text}1`), 1, text.length)).toBe(true);
+  });
+
+  test('holds only for texts that are printed again as they are', () => {
+    fc.assert(fc.property(fc.stringMatching(/^-?[0-9]{0,12}\.?[019e.]{0,8}$/), (text) => {
+      const isPrinted = isPrintedDecimal(Buffer.from(`1${text}1`), 1, text.length);
+      expect(isPrinted ? formatDouble(Number(text)) : text).toBe(text);
+    }), { seed, numRuns: 3000 });
   });
 });
 
