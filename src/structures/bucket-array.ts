@@ -14,6 +14,7 @@
  *
  * `base` is the Int32 index of bucket 0.
  */
+import { zeroWords } from '../base/zero-words.ts';
 import type { AddressList } from './address-list.ts';
 
 export const BUCKET_WORDS = 16;
@@ -50,7 +51,7 @@ export function sizeFor(count: number): number {
 
 /** Empties n buckets of fresh memory. */
 export function wipe(i32: Int32Array, base: number, n: number): void {
-  i32.fill(0, base, base + n * BUCKET_WORDS);
+  zeroWords(i32, base, n * BUCKET_WORDS);
 }
 
 /** Puts an entry into the first free place from its home on. There must be one. */

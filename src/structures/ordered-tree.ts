@@ -14,10 +14,11 @@
  * After an ArenaFullError a tree is as before. Removing never fails.
  */
 import { assert } from '../base/assert.ts';
-import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
+import { Purpose, type Arena } from '../memory/arena.ts';
 import { type BlockMover, moveEnd } from '../memory/block-mover.ts';
 import type { AddressList } from './address-list.ts';
 import { checkOrderedTree } from './ordered-tree-check.ts';
+import { buildTree } from './tree-building.ts';
 import type { TreeCursor } from './tree-cursor.ts';
 import { TreeInsertion } from './tree-insertion.ts';
 import {
@@ -86,12 +87,7 @@ export class OrderedTree {
   /** Fills an empty tree with `count` items, which must be in order. Throws ArenaFullError; the tree is empty then. O(n). */
   build(root: number, keys: Float64Array, refs: Int32Array, count: number): void {
     assert(this.count(root) === 0, 'a tree that is built is empty');
-    try {
-      for (let index = 0; index < count; index++) this.append(root, keys[index]!, refs[index]!);
-    } catch (error) {
-      if (error instanceof ArenaFullError) this.clear(root);
-      throw error;
-    }
+    if (count > 0) buildTree(this.#arena, root, keys, refs, count);
   }
 
   /** Removes an item. Returns false if the tree does not have it. O(log n). */

@@ -10,6 +10,7 @@
  * Elements of up to 7 bytes side by side take 8 bytes each.
  */
 import { storeBytes } from '../../base/store-bytes.ts';
+import { zeroWords } from '../../base/zero-words.ts';
 import { type Arena, Purpose } from '../../memory/arena.ts';
 import { copyBlock } from '../../structures/table-copy.ts';
 import type { WideIndex } from './wide-index.ts';
@@ -79,6 +80,11 @@ export class ArrayNodes {
     return newRoot;
   }
 
+  /** Gives the element at `word` other bytes of the length that it has. */
+  overwrite(word: number, bytes: Uint8Array, offset: number): void {
+    storeBytes(this.#arena.u8, this.elementOffset(word), bytes, offset, this.elementLength(word));
+  }
+
   /** Whether the last `set` has added an element. */
   isNew = false;
   /** The word of the place that `#place` has made. */
@@ -97,13 +103,14 @@ export class ArrayNodes {
   seek(root: number, levels: number, index: WideIndex, step: 1 | -1): number {
     if (ArrayNodes.levelsFor(index) > levels) {
       if (step === 1) return 0;
-      this.#path.fill(places - 1);
+      for (let level = 0; level < levels; level++) this.#path[level] = places - 1;
     } else {
       this.aim(index, levels);
     }
     const word = root === 0 ? 0 : this.#seekIn(root, levels - 1, step, false);
     if (word === 0) return 0;
-    let [high, low] = [0, 0];
+    let high = 0;
+    let low = 0;
     for (let level = levels - 1; level >= 0; level--) {
       high = ((high << 6) | (low >>> 26)) >>> 0;
       low = ((low << 6) | this.#found[level]!) >>> 0;
@@ -189,7 +196,8 @@ export class ArrayNodes {
   /** A node that gets longer has half as much room again, so that elements that come in order move it seldom. */
   #withRoom(node: number, place: number, width: number): number {
     const head = this.#arena.i32[node * 2]!;
-    const [first, count] = [head & 0xff, (head >>> 8) & 0xff];
+    const first = head & 0xff;
+    const count = (head >>> 8) & 0xff;
     if (place >= first && place < first + count) return node;
     const grown = count + (count >>> 1);
     const newFirst = place < first ? Math.max(0, Math.min(place, first + count - grown)) : first;
@@ -272,7 +280,7 @@ export class ArrayNodes {
     const words = headWords + count * width;
     const node = this.#alloc(words * 4);
     const { i32 } = this.#arena;
-    i32.fill(0, node * 2, node * 2 + words);
+    zeroWords(i32, node * 2, words);
     i32[node * 2] = first | (count << 8);
     return node;
   }

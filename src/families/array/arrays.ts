@@ -86,6 +86,11 @@ export class Arrays implements ValueKind {
   /** Sets an element; true if there was none. Throws ArenaFullError. */
   set(entry: number, index: WideIndex, bytes: Uint8Array, offset: number, length: number): boolean {
     changeMark.isSet = true;
+    const word = this.find(entry, index);
+    if (word !== 0 && this.elementLength(word) === length) {
+      this.#nodes.overwrite(word, bytes, offset);
+      return false;
+    }
     const at = valueAddress(this.arena, entry) * 2;
     const levels = ArrayNodes.levelsFor(index);
     if (this.arena.i32[at] === 0) this.arena.i32[at + levelsWord] = levels;

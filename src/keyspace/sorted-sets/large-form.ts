@@ -11,6 +11,7 @@
  * While an empty one is being filled, its members are only in the table. The tree is then built of all of them at once.
  */
 import { assert } from '../../base/assert.ts';
+import { zeroWords } from '../../base/zero-words.ts';
 import { Purpose, type Arena } from '../../memory/arena.ts';
 import type { BlockMover } from '../../memory/block-mover.ts';
 import { AddressList } from '../../structures/address-list.ts';
@@ -59,7 +60,7 @@ export class LargeForm {
   /** Makes an empty sorted set with room for `count` members, and returns its address. */
   create(count = 0): number {
     const addr = this.#arena.alloc(ROOT_WORDS * 4, Purpose.value);
-    this.#arena.i32.fill(0, addr * 2, addr * 2 + ROOT_WORDS);
+    zeroWords(this.#arena.i32, addr * 2, ROOT_WORDS);
     this.#table.reserve(addr * 2, count);
     return addr;
   }
@@ -70,13 +71,28 @@ export class LargeForm {
    */
   copyFrom(from: LargeForm, source: number): number {
     const count = from.count(source);
-    const addr = this.create(count);
     const records = this.#found;
-    try {
+    return this.fromSorted(count, (addr) => {
       for (let rank = 0; rank < count; rank += records.length) {
         records.clear();
         from.recordsFrom(source, rank, count - rank, records);
-        for (let i = 0; i < records.length; i++) this.#append(addr, copyKeyed(from.#arena, records.at(i), this.#arena));
+        for (let i = 0; i < records.length; i++) {
+          const record = copyKeyed(from.#arena, records.at(i), this.#arena);
+          this.#take(addr, this.#hashOfRecord(record), record);
+        }
+      }
+    });
+  }
+
+  /** Makes a sorted set of about `count` members, which `fill` inserts in their order, and returns its address. Throws ArenaFullError. */
+  fromSorted(count: number, fill: (addr: number) => void): number {
+    const addr = this.create(count);
+    this.beginFilling(addr);
+    try {
+      try {
+        fill(addr);
+      } finally {
+        this.endFilling(true);
       }
     } catch (error) {
       this.free(addr);
@@ -91,14 +107,14 @@ export class LargeForm {
   }
 
   /** After an ArenaFullError the sorted set can only be freed. */
-  endFilling(): void {
+  endFilling(isSorted = false): void {
     const addr = this.#filling;
     if (addr === 0) return;
     this.#filling = 0;
     const { keys, items, length } = filled;
     try {
       for (let i = 0; i < length; i++) keys[i] = this.scoreOf(items[i]!);
-      filled.sort(this.#order);
+      if (!isSorted) filled.sort(this.#order);
       this.#tree.build(addr * 2 + TREE, keys, items, length);
     } catch (error) {
       for (let i = 0; i < length; i++) this.#forget(addr, items[i]!);
@@ -159,26 +175,7 @@ export class LargeForm {
 
   /** Adds a member that is not there. */
   insert(addr: number, hash: number, { score, bytes, offset, length }: NewMember): void {
-    const record = newMemberRecord(this.#arena, score, bytes, offset, length);
-    try {
-      this.#table.insert(addr * 2, hash, record);
-    } catch (error) {
-      this.#arena.free(record, Purpose.value);
-      throw error;
-    }
-    this.#countRecord(addr, record, 1);
-    try {
-      if (addr === this.#filling) filled.push(score, record);
-      else this.#tree.insert(addr * 2 + TREE, score, record);
-    } catch (error) {
-      this.#forget(addr, record);
-      throw error;
-    }
-  }
-
-  /** Adds a member that comes after all others. After an ArenaFullError the sorted set can only be freed. */
-  append(addr: number, { score, bytes, offset, length }: NewMember): void {
-    this.#append(addr, newMemberRecord(this.#arena, score, bytes, offset, length));
+    this.#take(addr, hash, newMemberRecord(this.#arena, score, bytes, offset, length));
   }
 
   /** Gives a record another score. Unless the sorted set is being filled, that is not equal to the old one as a number. */
@@ -243,24 +240,32 @@ export class LargeForm {
     return this.#table.scan(addr * 2, position, out);
   }
 
-  /** Adds a record that comes after all others. */
-  #append(addr: number, record: number): void {
+  /** Adds a record, or frees it and throws ArenaFullError. */
+  #take(addr: number, hash: number, record: number): void {
     try {
-      this.#tree.append(addr * 2 + TREE, this.scoreOf(record), record);
+      this.#table.insert(addr * 2, hash, record);
     } catch (error) {
       this.#arena.free(record, Purpose.value);
       throw error;
     }
-    const { i32, u8 } = this.#arena;
-    this.#table.insert(addr * 2, this.#hash.hash(u8, keyOffsetOf(i32, record), keyLengthOf(i32, record)), record);
     this.#countRecord(addr, record, 1);
+    try {
+      if (addr === this.#filling) filled.push(0, record);
+      else this.#tree.insert(addr * 2 + TREE, this.scoreOf(record), record);
+    } catch (error) {
+      this.#forget(addr, record);
+      throw error;
+    }
+  }
+
+  #hashOfRecord(record: number): number {
+    const { i32, view } = this.#arena;
+    return this.#hash.hashIn(view, keyOffsetOf(i32, record), keyLengthOf(i32, record));
   }
 
   /** Removes a record that the tree does not have. */
   #forget(addr: number, record: number): void {
-    const { i32, u8 } = this.#arena;
-    const hash = this.#hash.hash(u8, keyOffsetOf(i32, record), keyLengthOf(i32, record));
-    this.#table.remove(addr * 2, hash, record);
+    this.#table.remove(addr * 2, this.#hashOfRecord(record), record);
     this.#countRecord(addr, record, -1);
     this.#arena.free(record, Purpose.value);
   }

@@ -319,16 +319,12 @@ export class SortedSets implements ValueKind {
   /** Makes a large form with the members of a compact one, and returns its address. */
   #largeCopy(entry: number): number {
     const cursor = this.#walk;
-    const large = this.#large.create(this.#compact.count(entry) + 1);
-    try {
+    return this.#large.fromSorted(this.#compact.count(entry) + 1, (large) => {
       for (let on = cursor.moveTo(entry, 0); on; on = cursor.next()) {
-        this.#large.append(large, this.#moved.of(cursor.score, cursor.bytes, cursor.offset, cursor.length));
+        const hash = this.#large.hashOf(cursor.bytes, cursor.offset, cursor.length);
+        this.#large.insert(large, hash, this.#moved.of(cursor.score, cursor.bytes, cursor.offset, cursor.length));
       }
-    } catch (error) {
-      this.#large.free(large);
-      throw error;
-    }
-    return large;
+    });
   }
 
   /** Puts a large form in the place of a compact one. */

@@ -82,7 +82,7 @@ describe('an arena that is full', () => {
     const tree = new OrderedTree(arena, new RefOrder());
     const keys = Float64Array.from({ length: 1_000 }, (_, index) => index);
     const refs = Int32Array.from({ length: 1_000 }, (_, index) => index + 1);
-    for (const allowed of [0, 1, 20, 60]) {
+    for (const allowed of [0, 1, 7, 12]) {
       arena.failsAfter = allowed;
       expect(() => tree.build(arena.rootIndex, keys, refs, 1_000)).toThrow(ArenaFullError);
       expect(tree.count(arena.rootIndex)).toBe(0);
