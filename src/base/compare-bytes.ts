@@ -1,13 +1,10 @@
 /** Compares byte strings: byte by byte, and a string that is the beginning of another comes first. */
+import type { ViewedBytes } from './move-bytes.ts';
+
 const loopLimitBytes = 40;
 const wordLoopLimitBytes = 128;
 /** Buffer's compare also works on plain Uint8Arrays and on shared memory. */
 const { compare: nativeCompare } = Buffer.prototype;
-
-interface Memory {
-  readonly u8: Uint8Array;
-  readonly view: DataView;
-}
 
 /** Returns a negative number if the first range comes before the second, a positive one if it comes after it, and 0 if they are equal. */
 // Two ranges as objects that are filled for each comparison take twice as long.
@@ -26,7 +23,7 @@ export function compareBytes(
 }
 
 /** The same for two ranges of one memory, four bytes at a time. */
-export function compareWithin({ u8, view }: Memory, aOffset: number, aLength: number, bOffset: number, bLength: number): number {
+export function compareWithin({ u8, view }: ViewedBytes, aOffset: number, aLength: number, bOffset: number, bLength: number): number {
   const common = aLength < bLength ? aLength : bLength;
   let at = 0;
   for (; at + 4 <= common; at += 4) {
@@ -38,4 +35,14 @@ export function compareWithin({ u8, view }: Memory, aOffset: number, aLength: nu
     if (difference !== 0) return difference;
   }
   return aLength - bLength;
+}
+
+/** Whether two ranges of the same length have the same bytes. It begins at the end, where names with a prefix differ. */
+export function areSameBytes(a: DataView, aOffset: number, b: DataView, bOffset: number, length: number): boolean {
+  if (length < 4) {
+    for (let at = 0; at < length; at++) if (a.getUint8(aOffset + at) !== b.getUint8(bOffset + at)) return false;
+    return true;
+  }
+  for (let at = length - 4; at > 0; at -= 4) if (a.getInt32(aOffset + at, true) !== b.getInt32(bOffset + at, true)) return false;
+  return a.getInt32(aOffset, true) === b.getInt32(bOffset, true);
 }

@@ -14,22 +14,6 @@ export function intsetAt(u8: Uint8Array, base: number, index: number, value: Int
   readInteger(u8, base + INTSET_HEADER_BYTES, wordAt(u8, base), index, value);
 }
 
-/** Returns the rank of an integer in the intset at `base`. If it is not there, the result is -1 minus the rank that it would have. */
-export function indexOf(u8: Uint8Array, base: number, hi: number, lo: number): number {
-  const width = wordAt(u8, base);
-  const start = base + INTSET_HEADER_BYTES;
-  let low = 0;
-  let high = wordAt(u8, base + 4);
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const order = compareAt(u8, start + middle * width, width, hi, lo);
-    if (order === 0) return middle;
-    if (order < 0) low = middle + 1;
-    else high = middle;
-  }
-  return -1 - low;
-}
-
 /** Reads the integer at `index`. `start` is where the integers begin. */
 export function readInteger(u8: Uint8Array, start: number, width: number, index: number, value: Int64Words): void {
   const at = start + index * width;

@@ -11,9 +11,10 @@
  * new address; the old one may be invalid after that. After an ArenaFullError everything is as before.
  */
 import { copyBytes } from '../base/copy-bytes.ts';
-import { Int64Words } from '../base/int64-words.ts';
+import { compareInt64Words, Int64Words } from '../base/int64-words.ts';
+import { moveBytes } from '../base/move-bytes.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
-import { indexOf, INTSET_HEADER_BYTES, readInteger, widthOf, writeInteger } from './intset-reader.ts';
+import { INTSET_HEADER_BYTES, readInteger, widthOf, writeInteger } from './intset-reader.ts';
 
 const LEAST_WIDTH = 2;
 const LEAST_BLOCK_BYTES = 16;
@@ -66,8 +67,23 @@ export class Intset {
   }
 
   /** Returns the rank of the integer. If it is not there, the result is -1 minus the rank that it would have. */
-  indexOf(addr: number, value: Int64Words): number {
-    return indexOf(this.#arena.u8, addr * 8, value.hi, value.lo);
+  indexOf(addr: number, { hi, lo }: Int64Words): number {
+    const { view } = this.#arena;
+    const width = this.width(addr);
+    const start = addr * 8 + INTSET_HEADER_BYTES;
+    let low = 0;
+    let high = this.count(addr);
+    if (width < 8 && hi !== lo >> 31) return hi < 0 ? -1 : -1 - high;
+    // The last integer is tried first, since integers often come in ascending order.
+    for (let middle = high - 1; low < high; middle = (low + high) >>> 1) {
+      const at = start + middle * width;
+      const word = width === 2 ? view.getInt16(at, true) : view.getInt32(at, true);
+      const order = width === 8 ? compareInt64Words(view.getInt32(at + 4, true), word, hi, lo) : word - lo;
+      if (order === 0) return middle;
+      if (order < 0) low = middle + 1;
+      else high = middle;
+    }
+    return -1 - low;
   }
 
   /** Reads the integer at `index`, 0 to count - 1. The least one is at 0. */
@@ -93,7 +109,7 @@ export class Intset {
     const width = this.width(addr);
     const count = this.count(addr) - 1;
     const at = addr * 8 + INTSET_HEADER_BYTES + index * width;
-    this.#arena.u8.copyWithin(at, at + width, at + width + (count - index) * width);
+    moveBytes(this.#arena, at, at + width, (count - index) * width);
     this.#setHeader(addr, width, count);
     return this.#tightened(addr);
   }
@@ -104,7 +120,7 @@ export class Intset {
     const target = this.#withRoom(addr, this.totalBytes(addr) + width);
     const u8 = this.#arena.u8;
     const start = target * 8 + INTSET_HEADER_BYTES;
-    if (index < count) u8.copyWithin(start + (index + 1) * width, start + index * width, start + count * width);
+    moveBytes(this.#arena, start + (index + 1) * width, start + index * width, (count - index) * width);
     writeInteger(u8, start + index * width, width, value.hi, value.lo);
     this.#setHeader(target, width, count + 1);
     return target;
@@ -147,8 +163,7 @@ export class Intset {
   }
 
   #move(addr: number, target: number): number {
-    const u8 = this.#arena.u8;
-    copyBytes(u8, target * 8, u8, addr * 8, this.totalBytes(addr));
+    moveBytes(this.#arena, target * 8, addr * 8, this.totalBytes(addr));
     this.#arena.free(addr, this.#purpose);
     return target;
   }

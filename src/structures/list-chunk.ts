@@ -17,6 +17,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
+import { moveBytes } from '../base/move-bytes.ts';
 import { storeBytes } from '../base/store-bytes.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
 import type { ElementRun } from './element-run.ts';
@@ -32,8 +33,6 @@ export const CompressedStart = { packed: -1, plain: -2 } as const;
 const LEAST_BLOCK_BYTES = 16;
 /** The number of bytes that the header and the end of a listpack take. */
 const LISTPACK_OVERHEAD_BYTES = 7;
-/** The number of bytes up to which a loop is faster than the native call. */
-const LOOP_LIMIT_BYTES = 32;
 
 /** An arena, or the copy of a compressed chunk. */
 export interface ChunkMemory {
@@ -229,13 +228,13 @@ export class ListChunks {
     for (let at = start; at < end && met < skip + n;) {
       const next = at + elementBytesAt(u8, at);
       if (elementEquals(u8, at, value) && ++met > skip) {
-        moveBytes(u8, kept, run, at - run);
+        moveBytes(this.#arena, kept, run, at - run);
         kept += at - run;
         run = next;
       }
       at = next;
     }
-    moveBytes(u8, kept, run, end - run);
+    moveBytes(this.#arena, kept, run, end - run);
     // The elements that stay are together now. The bytes behind them are removed.
     return this.removeBytes(chunk, kept + end - run - start, run - kept, n);
   }
@@ -314,7 +313,7 @@ export class ListChunks {
 
   /** Makes room within the block by moving what is before or behind the place. The smaller part is moved if there is room on its side. */
   #shift(chunk: number, capacityBytes: number, offset: number, removedBytes: number, addedBytes: number): void {
-    const { i32, u8 } = this.#arena;
+    const { i32 } = this.#arena;
     const base = chunk * 8;
     const bytes = bytesOf(i32, chunk);
     const start = i32[chunk * 2 + START]!;
@@ -326,23 +325,16 @@ export class ListChunks {
     let newStart = start;
     if (fitsInFront && (offset <= tailBytes || !fitsBehind)) {
       newStart = start - difference;
-      moveBytes(u8, base + newStart, base + start, offset);
+      moveBytes(this.#arena, base + newStart, base + start, offset);
     } else if (fitsBehind) {
-      moveBytes(u8, base + tail + difference, base + tail, tailBytes);
+      moveBytes(this.#arena, base + tail + difference, base + tail, tailBytes);
     } else {
       newStart = HEADER_BYTES + ((capacityBytes - HEADER_BYTES - bytes - difference) >> 1);
-      if (newStart < start) moveBytes(u8, base + newStart, base + start, offset);
-      moveBytes(u8, base + newStart + offset + addedBytes, base + tail, tailBytes);
-      if (newStart > start) moveBytes(u8, base + newStart, base + start, offset);
+      if (newStart < start) moveBytes(this.#arena, base + newStart, base + start, offset);
+      moveBytes(this.#arena, base + newStart + offset + addedBytes, base + tail, tailBytes);
+      if (newStart > start) moveBytes(this.#arena, base + newStart, base + start, offset);
     }
     i32[chunk * 2 + START] = newStart;
     i32[chunk * 2 + BYTES] = bytes + difference;
   }
-}
-
-/** Moves bytes within u8; the ranges may overlap. */
-function moveBytes(u8: Uint8Array, to: number, from: number, length: number): void {
-  if (length > LOOP_LIMIT_BYTES) u8.copyWithin(to, from, from + length);
-  else if (to < from) for (let i = 0; i < length; i++) u8[to + i] = u8[from + i]!;
-  else if (to > from) for (let i = length - 1; i >= 0; i--) u8[to + i] = u8[from + i]!;
 }

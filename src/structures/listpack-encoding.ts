@@ -25,6 +25,9 @@ const INTEGER_16 = 0xf1;
 const INTEGER_24 = 0xf2;
 const INTEGER_32 = 0xf3;
 const INTEGER_64 = 0xf4;
+/** The bytes of a whole element that is an integer, by its first byte; 0 for others. */
+const integerBytes = new Uint8Array(256).fill(2, 0, 0x80).fill(3, INTEGER_13, STRING_12);
+integerBytes.set([4, 5, 6, 10], INTEGER_16);
 
 /** Returns the length of the element at `at` without the length field behind it; 0 for an encoding that does not exist. */
 export function encodedBytesAt(u8: Uint8Array, at: number): number {
@@ -56,6 +59,8 @@ export function headBytesAt(u8: Uint8Array, at: number): number {
 export function elementBytesAt(u8: Uint8Array, at: number): number {
   // Most elements are strings below 64 bytes.
   if ((u8[at]! & 0xc0) === 0x80) return (u8[at]! & 63) + 2;
+  const known = integerBytes[u8[at]!]!;
+  if (known !== 0) return known;
   const encodedBytes = encodedBytesAt(u8, at);
   return encodedBytes + backlengthBytes(encodedBytes);
 }
@@ -211,8 +216,10 @@ function writeInteger(u8: Uint8Array, at: number, hi: number, lo: number, encode
     return;
   }
   u8[at] = encodedBytes === 9 ? INTEGER_64 : INTEGER_16 + encodedBytes - 3;
-  const lowBytes = encodedBytes === 9 ? 4 : encodedBytes - 1;
-  for (let byte = 0; byte < lowBytes; byte++) u8[at + 1 + byte] = lo >> (byte << 3);
+  u8[at + 1] = lo;
+  u8[at + 2] = lo >> 8;
+  if (encodedBytes > 3) u8[at + 3] = lo >> 16;
+  if (encodedBytes > 4) u8[at + 4] = lo >> 24;
   if (encodedBytes === 9) writeUint32(u8, at + 5, hi);
 }
 

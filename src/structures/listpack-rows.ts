@@ -9,10 +9,12 @@
  * Where rows are ordered, it is by a key that their last element stands for. A row that is given one moves to its place
  * in `write`. What is read is good until the next change, and what is written must not refer to the rows.
  */
-import { compareBytes } from '../base/compare-bytes.ts';
+import { ViewCache, viewOf } from '../base/byte-views.ts';
+import { areSameBytes, compareBytes } from '../base/compare-bytes.ts';
 import { copyUnshared } from '../base/copy-bytes.ts';
-import { storeBytes } from '../base/store-bytes.ts';
+import { moveBytes, type ViewedBytes } from '../base/move-bytes.ts';
 import { withRoom } from '../base/with-room.ts';
+import { copyWords, WORDS_MOST_BYTES } from '../base/word-copier.ts';
 import { type Arena, ArenaFullError } from '../memory/arena.ts';
 import { KeyedItems, type TieOrder } from './keyed-items.ts';
 import {
@@ -23,10 +25,10 @@ import {
   readElement,
   writeElement,
 } from './listpack-encoding.ts';
-import { countOf, EMPTY_LISTPACK_BYTES, LISTPACK_HEADER_BYTES } from './listpack-reader.ts';
+import { countOf, LISTPACK_HEADER_BYTES } from './listpack-reader.ts';
 import { ListpackValue } from './listpack-value.ts';
 import { type Listpack, LISTPACK_BYTES_MAX } from './listpack.ts';
-import { hashOfName, NameIndex } from './name-index.ts';
+import { hashOfInteger, hashOfText, NameIndex } from './name-index.ts';
 
 export interface RowOrder {
   keyOf(lastElement: ListpackValue): number;
@@ -40,8 +42,11 @@ export const ROWS_LEAST_NAMES = 3;
 /** The states of a row that has not moved. That of any other is its index in `#moves`. */
 const STAYS = -1;
 const REMOVED = -2;
-/** Up to so many rows are searched without an index. */
-const SEARCHED_ROWS = 8;
+/** To put a row into the index takes about as long as to compare it so often. */
+const COMPARISONS_PER_ROW = 2;
+/** The first byte of a string below 64 bytes, without its length, and that of a longer one at least. */
+const SHORT_STRING = 0x80;
+const LONG_STRING = 0xe0;
 const LEAST_ROWS = 64;
 const LEAST_BYTES = 1024;
 /** A larger copy is given back after its use. */
@@ -50,6 +55,9 @@ const COPY_BYTES_MAX = 2 ** 31 - 1;
 const LONGEST_INTEGER = 20;
 const DIGIT_NINE = 0x39;
 
+/** The views of names and values that are given. */
+const givenViews = new ViewCache();
+
 export class ListpackRows implements TieOrder {
   /** The number of rows, without those that were removed. */
   count = 0;
@@ -57,14 +65,18 @@ export class ListpackRows implements TieOrder {
   #width = 0;
   #order: RowOrder | undefined;
   #expectedCount = 0;
-  #copy: Uint8Array = new Uint8Array(LEAST_BYTES);
-  /** The arena's bytes or the copy, and the offset there from which positions count. */
-  #bytes = this.#copy;
+  #copy = viewed(new Uint8Array(LEAST_BYTES));
+  /** The arena's bytes or the copy's, and the offset there from which positions count. */
+  #bytes = this.#copy.u8;
+  #view = this.#copy.view;
+  #isCopied = false;
   #base = 0;
   /** The positions of the first row that the walk has not reached, of the listpack's end, and of the copy's. */
   #walkAt = 0;
   #listpackEnd = 0;
   #copyEnd = 0;
+  /** The size of the listpack that would be written. */
+  #totalBytes = 0;
   /** The number of rows that were reached or added, and the positions at which they begin and end. */
   #known = 0;
   #starts = new Int32Array(LEAST_ROWS);
@@ -72,12 +84,16 @@ export class ListpackRows implements TieOrder {
   #states = new Int32Array(LEAST_ROWS);
   #lastFound = 0;
   #index = new NameIndex();
-  #hasIndex = false;
+  /** How many more rows may be compared one by one before the index is made; -1 once it is. */
+  #comparisonsLeft = 0;
   /** The rows that were given a key, in that order. */
   readonly #moves = new KeyedItems();
-  /** The rows that are written, and those of them that have not moved, with their keys once these were read. */
-  readonly #written = new KeyedItems();
+  /** The other rows, with their keys once these were read. */
   readonly #staying = new KeyedItems();
+  /** While rows are written: the range of the copy that is to come next, and where it goes. */
+  #pieceStart = 0;
+  #pieceEnd = 0;
+  #pieceTo = 0;
   readonly #element = new ListpackValue();
   readonly #otherName = new ListpackValue();
   readonly #digits = new Uint8Array(2 * LONGEST_INTEGER);
@@ -88,24 +104,28 @@ export class ListpackRows implements TieOrder {
     this.#width = width;
     this.#order = order;
     this.#bytes = arena.u8;
+    this.#view = arena.view;
+    this.#isCopied = false;
     this.#base = addr * 8;
     this.count = (countOf(arena.u8, addr * 8) / width) | 0;
     this.#expectedCount = this.count + nameCount;
     this.#walkAt = LISTPACK_HEADER_BYTES;
-    this.#listpackEnd = this.#copyEnd = arena.i32[addr * 2]! - 1;
+    this.#totalBytes = arena.i32[addr * 2]!;
+    this.#listpackEnd = this.#copyEnd = this.#totalBytes - 1;
     this.#known = 0;
     this.#lastFound = -1;
-    this.#hasIndex = false;
+    this.#comparisonsLeft = COMPARISONS_PER_ROW * Math.min(this.#expectedCount, this.count + LEAST_ROWS);
     this.#moves.clear();
   }
 
   /** Returns the row with a name, which knows whether it is an integer, or -1. */
   find(name: ListpackValue): number {
+    const view = name.length < 0 ? this.#view : givenViews.of(name.bytes);
     // Applications mostly name fields in the order in which they have set them.
     const last = this.#lastFound;
-    if ((last + 1 < this.#known || this.#walk()) && this.#has(last + 1, name)) return ++this.#lastFound;
-    if (last >= 0 && this.#has(last, name)) return last;
-    const row = this.#expectedCount <= SEARCHED_ROWS ? this.#search(name) : this.#lookUp(name);
+    if ((last + 1 < this.#known || this.#walk()) && this.#has(last + 1, name, view)) return ++this.#lastFound;
+    if (last >= 0 && this.#has(last, name, view)) return last;
+    const row = this.#comparisonsLeft > 0 ? this.#search(name, view) : this.#lookUp(name, view);
     if (row >= 0) this.#lastFound = row;
     return row;
   }
@@ -116,7 +136,7 @@ export class ListpackRows implements TieOrder {
 
   /** Whether `bytes` more may be added without exceeding Redis's limit for listpacks. */
   mayAdd(bytes: number): boolean {
-    return this.#copyEnd + bytes < LISTPACK_BYTES_MAX;
+    return this.#totalBytes + bytes <= LISTPACK_BYTES_MAX;
   }
 
   /** Adds a last row with a name that no other has, and returns it. Its other elements have to follow by `extend`. */
@@ -144,6 +164,7 @@ export class ListpackRows implements TieOrder {
       return writeElement(this.#bytes, this.#base + p, value, encodedBytes);
     }
     this.#own();
+    this.#totalBytes -= oldBytes;
     const start = this.#starts[row]!;
     const end = this.#ends[row]!;
     if (p + oldBytes === this.#copyEnd && p >= this.#listpackEnd) {
@@ -173,27 +194,22 @@ export class ListpackRows implements TieOrder {
   remove(row: number): void {
     this.#own();
     this.#states[row] = REMOVED;
+    this.#totalBytes -= this.#ends[row]! - this.#starts[row]!;
     this.count--;
   }
 
   /** Writes the changes, and returns the listpack's address. Throws ArenaFullError only if it has grown. */
   write(arena: Arena, listpack: Listpack): number {
-    if (this.#bytes !== this.#copy) return this.#addr;
-    try {
-      const written = this.#written;
-      written.clear();
-      if (this.#moves.length === 0) this.#collectStaying(written);
-      else this.#mergeMoved();
-      let bytes = EMPTY_LISTPACK_BYTES + this.#listpackEnd - this.#walkAt;
-      for (let i = 0; i < written.length; i++) {
-        bytes += this.#ends[written.items[i]!]! - this.#starts[written.items[i]!]!;
-      }
-      const addr = listpack.resize(this.#addr, bytes, this.count * this.#width);
-      this.#writeRows(arena.u8, addr * 8 + LISTPACK_HEADER_BYTES);
-      return addr;
-    } finally {
-      if (this.#copy.length > KEPT_BYTES) this.#bytes = this.#copy = new Uint8Array(LEAST_BYTES);
-    }
+    if (!this.#isCopied) return this.#addr;
+    const addr = listpack.resize(this.#addr, this.#totalBytes, this.count * this.#width);
+    this.#pieceStart = this.#pieceEnd = 0;
+    this.#pieceTo = addr * 8 + LISTPACK_HEADER_BYTES;
+    if (this.#moves.length > 0) this.#writeInOrder(arena);
+    else for (let row = 0; row < this.#known; row++) if (this.#states[row] === STAYS) this.#writeRow(arena, row);
+    this.#writeRange(arena, this.#walkAt, this.#listpackEnd);
+    this.#writeRange(arena, 0, 0);
+    if (this.#bytes.length > KEPT_BYTES) this.#useCopy(new Uint8Array(LEAST_BYTES));
+    return addr;
   }
 
   /** Compares two rows with equal keys. */
@@ -208,8 +224,10 @@ export class ListpackRows implements TieOrder {
   #walk(): boolean {
     const start = this.#walkAt;
     if (start === this.#listpackEnd) return false;
+    const bytes = this.#bytes;
+    const base = this.#base;
     let end = start;
-    for (let left = this.#width; left > 0; left--) end += elementBytesAt(this.#bytes, this.#base + end);
+    for (let left = this.#width; left > 0; left--) end += elementBytesAt(bytes, base + end);
     this.#walkAt = end;
     this.#addRow(start, end);
     return true;
@@ -228,35 +246,47 @@ export class ListpackRows implements TieOrder {
     return row;
   }
 
-  #has(row: number, name: ListpackValue): boolean {
-    return elementEquals(this.#bytes, this.#base + this.#starts[row]!, name) && this.#states[row] !== REMOVED;
+  /** `view` is that of the name's bytes, if it has any. */
+  #has(row: number, name: ListpackValue, view: DataView): boolean {
+    const at = this.#base + this.#starts[row]!;
+    const head = this.#bytes[at]!;
+    const isEqual =
+      (head & 0xc0) === SHORT_STRING
+        ? head - SHORT_STRING === name.length && areSameBytes(this.#view, at + 1, view, name.offset, name.length)
+        : (name.isInteger || head >= LONG_STRING) && elementEquals(this.#bytes, at, name);
+    return isEqual && this.#states[row] !== REMOVED;
   }
 
-  #search(name: ListpackValue): number {
-    for (let row = 0; row < this.#known || this.#walk(); row++) if (this.#has(row, name)) return row;
-    return -1;
+  #search(name: ListpackValue, view: DataView): number {
+    let row = 0;
+    while ((row < this.#known || this.#walk()) && !this.#has(row, name, view)) row++;
+    this.#comparisonsLeft = Math.max(0, this.#comparisonsLeft - row);
+    return row < this.#known ? row : -1;
   }
 
-  #lookUp(name: ListpackValue): number {
+  #lookUp(name: ListpackValue, view: DataView): number {
     const index = this.#index;
-    if (!this.#hasIndex) index.begin(this.#expectedCount);
-    this.#hasIndex = true;
-    const hash = hashOfName(name);
-    for (let row = index.last(hash); row >= 0; row = index.before(row)) if (this.#has(row, name)) return row;
+    if (this.#comparisonsLeft === 0) index.begin(this.#expectedCount);
+    this.#comparisonsLeft = -1;
+    const hash = name.isInteger ? hashOfInteger(name) : hashOfText(view, name.offset, name.length);
+    for (let row = index.last(hash); row >= 0; row = index.before(row)) if (this.#has(row, name, view)) return row;
     for (let row = index.length; row < this.#known || this.#walk(); row++) {
-      const other = this.#hashAt(row);
+      const other = this.#hashAt(this.#base + this.#starts[row]!);
       index.add(other);
-      if (other === hash && this.#has(row, name)) return row;
+      if (other === hash && this.#has(row, name, view)) return row;
     }
     return -1;
   }
 
-  #hashAt(row: number): number {
+  #hashAt(at: number): number {
+    const bytes = this.#bytes;
+    const isPlain = (bytes[at]! & 0xc0) === SHORT_STRING && bytes[at + 1]! > DIGIT_NINE;
+    if (isPlain) return hashOfText(this.#view, at + 1, bytes[at]! - SHORT_STRING);
     const name = this.#element;
-    readElement(this.#bytes, this.#base + this.#starts[row]!, name);
+    readElement(bytes, at, name);
     // A listpack from elsewhere may have an integer as text.
-    if (!name.isInteger && name.bytes[name.offset]! <= DIGIT_NINE) name.setBytes(name.bytes, name.offset, name.length);
-    return hashOfName(name);
+    if (!name.isInteger) name.setBytes(bytes, name.offset, name.length);
+    return name.isInteger ? hashOfInteger(name) : hashOfText(this.#view, name.offset, name.length);
   }
 
   #positionOf(row: number, column: number): number {
@@ -273,44 +303,51 @@ export class ListpackRows implements TieOrder {
 
   /** Copies the listpack out of the arena, unless that has been done. */
   #own(): void {
-    if (this.#bytes === this.#copy) return;
-    this.#copy = withRoom(this.#copy, this.#listpackEnd);
-    copyUnshared(this.#copy, 0, this.#bytes, this.#base, this.#listpackEnd);
-    this.#bytes = this.#copy;
+    if (this.#isCopied) return;
+    const bytes = this.#bytes;
+    this.#useCopy(withRoom(this.#copy.u8, this.#listpackEnd));
+    copyUnshared(this.#bytes, 0, bytes, this.#base, this.#listpackEnd);
     this.#base = 0;
+    this.#isCopied = true;
+  }
+
+  #useCopy(bytes: Uint8Array): void {
+    if (bytes !== this.#copy.u8) this.#copy = viewed(bytes);
+    this.#bytes = bytes;
+    this.#view = this.#copy.view;
   }
 
   #append(value: ListpackValue): void {
     const encodedBytes = encodedBytesOf(value);
-    const at = this.#reserve(encodedBytes + backlengthBytes(encodedBytes));
-    writeElement(this.#copy, at, value, encodedBytes);
+    const bytes = encodedBytes + backlengthBytes(encodedBytes);
+    const at = this.#reserve(bytes);
+    this.#totalBytes += bytes;
+    writeElement(this.#bytes, at, value, encodedBytes);
   }
 
   #appendRange(start: number, end: number): void {
     const at = this.#reserve(end - start);
-    storeBytes(this.#copy, at, this.#copy, start, end - start);
+    moveBytes(this.#copy, at, start, end - start);
   }
 
   /** Returns the position of `bytes` more at the end of the copy. */
   #reserve(bytes: number): number {
     const at = this.#copyEnd;
-    if (at + bytes > COPY_BYTES_MAX) throw new ArenaFullError(at + bytes);
-    if (at + bytes > this.#copy.length) this.#bytes = this.#copy = withRoom(this.#copy, at + bytes);
+    if (at + bytes > this.#bytes.length) {
+      if (at + bytes > COPY_BYTES_MAX) throw new ArenaFullError(at + bytes);
+      this.#useCopy(withRoom(this.#bytes, at + bytes));
+    }
     this.#copyEnd = at + bytes;
     return at;
   }
 
-  #collectStaying(rows: KeyedItems): void {
-    for (let row = 0; row < this.#known; row++) if (this.#states[row] === STAYS) rows.push(Number.NaN, row);
-  }
-
-  /** Sorts the rows that have moved, and puts them between the others. */
-  #mergeMoved(): void {
+  /** Sorts the rows that have moved, and writes them between the others. */
+  #writeInOrder(arena: Arena): void {
     while (this.#walk());
     const moves = this.#moves;
     const staying = this.#staying;
     staying.clear();
-    this.#collectStaying(staying);
+    for (let row = 0; row < this.#known; row++) if (this.#states[row] === STAYS) staying.push(Number.NaN, row);
     const moveCount = moves.length;
     moves.length = 0;
     for (let i = 0; i < moveCount; i++) {
@@ -319,10 +356,10 @@ export class ListpackRows implements TieOrder {
     moves.sort(this);
     let next = 0;
     for (let i = 0; i < moves.length; i++) {
-      for (const end = this.#placeOf(i, next); next < end; next++) this.#written.push(0, staying.items[next]!);
-      this.#written.push(0, moves.items[i]!);
+      for (const end = this.#placeOf(i, next); next < end; next++) this.#writeRow(arena, staying.items[next]!);
+      this.#writeRow(arena, moves.items[i]!);
     }
-    for (; next < staying.length; next++) this.#written.push(0, staying.items[next]!);
+    for (; next < staying.length; next++) this.#writeRow(arena, staying.items[next]!);
   }
 
   /** Returns how many of the rows that stay come before one that has moved. That is `least` or more. */
@@ -347,22 +384,23 @@ export class ListpackRows implements TieOrder {
     return low;
   }
 
-  /** Copies the rows, and what the walk has not reached. Rows that follow each other in the copy are one piece. */
-  #writeRows(u8: Uint8Array, first: number): void {
-    const { items, length } = this.#written;
-    let at = first;
-    let start = 0;
-    let end = 0;
-    for (let i = 0; i < length; i++) {
-      const row = items[i]!;
-      if (this.#starts[row] !== end) {
-        storeBytes(u8, at, this.#copy, start, end - start);
-        at += end - start;
-        start = this.#starts[row]!;
-      }
-      end = this.#ends[row]!;
-    }
-    storeBytes(u8, at, this.#copy, start, end - start);
-    storeBytes(u8, at + end - start, this.#copy, this.#walkAt, this.#listpackEnd - this.#walkAt);
+  #writeRow(arena: Arena, row: number): void {
+    this.#writeRange(arena, this.#starts[row]!, this.#ends[row]!);
   }
+
+  /** Ranges that follow each other in the copy are one piece, which is written when another begins. */
+  #writeRange({ u8, view }: Arena, start: number, end: number): void {
+    if (start !== this.#pieceEnd) {
+      const bytes = this.#pieceEnd - this.#pieceStart;
+      if (bytes < 8 || bytes > WORDS_MOST_BYTES) copyUnshared(u8, this.#pieceTo, this.#bytes, this.#pieceStart, bytes);
+      else copyWords(view, this.#pieceTo, this.#view, this.#pieceStart, bytes);
+      this.#pieceTo += bytes;
+      this.#pieceStart = start;
+    }
+    this.#pieceEnd = end;
+  }
+}
+
+function viewed(u8: Uint8Array): ViewedBytes {
+  return { u8, view: viewOf(u8) };
 }

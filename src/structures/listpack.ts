@@ -13,6 +13,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
+import { moveBytes } from '../base/move-bytes.ts';
 import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
 import { MAX_BLOCK_BYTES } from '../memory/size-classes.ts';
 import { backlengthBytes, elementBytesAt, encodedBytesOf, LISTPACK_END, writeElement } from './listpack-encoding.ts';
@@ -26,8 +27,6 @@ import type { ListpackValue } from './listpack-value.ts';
 export const LISTPACK_BYTES_MAX = 2 ** 30;
 
 const LEAST_BLOCK_BYTES = 16;
-/** The number of bytes up to which a loop is faster than the native call. */
-const LOOP_LIMIT_BYTES = 32;
 
 export class Listpack {
   readonly #arena: Arena;
@@ -224,15 +223,14 @@ export class Listpack {
     const oldTotal = arena.i32[addr * 2]!;
     const total = oldTotal - removedBytes + addedBytes;
     const target = this.#blockFor(addr, total, addedBytes < removedBytes);
-    const u8 = arena.u8;
     const from = addr * 8 + p + removedBytes;
     const to = target * 8 + p + addedBytes;
     const tailBytes = oldTotal - p - removedBytes;
     if (target === addr) {
-      moveBytes(u8, to, from, tailBytes);
+      moveBytes(arena, to, from, tailBytes);
     } else {
-      copyBytes(u8, target * 8, u8, addr * 8, p);
-      copyBytes(u8, to, u8, from, tailBytes);
+      moveBytes(arena, target * 8, addr * 8, p);
+      moveBytes(arena, to, from, tailBytes);
       arena.free(addr, this.#purpose);
     }
     arena.i32[target * 2] = total;
@@ -273,11 +271,4 @@ export class Listpack {
     u8[addr * 8 + 4] = stated;
     u8[addr * 8 + 5] = stated >>> 8;
   }
-}
-
-/** Moves bytes within u8; the ranges may overlap. */
-function moveBytes(u8: Uint8Array, to: number, from: number, length: number): void {
-  if (length > LOOP_LIMIT_BYTES) u8.copyWithin(to, from, from + length);
-  else if (to < from) for (let i = 0; i < length; i++) u8[to + i] = u8[from + i]!;
-  else if (to > from) for (let i = length - 1; i >= 0; i--) u8[to + i] = u8[from + i]!;
 }

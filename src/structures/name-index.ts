@@ -3,8 +3,8 @@
  *
  * The hash has no secret: names that collide on purpose only bring back the cost of searching the listpack itself.
  */
+import type { Int64Words } from '../base/int64-words.ts';
 import { withRoom } from '../base/with-room.ts';
-import type { ListpackValue } from './listpack-value.ts';
 
 const leastRows = 64;
 /** Commands may name far more than a listpack takes. */
@@ -57,11 +57,20 @@ export class NameIndex {
   }
 }
 
-/** Returns the hash of a name that knows whether it is an integer. */
-export function hashOfName(name: ListpackValue): number {
-  if (name.isInteger) return Math.imul(name.lo ^ Math.imul(name.hi, golden), golden);
-  const { bytes, offset, length } = name;
+export function hashOfInteger({ hi, lo }: Int64Words): number {
+  return Math.imul(lo ^ Math.imul(hi, golden), golden);
+}
+
+export function hashOfText(view: DataView, offset: number, length: number): number {
   let hash = length;
-  for (let i = 0; i < length; i++) hash = ((hash << 5) - hash + bytes[offset + i]!) | 0;
-  return Math.imul(hash, golden);
+  if (length < 4) {
+    for (let at = 0; at < length; at++) hash = (hash << 8) | view.getUint8(offset + at);
+    return Math.imul(hash, golden);
+  }
+  for (let at = 0; at < length - 4; at += 4) {
+    hash = Math.imul(hash ^ view.getInt32(offset + at, true), golden);
+    hash ^= hash >>> 15;
+  }
+  // The last word may overlap the one before.
+  return Math.imul(hash ^ view.getInt32(offset + length - 4, false), golden);
 }

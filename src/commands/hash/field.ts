@@ -34,11 +34,10 @@ export function replyValueOf(call: Call, entry: number, i: number): boolean {
   return isFound;
 }
 
-/** Sets the field that argument `field` names to argument `value`; true when it is new. */
-export function setField(call: Call, entry: number, field: number, value: number, keepsExpiry: boolean): boolean {
+/** Returns the field that argument `i` names, with the next argument as its value. It is good until the next call. */
+export function pairAt(call: Call, i: number, keepsExpiry: boolean): NewField {
   const { bytes } = call;
-  newField.named(bytes, call.offset(field), call.length(field)).of(bytes, call.offset(value), call.length(value), keepsExpiry);
-  return call.keyspaceOf(1).hashes.set(entry, newField);
+  return newField.named(bytes, call.offset(i), call.length(i)).of(bytes, call.offset(i + 1), call.length(i + 1), keepsExpiry);
 }
 
 /** Lets the field that argument `i` names, which there is, expire at a time; never for 0. */

@@ -80,5 +80,6 @@ function tellFields(call: Call, fields: AddressList): void {
 }
 
 function logNames(call: Call, fields: AddressList): void {
+  if (!call.effects.enabled) return;
   for (let at = 0; at < fields.length; at++) call.effects.bytes(call.bytes, call.offset(fields.at(at)), call.length(fields.at(at)));
 }

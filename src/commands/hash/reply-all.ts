@@ -1,6 +1,7 @@
 /** All fields or values of a hash, or both, into a reply: past the general walk, for most elements are short and every step counts. */
 import { isOverdue, recordValueLength, recordValueOffset } from '../../keyspace/hashes/field-record.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Arena } from '../../memory/arena.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
@@ -37,15 +38,18 @@ function replyLive(call: Call, { hashes }: Keyspace, entry: number, part: Part):
 }
 
 function replyTable(call: Call, { arena, hashes }: Keyspace, entry: number, part: Part): void {
-  const { reply } = call;
-  const { i32, u8 } = arena;
   for (let position = 0; position < scanEnd;) {
     found.clear();
     position = hashes.walk(entry, position, found);
-    for (let i = 0; i < found.length; i++) {
-      const record = found.at(i);
-      if ((part & Part.field) !== 0) reply.bulk(u8, keyOffsetOf(i32, record), keyLengthOf(i32, record));
-      if ((part & Part.value) !== 0) reply.bulk(u8, recordValueOffset(i32, record), recordValueLength(i32, record));
-    }
+    replyRecords(call, arena, found, part);
+  }
+}
+
+/** Answers with fields of a table, without a header. */
+export function replyRecords({ reply }: Call, { i32, u8 }: Arena, records: AddressList, part: Part): void {
+  for (let i = 0; i < records.length; i++) {
+    const record = records.at(i);
+    if ((part & Part.field) !== 0) reply.bulk(u8, keyOffsetOf(i32, record), keyLengthOf(i32, record));
+    if ((part & Part.value) !== 0) reply.bulk(u8, recordValueOffset(i32, record), recordValueLength(i32, record));
   }
 }

@@ -12,7 +12,7 @@ import { elementText, replyElement, replyListpack } from '../call/element.ts';
 import { matchesPattern, readCursor, ScanOptions } from '../call/scan-arguments.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { findHash } from './key.ts';
-import { Part } from './reply-all.ts';
+import { Part, replyRecords } from './reply-all.ts';
 import { shardRow } from './family.ts';
 
 /** What of a hash's fields a scan is to return. */
@@ -70,6 +70,10 @@ function scanTable(call: Call, hashes: Hashes, entry: number, cursor: number, op
   while (position < scanEnd && found.length < options.count) position = hashes.scan(entry, position, found);
   call.reply.array(2);
   call.reply.bulkInteger(position < scanEnd ? position : 0);
+  if (returnsAll(call, hashes, entry, options)) {
+    call.reply.array(found.length * (options.hasValues ? 2 : 1));
+    return replyRecords(call, call.keyspaceOf(1).arena, found, options.hasValues ? Part.both : Part.field);
+  }
   const deferred = call.reply.arrayDeferred();
   let count = 0;
   for (let i = 0; i < found.length; i++) {
@@ -82,7 +86,7 @@ function scanTable(call: Call, hashes: Hashes, entry: number, cursor: number, op
 function walkAll(call: Call, hashes: Hashes, entry: number, options: FieldScan): void {
   call.reply.array(2);
   call.reply.bulkInteger(0);
-  if (options.match === 0 && hashes.earliestExpiry(entry) > call.nowMs) {
+  if (returnsAll(call, hashes, entry, options)) {
     call.reply.array(hashes.length(entry) * (options.hasValues ? 2 : 1));
     const part = options.hasValues ? Part.both : Part.field;
     return replyListpack(call, call.keyspaceOf(1).arena.u8, hashes.listpackOffset(entry), hashes.isWide(entry) ? 3 : 2, part);
@@ -92,6 +96,10 @@ function walkAll(call: Call, hashes: Hashes, entry: number, options: FieldScan):
   hashes.startWalk(entry);
   while (hashes.nextField()) count += replyIfMatched(call, hashes, options);
   call.reply.closeArray(deferred, count);
+}
+
+function returnsAll(call: Call, hashes: Hashes, entry: number, { match }: FieldScan): boolean {
+  return match === 0 && hashes.earliestExpiry(entry) > call.nowMs;
 }
 
 /** The number of elements that went into the reply for the field that was read last. */

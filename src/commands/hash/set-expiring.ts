@@ -5,7 +5,7 @@ import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import { beginEffect, noteChange } from '../log-change.ts';
-import { hasField, inBatch, removeField, setField, setFieldExpiry } from './field.ts';
+import { hasField, inBatch, pairAt, removeField } from './field.ts';
 import type { FieldBlock } from './field-block.ts';
 import { FieldOptions } from './field-options.ts';
 import { assureRoomForFields, beginChange, findHashForWrite, finishChange, settle, takeBack } from './key.ts';
@@ -81,9 +81,10 @@ function setAll(call: Call, found: number, options: FieldOptions): void {
 }
 
 function setEach(call: Call, entry: number, { block, changesExpiry, isTimeGiven, atMs }: FieldOptions): void {
+  const { hashes } = call.keyspaceOf(1);
   for (let i = block.first, { end } = block; i < end; i += 2) {
-    setField(call, entry, i, i + 1, changesExpiry);
-    if (isTimeGiven) setFieldExpiry(call, entry, i, atMs);
+    const field = pairAt(call, i, changesExpiry);
+    hashes.set(entry, isTimeGiven ? field.expiring(atMs) : field);
     fields.push(i);
   }
 }

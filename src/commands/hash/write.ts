@@ -3,7 +3,7 @@ import * as errors from '../../protocol/errors.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
-import { hasField, inBatch, removeField, setField } from './field.ts';
+import { hasField, inBatch, pairAt, removeField } from './field.ts';
 import { assureRoomForFields, beginChange, findHashForRemoval, findHashForWrite, finishChange, settle, takeBack } from './key.ts';
 import { logRemoved, logSet } from './log-fields.ts';
 import { shardRow } from './family.ts';
@@ -91,8 +91,9 @@ function setPairsFrom(call: Call, found: number): number {
 }
 
 function setFrom(call: Call, entry: number, first: number): number {
+  const { hashes } = call.keyspaceOf(1);
   let added = 0;
-  for (let i = first; i < call.argc; i += 2) if (setField(call, entry, i, i + 1, false)) added++;
+  for (let i = first; i < call.argc; i += 2) if (hashes.set(entry, pairAt(call, i, false))) added++;
   return added;
 }
 

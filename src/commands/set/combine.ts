@@ -13,7 +13,7 @@ import type { CommandText, ShardCommand } from '../table/command.ts';
 import { allKeys, countedKeys, oneKey } from '../table/key-specs.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { replyMember } from './members.ts';
-import { each, eachCommon, eachOfAny, eachOnlyInFirst, isFirstSmall, readOperands, type Operand } from './operands.ts';
+import { each, eachCommon, eachInTurn, eachOfAny, eachOnlyInFirst, isFirstSmall, readOperands, type Operand } from './operands.ts';
 import { replyAll } from './read.ts';
 import { storeSet } from './store.ts';
 import { shardRow } from './family.ts';
@@ -30,6 +30,8 @@ interface CardRequest {
 const cardOptions = new CommandOptions<CardRequest>().on('limit', 1, takeLimit);
 /** APPROX allows for an error; there is none. */
 const approximateOptions = new CommandOptions<CardRequest>().on('limit', 1, takeLimit).on('approx', 0, () => {});
+/** With more sets it is quicker to build the result than to look each member up in the others. */
+const searchedSetsMax = 4;
 const manyTimesMany = 'O(N*M) with N members of the smallest set and M sets';
 const allMembers = 'O(N) with N members of all sets together';
 
@@ -45,8 +47,10 @@ export const sinter = readRow('sinter', 'Returns what all of some sets have.', m
   });
   call.reply.closeSet(deferred, count);
 });
-export const sunion = readRow('sunion', 'Returns what any of some sets has.', allMembers, (call) => replyResult(call, fillWithAny));
-export const sdiff = readRow('sdiff', 'Returns what a set has and none of some others.', allMembers, (call) => replyResult(call, fillWithDifference));
+export const sunion = readRow('sunion', 'Returns what any of some sets has.', allMembers, (call) => replyResult(call, eachInTurn, fillWithAny));
+export const sdiff = readRow(
+  'sdiff', 'Returns what a set has and none of some others.', allMembers, (call) => replyResult(call, eachOnlyInFirst, fillWithDifference),
+);
 
 export const sinterstore = storeRow('sinterstore', 'Stores what all of some sets have.', manyTimesMany, KeyEvent.sinterstore, fillWithCommon);
 export const sunionstore = storeRow('sunionstore', 'Stores what any of some sets has.', allMembers, KeyEvent.sunionstore, fillWithAny);
@@ -120,10 +124,29 @@ function countUpTo(limit: number, operands: readonly Operand[], eachOf: typeof e
   return count;
 }
 
-/** Answers with a result that is built beside the data set, so that its members are in the order that Redis gives them. */
-function replyResult(call: Call, fill: Fill): void {
+function replyResult(call: Call, eachOf: typeof eachCommon, fill: Fill): void {
   const operands = readOperands(call, 1, call.argc);
   if (operands === undefined) return;
+  if (operands.length > searchedSetsMax || !replyAsFound(call, operands, eachOf)) replyBuilt(call, operands, fill);
+}
+
+/** Answers with members as they are found, unless the first is an integer (false): Redis sorts those that a result begins with. */
+function replyAsFound(call: Call, operands: readonly Operand[], eachOf: typeof eachCommon): boolean {
+  const deferred = call.reply.arrayDeferred();
+  let count = 0;
+  let isInOrder = true;
+  eachOf(operands, (member) => {
+    if (count++ === 0 && member.isInteger) return (isInOrder = false);
+    replyMember(call, member);
+    return true;
+  });
+  if (isInOrder) call.reply.closeSet(deferred, count);
+  else call.reply.dropDeferred(deferred);
+  return isInOrder;
+}
+
+/** Answers with a result that is built beside the data set, so that its members are in the order that Redis gives them. */
+function replyBuilt(call: Call, operands: readonly Operand[], fill: Fill): void {
   const keyspace = call.keyspaceOf(1);
   const result = keyspace.prepare(call.bytes, 0, 0, ValueType.set, 'none');
   try {

@@ -3,6 +3,7 @@ import { typeOf, ValueType } from '../../keyspace/entry.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
+import { replyElement } from '../call/element.ts';
 
 const longestInteger = 20;
 const digits = new Uint8Array(longestInteger);
@@ -41,8 +42,8 @@ export function memberText(member: ListpackValue): ListpackValue {
 }
 
 export function replyMember(call: Call, member: ListpackValue): void {
-  const { bytes, offset, length } = memberText(member);
-  call.reply.bulk(bytes, offset, length);
+  if (member.length >= 0) call.reply.bulk(member.bytes, member.offset, member.length);
+  else replyElement(call, member);
 }
 
 /** Makes the member the next argument of an effect. */

@@ -45,22 +45,26 @@ export function readOperands(call: Call, first: number, end: number): Operand[] 
 
 /** Visits what all sets have, in the order of the smallest. */
 export function eachCommon(operands: readonly Operand[], visit: Visit): void {
-  const smallestFirst = operands.toSorted((a, b) => a.size - b.size);
+  const smallestFirst = bySize(operands, 1);
   each(smallestFirst[0]!, (member) => !isInOthers(smallestFirst, member) || visit(member));
 }
 
 /** Visits what any of the sets has, each member once. The larger sets come first: they are most likely to have a member, too. */
 export function eachOfAny(operands: readonly Operand[], visit: Visit): void {
-  const largestFirst = operands.toSorted((a, b) => b.size - a.size);
-  for (const [i, operand] of largestFirst.entries()) {
-    if (!each(operand, (member) => isInAny(largestFirst, i, member) || visit(member))) return;
+  eachInTurn(bySize(operands, -1), visit);
+}
+
+/** The same, with the sets in their order. */
+export function eachInTurn(operands: readonly Operand[], visit: Visit): void {
+  for (let i = 0; i < operands.length; i++) {
+    if (!each(operands[i]!, i === 0 ? visit : (member) => isInAny(operands, i, member) || visit(member))) return;
   }
 }
 
 /** Visits what the first set has and no other. */
-export function eachOnlyInFirst([first, ...rest]: readonly Operand[], visit: Visit): void {
-  const others = rest.toSorted((a, b) => b.size - a.size);
-  each(first!, (member) => isInAny(others, others.length, member) || visit(member));
+export function eachOnlyInFirst(operands: readonly Operand[], visit: Visit): void {
+  const others = bySize(operands.slice(1), -1);
+  each(operands[0]!, (member) => isInAny(others, others.length, member) || visit(member));
 }
 
 /** Visits the members of one set; false if the visitor has seen enough. */
@@ -76,6 +80,12 @@ export function isFirstSmall([first, ...others]: readonly Operand[]): boolean {
   const lookUps = first!.size * (present.length + 1);
   const steps = present.reduce((sum, { size }) => sum + size, first!.size);
   return Math.floor(lookUps / 2) <= steps;
+}
+
+/** Returns the sets by their sizes, ascending for 1 and descending for -1. */
+function bySize(operands: readonly Operand[], direction: 1 | -1): readonly Operand[] {
+  if (operands.length > 2) return operands.toSorted((a, b) => (a.size - b.size) * direction);
+  return operands.length < 2 || (operands[0]!.size - operands[1]!.size) * direction <= 0 ? operands : [operands[1]!, operands[0]!];
 }
 
 function has({ sets, entry, rows, nowMs }: Operand, member: ListpackValue): boolean {

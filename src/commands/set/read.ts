@@ -107,9 +107,9 @@ function replyPage(call: Call, entry: number, from: number, options: ScanOptions
   const next = sets.isTable(entry) ? collectRecords(sets, entry, from, options.count) : scanEnd;
   call.reply.array(2);
   call.reply.bulkInteger(next === scanEnd ? 0 : next);
-  if (options.match === 0 && !sets.isTable(entry)) {
-    call.reply.array(sets.length(entry));
-    return replyAll(call, sets, entry);
+  if (options.match === 0 && sets.earliestExpiry(entry) > call.nowMs) {
+    call.reply.array(sets.isTable(entry) ? found.length : sets.length(entry));
+    return sets.isTable(entry) ? void replyRecords(call, sets, entry, 0) : replyAll(call, sets, entry);
   }
   const deferred = call.reply.arrayDeferred();
   const count = (sets.isTable(entry) ? replyRecords : replyCompact)(call, sets, entry, options.match);

@@ -53,13 +53,13 @@ function replyScan(call: Call, entry: number, from: number, { count, match }: Sc
   let position = from % scanEnd;
   while (records.length < count && position < scanEnd) position = sortedSets.scan(entry, position, records);
   begin(call, position % scanEnd);
-  const members = call.reply.arrayDeferred();
+  const members = match === 0 ? void call.reply.array(records.length * 2) : call.reply.arrayDeferred();
   let shown = 0;
   for (let i = 0; i < records.length; i++) {
     cursor.showRecord(records.at(i));
     shown += show(call, cursor, match, formatGeneral17);
   }
-  call.reply.closeArray(members, shown * 2);
+  if (members !== undefined) call.reply.closeArray(members, shown * 2);
 }
 
 /** Begins the reply with the cursor to go on with, which is 0 at the end. */
@@ -72,6 +72,8 @@ function begin(call: Call, position: number): void {
 function show(call: Call, cursor: SortedSetCursor, match: number, format: (score: number) => string): number {
   if (match !== 0 && !matchesPattern(call, match, cursor.bytes, cursor.offset, cursor.length)) return 0;
   call.reply.bulk(cursor.bytes, cursor.offset, cursor.length);
-  call.reply.bulkLatin1(format(cursor.score));
+  const { score } = cursor;
+  if (Number.isSafeInteger(score) && !Object.is(score, -0)) call.reply.bulkInteger(score);
+  else call.reply.bulkLatin1(format(score));
   return 1;
 }

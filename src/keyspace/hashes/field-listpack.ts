@@ -128,9 +128,10 @@ export class FieldListpack {
     return count;
   }
 
-  /** A new listpack of width 3 with the fields of one of width 2. */
-  widened(addr: number): number {
+  /** Makes a listpack of width 2 one of width 3, and returns its address. */
+  widen(addr: number): number {
     const count = this.count(addr, 2);
+    if (count === 0) return addr;
     const total = this.totalBytes(addr) + count * NO_EXPIRY_BYTES;
     const wide = this.#listpack.resize(this.#listpack.create(total), total, count * 3);
     const { u8 } = this.#arena;
@@ -143,6 +144,7 @@ export class FieldListpack {
       from += bytes;
       to += bytes + NO_EXPIRY_BYTES;
     }
+    this.free(addr);
     return wide;
   }
 

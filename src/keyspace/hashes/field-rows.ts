@@ -2,6 +2,7 @@
 import type { Arena } from '../../memory/arena.ts';
 import { ListpackRows, type RowOrder } from '../../structures/listpack-rows.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
+import type { NewField } from './new-field.ts';
 
 const VALUE = 1;
 const EXPIRY = 2;
@@ -28,19 +29,19 @@ export class FieldRows {
     return this.#expiry.integer;
   }
 
-  /** Adds a field that the hash does not have, without an expiry. */
-  add(field: ListpackValue, value: ListpackValue): void {
+  /** Adds a field that the hash does not have, with an expiry or 0. */
+  add(field: ListpackValue, value: ListpackValue, { expiryMs }: NewField): void {
     const row = this.rows.add(field);
     this.rows.extend(value);
     if (!this.#isWide) return;
-    this.#expiry.setInteger(0);
+    this.#expiry.setInteger(expiryMs);
     this.rows.extend(this.#expiry);
-    this.rows.move(row, Infinity);
+    this.rows.move(row, expiryMs || Infinity);
   }
 
-  write(row: number, value: ListpackValue, keepsExpiry: boolean): void {
+  write(row: number, value: ListpackValue, { keepsExpiry, expiryMs }: NewField): void {
     this.rows.replace(row, VALUE, value);
-    if (!keepsExpiry) this.setExpiry(row, 0);
+    if (!keepsExpiry || expiryMs !== 0) this.setExpiry(row, expiryMs);
   }
 
   /** Gives a field an expiry, or none for 0. Only that needs no room for expiries. */

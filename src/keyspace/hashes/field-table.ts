@@ -5,6 +5,7 @@
  *   words 0-3   the table's root; word 3 counts the granules of all records
  *   words 4,5   the root of the tree: (expiry, record)
  */
+import { zeroWords } from '../../base/zero-words.ts';
 import { ArenaFullError, Purpose, type Arena } from '../../memory/arena.ts';
 import type { BlockMover } from '../../memory/block-mover.ts';
 import type { Random } from '../../base/random.ts';
@@ -54,7 +55,7 @@ export class FieldTable {
   /** The header of a new hash without fields, with room for `count`. */
   create(count = 0): number {
     const header = this.#arena.alloc(HEADER_BYTES, Purpose.value);
-    this.#arena.i32.fill(0, header * 2, header * 2 + HEADER_WORDS);
+    zeroWords(this.#arena.i32, header * 2, HEADER_WORDS);
     this.#table.reserve(header * 2, count);
     return header;
   }
@@ -126,13 +127,10 @@ export class FieldTable {
     const { name, nameAt, nameBytes } = field;
     const hash = this.hashOf(name, nameAt, nameBytes);
     const record = this.find(header, hash, name, nameAt, nameBytes);
-    if (record === 0) {
-      this.add(header, hash, field);
-      return true;
-    }
-    const target = this.write(header, hash, record, field);
-    if (!field.keepsExpiry) this.clearExpiry(header, target);
-    return false;
+    const target = record === 0 ? this.add(header, hash, field) : this.write(header, hash, record, field);
+    if (field.expiryMs !== 0) this.setExpiry(header, hash, target, field.expiryMs);
+    else if (record !== 0 && !field.keepsExpiry) this.clearExpiry(header, target);
+    return record === 0;
   }
 
   /** Adds a field of a listpack, which the hash does not have. Integers become text. Throws ArenaFullError. */
@@ -141,14 +139,14 @@ export class FieldTable {
     makeText(value, LONGEST_INTEGER);
     const hash = this.hashOf(field.bytes, field.offset, field.length);
     converted.named(field.bytes, field.offset, field.length).of(value.bytes, value.offset, value.length);
-    const record = this.add(header, hash, converted);
+    const record = this.add(header, hash, converted.expiring(expiryMs));
     if (expiryMs !== 0) this.setExpiry(header, hash, record, expiryMs);
   }
 
-  /** Adds a field that the hash does not have; throws ArenaFullError. */
-  add(header: number, hash: number, { name, nameAt, nameBytes, value, valueAt, valueBytes }: NewField): number {
+  /** Adds a field that the hash does not have, with room for its expiry but without that; throws ArenaFullError. */
+  add(header: number, hash: number, { name, nameAt, nameBytes, value, valueAt, valueBytes, expiryMs }: NewField): number {
     const arena = this.#arena;
-    const record = createRecord(arena, nameBytes, valueBytes, false);
+    const record = createRecord(arena, nameBytes, valueBytes, expiryMs !== 0);
     writeRecordName(arena, record, name, nameAt, nameBytes);
     writeRecordValue(arena, record, value, valueAt, valueBytes);
     try {

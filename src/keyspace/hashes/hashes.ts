@@ -151,9 +151,10 @@ export class Hashes implements ExpiringKind {
     const longest = this.#limits.hashMaxListpackValue;
     if (this.#isTable(entry)) return this.#setInTable(entry, field);
     if (field.nameBytes <= longest && field.valueBytes <= longest) {
+      if (field.expiryMs !== 0 && !this.isWide(entry)) this.#widen(entry);
       this.#key.setBytes(field.name, field.nameAt, field.nameBytes);
       this.#given.setBytes(field.value, field.valueAt, field.valueBytes);
-      const outcome = entry === this.#batched ? this.#setRow(field.keepsExpiry) : this.#setInListpack(entry, field.keepsExpiry);
+      const outcome = entry === this.#batched ? this.#setRow(field) : this.#setInListpack(entry, field);
       if (outcome !== 'full') return outcome === 'added';
     }
     this.#convert(entry);
@@ -402,16 +403,16 @@ export class Hashes implements ExpiringKind {
   }
 
   /** Sets field `#key` to `#given`, unless the listpack has no room for it. */
-  #setRow(keepsExpiry: boolean): Outcome {
+  #setRow(field: NewField): Outcome {
     const row = batch.rows.find(this.#key);
     if (row < 0 && batch.rows.count >= this.#limits.hashMaxListpackEntries) return 'full';
-    if (row < 0) batch.add(this.#key, this.#given);
-    else batch.write(row, this.#given, keepsExpiry);
+    if (row < 0) batch.add(this.#key, this.#given, field);
+    else batch.write(row, this.#given, field);
     return row < 0 ? 'added' : 'changed';
   }
 
   /** The same outside of a batch. */
-  #setInListpack(entry: number, keepsExpiry: boolean): Outcome {
+  #setInListpack(entry: number, field: NewField): Outcome {
     const compact = this.#compact;
     const addr = valueAddress(this.#arena, entry);
     const width = this.#width(entry);
@@ -419,11 +420,12 @@ export class Hashes implements ExpiringKind {
     if (p === 0 && compact.count(addr, width) >= this.#limits.hashMaxListpackEntries) return 'full';
     try {
       if (p === 0) compact.add(addr, this.#key, this.#given, width);
-      else if (keepsExpiry || compact.expiry(addr, p, width) === 0) compact.write(addr, p, this.#given);
+      else if (field.keepsExpiry || compact.expiry(addr, p, width) === 0) compact.write(addr, p, this.#given);
       else compact.rewrite(addr, p, this.#key, this.#given);
     } finally {
       setValueAddress(this.#arena, entry, compact.addr);
     }
+    if (field.expiryMs !== 0) this.setExpiry(entry, field.name, field.nameAt, field.nameBytes, field.expiryMs);
     return p === 0 ? 'added' : 'changed';
   }
 
@@ -454,9 +456,8 @@ export class Hashes implements ExpiringKind {
     const isBatched = entry === this.#batched;
     this.endBatch();
     const narrow = valueAddress(this.#arena, entry);
-    setValueAddress(this.#arena, entry, this.#compact.widened(narrow));
+    setValueAddress(this.#arena, entry, this.#compact.widen(narrow));
     setEncoding(this.#arena, entry, HashEncoding.listpackex);
-    this.#compact.free(narrow);
     if (isBatched) this.#open(entry, this.#batchCount);
   }
 

@@ -12,6 +12,8 @@ export class NewField {
   valueAt = 0;
   valueBytes = 0;
   keepsExpiry = false;
+  /** The time at which the field is to expire; 0 if none is given. */
+  expiryMs = 0;
 
   named(name: Uint8Array, offset: number, length: number): this {
     this.name = name;
@@ -26,6 +28,14 @@ export class NewField {
     this.valueAt = offset;
     this.valueBytes = length;
     this.keepsExpiry = keepsExpiry;
+    this.expiryMs = 0;
+    return this;
+  }
+
+  /** Gives the field an expiry with its value. After an ArenaFullError it may have only the value. */
+  expiring(atMs: number): this {
+    this.keepsExpiry = true;
+    this.expiryMs = atMs;
     return this;
   }
 }

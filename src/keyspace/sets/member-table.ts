@@ -8,6 +8,7 @@
  */
 import type { Random } from '../../base/random.ts';
 import { storeBytes } from '../../base/store-bytes.ts';
+import { zeroWords } from '../../base/zero-words.ts';
 import { Purpose, type Arena } from '../../memory/arena.ts';
 import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import { AddressList } from '../../structures/address-list.ts';
@@ -37,7 +38,7 @@ export class MemberTable {
   /** Makes an empty set with room for `count` members, and returns its address. */
   create(count = 0): number {
     const addr = this.#arena.alloc(ROOT_WORDS * 4, Purpose.value);
-    this.#arena.i32.fill(0, addr * 2, addr * 2 + ROOT_WORDS);
+    zeroWords(this.#arena.i32, addr * 2, ROOT_WORDS);
     this.#table.reserve(addr * 2, count);
     return addr;
   }
@@ -98,11 +99,11 @@ export class MemberTable {
     return this.#table.find(addr * 2, this.#hash.hash(bytes, offset, length), bytes, offset, length) !== 0;
   }
 
-  /** Adds a member. Returns false if it is there already. After an ArenaFullError all is as before. */
-  add(addr: number, bytes: Uint8Array, offset: number, length: number): boolean {
+  /** Adds a member. Returns false if it is there already. `isNew`: it is not. After an ArenaFullError all is as before. */
+  add(addr: number, bytes: Uint8Array, offset: number, length: number, isNew = false): boolean {
     const arena = this.#arena;
     const hash = this.#hash.hash(bytes, offset, length);
-    if (this.#table.find(addr * 2, hash, bytes, offset, length) !== 0) return false;
+    if (!isNew && this.#table.find(addr * 2, hash, bytes, offset, length) !== 0) return false;
     const record = this.#newRecord(bytes, offset, length);
     try {
       this.#table.insert(addr * 2, hash, record);

@@ -162,7 +162,7 @@ export class Sets implements ExpiringKind {
         if (encodingOf(this.#arena, entry) === SetEncoding.expiringFew && !this.#isShort(member, this.#expiring.count(addr))) {
           setEncoding(this.#arena, entry, SetEncoding.expiringMany);
         }
-        return this.#tableOf(entry).add(addr, bytes, offset, length);
+        return this.#tableOf(entry).add(addr, bytes, offset, length, isNew);
       }
     }
   }
@@ -424,7 +424,7 @@ export class Sets implements ExpiringKind {
     try {
       for (const cursor = this.#cursor.start(this, entry); cursor.next();) {
         const { bytes, offset, length } = this.#spell(cursor.member);
-        this.#table.add(table, bytes, offset, length);
+        this.#table.add(table, bytes, offset, length, true);
       }
     } catch (error) {
       this.#table.free(table);
