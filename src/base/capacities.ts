@@ -246,14 +246,16 @@ export const routedStretch = 256;
 
 /** The size of each shard's log of keys and changes that the door has not sent yet. */
 export const tapBytes = 8 * 1024 * 1024;
-/** The bytes that are taken from such a log at a time. */
-export const migrationPieceBytes = 128 * 1024;
+/** The bytes that are taken from such a log at a time. With its command, a piece stays below `maxRingCommandBytes`. */
+export const migrationPieceBytes = 255 * 1024;
 /** When more bytes than this are sent and not applied yet, the walk waits. They fill 100 MB a second over 160 ms. */
 export const migrationWindowBytes = 16 * 1024 * 1024;
 /** The destination answers at once while fewer bytes wait to be executed, or for its replicas to confirm them. */
 export const importWaitingBytesMax = 2 * 1024 * 1024;
-/** The keys of a slot that has left are deleted so many at a time. */
-export const droppedKeysAtOnce = 100;
+/** It has its shards execute about so many commands at a time, for which its own clients may wait. */
+export const importBatchCommands = 4096;
+/** A slot that has left is freed whole once it has no more keys than this. */
+export const droppedKeysAtOnce = 512;
 /** The bytes that MIGRATE sends at a time. */
 export const migratedKeyPieceBytes = 64 * 1024;
 

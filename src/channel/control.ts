@@ -78,6 +78,8 @@ export const Setting = {
   hllSparseMaxBytes: 20,
   /** 1 while some slot is hidden. */
   hasHiddenSlots: 21,
+  /** The number of deletions of slots that are under way (`droppedSlots`). */
+  slotDrops: 63,
   /** The number of times that databases were emptied. */
   flushes: 22,
   /** 1 if lazyfree-lazy-user-flush is on. */
@@ -214,6 +216,8 @@ export class Control {
   readonly slotMarks: Uint8Array;
   /** Holds 1 for each slot whose keys are only left over from a migration of this node's present or former primary. */
   readonly leftoverSlots: Uint8Array;
+  /** Holds 1 for each slot whose keys its shard is to delete (shard/slot-drop.ts). */
+  readonly droppedSlots: Uint8Array;
   /** Holds a SlotAccess for each slot. */
   readonly slotAccess: Uint8Array;
   /** Holds 1 at a client's position while a key that it watches has been changed. Shards write it, for CLIENT LIST alone. */
@@ -287,6 +291,7 @@ export class Control {
     this.settings = layout.floats(settingCount);
     this.slotMarks = layout.bytes(SLOT_COUNT);
     this.leftoverSlots = layout.bytes(SLOT_COUNT);
+    this.droppedSlots = layout.bytes(SLOT_COUNT);
     this.slotAccess = layout.bytes(SLOT_COUNT);
     this.brokenWatches = layout.bytes(clientCountMax);
     this.goneClients = layout.bytes(clientCountMax);

@@ -7,7 +7,8 @@
  */
 import type { Effects } from '../effects/effects.ts';
 import {
-  expiryOf, fieldExpiryFlag, isBlessed, isCompressed, keyLength, keyOffset, typeOf, typeOfKey, valueLength, valueOffset, ValueType,
+  expiryOf, fieldExpiryFlag, isBlessed, isCompressed, keyLength, keyOffset, type NextExpiry, typeOf, typeOfKey,
+  valueLength, valueOffset, ValueType,
 } from '../keyspace/entry.ts';
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -18,6 +19,9 @@ import { PartEmitter } from './part-emitter.ts';
 
 const longestInteger = 20;
 const digits = new Uint8Array(longestInteger);
+const pxat = Buffer.from('PXAT');
+const replace = Buffer.from('REPLACE');
+const absttl = Buffer.from('ABSTTL');
 
 /** Readers of a log find a command's arguments by int32 offsets. This leaves room for what they read ahead. */
 const usualEffectBytesMax = 2 ** 31 - 2 ** 24;
@@ -74,8 +78,13 @@ function emitString(effects: Effects, db: number, { arena, compressed }: Keyspac
     effects.bytes(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
   }
   if (expiry === 'none') return;
-  effects.text('PXAT');
-  effects.text(String(expiry));
+  effects.bytes(pxat, 0, pxat.length);
+  emitTime(effects, expiry);
+}
+
+function emitTime(effects: Effects, atMs: NextExpiry): void {
+  if (typeof atMs === 'number') effects.integer(atMs);
+  else effects.text(String(atMs));
 }
 
 function needsParts(keyspace: Keyspace, entry: number): boolean {
@@ -93,10 +102,10 @@ function emitPayload(effects: Effects, db: number, keyspace: Keyspace, entry: nu
   const expiry = expiryOf(arena, entry);
   effects.command(db, 'RESTORE', isCut ? 6 : 5);
   effects.bytes(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
-  effects.text(expiry === 'none' ? '0' : String(expiry));
+  emitTime(effects, expiry === 'none' ? 0 : expiry);
   effects.bytes(payload, 0, isCut ? 0 : payload.length);
-  effects.text('REPLACE');
-  effects.text('ABSTTL');
+  effects.bytes(replace, 0, replace.length);
+  effects.bytes(absttl, 0, absttl.length);
   if (!isCut) return;
   effects.text('JOIN');
   // DEL has taken the mark away.

@@ -11,9 +11,12 @@
  *
  * Beside the words of the log (effect-log.ts):
  *   40   database that the walk is in     41   slot     42   hash position within it     43   1 once all keys are written
+ *   46   bytes of changes, as against keys     47   the position up to which these are counted
  *   48   1 while a key is being written in parts     49   position of its next part     50..52   its database, slot and hash
  *   53   1 while keys are being written, as against changes     55   1 while the tap is open on the shard
  */
+import { migrationPieceBytes } from '../base/capacities.ts';
+import { copyBytes } from '../base/copy-bytes.ts';
 import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
 import type { EffectLogHandle, LogReader } from './effect-log.ts';
@@ -24,6 +27,8 @@ const databaseWord = 40;
 const slotWord = 41;
 const positionWord = 42;
 const overWord = 43;
+const changeBytesWord = 46;
+const countedWord = 47;
 export const PartWord = { isWithin: 48, position: 49, database: 50, slot: 51, hash: 52 } as const;
 const writingKeysWord = 53;
 const openWord = 55;
@@ -62,6 +67,7 @@ export function createTapLogs(count: number, capacityBytes: number, logControl: 
     const log = EffectLog.create(capacityBytes, logControl, reader);
     log.words[LogWord.selectedDb] = 0;
     log.words[LogWord.enabled] = 1;
+    log.words[countedWord] = log.head;
     return log;
   });
 }
@@ -101,8 +107,16 @@ export function endWalk({ words }: EffectLog): void {
   Atomics.store(words, overWord, 1);
 }
 
-export function setWritingKeys({ words }: EffectLog, isWriting: boolean): void {
-  Atomics.store(words, writingKeysWord, Number(isWriting));
+export function setWritingKeys(tap: EffectLog, isWriting: boolean): void {
+  countChanges(tap);
+  Atomics.store(tap.words, writingKeysWord, Number(isWriting));
+}
+
+/** Adds what was written since the last call to the bytes of changes, unless it makes keys. */
+export function countChanges({ words }: EffectLog): void {
+  const head = words[LogWord.head]!;
+  if (words[writingKeysWord] === 0) words[changeBytesWord]! += (head - words[countedWord]!) | 0;
+  words[countedWord] = head;
 }
 
 /** Whether the walk for a change feed may go on. The rest of the log is for changes. */
@@ -135,20 +149,34 @@ export function isTapEmpty(tap: EffectLog): boolean {
   return tap.written === tap.consumed;
 }
 
-/** A copy of what waits, at most `bytesMax`, which is taken; undefined once the tap is lost. */
-export function takeFromTap(tap: EffectLog, bytesMax: number): Buffer | undefined {
+/** Returns the number of bytes that were published and wait for the reader. */
+export function unreadBytesOf(tap: EffectLog): number {
+  return (tap.written - tap.consumed) | 0;
+}
+
+/** Whether so much waits that the reader is woken. It finds less by itself, some times a second. */
+export function isWorthReading(tap: EffectLog): boolean {
+  return unreadBytesOf(tap) >= Math.min(migrationPieceBytes, tap.capacityBytes / 8);
+}
+
+/** Returns the number of bytes of changes so far, without those that make keys. It wraps. */
+export function changeBytesOf({ words }: EffectLog): number {
+  return words[changeBytesWord]!;
+}
+
+/** Moves as much of what waits into `memory` as fits, and returns that part of it; undefined once the tap is lost. */
+export function takeFromTap(tap: EffectLog, memory: Uint8Array): Uint8Array | undefined {
   const from = tap.consumed;
-  const length = Math.min((tap.written - from) | 0, bytesMax);
+  const length = Math.min((tap.written - from) | 0, memory.length);
   if (tap.isLost) return undefined;
-  const taken = Buffer.allocUnsafe(length);
   const at = tap.placeOf(from);
   const first = Math.min(length, tap.capacityBytes - at);
-  taken.set(tap.ring.subarray(at, at + first), 0);
-  taken.set(tap.ring.subarray(0, length - first), first);
+  copyBytes(memory, 0, tap.ring, at, first);
+  copyBytes(memory, first, tap.ring, 0, length - first);
   // What was copied may have been overwritten meanwhile.
   if (tap.isLost) return undefined;
   tap.setConsumed((from + length) | 0);
-  return taken;
+  return memory.subarray(0, length);
 }
 
 /** Drops everything that waits. */

@@ -33,9 +33,18 @@ export function contentOf(reply: Buffer): Buffer {
 
 /** Returns the value of a reply that consists of integers, strings and arrays, which both protocols write alike. */
 export function valueOf(reply: Buffer): unknown {
+  return parse(reply, false);
+}
+
+/** The same with strings as bytes. */
+export function binaryValueOf(reply: Buffer): unknown {
+  return parse(reply, true);
+}
+
+function parse(reply: Buffer, returnBuffers: boolean): unknown {
   let value: unknown;
   const keep = (parsed: unknown): void => { value = parsed; };
-  new RedisParser({ returnReply: keep, returnError: keep, returnFatalError: keep }).execute(reply);
+  new RedisParser({ returnBuffers, returnReply: keep, returnError: keep, returnFatalError: keep }).execute(reply);
   return value;
 }
 

@@ -375,6 +375,7 @@ export class Keyspace {
   flush(db: number): void {
     if (this.unlinked.isPinned(this.#roots.directory(db))) return this.unlinkDatabase(db);
     changeMark.isSet = true;
+    if (this.keyCount(db) > 0) this.changedKeys.addAll(db);
     for (let slot = this.nextUsedSlot(db, 0); slot >= 0; slot = this.nextUsedSlot(db, slot)) this.flushSlot(db, slot);
     this.unlinked.freeAll();
     this.#roots.drop(db);
@@ -392,11 +393,11 @@ export class Keyspace {
     this.ahead.forgetAll();
   }
 
+  /** Removes every key of a slot. The caller tells indexes of that (changed-keys.ts). */
   flushSlot(db: number, slot: number): void {
     changeMark.isSet = true;
     const root = this.#roots.of(db, slot);
     if (root === 0) return;
-    this.changedKeys.addAll(db);
     const former = chargeTo(db);
     this.arena.open(0);
     this.#roots.countKeys(db, slot, -this.table.count(root));
@@ -452,9 +453,9 @@ export class Keyspace {
 
   /** Calls `visit` once for each entry of a slot. */
   #eachOf(db: number, slot: number, visit: (entry: number) => void): void {
-    for (let position = 0; position < scanEnd;) {
+    for (let root = this.#roots.of(db, slot), position = root === 0 ? scanEnd : 0; position < scanEnd;) {
       this.#scratch.clear();
-      position = this.scanSlot(db, slot, position, this.#scratch);
+      position = this.table.scanSegment(root, position, this.#scratch);
       for (let i = 0; i < this.#scratch.length; i++) visit(this.#scratch.at(i));
     }
   }

@@ -27,7 +27,7 @@ export interface RunContextParts {
 }
 
 export class RunContext {
-  /** Whether the commands are those of a primary's stream, which a worker has routed to this shard. */
+  /** Whether the commands are those of a primary's stream or a slot migration, which a worker has routed to this shard. */
   isRouted = false;
   readonly #parts: RunContextParts;
   /** The context as records have it. */
@@ -67,7 +67,8 @@ export class RunContext {
     accounting.extras = extras;
     this.#isPlain = extras === 0 && (flags & unusualFlags) === 0 && !use.takesSamples;
     cold?.expect((flags & RequestFlag.prefetched) !== 0);
-    executor.begin((flags & RequestFlag.big) !== 0 || this.isRouted, !this.isRouted);
+    const mayRefuse = !this.isRouted || (flags & RequestFlag.stream) === 0;
+    executor.begin((flags & RequestFlag.big) !== 0 || this.isRouted, mayRefuse);
     if ((flags & RequestFlag.mayWait) !== 0) waiters.expect(number, context);
   }
 

@@ -14,6 +14,7 @@ import type { Job } from './background.ts';
 import { Compaction, type CompactionParts } from './compaction.ts';
 import { ExpiryCycle } from './expiry-cycle.ts';
 import type { Shard } from './shard.ts';
+import { SlotDrop } from './slot-drop.ts';
 import type { Taps } from './taps.ts';
 
 /** A step of active expiry that took longer than the latency monitor's threshold. */
@@ -73,12 +74,19 @@ export class ShardJobs {
     this.#pageReturn = new PageReturn(keyspace.arena);
     const compression = new IdleCompression(keyspace, control, clock);
     const hasValuesOnDisk = (): boolean => (keyspace.cold?.valueCount ?? 0) > 0;
+    const drop = new SlotDrop(shard.call, keyspace);
+    const mayBlock = (): boolean => !shard.hasRoomForEffects(expiryEffectBytes) || (taps.areOpen && hasValuesOnDisk());
     this.all = [
       {
         restMs: () => nowIf(this.#expiry.isDue(expiryRestMs)),
         run: (step) => this.#expire(step),
         stepMs: () => this.#expiry.stepMs,
-        mayBlock: () => !shard.hasRoomForEffects(expiryEffectBytes) || (taps.areOpen && hasValuesOnDisk()),
+        mayBlock,
+      },
+      {
+        restMs: () => nowIf(drop.isDue(clock.now()) && !parts.effectLog.control.hasRefusal),
+        run: (step) => this.#drop(drop, step),
+        mayBlock,
       },
       { restMs: () => nowIf(taps.mayStep), run: (step) => taps.step(step), mayBlock: hasValuesOnDisk },
       { ...parts.indexing, mayBlock: hasValuesOnDisk },
@@ -132,6 +140,12 @@ export class ShardJobs {
     if (thresholdMs > 0 && tookMs >= thresholdMs) onSlowCycle({ kind: 'cycle', atMs, us: tookMs * 1000 });
     this.#shard.publishEffects();
     return !isDone;
+  }
+
+  #drop(drop: SlotDrop, step: Step): boolean {
+    const hasMore = drop.run(step, this.#parts.clock.now());
+    this.#shard.publishEffects();
+    return hasMore;
   }
 
   #freeUnlinked(step: Step): boolean {

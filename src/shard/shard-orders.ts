@@ -261,6 +261,7 @@ export class ShardOrders {
       changeFunctions: (effect) => this.#replay(0, effect, 0),
       flush: (db, modulus, residue) => {
         if (db <= 0 && residue === 0 && this.#keyspace.shard === 0) call.control.definitions.replace([]);
+        this.#keyspace.changedKeys.addAll(Math.max(0, db));
         for (const slot of this.#slots(modulus, residue)) {
           for (let each = 0; each < this.#keyspace.databaseCount; each++) if (db === -1 || db === each) this.#keyspace.flushSlot(each, slot);
         }

@@ -13,7 +13,7 @@ import { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
 import { type EffectReader, isToldBefore } from '../effects/shared-effects.ts';
-import { hasPassed, hasRoomToWalk, setWritingKeys, TapLoss } from '../effects/tap.ts';
+import { countChanges, hasPassed, hasRoomToWalk, setWritingKeys, TapLoss } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { KeyWalk, type WalkPath } from './key-walk.ts';
 
@@ -96,6 +96,7 @@ export class TapShare implements EffectReader {
   }
 
   publish(): void {
+    countChanges(this.#writer.log);
     this.#writer.publish();
   }
 }

@@ -9,7 +9,6 @@
  */
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { assert } from '../base/assert.ts';
-import { noteGarbage } from '../base/large-garbage.ts';
 import { noteDroppedRings } from '../base/system-memory.ts';
 import type { Control } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -21,7 +20,7 @@ import type { Effects } from '../effects/effects.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
 import type { EffectReader, SharedEffects } from '../effects/shared-effects.ts';
 import { SnapshotReader } from '../effects/snapshot-logs.ts';
-import { doorAsReader, isTapOpen, setTapOpen, type TapHandle } from '../effects/tap.ts';
+import { doorAsReader, isTapOpen, isWorthReading, setTapOpen, type TapHandle } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { keysOf } from '../commands/call/call-keys.ts';
 import type { DeferredCalls } from './deferred-calls.ts';
@@ -204,7 +203,7 @@ export class ThreadTaps implements EffectReader {
     const used = this.#known.filter((tap) => tap.openedCount > 0 || this.#announced.includes(tap));
     for (const tap of this.#known) {
       if (used.includes(tap)) continue;
-      (tap.isSnapshot ? noteDroppedRings : noteGarbage)(bytesOfLogs(tap.handle.logs));
+      noteDroppedRings(bytesOfLogs(tap.handle.logs));
       if (tap.isSnapshot && this.#emptyCopy === undefined) this.#emptyCopy = tap.emptyCopy(this.deferred);
     }
     this.#known = used;
@@ -227,7 +226,7 @@ class KnownTap implements EffectReader {
       'reader' in handle ? new SnapshotReader(handle.reader) : doorAsReader(parts.control, handle.mayFallBehind);
     const wake = (): void => reader.published(this.#logs[0]!);
     const deferredReader = {
-      published: () => deferred.call(wake),
+      published: (log: EffectLog) => (this.isSnapshot || isWorthReading(log) ? deferred.call(wake) : undefined),
       interrupt: () => reader.interrupt(),
       mayFallBehind: reader.mayFallBehind === true,
       isDoor: reader.isDoor === true,

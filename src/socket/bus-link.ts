@@ -50,6 +50,16 @@ export class BusLink {
     this.#socket.write(bytes, onTaken);
   }
 
+  /** Hands all that `send` sends to the system together. */
+  inOneWrite(send: () => void): void {
+    this.#socket.cork();
+    try {
+      send();
+    } finally {
+      this.#socket.uncork();
+    }
+  }
+
   /** Stops or resumes reading. The end of the connection may go unnoticed while nothing is read. */
   setReading(isWanted: boolean): void {
     if (isWanted) this.#socket.resume();

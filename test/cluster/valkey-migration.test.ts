@@ -52,6 +52,17 @@ describe.runIf(hasMigrations)('between Tessera and a real Valkey', () => {
     expect((await jobs(tessera)).map(({ operation, state }) => `${operation} ${state}`)).toEqual(['IMPORT success', 'IMPORT success', 'EXPORT success']);
   });
 
+  test('function libraries go with the slots, both ways', async () => {
+    const [tessera, valkey] = cluster.members as [ClusterMember, ClusterMember];
+    for (const [from, to, name] of [[tessera, valkey, 'there'], [valkey, tessera, 'back']] as const) {
+      await from.client.call('FUNCTION', 'LOAD', `#!lua name=${name}\nredis.register_function('${name}', function() return 7 end)`);
+      await from.client.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 0, 0, 'NODE', await to.id());
+      await to.when('the slot is here', async () => typeof await to.client.call('EXISTS', '{06S}') === 'number');
+      await settled(tessera);
+      expect(await to.client.call('FCALL', name, 1, '{06S}')).toBe(7);
+    }
+  });
+
   async function settled(tessera: ClusterMember): Promise<void> {
     await whenIdle(tessera);
     expect((await jobs(tessera))[0]).toMatchObject({ state: 'success', message: '' });

@@ -2,8 +2,11 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
+import { Transform } from 'node:stream';
 
 export class Relay {
+  /** The bandwidth towards the target of the connections that come from now on. */
+  bytesPerMs = Infinity;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
@@ -12,7 +15,7 @@ export class Relay {
       const onward = connect({ host: '127.0.0.1', port: targetPort });
       for (const [from, to] of [[socket, onward], [onward, socket]] as const) {
         this.#sockets.add(from);
-        from.pipe(to);
+        (from === socket && this.bytesPerMs < Infinity ? from.pipe(narrowed(this.bytesPerMs)) : from).pipe(to);
         from.on('error', () => from.destroy());
         from.on('close', () => {
           this.#sockets.delete(from);
@@ -38,4 +41,10 @@ export class Relay {
     this.#server.close();
     for (const socket of this.#sockets) socket.destroy();
   }
+}
+
+function narrowed(bytesPerMs: number): Transform {
+  return new Transform({
+    transform: (chunk: Buffer, _, done) => void setTimeout(() => done(null, chunk), chunk.length / bytesPerMs),
+  });
 }

@@ -10,7 +10,7 @@ import { NO_OWNER } from '../slot-owners.ts';
 import { memberOf, myself } from '../state.ts';
 import type { ClusterState } from '../state.ts';
 import { rangesInMoves } from './moves.ts';
-import { isInRanges, overlap, slotsOfRanges } from './ranges.ts';
+import { edgesOfRanges, isInRanges, overlap } from './ranges.ts';
 import type { Range } from './ranges.ts';
 
 export interface WantedExport {
@@ -48,7 +48,7 @@ export function checkImport(
   const shared = ranges.find((range) => other !== undefined && overlap(other.ranges, [range]));
   if (shared !== undefined) return { error: clusterErrors.importOverlaps(shared.start, shared.end) };
   let sourceId = '';
-  for (const slot of slotsOfRanges(ranges)) {
+  for (const slot of edgesOfRanges(ranges, state.owners.ranges)) {
     const owner = state.owners.at(slot);
     if (owner === NO_OWNER) return { error: clusterErrors.slotWithoutOwner(slot) };
     if (sourceId !== '' && owner !== sourceId) return { error: clusterErrors.severalSources };
@@ -92,7 +92,8 @@ export function checkEstablish(state: ClusterState, sourceId: string, ranges: re
   if (isWitness(myself(state))) return 'the node is a witness';
   if (!state.nodes.has(sourceId)) return 'the source is not known here';
   const busy = rangesInMoves(state, 'receiving', 'trimming', 'granted', 'taken');
-  for (const slot of slotsOfRanges(ranges)) {
+  const open = [...state.migratingTo.keys(), ...state.importingFrom.keys()].map((slot) => ({ start: slot, end: slot }));
+  for (const slot of edgesOfRanges(ranges, [...state.owners.ranges, ...busy, ...open])) {
     if (state.owners.at(slot) !== sourceId) return `slot ${slot} is not the source's`;
     if (isInRanges(busy, slot)) return `slot ${slot} is still being moved or cleaned`;
     if (state.migratingTo.has(slot) || state.importingFrom.has(slot)) return `slot ${slot} is being migrated by hand`;
@@ -128,7 +129,7 @@ function isInteger(word: string): boolean {
 
 function checkOwned(state: ClusterState, ranges: readonly Range[]): string | undefined {
   const owner = state.owners.at(ranges[0]!.start);
-  for (const slot of slotsOfRanges(ranges)) {
+  for (const slot of edgesOfRanges(ranges, state.owners.ranges)) {
     if (state.owners.at(slot) === NO_OWNER) return clusterErrors.slotNotServed(slot);
     if (state.owners.at(slot) !== owner) return clusterErrors.slotsSpanShards;
   }
@@ -149,7 +150,7 @@ function checkTarget(state: ClusterState, nodeId: string): string | undefined {
 }
 
 function checkIdle(ranges: readonly Range[], exports: readonly Busy[]): string | undefined {
-  for (const slot of slotsOfRanges(ranges)) {
+  for (const slot of edgesOfRanges(ranges, exports.flatMap((each) => each.ranges))) {
     if (exports.some((each) => overlap(each.ranges, [{ start: slot, end: slot }]))) return clusterErrors.slotMigratingAlready(slot);
   }
   return undefined;

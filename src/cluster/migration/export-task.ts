@@ -55,7 +55,7 @@ export interface ExportParts {
 const retryMs = 200;
 const aliveMs = 1000;
 /** The bytes under way below which putting off the pause would gain nothing. */
-const quietBytes = 64 * 1024;
+export const quietBytes = 64 * 1024;
 const settlingMs = 1000;
 /** The nodes and their clients get this time before and after the hand-over, for what has been waiting meanwhile. */
 const restMs = 200;

@@ -16,7 +16,9 @@
  * destination that is asked and has not taken the slots never will.
  */
 export type SourceMessage =
-  | { readonly kind: 'establish' | 'sync' | 'outcome' | 'done' | 'alive' }
+  | { readonly kind: 'establish' | 'outcome' | 'done' | 'alive' }
+  /** Valkey and earlier releases send no function libraries among the data, and do not say that they do. */
+  | { readonly kind: 'sync'; readonly sendsLibraries?: boolean }
   /** `epoch` is the greatest that the source knows. */
   | { readonly kind: 'take'; readonly epoch: bigint }
   | { readonly kind: 'abort'; readonly reason: string };

@@ -11,6 +11,19 @@ export function* slotsOfRanges(ranges: readonly Range[]): Generator<number> {
   for (const { start, end } of ranges) for (let slot = start; slot <= end; slot++) yield slot;
 }
 
+/**
+ * Yields the first slot of each range, and those of its others at which one of `dividers` begins or has ended. Up to
+ * the next of these, all slots are in the same dividers.
+ */
+export function* edgesOfRanges(ranges: readonly Range[], dividers: readonly Range[]): Generator<number> {
+  const isEdge = new Uint8Array(SLOT_COUNT + 1);
+  for (const { start, end } of dividers) isEdge[start] = isEdge[end + 1] = 1;
+  for (const { start, end } of ranges) {
+    const ofRange = isEdge.subarray(0, end + 1);
+    for (let slot = start; slot >= 0; slot = ofRange.indexOf(1, slot + 1)) yield slot;
+  }
+}
+
 export function isInRanges(ranges: readonly Range[], slot: number): boolean {
   return ranges.some(({ start, end }) => start <= slot && slot <= end);
 }

@@ -8,7 +8,6 @@ import type { ClusterState } from '../state.ts';
 import { rosterOf } from '../sync/register.ts';
 import type { ExportTask } from './export-task.ts';
 import type { ImportTask } from './import-task.ts';
-import { slotsOfRanges } from './ranges.ts';
 import type { Range } from './ranges.ts';
 
 /** With synchronous replication a successor inherits the migration: that of the destination is asked, and that of the source asks. */
@@ -56,7 +55,11 @@ function leadsByRoster(state: ClusterState): boolean {
   return isPrimary(myself(state)) && rosterOf(state, state.myId) !== undefined;
 }
 
-function areOwned({ owners }: ClusterState, ranges: readonly Range[], id: string): boolean {
-  for (const slot of slotsOfRanges(ranges)) if (owners.at(slot) !== id) return false;
-  return true;
+export function areOwned({ owners }: ClusterState, ranges: readonly Range[], id: string): boolean {
+  const owned = owners.rangesOf(id);
+  let at = 0;
+  return ranges.toSorted((a, b) => a.start - b.start).every(({ start, end }) => {
+    while (at < owned.length && owned[at]!.end < start) at++;
+    return at < owned.length && owned[at]!.start <= start && end <= owned[at]!.end;
+  });
 }

@@ -71,6 +71,12 @@ export class DoorCall<Server extends AnyDoorNode = Node> {
     return copyOf(this.#request.bytes, offset, offset + this.#request.length(i));
   }
 
+  /** Argument `i` where it lies, which is valid until the handler returns or awaits. */
+  view(i: number): Uint8Array {
+    const offset = this.#request.offset(i);
+    return this.#request.bytes.subarray(offset, offset + this.#request.length(i));
+  }
+
   /** Whether argument `i` is the given lower-case word, in any case. */
   is(i: number, lowerCaseWord: Uint8Array): boolean {
     return equalsIgnoreCase(this.#request.bytes, this.#request.offset(i), this.#request.length(i), lowerCaseWord);

@@ -76,6 +76,7 @@ export interface SlotMigrations {
   /** The same for a Valkey, which goes on to send what belongs to the slots over the client's connection. */
   establishFromValkey(client: Client, id: string, sourceId: string, ranges: readonly Range[]): Promise<Answer>;
   receive(client: Client, id: string, message: SourceMessage): Promise<Answer>;
-  apply(client: Client, id: string, shard: number, bytes: Uint8Array): Promise<Answer>;
+  /** The bytes are needed only during the call. */
+  apply(client: Client, id: string, shard: number, bytes: Uint8Array): Answer | Promise<Answer>;
   requested(id: string, targetId: string, ranges: readonly Range[]): string | undefined;
 }

@@ -143,23 +143,29 @@ function shown(ranges: readonly Range[]): string {
  * CLUSTER SYNCSLOTS word task …; see server/cluster/slot-migration/migration-link.ts. What it leads to, such as executing commands of
  * the other node, begins once the door is through with this command.
  */
-async function syncSlots(call: DoorCall, migrations: SlotMigrations): Promise<void> {
+function syncSlots(call: DoorCall, migrations: SlotMigrations): void | Promise<void> {
   // Redis and Valkey tell their replicas and append-only files of each step of a migration. The keys come and go by commands of their own.
   if (call.session.who.isReplaying) return call.reply.ok();
-  call.keepArguments();
-  await Promise.resolve();
-  const answer = await answerTo(call, migrations);
+  const isData = call.argc === FIRST + 4 && call.latin1(FIRST).toLowerCase() === 'data';
+  const answer = isData
+    ? migrations.apply(call.session, call.latin1(FIRST + 1), call.int(FIRST + 2), call.view(FIRST + 3))
+    : answerTo(call, migrations);
+  return answer instanceof Promise ? answer.then((late) => replyAnswer(call, late)) : replyAnswer(call, answer);
+}
+
+function replyAnswer(call: DoorCall, answer: Answer | undefined): void {
   if (answer === undefined) return call.fail(errors.syntax);
   if (answer.kind === 'aborted') return call.fail(`ABORTED ${answer.reason}`);
   return call.reply.simple(answer.kind === 'taken' ? `TAKEN ${answer.epoch}` : 'OK');
 }
 
 async function answerTo(call: DoorCall, migrations: SlotMigrations): Promise<Answer | undefined> {
+  call.keepArguments();
+  await Promise.resolve();
   if (call.argc < FIRST + 2) return undefined;
   const word = call.latin1(FIRST).toLowerCase();
   const id = call.latin1(FIRST + 1);
   if (word === 'establish' && valkeyFields.has(id.toLowerCase())) return await establishFromValkey(call, migrations);
-  if (word === 'data' && call.argc === FIRST + 4) return await migrations.apply(call.session, id, call.int(FIRST + 2), call.bytes(FIRST + 3));
   if (word === 'establish' || word === 'request') {
     const ranges = migrations.readRanges(wordsFrom(call, FIRST + 3));
     if (typeof ranges === 'string' || ranges.length === 0) return undefined;
@@ -188,7 +194,8 @@ async function establishFromValkey(call: DoorCall, migrations: SlotMigrations): 
 }
 
 function messageOf(call: DoorCall, word: string): SourceMessage | undefined {
-  if (word === 'sync' || word === 'outcome' || word === 'done' || word === 'alive') return { kind: word };
+  if (word === 'sync') return { kind: word, sendsLibraries: call.argc > FIRST + 2 };
+  if (word === 'outcome' || word === 'done' || word === 'alive') return { kind: word };
   if (call.argc < FIRST + 3) return undefined;
   const argument = call.latin1(FIRST + 2);
   if (word === 'take' && /^\d{1,20}$/.test(argument)) return { kind: 'take', epoch: BigInt(argument) };

@@ -16,6 +16,8 @@ export class Identity {
   isReplica = false;
   /** Whether the client is another member of this node's group, which no pause or limit holds up. */
   isMember = false;
+  /** Whether the client is the source of a slot migration, whose socket the main thread serves. */
+  bringsSlots = false;
   /** Whether the client executes the stream of this node's primary, whose connection CLIENT LIST shows. */
   isPrimary = false;
   /** Whether the client is within this process. Such a client is not limited, and not shown unless it stands for the primary. */

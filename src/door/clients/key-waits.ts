@@ -10,7 +10,7 @@ import { callAt } from '../../base/clock.ts';
 import type { BlockedReply } from '../../channel/blocked-reply.ts';
 import { claimOf, releasedClaim } from '../../channel/control.ts';
 import type { ShardCommand } from '../../commands/table/command.ts';
-import { rows } from '../../commands/table/table.ts';
+import { flagsOf, rows } from '../../commands/table/table.ts';
 import { latin1 } from '../../protocol/ascii.ts';
 import { BufferSink } from '../../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
@@ -18,6 +18,7 @@ import { Request } from '../../protocol/request.ts';
 import type { CommonParts } from '../common-parts.ts';
 import type { Judge } from '../judge/judge.ts';
 import type { Router } from '../route.ts';
+import { decideSlot, SlotAnswer, SlotInput } from '../slot-decision.ts';
 import type { KeyWait } from './key-wait.ts';
 import type { Session } from './session.ts';
 import type { Patience } from './patience.ts';
@@ -161,13 +162,26 @@ export class KeyWaits {
     return services.onWaitEnd(session, request, 0);
   }
 
-  /** Ends all waits with an error, and closes those clients behind it. Those of a group's member go on waiting at the next primary. */
+  /**
+   * Ends all waits with an error, and closes those clients behind it. Those of a group's member go on waiting at the
+   * next primary. A command whose slot has left is judged anew, which redirects it once the new owner is saved.
+   */
   stopAll(error: string): void {
     for (const session of this.#parts.waiting.for(Wait.keys)) this.#parts.attempt(session, () => {
-      const next = this.#parts.judge.forwarding?.router.interrupt?.(session, error) ?? error;
+      const next = this.#ifSlotHasLeft(session) ?? this.#parts.judge.forwarding?.router.interrupt?.(session, error) ?? error;
       if (typeof next !== 'string') this.#takeUpAnew(session, next);
       else if (this.stop(session, next)) session.closing ||= session.who.relayed === undefined;
     });
+  }
+
+  /** Returns the command with which a client waits if another node serves it now. */
+  #ifSlotHasLeft(session: Session): Request | undefined {
+    const { keys } = this.#parts.judge;
+    const { request, isSilent } = session.wait.keys!;
+    if (keys.situations === undefined || isSilent !== session.modes.isSilent) return undefined;
+    const input = SlotInput.oneKey | keys.slotInput(session, flagsOf[request.id]!, request.slot);
+    const answer = decideSlot(input);
+    return answer === SlotAnswer.serve || answer === SlotAnswer.askShard ? undefined : request;
   }
 
   /** Tells the clients whose keys are another node's by now, or are not served any more. */

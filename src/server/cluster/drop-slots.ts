@@ -1,58 +1,52 @@
 /**
- * Deletes the keys of slots that went to another node. The commands for that stand among those of the clients, so that the logs
- * record them and no shard is kept busy for long. While the logs cannot be written, the deletion waits.
+ * Has the shards empty slots that went to another node, as background work (shard/slot-drop.ts). A slot is marked
+ * until it is empty. While clients are paused or the logs cannot be written, that waits.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { droppedKeysAtOnce } from '../../base/capacities.ts';
-import type { Door } from '../../door/door.ts';
-import { encodeRequest } from '../../protocol/encode-request.ts';
-import { InternalClient } from '../doors/internal-client.ts';
+import { type Control, Setting } from '../../channel/control.ts';
+import { type Range, slotsOfRanges } from '../../cluster/migration/ranges.ts';
+import { isPrimary } from '../../cluster/node-info.ts';
+import { NO_OWNER, SlotOwners } from '../../cluster/slot-owners.ts';
+import { type ClusterState, myself } from '../../cluster/state.ts';
+import type { Host } from '../host.ts';
 
-/** The number of slots that are looked through together; most have few keys. */
-const slotsPerStep = 32;
-/** The work after which the deletion rests for about as long, since clients come first. */
-const workMs = 2;
-const refusedMs = 100;
+type Surroundings = Pick<Host, 'cluster' | 'pool' | 'order'>;
 
-/** Deletes the keys. `mayGoOn` is asked again before each step: a slot may have come back, or the node may be stopping. */
-export async function dropSlots(door: Door, slots: readonly number[], mayGoOn: (slot: number) => boolean): Promise<void> {
-  let client = newClient(door);
-  let restedMs = performance.now();
+const lookAgainMs = 20;
+
+/** Resolves when the slots are empty or are to stay (`keepOwnSlots`), and their deletions are in the logs. */
+export async function dropSlots(host: Surroundings, ranges: readonly Range[]): Promise<void> {
+  const { control } = host.pool;
+  const { droppedSlots } = control;
+  // Background work could overtake writes that are still queued.
+  await host.order(() => ({ order: 'hello' }));
+  const { state } = host.cluster!;
+  const own = state.owners.rangesOf(state.myId);
+  const lost = SlotOwners.none.withRanges(ranges, 'lost').withRanges(own, NO_OWNER).ranges;
+  if (!isPrimary(myself(state)) || !hasKeys(host.pool, lost)) return;
+  for (const { start, end } of lost) droppedSlots.fill(1, start, end + 1);
+  control.settings[Setting.slotDrops]! += 1;
   try {
-    for (let at = 0; at < slots.length;) {
-      if (performance.now() - restedMs > workMs) {
-        await delay(door.writeRefusal === '' ? workMs : refusedMs);
-        restedMs = performance.now();
-      }
-      const step = slots.slice(at, at + slotsPerStep).filter(mayGoOn);
-      const isWritable = door.writeRefusal === '';
-      const isDone = step.length === 0 || (isWritable && (await dropSome(client, step, mayGoOn).catch((error: unknown) => {
-        // A client whose writes cannot be written to the logs is disconnected.
-        if (door.writeRefusal === '') throw error;
-        client.close();
-        client = newClient(door);
-        return false;
-      })));
-      if (isDone) at += slotsPerStep;
+    for (let shard = 0; shard < control.shardCount; shard++) control.wakeShard(shard);
+    for (const { start, end } of lost) {
+      const marks = droppedSlots.subarray(start, end + 1);
+      while (marks.includes(1) && !control.stopping) await delay(lookAgainMs, undefined, { ref: false });
     }
   } finally {
-    client.close();
+    control.settings[Setting.slotDrops]! -= 1;
   }
+  if (!control.stopping) await host.order(() => ({ order: 'hello' }));
 }
 
-function newClient(door: Door): InternalClient {
-  return new InternalClient(door, { isReplaying: true });
+/**
+ * Ends the deletion of slots that have come back, and of all on a replica, whose keys go when its primary deletes
+ * them. It has to be called before clients are served by a new state.
+ */
+export function keepOwnSlots({ droppedSlots }: Pick<Control, 'droppedSlots'>, state: ClusterState): void {
+  if (!isPrimary(myself(state))) droppedSlots.fill(0);
+  else for (const { start, end } of state.owners.rangesOf(state.myId)) droppedSlots.fill(0, start, end + 1);
 }
 
-/** Deletes some keys of each slot. Returns true when the slots have no more. */
-async function dropSome(
-  client: InternalClient, slots: readonly number[], mayGoOn: (slot: number) => boolean,
-): Promise<boolean> {
-  const questions = slots.map((slot) => encodeRequest('CLUSTER', 'GETKEYSINSLOT', `${slot}`, `${droppedKeysAtOnce}`));
-  const found = (await client.executeAll(Buffer.concat(questions))) as Buffer[][];
-  // The node may have become a replica meanwhile, whose primary would never learn of the deletion.
-  const deletions = found.filter((keys, i) => keys.length > 0 && mayGoOn(slots[i]!))
-    .map((keys) => encodeRequest('DEL', ...keys));
-  if (deletions.length > 0) await client.executeAll(Buffer.concat(deletions));
-  return found.every((keys) => keys.length < droppedKeysAtOnce);
+function hasKeys(pool: Host['pool'], ranges: readonly Range[]): boolean {
+  return pool.keyCount(0) > 0 && slotsOfRanges(ranges).some((slot) => pool.slotKeyCount(slot) > 0);
 }

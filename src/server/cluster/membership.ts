@@ -23,6 +23,7 @@ import { StartError } from '../../lifecycle/start-error.ts';
 import { nameInCopyId } from '../../replication/in-sync.ts';
 import { type BusHost, ClusterBus, busPort } from './cluster-bus.ts';
 import { ClusterSync } from './cluster-sync.ts';
+import { keepOwnSlots } from './drop-slots.ts';
 import { Forming } from './forming.ts';
 import { runInternally } from '../doors/internal-client.ts';
 import type { Replication } from '../replication/replication.ts';
@@ -135,6 +136,7 @@ export class Membership {
 
   #take({ situations, state }: SlotTable): void {
     const { door, config, pool: { control } } = this.#host;
+    keepOwnSlots(control, state);
     door.situations = situations;
     const allowsReadsWhenDown = config.values['cluster-allow-reads-when-down'];
     for (let slot = 0; slot < situations.length; slot++) control.slotAccess[slot] = slotAccess(situations[slot]!, allowsReadsWhenDown);

@@ -109,7 +109,7 @@ export class StandIn extends Connection implements StandInLink {
     }
     if ((this.#state !== 'calling' && this.#state !== 'blocked') || wait.reason !== Wait.nothing || !session.replies.isSettled) return;
     this.#state = 'idle';
-    session.isListed = !wait.isAlone && (who.isReplica || who.isMember || session.reader !== undefined);
+    session.isListed = !wait.isAlone && (who.isReplica || who.isMember || who.bringsSlots || session.reader !== undefined);
     if (session.isListed) return this.#takeLinkOver();
     this.#parts.door.sessions.beforeForgetting();
     session.who.login = undefined;
@@ -120,8 +120,8 @@ export class StandIn extends Connection implements StandInLink {
 
   #takeLinkOver(): void {
     const { forSocket } = this.#parts;
-    const { isReplica, isMember } = this.#session.who;
-    const wantsSocket = (isReplica || isMember) && forSocket !== undefined;
+    const { isReplica, isMember, bringsSlots } = this.#session.who;
+    const wantsSocket = (isReplica || isMember || bringsSlots) && forSocket !== undefined;
     if (wantsSocket) this.output.socket = new ReplicaSocket(this, forSocket);
     this.#post({ kind: 'done', client: this.#client, progress: this.output.follow(), wantsSocket });
   }

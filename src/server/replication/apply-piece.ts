@@ -1,4 +1,4 @@
-/** Executes a piece of a primary's stream. However large it is, this thread goes on with its other work in between. */
+/** Executes a piece of a primary's stream, or of a slot migration. However large it is, this thread goes on with its other work in between. */
 import { parsedBytesMax } from '../../base/capacities.ts';
 import { isGroupMember, Setting } from '../../channel/control.ts';
 import { Counter } from '../../channel/shard-stats.ts';
@@ -36,6 +36,7 @@ async function applyRouted(
   bytes: Uint8Array,
 ): Promise<void> {
   await client.feedRouted(routing, bytes);
+  if (!client.isPrimary) return routing.clear();
   stats.countCalls(selectId, routing.selects, 0);
   // A member of a group counts MULTI and EXEC when its clients send them.
   const transactionCount = isGroupMember(pool.control) ? 0 : routing.transactions;

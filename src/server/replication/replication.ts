@@ -402,7 +402,11 @@ export class Replication implements Commands, StreamSource {
   #leaveRole(): void {
     this.sync.leaveRole();
     this.#tellDoor();
-    if (this.isReplica) this.#host.stopWaits(errors.becomesReplica);
+    if (!this.isReplica) return;
+    const stopWaits = (): void => this.#host.stopWaits(errors.becomesReplica);
+    // In a cluster, doors first learn whose the slots are, so that they can redirect.
+    if (this.#host.cluster === undefined) stopWaits();
+    else queueMicrotask(stopWaits);
   }
 
   #newStream(): Promise<ShardStream> {

@@ -19,7 +19,6 @@ import { Routing, writeEntry } from './routing.ts';
 export const [multiId, selectId] = [fullNames.indexOf('multi'), fullNames.indexOf('select')];
 /** Its channel stands in for a key. */
 const publishId = fullNames.indexOf('publish');
-const flags = RequestFlag.replay | RequestFlag.internal | RequestFlag.stream;
 /** What a row has if its command needs more of the door than its keys tell. */
 const needsDoor = ['route', 'readsOtherKeys', 'sessionArgument', 'mayWait', 'mayTakeLong'];
 const isRoutable = Uint8Array.from(rows, (row, id) =>
@@ -42,6 +41,7 @@ export class StreamRouter implements Router<Routing> {
   #other = new Routing(1);
   #view: DataView = new DataView(new ArrayBuffer(0));
   #db = 0;
+  #flags: number = RequestFlag.replay | RequestFlag.internal | RequestFlag.stream;
   /** Whether all commands of the piece can be routed, and how many that can have come in a row. */
   #isRoutable = true;
   #inRow = 0;
@@ -57,6 +57,16 @@ export class StreamRouter implements Router<Routing> {
     this.#db = db;
   }
 
+  /**
+   * Makes one for the keys of a slot migration. They count as no replica's commands, and may be refused. All are
+   * routed, since this thread would have to compile the door's code for the few that are not worth it.
+   */
+  static forImport(shardCount: number): StreamRouter {
+    const router = new StreamRouter(shardCount, 0, 1 / routedCommandsMin);
+    router.#flags &= ~RequestFlag.stream;
+    return router;
+  }
+
   begin(): void {
     this.#routing.clear();
     this.#isRoutable = true;
@@ -69,7 +79,7 @@ export class StreamRouter implements Router<Routing> {
     if (!this.#isRoutable) return from;
     if (this.#view.buffer !== bytes.buffer) this.#view = new DataView(bytes.buffer, 0, bytes.length);
     const [routing, view, transaction] = [this.#routing, this.#view, this.#transaction];
-    const context = packContext(this.#db, 2, flags);
+    const context = packContext(this.#db, 2, this.#flags);
     const { words } = routing;
     let { count, end: entry } = routing;
     // The name before: its length, and its first and last four bytes.
@@ -126,7 +136,7 @@ export class StreamRouter implements Router<Routing> {
     const home = id >= 0 && (isRoutable[id] === 1 || id === publishId) ? this.#homeOf(request, id) : -1;
     if (home >= 0) {
       this.#inRow++;
-      if (this.#isRoutable) this.#routing.add(request, home, packContext(this.#db, 2, flags), offset, this.#transaction);
+      if (this.#isRoutable) this.#routing.add(request, home, packContext(this.#db, 2, this.#flags), offset, this.#transaction);
       return true;
     }
     if (this.#follows(request, id)) return true;

@@ -155,6 +155,7 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   migrationPieceBytes: [256, 4 * kb],
   migrationWindowBytes: [4 * kb],
   importWaitingBytesMax: [0, 4 * kb],
+  importBatchCommands: [1, 20],
   droppedKeysAtOnce: [2, 10],
   migratedKeyPieceBytes: [256, 4 * kb],
 

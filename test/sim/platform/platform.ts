@@ -45,6 +45,7 @@ const simulatedProcess = {
   platform: 'simulated', arch: 'x64', version: 'v26.0.0', versions: { node: '26.0.0' }, execPath: '/usr/bin/node', env: environment, argv: [],
   stdout: { isTTY: false, write: ignore },
   stderr: { write: (message: string) => running().process.onLog({ level: 'warning', message, error: undefined }) },
+  execArgv: [],
   get pid() { return running().process.pid; },
   cwd: () => workingDirectory,
   chdir: ignore,

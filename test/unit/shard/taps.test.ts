@@ -5,7 +5,7 @@ import { keySlot } from '../../../src/base/crc16.ts';
 import { Random } from '../../../src/base/random.ts';
 import type { EffectLog } from '../../../src/effects/effect-log.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
-import { createTapLogs, doorAsReader, isTapEmpty, isWalkOver, takeFromTap } from '../../../src/effects/tap.ts';
+import { createTapLogs, doorAsReader, isWalkOver, takeFromTap, unreadBytesOf } from '../../../src/effects/tap.ts';
 import { roundsOf, sized } from '../../support/long-run.ts';
 import { ShardRig } from './shard-rig.ts';
 import { piecesOf } from './steps.ts';
@@ -57,9 +57,9 @@ class Reader {
 
   /** Reads and applies at most so many bytes. Returns false once the tap is lost. */
   read(bytesMax = usualBytes): boolean {
-    const taken = takeFromTap(this.log, bytesMax);
+    const taken = takeFromTap(this.log, new Uint8Array(Math.min(bytesMax, unreadBytesOf(this.log))));
     if (taken === undefined) return false;
-    const commands = this.#split(taken.toString('latin1'));
+    const commands = this.#split(Buffer.from(taken).toString('latin1'));
     for (const command of commands) {
       if (command.startsWith('SELECT ')) this.#db = Number(command.slice(7));
       else assert(!execute(this.copy, [command], this.#db).startsWith('-'), `an effect is executed without an error: ${command}`);
@@ -69,7 +69,7 @@ class Reader {
 
   finish(): void {
     this.#rig.shard.publishEffects();
-    while (!isWalkOver(this.log) || !isTapEmpty(this.log)) {
+    while (!isWalkOver(this.log) || unreadBytesOf(this.log) > 0) {
       this.#rig.taps.step(piecesOf(20));
       assert(this.read(), 'a tap that is awaited is whole');
     }

@@ -2,25 +2,20 @@
  * Carries out what the task of a migration's source asks for: talks to the destination, taps the slots that move and sends what
  * the shards give, holds back writers, and deletes the keys that have moved.
  */
-import { migrationPieceBytes, migrationWindowBytes, tapBytes } from '../../../base/capacities.ts';
+import { tapBytes } from '../../../base/capacities.ts';
 import { SLOT_COUNT } from '../../../base/crc16.ts';
 import { guarded } from '../../../base/guarded.ts';
-import { noteGarbage } from '../../../base/large-garbage.ts';
-import type { EffectLog } from '../../../effects/effect-log.ts';
-import {
-  createTapLogs, doorAsReader, emptyTap, hasRoomToWalk, isTapEmpty, isWalkOver, isWritingKeys, takeFromTap, TapLoss,
-} from '../../../effects/tap.ts';
-import { ExportTask } from '../../../cluster/migration/export-task.ts';
+import { createTapLogs, doorAsReader } from '../../../effects/tap.ts';
+import { ExportTask, quietBytes } from '../../../cluster/migration/export-task.ts';
 import type { ExportOutput, ExportParts, ExportState } from '../../../cluster/migration/export-task.ts';
-import { Flight } from '../../../cluster/migration/flight.ts';
 import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
 import type { MoveChange } from '../../../cluster/migration/moves.ts';
-import { slotsOfRanges } from '../../../cluster/migration/ranges.ts';
 import { watchExport } from '../../../cluster/migration/watch.ts';
 import type { NodeInfo } from '../../../cluster/node-info.ts';
 import { maxEpoch } from '../../../cluster/state.ts';
 import { destinationOf } from '../../../cluster/sync/holding.ts';
 import type { JobView } from '../../../commands/call/moves.ts';
+import { ExportStream } from './export-stream.ts';
 import type { JobHost } from './job.ts';
 import { MigrationLink } from './migration-link.ts';
 import { internalError, takeStep } from './task-steps.ts';
@@ -28,17 +23,15 @@ import type { TaskLink } from './task-link.ts';
 import { ValkeyLink } from './valkey-link.ts';
 import { awaitValkeyReplicas } from './valkey-replicas.ts';
 
-/**
- * A piece costs the destination about as much whatever its size. So while this many are unanswered, changes gather in
- * their taps up to this size. Otherwise small pieces would fill the window, and the lag would never get below it.
- */
-const [smallPiecesMax, gatheredBytes] = [32, 16 * 1024];
+/** Writers may be ahead of their share by this part of the window. */
+const allowedShare = 1 / 16;
+/** Writers do not wait for a destination that has been silent for longer. It is asked for a sign each second. */
+const stalledMs = 1500;
 
 let jobCount = 0;
 
 export class ExportJob {
   readonly task: ExportTask;
-  readonly slots: readonly number[];
   readonly createdMs: number;
   readonly #host: JobHost;
   #link: TaskLink | undefined;
@@ -48,18 +41,13 @@ export class ExportJob {
   #updatedMs: number;
   #endedMs = 0;
   #shown: ExportState;
-  /** The number of bytes that were sent and are not applied yet. */
-  #unappliedBytes = 0;
-  #flight = new Flight();
-  /** How many of these make large keys that a shard had to write at once. They do not count against the limit for changes. */
-  #keyBytes = 0;
-  /** The tap's log of each shard; empty while there is no tap. */
-  #taps: readonly EffectLog[] = [];
-  /** What has been taken from them and is not sent yet. It counts as unapplied. */
-  readonly #taken: { readonly shard: number; readonly piece: Buffer }[] = [];
+  /** Undefined while there is no tap. */
+  #stream: ExportStream | undefined;
+  #isClosing = false;
+  /** Whether the destination has answered since the task was last told how far the stream is. */
+  #hasNews = false;
   /** Unlike the task's id, it differs from that of an earlier attempt, which a thread may still know. */
   readonly #tapId = `export-${++jobCount}`;
-  #stream: 'none' | 'open' | 'closing' = 'none';
   /** Whether the shards have executed everything that came before the pause. */
   #isBarrierPassed = false;
   #pausedAtMs = 0;
@@ -70,7 +58,6 @@ export class ExportJob {
   constructor(host: JobHost, task: ExportTask, nowMs: number) {
     this.#host = host;
     this.task = task;
-    this.slots = [...slotsOfRanges(task.ranges)];
     this.createdMs = nowMs;
     this.#updatedMs = nowMs;
     this.#shown = task.state;
@@ -93,7 +80,7 @@ export class ExportJob {
   }
 
   get hasTap(): boolean {
-    return this.#stream !== 'none';
+    return this.#stream !== undefined;
   }
 
   /** Whether clients still have to wait for the slots that are being handed over. */
@@ -104,6 +91,11 @@ export class ExportJob {
 
   get isPaused(): boolean {
     return this.#pausedAtMs !== 0;
+  }
+
+  /** Whether writes to the slots wait, for the hand-over or for the brake. */
+  get holdsWrites(): boolean {
+    return this.isPaused || (this.#stream?.brake.isOn === true && !this.#isDiscarding && !this.task.isOver);
   }
 
   start(): void {
@@ -123,105 +115,70 @@ export class ExportJob {
     if (this.task.isOver || !this.isStarted) return;
     this.#run((nowMs) => {
       watchExport(this.task, this.#host.cluster.state, nowMs, this.#host.cluster.term !== undefined);
-      if (this.#stream === 'open' && this.#isTapLost) this.task.broken(nowMs, this.#reasonOfLoss());
+      const loss = this.#isClosing ? undefined : this.#stream?.loss;
+      if (loss !== undefined) this.task.broken(nowMs, loss);
       if (this.isTrimmed) this.task.trimmed(nowMs);
       this.task.tick(nowMs);
     });
-    this.pump();
+    this.pump(true);
   }
 
   /**
-   * Sends what the tap has. Once the destination has everything, keys that still expire here concern nobody; the tap is then only
-   * emptied, so that no shard waits for room.
+   * Sends what the tap has; with `sendsAll` also small pieces. Once the destination has everything, keys that still
+   * expire here concern nobody, and the tap is only emptied.
    */
-  readonly pump = guarded((error) => this.#fail(error), (): void => {
-    if (this.#isDiscarding) return this.#discard();
-    if (this.#stream !== 'open' || this.#link === undefined) return;
-    const { control } = this.#host.server.pool;
-    const leastBytes = this.#flight.pieceCount < smallPiecesMax || this.isPaused ? 0 : gatheredBytes;
-    for (const [shard, tap] of this.#taps.entries()) {
-      while (this.#mayTake(tap, leastBytes)) if (!this.#take(shard, tap)) return;
-      if (!isWalkOver(tap) && hasRoomToWalk(tap)) control.wakeShard(shard);
-    }
-    for (let next = this.#taken.shift(); next !== undefined; next = this.#taken.shift()) {
-      this.#flight.noteSent(this.#host.now(), next.piece.length);
-      this.#link?.sendData(next.shard, next.piece);
-    }
-    if (!this.#isRunning) this.#look();
+  readonly pump = guarded((error) => this.#fail(error), (sendsAll: boolean): void => {
+    const stream = this.#stream;
+    if (this.#isDiscarding) return stream?.discard();
+    if (stream === undefined || this.#link === undefined) return;
+    const areWritersHeld = this.isPaused || stream.brake.isOn;
+    const hasSent = stream.send(this.#link, sendsAll || areWritersHeld);
+    if (!this.#isRunning && (hasSent || sendsAll || this.#hasNews)) this.#look(stream);
   });
 
-  /** Is called in the middle of a command or a sleep of the main thread, so it only takes what `pump` will send. */
-  readonly #makeRoom = (): void => {
-    if (this.#isDiscarding) return this.#discard();
-    for (const [shard, tap] of this.#taps.entries()) while (isCrowded(tap) && this.#take(shard, tap));
-  };
+  readonly #makeRoom = (): void => (this.#isDiscarding ? this.#stream?.discard() : this.#stream?.makeRoom());
 
   view(): JobView {
     const { task } = this;
     return {
       id: task.id, operation: 'export', ranges: task.ranges, sourceId: this.#host.cluster.state.myId, targetId: task.peerId,
       state: stateNames[task.state], isOver: task.isOver, failure: task.failure, retries: 0, createdMs: this.createdMs, startedMs: this.#startedMs,
-      updatedMs: this.#updatedMs, heardMs: task.heardMs, endedMs: this.#endedMs, pausedMs: task.pausedMs, lagBytes: this.#lagBytes,
+      updatedMs: this.#updatedMs, heardMs: task.heardMs, endedMs: this.#endedMs, pausedMs: task.pausedMs,
+      lagBytes: this.#stream?.lagBytes ?? 0,
     };
   }
 
-  /** Whether the tap lacks changes. That is never for lack of room, since shards wait for it. */
-  get #isTapLost(): boolean {
-    return this.#taps.some((tap) => tap.isLost);
-  }
-
-  get #lagBytes(): number {
-    if (this.#stream !== 'open') return this.#unappliedBytes;
-    return this.#taps.reduce((sum, tap) => sum + ((tap.written - tap.consumed) | 0), this.#unappliedBytes);
-  }
-
-  #mayTake(tap: EffectLog, leastBytes: number): boolean {
-    // The window counts against the output limit.
-    const { hardBytes } = this.#host.server.config.values['client-output-buffer-limit'].replica;
-    // Bug switch migration-window-suits-no-distance: 131072.
-    const windowBytes = Math.min(migrationWindowBytes, (hardBytes || Infinity) / 8);
-    const isDue = this.#unappliedBytes < windowBytes && ((tap.written - tap.consumed) | 0) >= leastBytes;
-    return !isTapEmpty(tap) && (isDue || isCrowded(tap));
-  }
-
-  /** Returns false if the tap is lost. */
-  #take(shard: number, tap: EffectLog): boolean {
-    const piece = takeFromTap(tap, migrationPieceBytes);
-    if (piece === undefined) return false;
-    this.#unappliedBytes += piece.length;
-    if (isWritingKeys(tap)) this.#keyBytes += piece.length;
-    this.#taken.push({ shard, piece });
-    return true;
-  }
-
   get #isDiscarding(): boolean {
-    return this.#stream === 'closing' || (this.#stream === 'open' && this.task.isPastReturn);
+    return this.#isClosing || this.task.isPastReturn;
   }
 
-  #discard(): void {
-    this.#taps.forEach(emptyTap);
-    this.#taken.length = 0;
-  }
-
-  #reasonOfLoss(): string {
-    const causes = this.#taps.map((tap) => tap.lossCause);
-    if (causes.includes(TapLoss.databasesChanged)) return 'a database was flushed';
-    if (causes.includes(TapLoss.unreadableValue)) return 'a value cannot be read from disk';
-    return 'a large key changed while it was being sent';
-  }
-
-  /** Tells the task how far the stream is. */
-  #look(): void {
-    const { cluster } = this.#host;
-    const lagBytes = this.#lagBytes;
-    const { hardBytes } = this.#host.server.config.values['client-output-buffer-limit'].replica;
-    this.#keyBytes = Math.min(this.#keyBytes, this.#unappliedBytes);
+  /** Tells the task and the brake how far the stream is. */
+  #look(stream: ExportStream): void {
+    const { task } = this;
+    const wasBraking = stream.brake.isOn;
+    this.#hasNews = false;
     this.#run((nowMs) => {
-      if (hardBytes > 0 && lagBytes - this.#keyBytes > hardBytes) this.task.broken(nowMs, 'the other node does not keep up with the changes');
-      if (this.#taps.every(isWalkOver)) this.task.copied(nowMs);
-      this.task.progress(nowMs, lagBytes - this.#flight.travellingBytes(nowMs));
-      if (this.#isBarrierPassed && lagBytes === 0 && !this.#isTapLost) this.task.drained(nowMs, maxEpoch(cluster.state));
+      const { lagBytes } = stream;
+      if (stream.limitedBytes > stream.hardBytes) task.broken(nowMs, 'the other node does not keep up with the changes');
+      task.progress(nowMs, lagBytes - stream.travellingBytes(nowMs));
+      if (stream.isCopied) task.copied(nowMs);
+      const isDrained = this.#isBarrierPassed && lagBytes === 0 && stream.loss === undefined;
+      if (isDrained) task.drained(nowMs, maxEpoch(this.#host.cluster.state));
+      stream.brake.look(this.#isBehind(stream, nowMs), stream.windowBytes * allowedShare);
     });
+    if (stream.brake.isOn !== wasBraking) this.#host.settle();
+  }
+
+  /** Whether writers have to keep to their share. */
+  #isBehind(stream: ExportStream, nowMs: number): boolean {
+    const { state, heardMs } = this.task;
+    // The destination takes nothing in while it waits for its disk and replicas.
+    if (state === 'syncing') return stream.limitedBytes > stream.hardBytes / 4;
+    // What waits in the taps during the walks is mostly keys.
+    const waitingBytes = state === 'copying' ? stream.unappliedBytes : stream.lagBytes;
+    const quiet = Math.min(quietBytes, stream.windowBytes / 2);
+    const isWindowFull = stream.unappliedBytes >= stream.windowBytes;
+    return (isWindowFull || waitingBytes - stream.travellingBytes(nowMs) > quiet) && nowMs - heardMs < stalledMs;
   }
 
   /** Makes the task take a step, and carries out what it asks for. */
@@ -251,7 +208,7 @@ export class ExportJob {
   /** Ends the tap and the pause of a task that has no use for them, if a defect has kept it from saying so. */
   #letGo(): void {
     if (!this.task.isOver && this.task.state !== 'trimming' && this.task.state !== 'ending') return;
-    if (this.#stream === 'open') this.#closeStream().catch(this.#fail);
+    if (this.#stream !== undefined && !this.#isClosing) this.#closeStream().catch(this.#fail);
     if (this.#pausedAtMs !== 0) this.#resume();
   }
 
@@ -319,8 +276,6 @@ export class ExportJob {
       queueMicrotask(guarded(this.#fail, () => fail('the other node is not known')));
       return;
     }
-    this.#unappliedBytes = 0;
-    this.#flight = new Flight();
     try {
       const link: TaskLink = new (this.#isToValkey ? ValkeyLink : MigrationLink)(this.#host, peer, this.task.id, {
         onAnswer: (to, answer) => {
@@ -328,10 +283,10 @@ export class ExportJob {
           else if (to !== 'request') this.#run((nowMs) => this.task.answered(nowMs, to, answer));
         },
         onApplied: (byteCount) => {
-          this.#unappliedBytes -= byteCount;
-          if (byteCount > 0) this.#flight.noteAnswered(this.#host.now());
+          if (byteCount > 0) this.#stream?.noteApplied(byteCount);
           this.task.heard(this.#host.now());
-          this.pump();
+          this.#hasNews = true;
+          this.pump(false);
         },
         onEnd: (reason) => {
           this.#link = undefined;
@@ -359,31 +314,29 @@ export class ExportJob {
   }
 
   async #openStream(): Promise<void> {
-    // The taps are read at once, since a worker that waits for room in one may have yet to open another.
-    this.#stream = 'open';
-    this.#host.settle();
     const { server } = this.#host;
     const { control, effectLogs, keyspaces } = server.pool;
     const slots = new Uint8Array(SLOT_COUNT);
-    for (const slot of this.slots) slots[slot] = 1;
+    for (const { start, end } of this.task.ranges) slots.fill(1, start, end + 1);
     const options = { id: this.#tapId, slots, databases: new Uint8Array(keyspaces[0]!.databaseCount).fill(1), mayFallBehind: false };
-    this.#taps = createTapLogs(effectLogs.length, tapBytes, effectLogs[0]!.control, doorAsReader(control, false));
-    const tap = { ...options, logs: this.#taps.map(({ handle }) => handle) };
+    const logs = createTapLogs(effectLogs.length, tapBytes, effectLogs[0]!.control, doorAsReader(control, false));
+    const tap = { ...options, logs: logs.map(({ handle }) => handle) };
+    // The taps are read at once, since a worker that waits for room in one may have yet to open another.
+    this.#stream = new ExportStream(this.#host, logs, () => this.pump(false));
+    this.#host.settle();
     server.pool.feedReaders.add(this.#makeRoom);
     server.persistence.snapshots.announce(tap);
     await server.order(() => ({ order: 'open-tap', id: tap.id }));
-    this.pump();
+    this.pump(true);
   }
 
   async #closeStream(): Promise<void> {
-    this.#stream = 'closing';
+    this.#isClosing = true;
     if (await this.#host.insist(() => this.#host.server.order(() => ({ order: 'close-tap', id: this.#tapId }))) === undefined) return;
     this.#host.server.persistence.snapshots.withdraw(this.#tapId);
     this.#host.server.pool.feedReaders.delete(this.#makeRoom);
-    this.#taken.length = 0;
-    noteGarbage(this.#taps.length * tapBytes);
-    this.#taps = [];
-    this.#stream = 'none';
+    this.#stream?.free();
+    this.#stream = undefined;
     this.#host.settle();
   }
 
@@ -393,7 +346,7 @@ export class ExportJob {
     await this.#host.server.door.alone.ended();
     await this.#host.server.order(() => ({ order: 'hello' }));
     this.#isBarrierPassed = this.task.isHandingOver;
-    this.pump();
+    this.pump(true);
   }
 
   #resume(): void {
@@ -404,16 +357,11 @@ export class ExportJob {
 
   async #trim(): Promise<void> {
     this.#host.settle();
-    if (!(await this.#host.drop(this.slots))) return;
+    if (!(await this.#host.drop(this.task.ranges))) return;
     this.isTrimmed = true;
     this.#host.settle();
     this.#run((nowMs) => this.task.trimmed(nowMs));
   }
-}
-
-/** Whether a tap has to be read even though the destination is behind. */
-function isCrowded(tap: EffectLog): boolean {
-  return !isTapEmpty(tap) && tap.freeBytes < (tap.capacityBytes / 8) * 5;
 }
 
 const stateNames: Readonly<Record<ExportState, JobView['state']>> = {

@@ -7,14 +7,15 @@ import { Setting } from '../../../channel/control.ts';
 import { ImportTask } from '../../../cluster/migration/import-task.ts';
 import type { ImportOutput, ImportState } from '../../../cluster/migration/import-task.ts';
 import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
-import { printRanges, slotsOfRanges } from '../../../cluster/migration/ranges.ts';
+import { printRanges } from '../../../cluster/migration/ranges.ts';
 import type { Range } from '../../../cluster/migration/ranges.ts';
-import { finishSync, watchImport } from '../../../cluster/migration/watch.ts';
+import { areOwned, finishSync, watchImport } from '../../../cluster/migration/watch.ts';
 import { isReplica } from '../../../cluster/node-info.ts';
 import type { JobView } from '../../../commands/call/moves.ts';
 import type { Session } from '../../../door/clients/session.ts';
 import { ImportIntake } from './import-intake.ts';
 import type { JobHost } from './job.ts';
+import { fetchLibraries, libraryCommand, libraryLane } from './libraries.ts';
 import { internalError, takeStep } from './task-steps.ts';
 
 interface Waiting {
@@ -33,7 +34,6 @@ export class ImportJob {
   readonly id: string;
   readonly peerId: string;
   readonly ranges: readonly Range[];
-  readonly slots: readonly number[];
   readonly createdMs: number;
   task: ImportTask | undefined;
   /** Whether an operator asked for the migration on this node. */
@@ -62,7 +62,6 @@ export class ImportJob {
     this.id = id;
     this.peerId = peerId;
     this.ranges = ranges;
-    this.slots = [...slotsOfRanges(ranges)];
     this.isRequested = isRequested;
     this.createdMs = host.now();
     this.#updatedMs = this.createdMs;
@@ -98,7 +97,10 @@ export class ImportJob {
 
   /** Takes a message of the source. Resolves with the answer to it. */
   receive(session: Session, message: SourceMessage): Promise<Answer> {
-    const executing = message.kind === 'sync' || message.kind === 'take' ? this.#intake?.executing : undefined;
+    if (message.kind === 'sync' && message.sendsLibraries !== true && session === this.#session) {
+      return this.#copyLibraries(session).then(() => this.receive(session, { kind: 'sync', sendsLibraries: true }));
+    }
+    const executing = message.kind === 'sync' || message.kind === 'take' ? this.#intake?.finish() : undefined;
     if (executing !== undefined) return executing.then(() => this.receive(session, message));
     if (linkOpeners.includes(message.kind)) this.#session = session;
     else if (session !== this.#session) return Promise.resolve(outdated);
@@ -121,6 +123,7 @@ export class ImportJob {
     this.#shown = undefined;
     this.#flushes = this.#flushCount;
     this.requestAtMs = Infinity;
+    session.who.bringsSlots = true;
     try {
       return this.receive(session, { kind: 'establish' });
     } catch (error) {
@@ -130,20 +133,26 @@ export class ImportJob {
     }
   }
 
-  /** Has a piece of the source's stream executed. If that fails after the answer, the task fails. */
-  async apply(session: Session, shard: number, bytes: Uint8Array): Promise<Answer> {
+  /**
+   * Copies a piece of the source's stream, and has it executed. If that fails after the answer, the task fails. The
+   * answer is a promise while too much waits.
+   */
+  apply(session: Session, shard: number, bytes: Uint8Array): Answer | Promise<Answer> {
     if (session !== this.#session) return outdated;
     const { task } = this;
     if (task?.isReceiving !== true) return this.#aborted();
     task.heard(this.#host.now());
-    this.#intake ??= new ImportIntake(this.#host, (reason) => (this.task === task ? this.giveUp(reason) : undefined));
-    await this.#intake.take(shard, bytes);
-    return task.isReceiving ? { kind: 'ok' } : this.#aborted();
+    this.#intake ??= new ImportIntake(this.#host, {
+      onFailure: (reason) => (this.task === task ? this.giveUp(reason) : undefined),
+      onFull: (isFull) => session.connection.hold(isFull),
+    });
+    const answer = (): Answer => (task.isReceiving ? { kind: 'ok' } : this.#aborted());
+    return this.#intake.take(shard, bytes)?.then(answer) ?? answer();
   }
 
   /** Resolves when the pieces so far are executed, or the task has failed. */
   async executed(): Promise<Answer> {
-    await this.#intake?.executing;
+    await this.#intake?.finish();
     return this.task?.isReceiving === true ? { kind: 'ok' } : this.#aborted();
   }
 
@@ -207,7 +216,7 @@ export class ImportJob {
       watchImport(task, cluster.state);
       if (task.isReceiving && this.#flushCount !== this.#flushes) task.broken('a database was flushed');
       // The source may be waiting for this node.
-      if (this.#intake?.executing !== undefined) task.heard(nowMs);
+      if (this.#intake?.isExecuting === true) task.heard(nowMs);
       task.tick(nowMs);
     });
     // A defect may have kept the keys from being deleted, or the task from hearing of it.
@@ -231,7 +240,7 @@ export class ImportJob {
   #endIfVoid(): void {
     const { myself, state } = this.#host.cluster;
     if (this.isOver || this.#isVoid || !(this.task?.isOver ?? true)) return;
-    const isTheirs = this.slots.every((slot) => state.owners.at(slot) === this.peerId);
+    const isTheirs = areOwned(state, this.ranges, this.peerId);
     if (isTheirs && !isReplica(myself)) return;
     this.end(isTheirs ? 'the destination has become a replica' : 'the slots are no longer served by the source');
   }
@@ -303,6 +312,12 @@ export class ImportJob {
     }
   }
 
+  async #copyLibraries(session: Session): Promise<void> {
+    const source = this.#host.cluster.state.nodes.get(this.peerId);
+    if (source === undefined) return;
+    for (const code of await fetchLibraries(this.#host, source)) await this.apply(session, libraryLane, libraryCommand(code));
+  }
+
   async #sync(): Promise<void> {
     const synced = this.task;
     try {
@@ -324,7 +339,7 @@ export class ImportJob {
     this.#isDropping = true;
     try {
       this.#closeClients();
-      if (await this.#host.drop(this.slots)) this.#run((nowMs, task) => task.dropped(nowMs));
+      if (await this.#host.drop(this.ranges)) this.#run((nowMs, task) => task.dropped(nowMs));
     } finally {
       this.#isDropping = false;
     }

@@ -1,5 +1,6 @@
 /** What the jobs of a migration need of the node, on either side. */
 import type { ClusterNode } from '../../../cluster/cluster-node.ts';
+import type { Range } from '../../../cluster/migration/ranges.ts';
 import type { Host } from '../../host.ts';
 
 export interface JobHost {
@@ -27,5 +28,5 @@ export interface JobHost {
    * Deletes the keys of slots that are not this node's, and syncs that. A replica's keys go when its primary deletes them. Resolves with false
    * if the node stops before that is done; nodes.conf then has the next start go on.
    */
-  drop(slots: readonly number[]): Promise<boolean>;
+  drop(ranges: readonly Range[]): Promise<boolean>;
 }

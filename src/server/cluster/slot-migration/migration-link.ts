@@ -3,7 +3,8 @@
  *
  *   ESTABLISH task source start end …      +OK
  *   DATA task shard bytes                  +OK         a piece of the shard's tap
- *   SYNC, ALIVE, DONE task                 +OK
+ *   SYNC task LIBRARIES                    +OK         the word says that DATA has the function libraries too
+ *   ALIVE, DONE task                       +OK
  *   TAKE task epoch                        +TAKEN epoch
  *   OUTCOME task                           +TAKEN epoch
  *   ABORT task reason                      +OK
@@ -18,12 +19,13 @@ import { bounds, TaskLink } from './task-link.ts';
 
 /** The answer of a Valkey to messages that only this program knows. */
 const syntaxError = 'ERR syntax error';
+const lineEnd = Buffer.from('\r\n');
 
 export class MigrationLink extends TaskLink {
   send(message: SourceMessage, myId: string, ranges: readonly Range[]): void {
     const { kind } = message;
     const words = kind === 'establish' ? [myId, ...bounds(ranges)] : kind === 'take' ? [String(message.epoch)] : kind === 'abort' ? [message.reason] : [];
-    this.#tell(kind, words, (answer, text) => {
+    this.#tell(kind, kind === 'sync' ? ['LIBRARIES'] : words, (answer, text) => {
       if ((kind === 'establish' || kind === 'outcome') && this.hooks.onForeign !== undefined && text === syntaxError) {
         this.close();
         return this.hooks.onForeign(kind);
@@ -41,10 +43,16 @@ export class MigrationLink extends TaskLink {
       (text === syntaxError ? this.#call(['MIGRATESLOTS', 'SLOTSRANGE', ...bounds(ranges), 'NODE', myId], end) : end(answer, text)));
   }
 
-  sendData(shard: number, bytes: Uint8Array): void {
+  /** The bytes are not copied into a command, but sent between its beginning and its end. */
+  sendData(shard: number, bytes: Uint8Array, release?: () => void): void {
     const { length } = bytes;
-    this.#tell('data', [String(shard), bytes], (answer, text) =>
-      (answer?.kind === 'ok' ? this.hooks.onApplied(length) : this.link.close(answer?.kind === 'aborted' ? answer.reason : text)));
+    const words = ['CLUSTER', 'SYNCSLOTS', 'DATA', this.taskId, String(shard)].map((word) => `$${word.length}\r\n${word}\r\n`);
+    this.socket.inOneWrite(() => {
+      this.socket.send(Buffer.from(`*${words.length + 1}\r\n${words.join('')}$${length}\r\n`, 'latin1'));
+      this.socket.send(bytes, release);
+      this.askWith(lineEnd, (_, error) =>
+        (error === undefined ? this.hooks.onApplied(length) : this.link.close(error.replace(/^ABORTED /, ''))));
+    });
   }
 
   #tell(kind: string, words: readonly (string | Uint8Array)[], then: (answer: Answer | undefined, text: string) => void): void {

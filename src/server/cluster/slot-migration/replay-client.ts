@@ -49,17 +49,10 @@ export class ReplayClient {
   }
 
   /**
-   * Resolves when every command that has come completely is executed. Rejects with the first error reply, and when the logs
-   * cannot be written.
+   * Executes every command that has come completely. The caller is within no command, and lets the event loop run
+   * itself. Mostly all is done within the call. Otherwise it returns a promise, which rejects with the first error
+   * reply, and when the logs cannot be written.
    */
-  async feed(bytes: Uint8Array): Promise<void> {
-    this.#door.receive(this.#session, bytes);
-    // The commands may be executed at once, and the caller's loop has to let the event loop run.
-    if (this.#isSettled) await new Promise((resolve) => { setImmediate(resolve); });
-    await this.#settle();
-  }
-
-  /** The same for a caller within no command, who lets the event loop run itself. Mostly it is done within the call. */
   feedInTurn(bytes: Uint8Array, start = 0, end = bytes.length): Promise<void> | undefined {
     this.#door.receiveInTurn(this.#session, bytes, start, end);
     const hasFailed = this.#failure !== '' || this.#door.writeRefusal !== '' || this.isClosed;
@@ -71,7 +64,7 @@ export class ReplayClient {
     return !this.#door.monitors.areSome && this.#door.links.batches.takesWordsEverywhere;
   }
 
-  /** Does as `feed` does with commands that have an index. */
+  /** Does as `feedInTurn` does with commands that have an index. */
   async feedRouted(routing: Routing, bytes: Uint8Array): Promise<void> {
     this.#session.lastInteractionMs = Math.floor(this.#door.clock.now());
     routing.send(this.#door.links, this.#session, bytes);
@@ -89,6 +82,10 @@ export class ReplayClient {
     const failure = this.#failure || this.#door.writeRefusal;
     if (failure !== '') throw new Error(failure);
     if (this.isClosed) throw new Error('what was received cannot be written');
+  }
+
+  get isPrimary(): boolean {
+    return this.#session.who.isPrimary;
   }
 
   get isClosed(): boolean {

@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { heldMs } from '../../../base/clock.ts';
 import { guarded } from '../../../base/guarded.ts';
 import { randomHexId } from '../../../base/random-hex.ts';
+import { putOffTopTier } from '../../../base/top-tier.ts';
 import { Setting, SlotMark } from '../../../channel/control.ts';
 import type { ClusterNode } from '../../../cluster/cluster-node.ts';
 import { checkEstablish, checkImport, checkRequest, readExports, readPairs } from '../../../cluster/migration/checks.ts';
@@ -87,7 +88,7 @@ export class SlotMigrations implements JobHost {
 
   /** Called in each turn of the door, after the replies. */
   readonly pump = guarded((error) => this.noteDefect(error), (): void => {
-    for (const job of this.#exports) if (job.hasTap) job.pump();
+    for (const job of this.#exports) if (job.hasTap) job.pump(false);
   });
 
   // These methods are called by commands of operators.
@@ -212,9 +213,9 @@ export class SlotMigrations implements JobHost {
     return answer;
   }
 
-  apply(session: Session, id: string, shard: number, bytes: Uint8Array): Promise<Answer> {
+  apply(session: Session, id: string, shard: number, bytes: Uint8Array): Answer | Promise<Answer> {
     const job = this.#imports.find((each) => each.id === id);
-    return job === undefined ? Promise.resolve({ kind: 'aborted', reason: 'no such task' }) : job.apply(session, shard, bytes);
+    return job === undefined ? { kind: 'aborted', reason: 'no such task' } : job.apply(session, shard, bytes);
   }
 
   /** Begins a migration that the destination asks for. Returns the text of what speaks against it, if anything does. */
@@ -321,23 +322,17 @@ export class SlotMigrations implements JobHost {
     return findLaggingReplica(replicas, links, offset);
   }
 
-  async drop(slots: readonly number[]): Promise<boolean> {
-    return (await this.insist(() => this.#drop(slots))) === true;
+  async drop(ranges: readonly Range[]): Promise<boolean> {
+    return (await this.insist(() => this.#drop(ranges))) === true;
   }
 
-  async #drop(slots: readonly number[]): Promise<boolean> {
+  async #drop(ranges: readonly Range[]): Promise<boolean> {
     const { cluster, server } = this;
     await cluster.saved();
     // Once this deletion is over, keys of the slots may come. An earlier one must not still be looking for some.
     await server.lostSlots.removed;
     if (this.#isStopped) return false;
-    // Slots without keys are left out by their counts, since an import of many slots begins with this. The counts have to be settled.
-    const release = await server.settleWrites(slots);
-    release();
-    const used = slots.filter((slot) => server.pool.slotKeyCount(slot) > 0);
-    await dropSlots(
-      server.door, used, (slot) => !this.#isStopped && isPrimary(cluster.myself) && cluster.state.owners.at(slot) !== cluster.state.myId,
-    );
+    await dropSlots(server, ranges);
     // nodes.conf forgets the move after this, and a power loss must not bring the keys back then.
     while (!this.#isStopped && !await this.sync().then(() => true, () => false)) await delay(tryAgainMs, undefined, { ref: false });
     return !this.#isStopped;
@@ -357,9 +352,11 @@ export class SlotMigrations implements JobHost {
     };
   }
 
-  /** Starts the timer if there are migrations. A node without any is not woken for them. */
+  /** Starts the timer if there are migrations. A node whose migrations are all over is not woken for them. */
   #keepTicking(): void {
-    if (!this.#isStopped && this.#exports.length + this.#imports.length > 0) this.#timer ??= setInterval(guarded((error) => this.noteDefect(error), () => this.#tick()), tickMs);
+    if (this.#isStopped || this.#timer !== undefined || this.#exports.length + this.#imports.length === 0) return;
+    this.#timer = setInterval(guarded((error) => this.noteDefect(error), () => this.#tick()), tickMs);
+    putOffTopTier(true);
   }
 
   #tick(): void {
@@ -370,9 +367,11 @@ export class SlotMigrations implements JobHost {
     }
     this.#forgetOld();
     this.settle();
-    if (this.#exports.length + this.#imports.length > 0) return;
+    const isBusy = this.#exports.some((job) => !job.task.isOver || job.hasTap || job.isPaused);
+    if (isBusy || this.#imports.some((job) => !job.isOver) || this.#shownHandover === '') return;
     clearInterval(this.#timer);
     this.#timer = undefined;
+    putOffTopTier(false);
   }
 
   #startNext(): void {
@@ -427,19 +426,20 @@ export class SlotMigrations implements JobHost {
   #mark(): void {
     const { control } = this.server.pool;
     const marks = new Uint8Array(control.slotMarks.length);
-    const set = (slots: readonly number[], mark: number): void => { for (const slot of slots) marks[slot]! |= mark; };
-    for (const job of this.#imports) if (job.hides) set(job.slots, SlotMark.hidden);
-    for (const job of this.#exports) {
-      if (job.task.state === 'trimming' && !job.isTrimmed) set(job.slots, SlotMark.hidden);
-      if (job.hasTap) set(job.slots, SlotMark.leaving);
-    }
+    const set = (ranges: readonly Range[], mark: number): void => {
+      for (const { start, end } of ranges) marks.fill(mark, start, end + 1);
+    };
+    const trimming = this.#exports.filter((job) => job.task.state === 'trimming' && !job.isTrimmed);
+    const hiding = [...this.#imports.filter((job) => job.hides), ...trimming.map(({ task }) => task)];
+    for (const job of this.#exports) if (job.hasTap) set(job.task.ranges, SlotMark.leaving);
+    for (const { ranges } of hiding) set(ranges, SlotMark.hidden);
     if (Buffer.compare(marks, control.slotMarks) === 0) return;
     control.slotMarks.set(marks);
-    this.server.setting(Setting.hasHiddenSlots, Number(marks.some((mark) => (mark & SlotMark.hidden) !== 0)));
+    this.server.setting(Setting.hasHiddenSlots, Number(hiding.length > 0));
   }
 
   #hold(): void {
-    const paused = this.#exports.filter((job) => job.isPaused);
+    const paused = this.#exports.filter((job) => job.holdsWrites);
     const isPatient = paused.some((job) => job.isPatient);
     const handover = `${isPatient} ${paused.map(({ task }) => task.id).join(' ')}`;
     if (handover === this.#shownHandover) return;

@@ -57,8 +57,8 @@ export abstract class TaskLink {
   }
 
   abstract send(message: SourceMessage, myId: string, ranges: readonly Range[]): void;
-  /** Sends a piece of a shard's tap. */
-  abstract sendData(shard: number, bytes: Uint8Array): void;
+  /** Sends a piece of a shard's tap. The bytes must not change until `release` is called. */
+  abstract sendData(shard: number, bytes: Uint8Array, release?: () => void): void;
 
   /** Ends the link once everything is sent. No hook is called any more. */
   close(): void {
@@ -67,7 +67,12 @@ export abstract class TaskLink {
   }
 
   protected ask(words: readonly (string | Uint8Array)[], then: (reply: Buffer, error: string | undefined) => void): void {
-    this.link.ask(encodeWords(words), this.step((result) => { if (Array.isArray(result)) then(result[0]!, errorOf(result[0])); }));
+    this.askWith(encodeWords(words), then);
+  }
+
+  /** Sends a command as bytes, or the end of one. */
+  protected askWith(bytes: Uint8Array, then: (reply: Buffer, error: string | undefined) => void): void {
+    this.link.ask(bytes, this.step((result) => { if (Array.isArray(result)) then(result[0]!, errorOf(result[0])); }));
   }
 
   /** Returns a callback that does nothing once the link is closed, and tells a defect to the hooks. */

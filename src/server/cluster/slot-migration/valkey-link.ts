@@ -36,10 +36,11 @@ export class ValkeyLink extends TaskLink {
     else if (kind === 'done') queueMicrotask(this.step(() => this.hooks.onAnswer(kind, { kind: 'ok' })));
   }
 
-  sendData(shard: number, bytes: Uint8Array): void {
+  sendData(shard: number, bytes: Uint8Array, release?: () => void): void {
     let stream = this.#streams.get(shard);
     if (stream === undefined) this.#streams.set(shard, stream = new ReceivedStream({ question: unknownThere }));
     stream.push(bytes);
+    release?.();
     for (let piece = stream.next(); piece !== undefined; piece = stream.next()) if (!piece.isQuestion) this.socket.send(Buffer.from(piece.bytes));
     this.socket.send(nothing, this.step(() => this.hooks.onApplied(bytes.length)));
   }

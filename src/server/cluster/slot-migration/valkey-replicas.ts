@@ -5,12 +5,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { findLaggingReplica, type ReplicaLink } from '../../../cluster/migration/replicas.ts';
 import type { NodeInfo } from '../../../cluster/node-info.ts';
-import { identityGreetings } from '../../../forward/identity.ts';
-import { Link, noPassword } from '../../../forward/link.ts';
 import { errorOf, valueOf } from '../../../forward/replies.ts';
 import { encodeRequest } from '../../../protocol/encode-request.ts';
-import { connectToNode, loginWords } from '../../../socket/node-connection.ts';
 import type { JobHost } from './job.ts';
+import { openQuestionLink } from './question-link.ts';
 
 const question = encodeRequest('INFO', 'replication');
 const askAgainMs = 100;
@@ -19,7 +17,7 @@ const askAgainMs = 100;
 export async function awaitValkeyReplicas(host: JobHost, destination: NodeInfo): Promise<string | undefined> {
   if (host.cluster.electableReplicas(destination.id).length === 0) return undefined;
   let refusal = 'it does not answer';
-  const link = connect(host, destination, (reason) => (refusal = reason ?? refusal));
+  const link = openQuestionLink(host, destination, (reason) => (refusal = reason ?? refusal));
   const endMs = host.now() + host.replicaWaitMs;
   const timer = setTimeout(() => link.close(), 2 * host.replicaWaitMs);
   try {
@@ -36,24 +34,6 @@ export async function awaitValkeyReplicas(host: JobHost, destination: NodeInfo):
     clearTimeout(timer);
     link.close();
   }
-}
-
-function connect({ server }: JobHost, node: NodeInfo, onClose: (reason: string | undefined) => void): Link {
-  const { values } = server.config;
-  const port = values['tls-cluster'] ? node.tlsPort || node.port : node.port || node.tlsPort;
-  const link = new Link(
-    {
-      connect: (_, onConnected) => connectToNode(values, node.ip, port, onConnected),
-      soon: setImmediate,
-      onClose: (_, reason) => onClose(reason),
-    },
-    { id: node.id, host: node.ip, port, address: `${node.ip}:${port}`, isUp: true },
-    0,
-  );
-  const login = loginWords(values);
-  const first = login.length === 0 ? { words: ['PING'] } : { words: login, tolerates: noPassword };
-  link.open([first, ...identityGreetings(link.peer)]);
-  return link;
 }
 
 function linksIn(info: string): ReplicaLink[] {

@@ -1,0 +1,121 @@
+/** What a migration means for function libraries, fast writers, a full destination, and clients that wait. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { claimPort } from '../support/free-port.ts';
+import { Relay } from '../support/relay.ts';
+import { encodeCommand } from '../support/resp-client.ts';
+import { ReplyError } from '../support/resp-reply.ts';
+import { connect } from '../support/start-server.ts';
+import { beginMigration, jobs, migrate, whenIdle } from './migration-support.ts';
+import { type ClusterMember, MixedCluster } from './mixed-cluster.ts';
+
+/** The hash tags of the slots 0, 1, 2 and 5. Each test moves a slot of its own. */
+const tags = ['{06S}', '{Qi}', '{5L5}', '', '', '{460}'];
+
+/** `result` need not be UTF-8. */
+function library(name: string, result: string): Buffer {
+  return Buffer.from(
+    `#!lua name=${name}\nredis.register_function('${name}', function() return '${result}' end)`,
+    'latin1',
+  );
+}
+
+describe.each(['1', '2'])('with %s I/O threads', (doorCount) => {
+  let cluster: MixedCluster;
+  let source: ClusterMember;
+  let destination: ClusterMember;
+  let relay: Relay;
+
+  beforeAll(async () => {
+    cluster = await MixedCluster.start(['tessera', 'tessera'], { 'io-threads': doorCount }, { shards: 2 });
+    [source, destination] = cluster.members as [ClusterMember, ClusterMember];
+    relay = await Relay.open('127.0.0.1', await claimPort(), destination.port);
+    await destination.client.call('CONFIG', 'SET', 'cluster-announce-port', relay.port);
+    await source.client.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
+    const busPort = Number(destination.options.config!['cluster-port']);
+    await source.client.call('CLUSTER', 'MEET', '127.0.0.1', relay.port, busPort);
+    await cluster.converge();
+    for (const member of cluster.members) await member.isUp();
+  });
+
+  afterAll(async () => {
+    relay?.close();
+    await cluster?.stop();
+  });
+
+  test('libraries move with a slot, also those that are loaded meanwhile, and replace their namesakes', async () => {
+    await destination.client.call('FUNCTION', 'LOAD', library('early', 'old'));
+    await destination.client.call('FUNCTION', 'LOAD', library('own', 'own'));
+    await source.client.call('FUNCTION', 'LOAD', library('early', '\u00ff'));
+    const call = async (name: string) => (await destination.client.callRaw('FCALL', name, 0)).toString('latin1');
+    await source.client.call('DEBUG', 'PAUSE-WALKS', 2);
+    await beginMigration(source, destination, 0, 0);
+    await destination.when('the library has come', async () => (await call('early')) === '$1\r\n\u00ff\r\n');
+    await source.client.call('FUNCTION', 'LOAD', library('late', 'new'));
+    await source.client.call('DEBUG', 'PAUSE-WALKS', 0);
+    await whenIdle(source, destination);
+    expect([await call('late'), await call('own')]).toEqual(['$3\r\nnew\r\n', '$3\r\nown\r\n']);
+  });
+
+  test('a destination without memory for the keys leaves them where they are', async () => {
+    const keys = Array.from({ length: 400 }, (_, i) => tags[1]! + i);
+    await source.client.pipeline(keys.map((key) => ['SET', key, 'v'.repeat(20_000)]));
+    const usedBytes = Number(/used_memory:(\d+)/.exec(String(await destination.client.call('INFO', 'memory')))![1]);
+    await destination.client.call('CONFIG', 'SET', 'maxmemory', usedBytes + 1_000_000);
+    await beginMigration(source, destination, 1, 1);
+    await whenIdle(source, destination);
+    await destination.client.call('CONFIG', 'SET', 'maxmemory', 0);
+    expect((await jobs(source))[0]).toMatchObject({ state: 'failed', message: expect.stringMatching(/^OOM /) });
+    expect(await destination.client.call('DBSIZE')).toBe(0);
+    expect(await source.client.call('DEL', ...keys)).toBe(keys.length);
+  });
+
+  test('writers that are faster than the link are slowed until it ends, and no write is lost or doubled', async () => {
+    const tag = tags[2]!;
+    const value = 'v'.repeat(30_000);
+    await source.client.pipeline(Array.from({ length: 100 }, (_, i) => ['SET', `${tag}old${i}`, value]));
+    await source.client.call('CONFIG', 'SET', 'client-output-buffer-limit', 'replica 32mb 0 0');
+    relay.bytesPerMs = 8000;
+    const writers = Array.from({ length: 4 }, async (_, writer) => {
+      const client = await connect(source.server);
+      for (let count = 0; ; count++) {
+        const [, reply] = await client.pipeline([
+          ['SET', `${tag}large${writer}`, value],
+          ['INCR', tag + writer],
+        ]);
+        if (reply === count + 1) continue;
+        client.close();
+        return { count, reply };
+      }
+    });
+    await migrate(source, destination, 2, 2);
+    relay.bytesPerMs = Infinity;
+    for (const [writer, { count, reply }] of (await Promise.all(writers)).entries()) {
+      expect(reply).toEqual(new ReplyError(`MOVED 2 127.0.0.1:${relay.port}`));
+      expect(await destination.client.call('GET', tag + writer)).toBe(String(count));
+    }
+    expect([await source.client.call('DBSIZE'), await destination.client.call('DBSIZE')]).toEqual([0, 108]);
+  });
+
+  test('clients that wait are redirected when the last slots leave, and stay connected', async () => {
+    const key = tags[5]!;
+    await source.client.call('XGROUP', 'CREATE', `${key}stream`, 'group', '$', 'MKSTREAM');
+    const commands = [
+      ['BLPOP', key, '0'],
+      ['BZPOPMIN', `${key}scores`, '1000'],
+      ['XREAD', 'BLOCK', '0', 'STREAMS', `${key}stream`, '$'],
+      ['XREADGROUP', 'GROUP', 'group', 'me', 'BLOCK', '0', 'STREAMS', `${key}stream`, '>'],
+    ];
+    const clients = await Promise.all(commands.map(() => connect(source.server)));
+    for (const [i, client] of clients.entries()) client.write(encodeCommand(commands[i]!));
+    await source.when('they wait', async () =>
+      String(await source.client.call('INFO', 'clients')).includes(`blocked_clients:${clients.length}`),
+    );
+    await source.client.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 1, 1, 3, 16383, 'NODE', await destination.id());
+    await source.sees(source.port, /slave/);
+    for (const client of clients) {
+      expect(String(await client.readReply())).toBe(`-MOVED 5 127.0.0.1:${relay.port}\r\n`);
+      expect(await client.call('PING')).toBe('PONG');
+      client.close();
+    }
+  });
+});
