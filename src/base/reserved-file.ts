@@ -73,7 +73,7 @@ export class ReservedFile {
     const spare = (await this.#open()).find((each) => each.inode !== inode && each.bytes >= content.length);
     if (spare === undefined) return false;
     // Until the last renaming is durable, a power loss may make this spare the file again.
-    await this.#syncDirectory();
+    await this.#syncNames();
     spare.isBlank = false;
     await overwrite(spare, content);
     await spare.file.sync();
@@ -81,7 +81,7 @@ export class ReservedFile {
     await fileSystem().rm(temporary, { force: true });
     await fileSystem().link(spare.path, temporary);
     await fileSystem().rename(temporary, this.path);
-    await this.#syncDirectory();
+    await this.#syncNames();
     return true;
   }
 
@@ -101,7 +101,7 @@ export class ReservedFile {
     return this.#spares;
   }
 
-  async #syncDirectory(): Promise<void> {
+  async #syncNames(): Promise<void> {
     await this.#directory!.sync().catch((error: unknown) => {
       if (!cannotSyncDirectories(error)) throw error;
     });

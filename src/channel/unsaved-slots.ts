@@ -16,7 +16,7 @@ const [periodWord, allSlotsWord, endPositionWord] = [0, 1, 2];
 const endPlaceFloat = 2;
 const shardWords = 6;
 /** Numbers wrap, so a stamp that seems to be further ahead is an old one. */
-const periodsAheadMax = 2 ** 16;
+const wrapDistance = 2 ** 16;
 
 export class UnsavedSlots {
   readonly #stamps: Int32Array;
@@ -65,7 +65,7 @@ export class UnsavedSlots {
 
   #isOver(stamp: number): boolean {
     const ahead = (stamp - this.#words[periodWord]!) | 0;
-    return ahead <= 0 || ahead > periodsAheadMax;
+    return ahead <= 0 || ahead > wrapDistance;
   }
 }
 

@@ -21,6 +21,7 @@ const plainFloats: Record<string, string> = {
   'src/channel/shard-owners.ts': 'the times of steps are figures, and hints at which worker to choose',
   'src/channel/shard-stats.ts': 'figures',
   'src/channel/slot-changes.ts': 'the lock of a shard hands entries over, and a later one only makes a read wait',
+  'src/channel/unsaved-slots.ts': 'only the holder of the lock of a shard reads the place',
   'src/effects/effect-log.ts': 'the end of the file belongs to whoever keeps the files',
   'src/effects/mark-ring.ts': 'the count of marks hands them over',
 };
