@@ -21,10 +21,6 @@ export function readInteger(u8: Uint8Array, start: number, width: number, index:
   value.setWords(width === 8 ? wordAt(u8, at + 4) : lo >> 31, lo);
 }
 
-export function writeInteger(u8: Uint8Array, at: number, width: number, hi: number, lo: number): void {
-  for (let byte = 0; byte < width; byte++) u8[at + byte] = (byte < 4 ? lo : hi) >> ((byte & 3) << 3);
-}
-
 /**
  * Returns the number of integers of the intset in the `length` bytes from `offset`, or -1 if they are no valid intset. As in
  * Redis, an empty one is not valid. The order is only checked if `isDeep`. In both cases nothing outside the intset is read

@@ -14,15 +14,19 @@ import { copyBytes } from '../base/copy-bytes.ts';
 import { compareInt64Words, Int64Words } from '../base/int64-words.ts';
 import { moveBytes } from '../base/move-bytes.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
-import { INTSET_HEADER_BYTES, readInteger, widthOf, writeInteger } from './intset-reader.ts';
+import { IntegerList } from './integer-list.ts';
+import { INTSET_HEADER_BYTES, readInteger, widthOf } from './intset-reader.ts';
 
 const LEAST_WIDTH = 2;
 const LEAST_BLOCK_BYTES = 16;
+/** The integer for which an intset has to become wider. */
+const wider = new IntegerList();
 
 export class Intset {
   readonly #arena: Arena;
   readonly #purpose: Purpose;
   readonly #cell = new Int64Words();
+  readonly #given = new Int64Words();
 
   /** `purpose` is that under which the memory of the blocks is counted. */
   constructor(arena: Arena, purpose: Purpose = Purpose.value) {
@@ -93,9 +97,40 @@ export class Intset {
 
   /** Adds an integer. Returns the intset's address, or 0 if the integer is there already. */
   add(addr: number, value: Int64Words): number {
-    if (widthOf(value.hi, value.lo) > this.width(addr)) return this.#widen(addr, value);
+    if (widthOf(value.hi, value.lo) > this.width(addr)) {
+      wider.length = 0;
+      wider.push(value);
+      return this.addAll(addr, wider);
+    }
     const index = this.indexOf(addr, value);
     return index >= 0 ? 0 : this.#insert(addr, -1 - index, value);
+  }
+
+  /** Adds integers in one pass, and returns the intset's address. The list then has those that were new. */
+  addAll(addr: number, integers: IntegerList): number {
+    this.#keepNew(addr, integers);
+    if (integers.length === 0) return addr;
+    const given = this.#given;
+    const cell = this.#cell;
+    const oldWidth = this.width(addr);
+    integers.read(0, cell);
+    integers.read(integers.length - 1, given);
+    const width = Math.max(oldWidth, widthOf(cell.hi, cell.lo), widthOf(given.hi, given.lo));
+    const count = this.count(addr) + integers.length;
+    const target = this.#withRoom(addr, INTSET_HEADER_BYTES + count * width);
+    const { u8, view } = this.#arena;
+    const start = target * 8 + INTSET_HEADER_BYTES;
+    // The last integer is written first, so that none is overwritten before it was read.
+    for (let old = this.count(target) - 1, added = integers.length - 1; added >= 0 || (old >= 0 && width > oldWidth);) {
+      if (old >= 0) readInteger(u8, start, oldWidth, old, cell);
+      if (added >= 0) integers.read(added, given);
+      const isOld = added < 0 || (old >= 0 && compareInt64Words(cell.hi, cell.lo, given.hi, given.lo) > 0);
+      writeInteger(view, start + (old + added + 1) * width, width, isOld ? cell : given);
+      if (isOld) old--;
+      else added--;
+    }
+    this.#setHeader(target, width, count);
+    return target;
   }
 
   /** Removes an integer. Returns the intset's address, or 0 if the integer is not there. */
@@ -114,35 +149,27 @@ export class Intset {
     return this.#tightened(addr);
   }
 
+  /** Sorts a list, and leaves in it once each integer that the intset does not have. */
+  #keepNew(addr: number, integers: IntegerList): void {
+    const given = this.#given;
+    const last = this.#cell;
+    const { length } = integers;
+    integers.sort();
+    integers.length = 0;
+    for (let index = 0; index < length; index++) {
+      integers.read(index, given);
+      if ((index === 0 || given.lo !== last.lo || given.hi !== last.hi) && !this.has(addr, given)) integers.push(given);
+      last.setWords(given.hi, given.lo);
+    }
+  }
+
   #insert(addr: number, index: number, value: Int64Words): number {
     const width = this.width(addr);
     const count = this.count(addr);
     const target = this.#withRoom(addr, this.totalBytes(addr) + width);
-    const u8 = this.#arena.u8;
     const start = target * 8 + INTSET_HEADER_BYTES;
     moveBytes(this.#arena, start + (index + 1) * width, start + index * width, (count - index) * width);
-    writeInteger(u8, start + index * width, width, value.hi, value.lo);
-    this.#setHeader(target, width, count + 1);
-    return target;
-  }
-
-  /** Adds an integer that needs a wider encoding, and which is therefore less or greater than all others. */
-  #widen(addr: number, value: Int64Words): number {
-    const { hi, lo } = value;
-    const oldWidth = this.width(addr);
-    const width = widthOf(hi, lo);
-    const count = this.count(addr);
-    const target = this.#withRoom(addr, INTSET_HEADER_BYTES + (count + 1) * width);
-    const u8 = this.#arena.u8;
-    const start = target * 8 + INTSET_HEADER_BYTES;
-    const shift = hi < 0 ? 1 : 0;
-    const cell = this.#cell;
-    // The last integer is moved first, so that none is overwritten before it was read.
-    for (let index = count - 1; index >= 0; index--) {
-      readInteger(u8, start, oldWidth, index, cell);
-      writeInteger(u8, start + (index + shift) * width, width, cell.hi, cell.lo);
-    }
-    writeInteger(u8, start + (hi < 0 ? 0 : count) * width, width, hi, lo);
+    writeInteger(this.#arena.view, start + index * width, width, value);
     this.#setHeader(target, width, count + 1);
     return target;
   }
@@ -173,4 +200,10 @@ export class Intset {
     i32[addr * 2] = width;
     i32[addr * 2 + 1] = count;
   }
+}
+
+function writeInteger(view: DataView, at: number, width: number, { hi, lo }: Int64Words): void {
+  if (width === 2) view.setInt16(at, lo, true);
+  else view.setInt32(at, lo, true);
+  if (width === 8) view.setInt32(at + 4, hi, true);
 }

@@ -3,6 +3,7 @@ import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import { areEqual } from '../../protocol/ascii.ts';
 import { AddressList } from '../../structures/address-list.ts';
+import { IntegerList } from '../../structures/integer-list.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import { beginEffect, logVerbatim, noteChange, removeEmptied } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
@@ -14,6 +15,9 @@ import { shardRow } from './family.ts';
 const member = new ListpackValue();
 /** Arguments whose member the command has added so far. */
 const added = new AddressList();
+const integers = new IntegerList();
+/** Fewer integers are added quicker one by one. */
+const sortedIntegersLeast = 8;
 
 export const sadd = shardRow('sadd', {
   arity: -3, flags: ['write', 'denyoom', 'fast'], keys: 'RW insert',
@@ -23,12 +27,12 @@ export const sadd = shardRow('sadd', {
     const found = findCollectionForWrite(call, 1, ValueType.set);
     if (found === wrongTypeEntry) return;
     const entry = found === 0 ? createCollection(call, 1, ValueType.set) : found;
-    addArguments(call, entry);
-    if (added.length > 0) {
+    const count = addArguments(call, entry);
+    if (count > 0) {
       logVerbatim(call, 'SADD', KeyEvent.sadd);
-      call.changes += added.length;
+      call.changes += count;
     }
-    call.reply.integer(added.length);
+    call.reply.integer(count);
   },
 });
 
@@ -64,17 +68,30 @@ export const smove = shardRow('smove', {
   },
 });
 
-/** Adds all member arguments, or none: what was added before memory ran out is taken back. */
-function addArguments(call: Call, entry: number): void {
+/** Adds all member arguments, or none: what was added before memory ran out is taken back. Returns how many are new. */
+function addArguments(call: Call, entry: number): number {
   const { sets } = call.keyspaceOf(1);
   added.clear();
   try {
+    if (readsIntegers(call, entry)) {
+      sets.addIntegers(entry, integers);
+      return integers.length;
+    }
     inBatch(call, entry, addEach);
+    return added.length;
   } catch (error) {
     for (let i = 0; i < added.length; i++) sets.remove(entry, readMember(call, added.at(i), member));
     removeIfEmpty(call, 1, entry);
     throw error;
   }
+}
+
+/** Whether the members are many integers for an intset. They are in `integers` then. */
+function readsIntegers(call: Call, entry: number): boolean {
+  if (call.argc - 2 < sortedIntegersLeast || !call.keyspaceOf(1).sets.takesIntegers(entry, call.argc - 2)) return false;
+  integers.length = 0;
+  for (let i = 2; i < call.argc && readMember(call, i, member).isInteger; i++) integers.push(member);
+  return integers.length === call.argc - 2;
 }
 
 function addEach(call: Call, entry: number): void {

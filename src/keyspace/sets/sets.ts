@@ -15,6 +15,7 @@ import type { Random } from '../../base/random.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import type { AddressList } from '../../structures/address-list.ts';
+import type { IntegerList } from '../../structures/integer-list.ts';
 import { Intset } from '../../structures/intset.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
@@ -165,6 +166,19 @@ export class Sets implements ExpiringKind {
         return this.#tableOf(entry).add(addr, bytes, offset, length, isNew);
       }
     }
+  }
+
+  /** Whether the set is, or would begin as, an intset that has room for `count` more integers. */
+  takesIntegers(entry: number, count: number): boolean {
+    const isIntset = valueAddress(this.#arena, entry) === 0 || encodingOf(this.#arena, entry) === SetEncoding.intset;
+    return isIntset && this.length(entry) + count <= this.intsetEntriesMax;
+  }
+
+  /** Adds integers that it takes, all or none. The list then has those that were new. Throws ArenaFullError. */
+  addIntegers(entry: number, integers: IntegerList): void {
+    beginChange(this.#arena, entry);
+    if (valueAddress(this.#arena, entry) === 0) this.#give(entry, this.#intset.create(), SetEncoding.intset);
+    setValueAddress(this.#arena, entry, this.#intset.addAll(valueAddress(this.#arena, entry), integers));
   }
 
   /** Removes a member, which must not refer to this set itself; false if it is not there. */

@@ -8,7 +8,7 @@ import { seed } from '../base/seed.ts';
 import { CommandBench } from './command-bench.ts';
 
 /** The words of a command before the names, and those of each name. `FIELDS` is followed by their number. */
-type Form = readonly [head: string, ...each: ('name' | 'value' | 'score')[]];
+type Form = readonly [head: string, ...each: ('name' | 'value' | 'score' | 'integer')[]];
 
 const hashForms: readonly Form[] = [
   ['HSET k', 'name', 'value'],
@@ -28,6 +28,10 @@ const setForms: readonly Form[] = [
   ['SADD k', 'name'],
   ['SREM k', 'name'],
   ['SMISMEMBER k', 'name'],
+];
+const intsetForms: readonly Form[] = [
+  ['SADD k', 'integer'],
+  ['SREM k', 'integer'],
 ];
 const sortedSetForms: readonly Form[] = [
   ['ZADD k CH', 'score', 'name'],
@@ -59,6 +63,7 @@ describe.each<[string, readonly Form[], Partial<ValueLimits>]>([
   ['a hash that outgrows its listpack', hashForms, { hashMaxListpackEntries: 30, hashMaxListpackValue: 290 }],
   ['a set', setForms, {}],
   ['a set that outgrows its listpack', setForms, { setMaxListpackEntries: 30 }],
+  ['a set of integers', intsetForms, { setMaxIntsetEntries: 150 }],
   ['a sorted set', sortedSetForms, {}],
   ['a sorted set that outgrows its listpack', sortedSetForms, { zsetMaxListpackEntries: 40 }],
   ['a list', listForms, {}],
@@ -94,6 +99,8 @@ describe.each<[string, readonly Form[], Partial<ValueLimits>]>([
 });
 
 function draw(random: Random, part: string, index: number): string {
+  if (part === 'integer')
+    return String(BigInt(random.below(200) - 100) << BigInt(random.below(60) === 0 ? random.below(57) : 0));
   if (part === 'score') return scores[random.below(scores.length)]!;
   if (part === 'name' || random.below(3) === 0)
     return names[index < 0 ? random.below(names.length) : index % names.length]!;
