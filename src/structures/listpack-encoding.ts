@@ -17,6 +17,8 @@ import { storeBytes } from '../base/store-bytes.ts';
 import type { ListpackValue } from './listpack-value.ts';
 
 export const LISTPACK_END = 0xff;
+/** The first byte of a string below 64 bytes, without its length. */
+export const SHORT_STRING = 0x80;
 
 const STRING_12 = 0xe0;
 const STRING_32 = 0xf0;

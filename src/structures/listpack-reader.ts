@@ -10,7 +10,7 @@
  * so bytes from elsewhere must go through countListpack first.
  */
 import {
-  backlengthBefore, backlengthBytes, elementBytesAt, elementEquals, LISTPACK_END, readElement, uint32At,
+  backlengthBefore, backlengthBytes, elementBytesAt, elementEquals, LISTPACK_END, readElement, SHORT_STRING, uint32At,
 } from './listpack-encoding.ts';
 import type { ListpackValue } from './listpack-value.ts';
 
@@ -89,14 +89,19 @@ export function equalsAt(u8: Uint8Array, base: number, p: number, value: Listpac
  * each comparison `skip` elements are skipped.
  */
 export function findFrom(u8: Uint8Array, start: number, value: ListpackValue, skip: number): number {
-  let left = 0;
-  for (let at = start; u8[at] !== LISTPACK_END; at += elementBytesAt(u8, at)) {
-    if (left > 0) {
-      left--;
+  // Most other elements differ from a short string in their first byte, which has their length, or in their last.
+  const { length } = value;
+  const head = length > 0 && length < 64 ? SHORT_STRING | length : -1;
+  const last = head < 0 ? 0 : value.bytes[value.offset + length - 1]!;
+  for (let at = start, first = u8[at]!; first !== LISTPACK_END; first = u8[at]!) {
+    if ((first & 0xc0) === SHORT_STRING && head >= 0) {
+      if (first === head && u8[at + length] === last && elementEquals(u8, at, value)) return at;
+      at += (first & 63) + 2;
     } else {
       if (elementEquals(u8, at, value)) return at;
-      left = skip;
+      at += elementBytesAt(u8, at);
     }
+    for (let left = skip; left > 0 && u8[at] !== LISTPACK_END; left--) at += elementBytesAt(u8, at);
   }
   return -1;
 }

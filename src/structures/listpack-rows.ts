@@ -9,7 +9,7 @@
  * Where rows are ordered, it is by a key that their last element stands for. A row that is given one moves to its place
  * in `write`. What is read is good until the next change, and what is written must not refer to the rows.
  */
-import { ViewCache, viewOf } from '../base/byte-views.ts';
+import { requestViews, viewOf } from '../base/byte-views.ts';
 import { areSameBytes, compareBytes } from '../base/compare-bytes.ts';
 import { copyUnshared } from '../base/copy-bytes.ts';
 import { moveBytes, type ViewedBytes } from '../base/move-bytes.ts';
@@ -23,6 +23,7 @@ import {
   elementEquals,
   encodedBytesOf,
   readElement,
+  SHORT_STRING,
   writeElement,
 } from './listpack-encoding.ts';
 import { countOf, LISTPACK_HEADER_BYTES } from './listpack-reader.ts';
@@ -44,8 +45,7 @@ const STAYS = -1;
 const REMOVED = -2;
 /** To put a row into the index takes about as long as to compare it so often. */
 const COMPARISONS_PER_ROW = 2;
-/** The first byte of a string below 64 bytes, without its length, and that of a longer one at least. */
-const SHORT_STRING = 0x80;
+/** The least first byte of a string of 64 bytes or more. */
 const LONG_STRING = 0xe0;
 const LEAST_ROWS = 64;
 const LEAST_BYTES = 1024;
@@ -54,9 +54,6 @@ const KEPT_BYTES = 2 ** 18;
 const COPY_BYTES_MAX = 2 ** 31 - 1;
 const LONGEST_INTEGER = 20;
 const DIGIT_NINE = 0x39;
-
-/** The views of names and values that are given. */
-const givenViews = new ViewCache();
 
 export class ListpackRows implements TieOrder {
   /** The number of rows, without those that were removed. */
@@ -120,7 +117,7 @@ export class ListpackRows implements TieOrder {
 
   /** Returns the row with a name, which knows whether it is an integer, or -1. */
   find(name: ListpackValue): number {
-    const view = name.length < 0 ? this.#view : givenViews.of(name.bytes);
+    const view = name.length < 0 ? this.#view : requestViews.of(name.bytes);
     // Applications mostly name fields in the order in which they have set them.
     const last = this.#lastFound;
     if ((last + 1 < this.#known || this.#walk()) && this.#has(last + 1, name, view)) return ++this.#lastFound;

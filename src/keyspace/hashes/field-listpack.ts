@@ -14,6 +14,7 @@ import { elementBytesAt, LISTPACK_END, writeElement } from '../../structures/lis
 import { LISTPACK_HEADER_BYTES } from '../../structures/listpack-reader.ts';
 import type { ListpackRows } from '../../structures/listpack-rows.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
+import { isOverdue } from './field-record.ts';
 
 const NO_EXPIRY_BYTES = 2;
 
@@ -121,9 +122,9 @@ export class FieldListpack {
   dueCount(addr: number, nowMs: number): number {
     let count = 0;
     for (let p = this.first(addr); p !== 0; p = this.nextField(addr, p, 3)) {
-      const atMs = this.expiry(addr, p, 3);
-      if (atMs === 0 || atMs > nowMs) break;
-      count++;
+      if (!isOverdue(this.expiry(addr, p, 3), nowMs)) break;
+      // Fields are mostly given their expiries together.
+      if (count++ === 0 && this.#isLastDue(addr, nowMs)) return this.count(addr, 3);
     }
     return count;
   }
@@ -151,6 +152,11 @@ export class FieldListpack {
   /** Writes the changes of a batch, and returns the listpack's address. */
   writeRows(rows: ListpackRows): number {
     return rows.write(this.#arena, this.#listpack);
+  }
+
+  #isLastDue(addr: number, nowMs: number): boolean {
+    this.#listpack.read(addr, this.#listpack.last(addr), this.#expiry);
+    return isOverdue(this.#expiry.integer, nowMs);
   }
 
   /** Puts the elements of one field at p, the last of them first, so that p stays where they go. `atMs` is -1 in a listpack of width 2. */
