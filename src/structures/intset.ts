@@ -121,7 +121,8 @@ export class Intset {
     const { u8, view } = this.#arena;
     const start = target * 8 + INTSET_HEADER_BYTES;
     // The last integer is written first, so that none is overwritten before it was read.
-    for (let old = this.count(target) - 1, added = integers.length - 1; added >= 0 || (old >= 0 && width > oldWidth);) {
+    for (let old = this.count(target) - 1, added = integers.length - 1; added >= 0 || old >= 0;) {
+      if (added < 0 && width === oldWidth) break;
       if (old >= 0) readInteger(u8, start, oldWidth, old, cell);
       if (added >= 0) integers.read(added, given);
       const isOld = added < 0 || (old >= 0 && compareInt64Words(cell.hi, cell.lo, given.hi, given.lo) > 0);
