@@ -21,6 +21,11 @@ const ringKeptBytes = 256 * 1024;
 /** The time between two calls of `shrinkRing` for a ring. Steady work that needs more of it pays for new pages this often. */
 export const ringShrinkSeconds = 5;
 
+/** Has the size from which Linux reports free blocks, as a power of two of pages. */
+const reportedOrderPath = '/sys/module/page_reporting/parameters/page_reporting_order';
+const hugePageOrder = 9;
+
+let reportedOrder: number | undefined;
 let pages: Pages | undefined;
 let isLoaded = false;
 
@@ -78,6 +83,19 @@ export function residentFileBytes(): number | undefined {
  */
 export function wantHugePages(buffer: SharedArrayBuffer, offset: number): void {
   systemPages()?.advise(buffer, offset, buffer.maxByteLength - offset, hugePage);
+}
+
+/**
+ * Whether this is a virtual machine that reports free blocks of 2 MB to its host, which takes them away. The first use
+ * of a huge page then waits for the host, and takes four times as long as that of small pages, which stay.
+ */
+export function losesFreeHugePages(): boolean {
+  try {
+    reportedOrder ??= systemPages() === undefined ? -1 : Number(readFileSync(reportedOrderPath, 'latin1'));
+  } catch {
+    reportedOrder = -1;
+  }
+  return reportedOrder === hugePageOrder;
 }
 
 /** Asks the system to make no further pages of 2 MB in the first `bytes` of `buffer`. Those that are there stay. */

@@ -9,7 +9,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { arenaGrowthPages } from '../base/capacities.ts';
-import { refuseHugePages, wantHugePages } from '../base/system-memory.ts';
+import { losesFreeHugePages, refuseHugePages, wantHugePages } from '../base/system-memory.ts';
 import {
   CAPACITY_PAGES, descriptorOf, DESCRIPTORS, DESCRIPTOR_WORDS, EMPTY_BINS, FIRST_PAGE, FREE_RUNS, HELD_BINS, HELD_PAGES, HUGE, KIND,
   KIND_FREE, KIND_RUN_END, LEAST_FREE, LENGTH, MAGIC, MAGIC_VALUE, MAX_PAGES, NEXT, PAGE_BYTES, PREV, RESERVED_PAGES, RETURNED, TOP_PAGE,
@@ -18,7 +18,8 @@ import {
 import { BIN_COUNT, binOf } from './size-classes.ts';
 import { bufferOf, expectLargeOffsets, type WasmMemory } from './wasm-memory.ts';
 
-const hugeFromPages = 1024;
+/** An arena that grows beyond so many pages gets huge ones. It waits longer where their first use is slow. */
+const [hugeFromPages, slowHugeFromPages] = [1024, 3072];
 
 export class SharedPages {
   /** What other threads are given to attach to the arena. */
@@ -229,7 +230,8 @@ export class SharedPages {
     this.#makeViews();
     this.i32[CAPACITY_PAGES] = this.#viewPages;
     // Small arenas stay without huge pages, since such a page takes memory as a whole.
-    if (this.i32[HUGE] === 0 && goal - this.i32[SKIPPED_PAGES]! > hugeFromPages) {
+    const smallPagesMax = losesFreeHugePages() ? slowHugeFromPages : hugeFromPages;
+    if (this.i32[HUGE] === 0 && goal - this.i32[SKIPPED_PAGES]! > smallPagesMax) {
       this.i32[HUGE] = capacity;
       wantHugePages(this.buffer, capacity * PAGE_BYTES);
     }
