@@ -30,7 +30,7 @@ const growingWrite = CommandFlag.write | CommandFlag.denyoom;
 /** Such a script has no loans of its own: each of its commands has. */
 const readingScript = CommandFlag.readonly | CommandFlag.no_mandatory_keys;
 /** A worker that has more to free keeps the job if it goes on within this time. */
-const claimMs = 50;
+const claimMs = 250;
 
 /** Returns the database whose memory a client's command may change, or `allDatabases`. */
 export function databaseOf(id: number, db: number): number {

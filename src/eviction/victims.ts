@@ -14,6 +14,7 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { mayGoCold } from '../persistence/cold-values.ts';
 import { mayCompress } from '../persistence/compress-value.ts';
 import { AddressList } from '../structures/address-list.ts';
+import { selectNth } from '../structures/select-nth.ts';
 import { touchRecords } from '../structures/touch-records.ts';
 import { type Limit, listOf, type Way } from './limit.ts';
 import type { Limits } from './limits.ts';
@@ -59,7 +60,7 @@ class RankedKeys {
 }
 
 const sampled = new RankedKeys(2 * sampledMax);
-const sortedRanks = new Float64Array(2 * sampledMax);
+const selectedRanks = new Float64Array(2 * sampledMax);
 const found = new AddressList();
 
 export class Victims {
@@ -78,6 +79,8 @@ export class Victims {
   #sampledDb = 0;
   /** Whether this round leaves out the databases with policies of their own. */
   #skipsOwnPolicies = false;
+  /** Whether this round has sampled a key of a migrating slot. Otherwise a random policy takes the whole sample. */
+  #hasMetLeaving = false;
 
   constructor(parts: FreeingParts, limits: Limits, limit: Limit, way: Way) {
     this.#parts = parts;
@@ -132,12 +135,14 @@ export class Victims {
     for (const keyspace of keyspaces) count += this.#countIn(keyspace);
     const perVictim = Math.min(samplesPerVictimMax, control.settings[Setting.evictionSamples]! || 1);
     const wanted = Math.ceil(Math.min(most, count * victimShare, sampledMax / perVictim));
-    const share = Math.min(1, Math.max(sampledMin, wanted * perVictim) / count);
+    const takesAny = this.#ranking.isRandom(this.#sampledDb);
+    const share = Math.min(1, Math.max(sampledMin, takesAny ? wanted : wanted * perVictim) / count);
     const first = random.below(keyspaces.length);
     let missedCount = 0;
     let reachedCount = 0;
     this.readClock();
     sampled.length = 0;
+    this.#hasMetLeaving = false;
     for (let i = 0; i < keyspaces.length; i++) {
       const keyspace = keyspaces[(first + i) % keyspaces.length]!;
       if (!this.#limit.offers(keyspace, this.#way)) continue;
@@ -152,7 +157,8 @@ export class Victims {
       access.unlock(keyspace.shard);
     }
     if (missedCount > reachedCount && (reachedCount === 0 || !insists)) return false;
-    this.#keepLowest(Math.min(wanted || 1, Math.ceil(sampled.length / perVictim)));
+    const perKept = takesAny && !this.#hasMetLeaving ? 1 : perVictim;
+    this.#keepLowest(Math.min(wanted || 1, Math.ceil(sampled.length / perKept)));
     return true;
   }
 
@@ -215,6 +221,7 @@ export class Victims {
     if (!this.#isFit(keyspace, db, slot, entry)) return;
     const isLeaving = this.#list === List.evict && this.#parts.control.slotMarks[slot] === SlotMark.leaving;
     const at = sampled.length++;
+    this.#hasMetLeaving ||= isLeaving;
     sampled.ranks[at] = this.#ranking.of(keyspace, db, entry) + (isLeaving ? leavingRank : 0) + this.#fraction() / 2;
     sampled.databases[at] = db;
     sampled.slots[at] = slot;
@@ -240,9 +247,8 @@ export class Victims {
   #keepLowest(count: number): void {
     const { ranks, length } = sampled;
     if (count === 0) return;
-    for (let i = 0; i < length; i++) sortedRanks[i] = ranks[i]!;
-    sortedRanks.subarray(0, length).sort();
-    const highest = sortedRanks[count - 1]!;
+    for (let i = 0; i < length; i++) selectedRanks[i] = ranks[i]!;
+    const highest = selectNth(selectedRanks, length, count - 1);
     for (let i = 0; i < length && this.#chosen.length < count; i++)
       if (ranks[i]! <= highest) this.#chosen.append(sampled, i);
   }

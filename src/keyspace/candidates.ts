@@ -83,6 +83,9 @@ const Word = {
 } as const;
 const sumsRow = 144;
 const keysPerStep = 512;
+/** A sample of marked keys has at least so many runs of neighbouring keys, unless it has fewer keys. */
+const runsMin = 4;
+const runKeysMax = 8;
 
 /** The parts of a Keyspace that the lists need. */
 interface Keys {
@@ -99,8 +102,7 @@ interface Keys {
 }
 
 const found = new AddressList();
-/** Int32 indexes into an arena, which are unsigned. */
-const drawnRoots = new AddressList();
+const drawnRuns = new AddressList();
 
 export class Candidates {
   readonly #keys: Keys;
@@ -250,7 +252,8 @@ export class Candidates {
       const slot = this.#keys.nextUsedSlot(db, words[Word.walkSlot]!);
       const position = slot === words[Word.walkSlot] ? words[Word.walkPosition]! >>> 0 : 0;
       found.clear();
-      const next = slot < 0 ? scanEnd : this.#keys.table.walk(this.#roots.of(db, slot), position, found);
+      const next = slot < 0 ? scanEnd : this.#keys.table.scanSegment(this.#roots.of(db, slot), position, found);
+      touchRecords(this.#arena.i32, found);
       for (let i = 0; i < found.length; i++) this.update(db, found.at(i));
       left -= found.length;
       if (slot < 0) words[Word.walkDb] = db;
@@ -272,14 +275,17 @@ export class Candidates {
     }
   }
 
-  /** Each key has the same chance, however many its slot has. */
+  /** Each key has the same chance, however many its slot has. Neighbours are taken together, which share cache lines. */
   #sampleKeys(db: number, count: number, random: Random, out: AddressList): void {
+    const roots = this.#roots;
     const keyCount = this.#keys.keyCount(db);
-    const step = Math.max(1, Math.floor(Math.max(this.count(db, List.evict), keyCount / keysPerCommonMax) / count));
-    drawnRoots.clear();
+    const length = Math.min(runKeysMax, Math.ceil(count / runsMin));
+    const keysPerSample = Math.max(1, Math.max(this.count(db, List.evict), keyCount / keysPerCommonMax) / count);
+    const step = Math.floor(keysPerSample * length);
+    drawnRuns.clear();
     found.clear();
-    this.#roots.rootsOfRanks(db, random.below(step), step, drawnRoots);
-    drawRecords(this.#keys.table, this.#arena.i32, drawnRoots, random, found);
+    roots.directories.rootsOfRuns(roots.directory(db), random.below(step) - (length - 1), step, length, drawnRuns);
+    drawRecords(this.#keys.table, this.#arena.i32, drawnRuns, random, found);
     touchRecords(this.#arena.i32, found);
     for (let i = 0; i < found.length; i++) if (this.#isIn(List.evict, found.at(i))) out.push(found.at(i));
     this.#updateDensity(db);

@@ -10,6 +10,7 @@
  */
 import { zeroBytes } from '../base/copy-bytes.ts';
 import { type Arena, ArenaFullError, Purpose } from '../memory/arena.ts';
+import type { AddressList } from '../structures/address-list.ts';
 import { formatTree, leafValue, lowerLeaf, treeFloats } from '../structures/min-tree.ts';
 import { COUNT } from '../structures/segments.ts';
 
@@ -34,8 +35,8 @@ export const DirectoryWord = {
 } as const;
 const headWords = Object.keys(DirectoryWord).length;
 const firstCapacity = 4;
-/** A group has 32 roots. */
 const groupShift = 5;
+const groupRoots = 1 << groupShift;
 /** A sparse directory has room for at most this share of the slots. */
 const sparseShare = 1 / 4;
 
@@ -152,14 +153,40 @@ export class SlotDirectories {
     let left = rank;
     let number = 0;
     if (this.isDense(directory)) {
-      for (let at = roots + this.#groupsAt; number < end && left >= i32[at]!; number += 1 << groupShift)
-        left -= i32[at++]!;
+      for (let at = roots + this.#groupsAt; number < end && left >= i32[at]!; number += groupRoots) left -= i32[at++]!;
     }
     for (; number < end; number++) {
       left -= i32[roots + number * rootWords + COUNT]!;
       if (left < 0) return roots + number * rootWords;
     }
     return 0;
+  }
+
+  /**
+   * Goes through the keys by rank, and picks runs of `length` keys that begin at the ranks `first`, `first + step` and
+   * so on. Appends the Int32 index of each root with a part of a run, and behind it the number of keys in that part.
+   */
+  rootsOfRuns(directory: number, first: number, step: number, length: number, out: AddressList): void {
+    const { i32 } = this.#arena;
+    const roots = this.rootAt(directory, 0);
+    const isDense = this.isDense(directory);
+    // The keys before the next run. Below 0, that has begun in an earlier root.
+    let left = first;
+    for (let number = 0, end = this.rootCount(directory); number < end; number++) {
+      const beginsGroup = isDense && number % groupRoots === 0;
+      if (beginsGroup && left >= i32[roots + this.#groupsAt + (number >> groupShift)]!) {
+        left -= i32[roots + this.#groupsAt + (number >> groupShift)]!;
+        number += groupRoots - 1;
+        continue;
+      }
+      const count = i32[roots + number * rootWords + COUNT]!;
+      for (; count > 0 && left < count; left += step) {
+        out.push(roots + number * rootWords);
+        out.push(Math.min(left + length, count) - Math.max(left, 0));
+        if (left + length > count) break;
+      }
+      left -= count;
+    }
   }
 
   /** Gives a root to a slot that has none. Throws ArenaFullError. */

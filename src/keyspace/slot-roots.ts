@@ -14,7 +14,6 @@
  */
 import { assert } from '../base/assert.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
-import type { AddressList } from '../structures/address-list.ts';
 import { COUNT } from '../structures/segments.ts';
 import { candidateRowWords } from './candidates.ts';
 import { blessedFlag, expiryFlag, fieldExpiryFlag, isBlessed, ownExpiryFlag } from './entry.ts';
@@ -145,16 +144,6 @@ export class SlotRoots {
   /** Returns the table root of the slot that has the key with `rank` others before it, or 0. */
   rootOfRank(db: number, rank: number): number {
     return this.directories.rootOfRank(this.directory(db), rank);
-  }
-
-  /** Appends the table roots of the keys with the ranks `first`, `first + step` and so on. */
-  rootsOfRanks(db: number, first: number, step: number, out: AddressList): void {
-    const { i32 } = this.#arena;
-    const directory = this.directory(db);
-    const end = this.directories.rootAt(directory, this.directories.rootCount(directory));
-    for (let root = this.directories.rootAt(directory, 0), left = first; root < end; root += rootWords) {
-      for (left -= i32[root + COUNT]!; left < 0; left += step) out.push(root);
-    }
   }
 
   usedBytes(db: number): number {

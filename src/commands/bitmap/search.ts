@@ -9,13 +9,11 @@ import { isReversedFromEnd } from '../string/range.ts';
 import { BitRange } from './bit-range.ts';
 import { shardRow } from './family.ts';
 
-/** The bytes whose bits are counted or searched in the time of an element. */
-const scannedBytesPerElement = 256;
 const inHand = new BitRange();
 
 export const bitcount = shardRow('bitcount', {
   arity: -2, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
-  weigh: (call) => elementsOfPart(call, unitsOfRange(call, 2), scannedBytesPerElement),
+  weigh: (call) => elementsOfPart(call, unitsOfRange(call, 2)),
   since: '2.6.0', summary: 'Counts the bits of a string value that are set.', syntax: 'BITCOUNT key [start end [BYTE | BIT]]',
   complexity: 'O(N)',
   execute: (call) => countSetBits(call, inHand),
@@ -23,7 +21,7 @@ export const bitcount = shardRow('bitcount', {
 
 export const bitpos = shardRow('bitpos', {
   arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
-  weigh: (call) => elementsOfPart(call, unitsOfRange(call, 3), scannedBytesPerElement),
+  weigh: (call) => elementsOfPart(call, unitsOfRange(call, 3)),
   since: '2.8.7', summary: 'Finds the first bit of a string value that is set, or clear.',
   syntax: 'BITPOS key bit [start [end [BYTE | BIT]]]', complexity: 'O(N)',
   execute: (call) => findFirstBit(call, inHand),

@@ -64,11 +64,11 @@ export function weighKeys(call: Call): number {
   return elementsOfSlots + elementsOfNames(call, count) * (1 + Math.floor(call.length(1) / patternBytesPerPass));
 }
 
-/** Bounds a read of up to `bytes` bytes of the first argument's string, where `bytesOfElement` take as long as an element. */
-export function elementsOfPart(call: Call, bytes: number, bytesOfElement: number): number {
+/** Bounds a read of up to `bytes` bytes of the first argument's string, as quick as a copy. */
+export function elementsOfPart(call: Call, bytes: number): number {
   const entry = peekValue(call, 1, ValueType.string);
   if (entry === 0 || entry === onDisk) return elementsToRead(call, Extent.bytes);
-  return Math.ceil(Math.min(bytes, valueLength(call.keyspaceOf(1).arena, entry)) / bytesOfElement);
+  return Math.ceil(Math.min(bytes, valueLength(call.keyspaceOf(1).arena, entry)) / copiedBytesPerElement);
 }
 
 /** Returns how many units the range in the arguments `i` and `i + 1` has at most; Infinity if only the value tells. */

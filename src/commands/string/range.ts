@@ -5,7 +5,6 @@ import { ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
-import { copiedBytesPerElement } from '../call/extent.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { logVerbatim } from '../log-change.ts';
 import { elementsOfGrowth, elementsOfPart, unitsOfRange } from '../call/weights.ts';
@@ -71,7 +70,7 @@ export const append = shardRow('append', {
 });
 
 function weighRange(call: Call): number {
-  return elementsOfPart(call, unitsOfRange(call, 2), copiedBytesPerElement);
+  return elementsOfPart(call, unitsOfRange(call, 2));
 }
 
 function replyRange(call: Call): void {

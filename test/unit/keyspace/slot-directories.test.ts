@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { Random } from '../../../src/base/random.ts';
+import { List, Rule } from '../../../src/keyspace/candidates.ts';
 import { keyLength, keyOffset } from '../../../src/keyspace/entry.ts';
+import { AddressList } from '../../../src/structures/address-list.ts';
 import { seed } from '../base/seed.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 
@@ -72,3 +74,21 @@ class FirstDraw extends Random {
     return drawn;
   }
 }
+
+it('a sample for eviction has keys of a crowded slot and of lonely ones with the same chance', () => {
+  const bench = new CommandBench({ shards: 16 });
+  const keyspace = bench.keyspaces[keySlot(Buffer.from('tag'), 0, 3) % 16]!;
+  const { arena, candidates } = keyspace;
+  candidates.setRules(new Uint8Array(2 * keyspace.databaseCount).fill(Rule.evict), 1);
+  for (let i = 0; i < 8000; i++) bench.run(`SET key:${i} v`);
+  const lonelyCount = keyspace.keyCount(0);
+  for (let i = 0; i < 3 * lonelyCount; i++) bench.run(`SET {tag}${i} v`);
+  const [random, found, counts] = [new Random(seed), new AddressList(), new Map<number, number>()];
+  for (let round = 0; round < 2000; round++) {
+    candidates.sample(0, List.evict, 40, random, found);
+    for (let i = 0; i < found.length; i++) counts.set(found.at(i), (counts.get(found.at(i)) ?? 0) + 1);
+  }
+  const ofLonely = [...counts].filter(([entry]) => arena.u8[keyOffset(arena, entry)] !== '{'.charCodeAt(0));
+  expect(counts.size).toBe(4 * lonelyCount);
+  expect(ofLonely.reduce((sum, [, count]) => sum + count, 0) / (2000 * 40)).toBeCloseTo(1 / 4, 1);
+});

@@ -205,7 +205,7 @@ it('a worker keeps the freeing between its steps, unless it stays away', () => {
   rig.readingMs = 1;
   first.freeAsWorker();
   expect([first.hasWork(), second.hasWork()]).toEqual([true, false]);
-  rig.bench.nowMs += 100;
+  rig.bench.nowMs += 300;
   expect(second.hasWork()).toBe(true);
   second.freeAsWorker();
   expect([first.hasWork(), second.hasWork()]).toEqual([false, true]);
