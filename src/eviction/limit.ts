@@ -218,7 +218,18 @@ export class Limit {
   /** Whether writes have to wait: memory is above the ceiling and can be freed, or it is not known yet whether it can. */
   delaysWrites(): boolean {
     const way = this.isExceeded() ? this.nextWay() : Way.none;
-    return way === Way.walk || (way !== Way.none && this.usedBytes > this.ceilingBytes);
+    if (way === Way.walk) return !this.canAwaitWalk();
+    return way !== Way.none && this.usedBytes > this.ceilingBytes;
+  }
+
+  /** Whether writes may go on while workers complete the lists: there is room below the ceiling, and a key to evict. */
+  canAwaitWalk(): boolean {
+    if (this.db !== allDatabases || this.usedBytes > this.ceilingBytes || this.nextWay() !== Way.walk) return false;
+    const { control, keyspaces } = this.#node;
+    for (const { candidates } of keyspaces) {
+      if (candidates.generation === control.memory.generation && candidates.hasVictims) return true;
+    }
+    return false;
   }
 
   /** Returns the first way that any shard has. */

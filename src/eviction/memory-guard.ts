@@ -59,12 +59,13 @@ export class MemoryGuard {
   // With no lock held.
 
   /** Frees memory for a moment, for each exceeded limit of a database. Returns the highest End among them. */
-  free(db: number = allDatabases): End {
+  free(db: number = allDatabases, isWorker = false): End {
     const limits = this.limits.of(db);
     let highest: End = End.done;
     for (let i = 0; i < limits.length; i++) {
       if (!limits[i]!.isExceeded()) continue;
-      const end = this.#freeing.toLimit(limits[i]!, budgetMsOf(this.#settings[Setting.evictionTenacity]!));
+      const budgetMs = budgetMsOf(this.#settings[Setting.evictionTenacity]!);
+      const end = !isWorker && limits[i]!.canAwaitWalk() ? End.blocked : this.#freeing.toLimit(limits[i]!, budgetMs);
       if (end > highest) highest = end;
     }
     return highest;
@@ -79,7 +80,7 @@ export class MemoryGuard {
     const { memory } = this.#parts.control;
     if (!this.limits.of(allDatabases).some((limit) => limit.isExceeded()) || !memory.tryBeginFreeing()) return End.done;
     try {
-      const end = this.free();
+      const end = this.free(allDatabases, true);
       this.#claimedUntilMs = memory.claimedUntilMs[0] = end < End.blocked ? 0 : this.#parts.clock.uptimeMs() + claimMs;
       return end;
     } finally {

@@ -80,6 +80,7 @@ const Word = {
   walkSlot: 132,
   walkPosition: 133,
   asideSlot: 134,
+  hasFound: 135,
 } as const;
 const sumsRow = 144;
 const keysPerStep = 512;
@@ -139,6 +140,11 @@ export class Candidates {
   /** Whether the walk has yet to update some keys. */
   get isIncomplete(): boolean {
     return this.#words[Word.walkDb] !== 0;
+  }
+
+  /** Whether keys may be evicted under the present rules. Until the walk has found one, the count may be of others. */
+  get hasVictims(): boolean {
+    return this.#words[Word.hasFound] === 1 && this.count(allDatabases, List.evict) > 0;
   }
 
   /** The version of the settings from which the rules were made. */
@@ -241,7 +247,7 @@ export class Candidates {
   beginWalk(): void {
     const words = this.#words;
     words[Word.walkDb] = 2 * this.#keys.databaseCount;
-    words[Word.walkSlot] = words[Word.walkPosition] = words[Word.asideSlot] = 0;
+    words[Word.walkSlot] = words[Word.walkPosition] = words[Word.asideSlot] = words[Word.hasFound] = 0;
   }
 
   /** Updates about so many keys. */
@@ -254,7 +260,10 @@ export class Candidates {
       found.clear();
       const next = slot < 0 ? scanEnd : this.#keys.table.scanSegment(this.#roots.of(db, slot), position, found);
       touchRecords(this.#arena.i32, found);
-      for (let i = 0; i < found.length; i++) this.update(db, found.at(i));
+      for (let i = 0; i < found.length; i++) {
+        this.update(db, found.at(i));
+        if (this.#isIn(List.evict, found.at(i))) words[Word.hasFound] = 1;
+      }
       left -= found.length;
       if (slot < 0) words[Word.walkDb] = db;
       words[Word.walkSlot] = next === scanEnd ? slot + 1 : slot;

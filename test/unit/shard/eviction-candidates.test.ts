@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { slotOfKey } from '../../../src/base/slot-of-key.ts';
 import { Setting } from '../../../src/channel/control.ts';
+import { End } from '../../../src/eviction/freeing.ts';
 import { allDatabases, List } from '../../../src/keyspace/candidates.ts';
 import { moveEagerly } from '../../../src/keyspace/key-mover.ts';
 import { halfOf, sized } from '../../support/long-run.ts';
@@ -144,6 +145,20 @@ it('writes wait until the keys are listed for a new policy, and the old one evic
   rig.policy = 'volatile-lru';
   expect(rig.limit.delaysWrites()).toBe(true);
   expect([rig.write('SET more v'), rig.takeEvicted()]).toEqual([false, ['key:7']]);
+});
+
+it('writes go on within the margin once the walk has found a key to evict, and a worker completes the list', () => {
+  const rig = new EvictionRig('noeviction');
+  for (let i = 0; i < 8000; i++) rig.bench.run(`SET key:${i} v EX 100`);
+  rig.limitBytes = rig.usedBytes - 1000;
+  rig.policy = 'volatile-lru';
+  rig.readingMs = 1;
+  const [door, worker] = [rig.newGuard(), rig.newGuard()];
+  expect(rig.limit.delaysWrites()).toBe(true);
+  expect([door.free(), rig.limit.delaysWrites(), door.free()]).toEqual([End.timedOut, false, End.blocked]);
+  expect(rig.takeEvicted()).toEqual([]);
+  while (worker.freeAsWorker() !== End.done);
+  expect(rig.takeEvicted()).not.toEqual([]);
 });
 
 /** Returns a node with so many keys in one shard that it needs no table of candidates. */
