@@ -180,7 +180,8 @@ export class SlotDirectories {
         continue;
       }
       const count = i32[roots + number * rootWords + COUNT]!;
-      for (; count > 0 && left < count; left += step) {
+      if (count === 0) continue;
+      for (; left < count; left += step) {
         out.push(roots + number * rootWords);
         out.push(Math.min(left + length, count) - Math.max(left, 0));
         if (left + length > count) break;
