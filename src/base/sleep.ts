@@ -45,7 +45,7 @@ export interface Sleeper {
   makeRoom?(): void;
 }
 
-/** A thread wakes at least this often, and so shows that it is alive. */
+/** A thread that waits for more than work wakes at least this often, and so shows that it is alive. */
 const sleepMsMax = 100;
 
 let sleeper: Sleeper | undefined = undefined;
@@ -76,15 +76,16 @@ export function noteReleased(rankBefore: number): void {
   heldRank = rankBefore;
 }
 
-/** Sleeps while a word has a value, for a tenth of a second at most. The caller has to look at its condition again. */
+/** Sleeps while a word has a value, for a tenth of a second at most unless for work. The caller has to look at its condition again. */
 export function sleep(kind: Sleep, words: Int32Array, word: number, value: number, timeoutMs = sleepMsMax): void {
-  if (sleeper === undefined) return void Atomics.wait(words, word, value, Math.min(timeoutMs, sleepMsMax));
+  const sleepMs = kind === Sleep.work ? timeoutMs : Math.min(timeoutMs, sleepMsMax);
+  if (sleeper === undefined) return void Atomics.wait(words, word, value, sleepMs);
   const mayBeLong = kind > Sleep.work && kind < Sleep.counter;
   if (mayBeLong) sleeper.handOn();
   assertOrder(kind, sleeper);
   noteAlive();
   sleeper.words[StateWord.state] = kind;
-  const outcome = Atomics.wait(words, word, value, Math.min(timeoutMs, sleepMsMax));
+  const outcome = Atomics.wait(words, word, value, sleepMs);
   sleeper.words[StateWord.state] = awake;
   if (mayBeLong && Atomics.load(words, word) !== value) sleeper.words[StateWord.served]! += 1;
   if (mayBeLong && outcome === 'timed-out') sleeper.makeRoom?.();

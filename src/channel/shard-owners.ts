@@ -16,7 +16,7 @@ import { noteAlive, Sleep, sleep } from '../base/sleep.ts';
 import { floatsOver, type Layout } from './layout.ts';
 
 const lineWords = 16;
-const [countWord, settledWord, indexersWord] = [0, 1, 2];
+const [countWord, settledWord, indexersWord, restWord] = [0, 1, 2, 3];
 const Word = { signal: 0, sleeping: 1, shard: 2, sleep: 8 } as const;
 const [sinceFloat, busyFloat] = [2, 3];
 const oneHold = 256;
@@ -55,6 +55,16 @@ export class ShardOwners {
 
   set indexerCount(count: number) {
     Atomics.store(this.#i32, indexersWord, count);
+  }
+
+  /** For how long the threads of an idle node may sleep (server/pulse.ts); 0 while it is not idle. */
+  get restMs(): number {
+    return Atomics.load(this.#i32, restWord);
+  }
+
+  setRestMs(restMs: number): void {
+    Atomics.store(this.#i32, restWord, restMs);
+    for (let worker = 0; restMs === 0 && worker < this.count; worker++) this.wake(worker);
   }
 
   /** Returns the worker that sees to a shard's indexes, unless another keeps the shard. */

@@ -6,6 +6,8 @@ export interface BusDriver {
   /** The number of links that were cut because their send buffer outgrew its limit. */
   readonly linksOverLimit: number;
   perform(output: Output): void;
+  /** Called after each step, which may have shortened the time until the next tick. */
+  followPace?(): void;
   /** Returns the number of bytes that wait to be sent over a link. */
   waitingBytes(link: number): number;
   /** Called when nodes.conf could not be written, and other nodes may come to rely on what is not in it. */

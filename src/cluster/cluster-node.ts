@@ -11,6 +11,7 @@ import type { ClusterHost } from './cluster-host.ts';
 import { clusterInfoText, type FormingInfo } from './cluster-info.ts';
 import { ClusterCore } from './core/cluster-core.ts';
 import type { Output } from './core/output.ts';
+import { tickMs } from './core/pace.ts';
 import type { BusMessage } from './bus/message.ts';
 import { bumpEpoch, resetNode, setConfigEpoch } from './epoch-operations.ts';
 import { announcing, asReplica, misuseOfWitness, withoutMember } from './member-operations.ts';
@@ -35,8 +36,6 @@ import { SyncState } from './sync/sync-state.ts';
 import { Term } from './sync/term.ts';
 import { clusterShards, servingNodes, splitShards } from './topology.ts';
 import type { ClusterShard } from './topology.ts';
-
-const tickMs = 100;
 
 export class ClusterNode {
   readonly #host: ClusterHost;
@@ -313,7 +312,12 @@ export class ClusterNode {
     for (const line of this.#earlyLines.splice(0)) bus.perform(line);
   }
 
-  /** Does what is due. Called ten times a second. */
+  /** The time from the last tick to the next. */
+  get tickDelayMs(): number {
+    return this.#gate.isDoneWith(this.state) ? this.#core.tickDelayMs : tickMs;
+  }
+
+  /** Does what is due. */
   tick(): void {
     this.#core.tick(this.#host.now());
     this.#settle();
@@ -443,17 +447,9 @@ export class ClusterNode {
     return null;
   }
 
-  ipOf(node: NodeInfo, overIpv6: boolean): string {
-    return clientIp(node, overIpv6);
-  }
-
-  portOf(node: NodeInfo, overTls: boolean): number {
-    return clientPort(node, overTls);
-  }
-
-  /** Returns the client ports of a node; 0 for a kind that it does not have. */
-  portsOf(node: NodeInfo): { readonly tcp: number; readonly tls: number } {
-    return clientPorts(node);
+  /** Returns where a client finds a node: `port` is for that client, and a kind of port that the node lacks is 0. */
+  addressOf(node: NodeInfo, overTls: boolean, overIpv6: boolean): { ip: string; port: number; tcp: number; tls: number } {
+    return { ip: clientIp(node, overIpv6), port: clientPort(node, overTls), ...clientPorts(node) };
   }
 
   /**
@@ -474,6 +470,7 @@ export class ClusterNode {
     const isSaved = this.#gate.hasRegistersOf(state);
     if (this.term?.follow(isSaved) === true || state !== former || isHeld !== this.#isHeld || mustReplace) this.#replace(state, isHeld);
     for (const output of this.#gate.takeReleased()) this.#bus.perform(output);
+    this.#bus.followPace?.();
   }
 
   #undoable(outcome: ClusterState): Cause {

@@ -59,6 +59,11 @@ export class SaveGate {
     return this.#changes.length > 0;
   }
 
+  /** Whether no tick is needed to bring a state to the disk. */
+  isDoneWith(state: ClusterState): boolean {
+    return !this.isHolding && this.#failure === undefined && this.#keeper.has(state);
+  }
+
   get heldSlots(): number[] {
     return this.#changes.flatMap(({ slots }) => slots);
   }

@@ -83,7 +83,12 @@ export class StateKeeper {
     return this.#synced.registers === registers;
   }
 
-  /** Called ten times a second. Returns whether a save is due. */
+  /** Whether a state is written and synced. */
+  has(state: ClusterState): boolean {
+    return this.#written === state && this.#isSynced;
+  }
+
+  /** Called ten times a second, unless it `has` the state. Returns whether a save is due. */
   tick(state: ClusterState, hasFailed: boolean): boolean {
     if (!this.#isSynced) this.#unsyncedTicks++;
     return !this.#isBusy && (hasFailed || this.#written !== state || this.#unsyncedTicks >= syncAfterTicks);

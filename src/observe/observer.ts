@@ -67,9 +67,9 @@ export class Observer {
   }
 
   /** Takes samples of all rates. Called ten times a second. */
-  sample(nowMs: number): void {
+  sample(nowMs: number, periodCount = 1): void {
     this.#sampler.sample(nowMs);
-    this.requests.tick();
+    for (let period = 0; period < periodCount; period++) this.requests.tick();
     this.noteWaits(nowMs);
     if (nowMs < this.#logLookDueMs) return;
     this.#logLookDueMs = nowMs + logLookMs;

@@ -40,7 +40,6 @@ export class NodeIndexes implements Indexes {
     this.peers = new NodePeers(host);
     this.cutResults = new Incidents(host.clock);
     this.#host = host;
-    setInterval(() => void this.#everySecond(), 1000).unref();
   }
 
   async ask(shards: readonly number[], question: unknown): Promise<unknown[]> {
@@ -93,7 +92,7 @@ export class NodeIndexes implements Indexes {
     return shards.some((shard) => owners.ownerOf(shard) !== noOwner && owners.ownerOf(shard) !== owners.indexerOf(shard));
   }
 
-  async #everySecond(): Promise<void> {
+  async everySecond(): Promise<void> {
     const { config: { values }, door } = this.#host;
     const { definitions, settings, stopping } = this.control;
     this.peers.everySecond();

@@ -15,6 +15,7 @@ import { EffectLog } from '../effects/effect-log.ts';
 import { LogControl } from '../effects/log-control.ts';
 import { prepareColdDirectory } from '../cold/cold-disk.ts';
 import type { Config } from '../config/config.ts';
+import type { OptionName } from '../config/options.ts';
 import { abandonedScriptLine } from '../lifecycle/log-lines.ts';
 import type { ShutdownStep } from '../lifecycle/shutdown.ts';
 import { attempt } from '../lifecycle/start-error.ts';
@@ -25,6 +26,8 @@ import { arenaBytes } from './address-space.ts';
 import { checkArchiveDirectives } from './archive/archive-directives.ts';
 import { doorThreadCount } from './doors/door-count.ts';
 import { BackgroundShare } from './threads/background-share.ts';
+import { NodeNews } from './node-news.ts';
+import { Pulse } from './pulse.ts';
 import { samplePeriodMs } from './threads/thread-rule.ts';
 import { followView } from './doors/forwarding.ts';
 import { GroupClients } from './group/group-clients.ts';
@@ -142,7 +145,8 @@ export async function openServer(
   logger.writeInBackground();
   if (!values.witness) node.workers.endThreadlessTime();
   const coldFailures = new ColdFailures(pool.keyspaces, logger);
-  const everySecond = setInterval(() => {
+  const news = new NodeNews(node);
+  const everySecond = (): void => {
     const nowMs = clock.now();
     server.keyMigrations.everySecond(nowMs);
     replication.everySecond(nowMs);
@@ -150,21 +154,30 @@ export async function openServer(
     coldFailures.everySecond();
     void tls.everySecond();
     secrets.everySecond().catch(onFault);
-  }, 1000);
+    persistence.everySecond();
+    void node.indexes.everySecond();
+    news.everySecond();
+  };
   const eviction = new ClientEviction(node);
   const backgroundShare = new BackgroundShare(node);
-  const sampling = setInterval(() => {
+  const sample = (periodCount: number): void => {
     node.disk.sample();
     services.tick();
-    node.observer.sample(clock.now());
+    node.observer.sample(clock.now(), periodCount);
     eviction.check();
-    threads.tick();
-    backgroundShare.tick();
+    threads.tick(periodCount);
+    if (periodCount === 1) backgroundShare.tick();
     doors.delegation?.tick();
     collectYoungGarbage();
-  }, samplePeriodMs);
+  };
+  const setRestMs = (restMs: number): void => {
+    pool.control.locks.owners.setRestMs(restMs);
+    if (wire !== undefined) wire.yieldsEachTurn = restMs > 0;
+  };
+  const pulse = new Pulse({ clock, sample, everySecond, hasNews: () => news.take(), setRestMs });
+  config.onChange(Object.keys(values) as OptionName[], () => pulse.wake());
   const stopTimers = (): void => {
-    [everySecond, sampling].forEach(clearInterval);
+    pulse.stop();
     server.keyWindows.end();
     // The later steps still ask whether the node is stuck, and whether its disk hangs.
     setInterval(() => [node.disk, node.stuckShards].forEach((monitor) => monitor.sample()), samplePeriodMs);

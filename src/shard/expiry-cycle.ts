@@ -70,6 +70,16 @@ export class ExpiryCycle {
     return false;
   }
 
+  /** Returns a time for which nothing will be due, unless keys change. This can be asked without the lock. */
+  untilNextMs(): number {
+    const { databaseCount, dueTimes } = this.#keyspace;
+    let earliestMs = Infinity;
+    for (let db = 0; db < databaseCount; db++) {
+      if (this.#hasCandidates(db)) earliestMs = Math.min(earliestMs, dueTimes.earliestMs(db));
+    }
+    return earliestMs - this.#clock.now();
+  }
+
   /** The length of a step, by active-expire-effort. */
   get stepMs(): number {
     return stepMs * Math.max(1, this.#control.settings[Setting.activeExpireEffort]!);

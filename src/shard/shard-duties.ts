@@ -121,6 +121,10 @@ export class ShardDuties {
     this.#background.askAll();
   }
 
+  untilExpiryMs(): number {
+    return this.#jobs.untilExpiryMs();
+  }
+
   everySecond(): void {
     this.#jobs.everySecond();
   }

@@ -118,6 +118,10 @@ export class ShardJobs {
     this.#mustTidyFiles = cold !== undefined && cold.fileBytes > cold.aliveBytes;
   }
 
+  untilExpiryMs(): number {
+    return this.#expiry.untilNextMs();
+  }
+
   /** A shard without memory to give back is looked at only when its rings are due. */
   everySecond(): void {
     const { control, stats } = this.#parts;

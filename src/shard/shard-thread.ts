@@ -1,6 +1,7 @@
 /**
  * What a worker does from start to end: takes the shards that call for one, a step at a time (channel/shard-owners.ts), and sleeps when there are
  * none. Ten times a second it looks at the shards whose number, modulo the number of workers, is its own, and at those whose indexer it is.
+ * While the node is idle (server/pulse.ts) it does so only when a key expires, or its rest is over.
  *
  * The loop gives the thread's event loop a turn once a second, for the garbage collector's statistics.
  */
@@ -62,6 +63,7 @@ export class ShardThread implements Loop {
   #tickMs = 0;
   #statisticsDueMs = Infinity;
   #isLeaving = false;
+  #isResting = false;
   #hasServedSinceTick = false;
 
   constructor(task: ShardTask) {
@@ -116,10 +118,10 @@ export class ShardThread implements Loop {
   step(): number {
     const nowMs = this.#clock.uptimeMs();
     if (this.#isDone() || nowMs >= this.#statisticsDueMs) return loopEnd;
-    if (nowMs >= this.#tickMs) this.#tick(nowMs);
+    if (nowMs >= this.#tickMs || this.#isRestOver()) this.#tick(nowMs);
     while (this.#questions.length > 0) this.#visit(this.#questions.shift()!);
     const dueMs = this.#dueMs;
-    let nextMs = this.#tickMs;
+    let nextMs = Math.min(this.#tickMs, this.#statisticsDueMs);
     for (let i = 1; i <= dueMs.length; i++) {
       const shard = ((this.#current?.index ?? -1) + i) % dueMs.length;
       if (dueMs[shard]! <= nowMs || this.#owners.isCalling(shard)) {
@@ -170,7 +172,10 @@ export class ShardThread implements Loop {
   }
 
   #tick(nowMs: number): void {
-    this.#tickMs = nextTickMs(this.#clock, periodMs);
+    const { restMs } = this.#owners;
+    this.#isResting = restMs > 0;
+    this.#tickMs = nextTickMs(this.#clock, restMs || periodMs);
+    if (!this.#isResting) this.#statisticsDueMs = Math.min(this.#statisticsDueMs, nowMs + statisticsPeriodMs);
     this.#mail.read(0);
     if (this.#hasServedSinceTick) collectYoungGarbage();
     this.#hasServedSinceTick = false;
@@ -178,6 +183,8 @@ export class ShardThread implements Loop {
       if (!this.#tends(shard, nowMs)) continue;
       this.#duties[shard]?.tick();
       if (this.#duties[shard]?.hasWork() !== false) this.#dueMs[shard] = 0;
+      if (!this.#isResting) continue;
+      this.#tickMs = Math.min(this.#tickMs, nowMs + Math.max(periodMs, this.#duties[shard]?.untilExpiryMs() ?? 0));
     }
     if (this.#control.definitions.generation === 0) return;
     for (let shard = 0; shard < this.#dueMs.length; shard++) {
@@ -197,7 +204,12 @@ export class ShardThread implements Loop {
     return owner === this.#index || (owner === noOwner && this.#index < this.#owners.count);
   }
 
+  #isRestOver(): boolean {
+    return this.#isResting && this.#owners.restMs === 0;
+  }
+
   readonly #isNeeded = (): boolean => {
+    if (this.#isRestOver()) return true;
     for (let shard = 0; shard < this.#dueMs.length; shard++) if (this.#owners.isCalling(shard) && this.#mayTake(shard)) return true;
     return false;
   };
@@ -209,7 +221,7 @@ export class ShardThread implements Loop {
   }
 
   async #everySecond(): Promise<void> {
-    this.#statisticsDueMs = nextTickMs(this.#clock, statisticsPeriodMs);
+    this.#statisticsDueMs = nextTickMs(this.#clock, this.#owners.restMs || statisticsPeriodMs);
     this.#garbage.everySecond();
     publishHeap(this.#stats);
     for (let shard = 0; shard < this.#dueMs.length; shard++) {

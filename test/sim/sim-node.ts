@@ -55,6 +55,7 @@ export class SimNode implements ClusterHost, BusDriver {
   losesPower = false;
   #node: ClusterNode | undefined;
   #isDying = false;
+  #tickedMs = -Infinity;
 
   constructor(world: World, index: number, random: Random) {
     this.world = world;
@@ -146,7 +147,10 @@ export class SimNode implements ClusterHost, BusDriver {
   }
 
   tick(): void {
-    this.step(() => this.node.tick());
+    if (this.uptimeMs() - this.#tickedMs >= this.node.tickDelayMs - tickMs / 2) {
+      this.#tickedMs = this.uptimeMs();
+      this.step(() => this.node.tick());
+    }
     if (this.isUp) this.link.tick();
   }
 

@@ -26,6 +26,7 @@ import { beginFailover, notePaused } from './manual-failover.ts';
 import type { FailoverKind } from './manual-failover.ts';
 import { hearSetSlot, resetPrimaryMarks, settleMarks } from './open-slots.ts';
 import type { CoreLink, Output } from './output.ts';
+import { hurry } from './pace.ts';
 import { asSeen, slowLinksOf } from './peer.ts';
 import { receive } from './receive.ts';
 import { updateServing } from './serving.ts';
@@ -48,6 +49,11 @@ export class ClusterCore {
   /** Whether this node does not serve yet although the cluster is well, because a wait is under way. */
   get isHeld(): boolean {
     return this.#core.isHeld;
+  }
+
+  /** The time from the last tick to the next. Any step may shorten it. */
+  get tickDelayMs(): number {
+    return this.#core.tickDelayMs;
   }
 
   takeOutputs(): Output[] {
@@ -155,6 +161,7 @@ export class ClusterCore {
     this.#step(nowMs, (core) => {
       prepareTimeout(core, settings.nodeTimeoutMs);
       core.settings = settings;
+      hurry(core);
     });
   }
 
@@ -248,6 +255,7 @@ export class ClusterCore {
     if (sync === undefined) settleAsynchronous(this.#core);
     else if (sync.isDue || state !== this.#core.state) advance(this.#core, sync);
     updateServing(this.#core);
+    if (state !== this.#core.state || this.#core.manual !== undefined || this.#core.isHeld) hurry(this.#core);
     assert(this.state.currentEpoch >= state.currentEpoch || this.state.myId !== state.myId, 'the current epoch falls only at a hard reset');
   }
 }

@@ -84,6 +84,11 @@ export class CoreContext {
   formerLease: { readonly lengthMs: number; readonly untilUptimeMs: number } | undefined;
   /** The time of the last tick; 0 before the first. */
   tickedMs = 0;
+  /** The time from it until the next, and how many more come at the short pace (pace.ts). */
+  tickDelayMs = 100;
+  briskTicks = 0;
+  /** The delay that the last tick has planned. */
+  plannedDelayMs = 100;
   /** The time of the last ping to a node chosen at random. */
   lastRandomPingMs = 0;
   #nextLink = 1;

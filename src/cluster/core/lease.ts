@@ -5,6 +5,7 @@
  * nothing of.
  */
 import type { CoreContext } from './context.ts';
+import { hurry } from './pace.ts';
 import { dialSoon, type Peer } from './peer.ts';
 
 /**
@@ -39,4 +40,5 @@ export function noteHeard(core: CoreContext, peer: Peer): void {
   peer.dataReceivedMs = core.nowMs;
   peer.heardAtUptimeMs = uptimeMs;
   dialSoon(peer);
+  if (peer.outLink === 0) hurry(core);
 }

@@ -1,5 +1,5 @@
 /**
- * What the node does ten times a second: it opens links to members that have none, pings some node, and suspects nodes that have
+ * What the node does at each tick (pace.ts): it opens links to members that have none, pings some node, and suspects nodes that have
  * been silent for too long. Each node is pinged at least once in half a node timeout. After that replicas look after their
  * primaries.
  *
@@ -21,15 +21,16 @@ import { hearsMajority } from './lease.ts';
 import { advanceFailover } from './manual-failover.ts';
 import { delayNextDial, openLink } from './open-link.ts';
 import { followSuccessor } from './ownership.ts';
+import { hurry, planTick, tickMs } from './pace.ts';
 import { migrateIfMissed } from './replica-migration.ts';
 import { countWitness } from './witness.ts';
 
 /** The number of nodes chosen at random, of which the one with the oldest pong is pinged. */
 const sampleSize = 5;
 const toldAtOnceMax = 8;
-/** The time between two ticks, and by how much a tick may be late before that counts as a delay of this process. */
-const tickMs = 100;
+/** By how much a tick may be late before that counts as a delay of this process. */
 const lateMs = 100;
+const earlyMs = 10;
 /** A delay is logged if it is longer than this part of the node timeout. */
 const tellingPart = 0.5;
 /** After so many node timeouts without an address, a node has failed even if no majority says so. */
@@ -67,6 +68,8 @@ export function tick(core: CoreContext): void {
   migrateIfMissed(core);
   tidyRegisters(core);
   if (core.sync !== undefined) core.sync.isDue = true;
+  planTick(core);
+  core.plannedDelayMs = core.tickDelayMs;
 }
 
 /** Sends the first message over a link that is connected now. A ping that was already waiting for its pong keeps its time. */
@@ -97,12 +100,13 @@ export function lose(core: CoreContext, linkId: number): void {
   core.dropLink(linkId);
   if (link.isInbound || peer === undefined) return;
   delayNextDial(core, peer);
+  if (link.isConnected) hurry(core);
   if (!link.isConnected && peer.pingSentMs === 0) peer.pingSentMs = core.nowMs;
 }
 
 /** Returns whether this process did not run for a while, and forgives the others that time. */
 function excuseOwnDelay(core: CoreContext): boolean {
-  const delayMs = core.tickedMs === 0 ? 0 : core.nowMs - core.tickedMs - tickMs;
+  const delayMs = core.tickedMs === 0 ? 0 : core.nowMs - core.tickedMs - core.plannedDelayMs;
   core.tickedMs = core.nowMs;
   if (delayMs <= lateMs) return false;
   for (const peer of core.peers.values()) if (peer.pingSentMs !== 0) peer.pingSentMs = Math.min(core.nowMs, peer.pingSentMs + delayMs);
@@ -118,7 +122,8 @@ function dropLateHandshakes(core: CoreContext): void {
 }
 
 function pingByChance(core: CoreContext): void {
-  if (core.nowMs - core.lastRandomPingMs < core.settings.pingIntervalMs) return;
+  // A tick may come a little early, and the next one only after a whole interval.
+  if (core.nowMs - core.lastRandomPingMs < core.settings.pingIntervalMs - earlyMs) return;
   core.lastRandomPingMs = core.nowMs;
   const members = core.members();
   let oldest: NodeInfo | undefined;

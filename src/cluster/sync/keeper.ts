@@ -7,6 +7,7 @@ import { assert } from '../../base/assert.ts';
 import type { ModuleMessage } from '../bus/message.ts';
 import { composeHeader } from '../core/compose.ts';
 import type { CoreContext } from '../core/context.ts';
+import { hurry } from '../core/pace.ts';
 import { nodeOf } from '../state.ts';
 import { hasKeysOf } from './bid.ts';
 import { encode, merge, parseStatement, registerOf, withRegister, withoutRegisters } from './register.ts';
@@ -41,6 +42,7 @@ export function takeStatement(core: CoreContext, link: number, message: ModuleMe
   if (core.sync?.shardId !== shardId) return;
   core.sync.heard.set(sender.id, statement);
   core.sync.isDue = true;
+  hurry(core);
 }
 
 /** Drops the registers that are of no use any more. Called at each tick. */

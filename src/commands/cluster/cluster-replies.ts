@@ -81,13 +81,14 @@ export function replyLinks(reply: ReplyWriter, cluster: ClusterNode): void {
 function replySlotNode(reply: ReplyWriter, cluster: ClusterNode, node: NodeInfo, overTls: boolean, overIpv6: boolean): void {
   const { preferredEndpoint } = cluster.settings;
   const endpoint = cluster.endpointOf(node, overIpv6);
+  const { ip, port } = cluster.addressOf(node, overTls, overIpv6);
   const others: [string, string][] = [];
-  if (preferredEndpoint !== 'ip') others.push(['ip', cluster.ipOf(node, overIpv6)]);
+  if (preferredEndpoint !== 'ip') others.push(['ip', ip]);
   if (preferredEndpoint !== 'hostname' && node.hostname !== '') others.push(['hostname', node.hostname]);
   reply.array(4);
   if (endpoint === null) reply.nil();
   else reply.bulkString(endpoint);
-  reply.integer(cluster.portOf(node, overTls));
+  reply.integer(port);
   reply.bulkString(node.id);
   reply.map(others.length);
   for (const [name, value] of others) {
@@ -108,10 +109,10 @@ function replyShard(reply: ReplyWriter, cluster: ClusterNode, shard: ClusterShar
 
 function replyShardNode(reply: ReplyWriter, cluster: ClusterNode, node: ShardNode, overIpv6: boolean): void {
   const fields: [string, string | number][] = [['id', node.id]];
-  const { tcp, tls } = cluster.portsOf(node);
+  const { ip, tcp, tls } = cluster.addressOf(node, false, overIpv6);
   if (tcp !== 0) fields.push(['port', tcp]);
   if (tls !== 0) fields.push(['tls-port', tls]);
-  fields.push(['ip', cluster.ipOf(node, overIpv6)], ['endpoint', cluster.endpointOf(node, overIpv6) ?? '']);
+  fields.push(['ip', ip], ['endpoint', cluster.endpointOf(node, overIpv6) ?? '']);
   if (node.hostname !== '') fields.push(['hostname', node.hostname]);
   fields.push(['role', node.role], ['replication-offset', node.replicationOffset], ['health', node.health]);
   replyMap(reply, fields);

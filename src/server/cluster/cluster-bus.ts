@@ -22,7 +22,6 @@ import { BusOutbox } from './bus-outbox.ts';
 /** What is needed of the node to run the cluster bus. */
 export interface BusHost extends Pick<Host, 'config' | 'clock' | 'disk' | 'door' | 'logger' | 'messages' | 'due' | 'setting' | 'settleWrites' | 'onFault'> {}
 
-const tickMs = 100;
 const portDistance = 10_000;
 /** The filter of a test that drops packets of every type. */
 const allTypes = -2;
@@ -37,6 +36,7 @@ export class ClusterBus implements BusDriver {
   readonly #outbox = new BusOutbox();
   readonly #message = new Message();
   #timer: NodeJS.Timeout | undefined;
+  #periodMs = 0;
   linksOverLimit = 0;
   /** The number of pauses for manual failovers that have begun or ended. */
   #pauseChanges = 0;
@@ -58,11 +58,12 @@ export class ClusterBus implements BusDriver {
     this.#node.connectBus(this);
     this.#server.messages.onPublish(({ channel, content, isSharded }) => this.#node.publish(channel, content, isSharded));
     this.#server.due.act = () => this.#tick();
-    this.#timer = setInterval(() => this.#tick(), tickMs);
+    this.#tickEvery(this.#node.tickDelayMs);
   }
 
   async stop(): Promise<void> {
     clearInterval(this.#timer);
+    this.#timer = undefined;
     this.#server.due.atMs = Infinity;
     this.#server.setting(Setting.tickDueMs, 0);
     this.#sockets.close();
@@ -72,6 +73,11 @@ export class ClusterBus implements BusDriver {
   }
 
   // These methods are BusDriver.
+
+  followPace(): void {
+    const { tickDelayMs } = this.#node;
+    if (this.#timer !== undefined && tickDelayMs !== this.#periodMs) this.#tickEvery(tickDelayMs);
+  }
 
   waitingBytes(link: number): number {
     return this.#links.get(link)?.waitingBytes ?? 0;
@@ -131,6 +137,12 @@ export class ClusterBus implements BusDriver {
   #resumeWrites(): void {
     this.#pauseChanges++;
     this.#server.door.pause.end('clusterFailover');
+  }
+
+  #tickEvery(periodMs: number): void {
+    clearInterval(this.#timer);
+    this.#periodMs = periodMs;
+    this.#timer = setInterval(() => this.#tick(), periodMs);
   }
 
   #tick(): void {

@@ -33,6 +33,7 @@ import type { Wire } from '../../socket/wire/wire.ts';
 import { printReport } from '../observe/queued-reports.ts';
 import { orderBatches } from '../replication/order-batches.ts';
 import { Movers } from '../threads/movers.ts';
+import { DoorTicker } from './door-ticker.ts';
 import { DoorAcceptor } from './door-acceptor.ts';
 import { DoorLoad } from './door-load.ts';
 import { perform } from './door-tasks.ts';
@@ -62,13 +63,12 @@ export interface DoorTask {
   readonly acceptQueue: AcceptQueueHandle | undefined;
 }
 
-const tickMs = 100;
-
 export class DoorThread {
   readonly door: Door;
   readonly stats: ShardStats;
   readonly #task: DoorTask;
   readonly #clock = new Clock();
+  #ticker: DoorTicker | undefined;
   readonly #shards: ThreadShards;
   readonly #wire: Wire | undefined;
   readonly #acceptor: DoorAcceptor | undefined;
@@ -160,18 +160,22 @@ export class DoorThread {
 
   /** Serves until the letter `stop`. */
   async run(): Promise<void> {
-    let ticks = 0;
     const load = new DoorLoad(this.stats, this.#wire);
     const busyShare = new BusyShare(this.#clock.uptimeMs());
-    const timer = setInterval(() => this.#tick(load, busyShare, ++ticks % (1000 / tickMs) === 0), tickMs);
+    const { links, sessions } = this.door;
+    this.#ticker = new DoorTicker({
+      control: links.control, door: links.door, wire: this.#wire, hasClients: () => sessions.count > 0,
+      tick: (isSecond) => this.#tick(load, busyShare, isSecond),
+    });
     this.#mailbox.post({ kind: 'ready', bell: this.#wire?.bell });
     await this.#stopped.promise;
-    clearInterval(timer);
+    this.#ticker.stop();
     this.#mailbox.close();
     this.#services.figures.figures.fill(0, Figure.largestInputBytes, Figure.isRunning);
   }
 
   #read(letter: ToDoor): void {
+    this.#ticker?.wake();
     const door = this.door;
     const services = this.#services;
     switch (letter.kind) {

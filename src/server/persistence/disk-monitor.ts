@@ -34,6 +34,7 @@ export class DiskMonitor {
   readonly #tracked = new Set<Wait>();
   readonly #onHolding = new Set<() => void>();
   #slowMsLeft = 0;
+  #isWaiting = false;
 
   constructor(parts: MonitorParts) {
     this.#parts = parts;
@@ -51,6 +52,11 @@ export class DiskMonitor {
     return this.#slowMsLeft > 0;
   }
 
+  /** Whether nothing waits for the disk, and no earlier wait is remembered. */
+  get isIdle(): boolean {
+    return !this.#isWaiting && this.#tracked.size === 0 && this.recentWriteWaitMs === 0 && !this.isSlow;
+  }
+
   /** Has the timeout count for other work on the same disk too. */
   track(work: Promise<void>): Promise<void> {
     const wait = new Wait();
@@ -65,7 +71,7 @@ export class DiskMonitor {
     await Promise.race([work, promise]).finally(() => this.#onHolding.delete(resolve));
   }
 
-  /** Has to be called each `samplePeriodMs`. */
+  /** Has to be called each `samplePeriodMs`, unless it `isIdle`. */
   sample(): void {
     const { values, logs, logControl: { error, policy, keeper } } = this.#parts;
     const timeoutMs = values['disk-timeout'] || Infinity;
@@ -77,6 +83,7 @@ export class DiskMonitor {
     const syncMs = Math.max(...logs.map(({ durable, written }, shard) => this.#syncs[shard]!.sample(keeper.isSyncing && durable !== written, durable)));
     const waitMs = Math.max(this.writeWaitMs, syncMs, ...Array.from(this.#tracked, (wait) => wait.sample(true, 0)));
     this.#slowMsLeft = waitMs >= slowShare * timeoutMs ? slowTimeouts * timeoutMs : Math.max(0, this.#slowMsLeft - samplePeriodMs);
+    this.#isWaiting = this.#writes.some((wait) => wait.isUnderWay) || this.#syncs.some((wait) => wait.isUnderWay);
     this.#setStalled(waitMs >= timeoutMs);
     if (this.holdsReplies) for (const resolve of this.#onHolding) resolve();
   }
@@ -93,6 +100,10 @@ export class DiskMonitor {
 class Wait {
   #position: number | undefined;
   #ms = 0;
+
+  get isUnderWay(): boolean {
+    return this.#position !== undefined;
+  }
 
   /** Returns for how long something has been waiting at the same position. */
   sample(isWaiting: boolean, position: number): number {

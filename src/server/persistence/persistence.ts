@@ -77,7 +77,7 @@ export class Persistence {
   readonly #logThread: LogThread;
   /** Whether append-only files are written. */
   isOn = false;
-  #everySecond: NodeJS.Timeout | undefined;
+  #doesBackgroundWork = false;
   /** The lock of whoever tells the shards of a running node where to log: a compaction, a new generation, or a switch of `appendonly`. */
   readonly fileChanges = new OneAtATime();
   #isRetrying = false;
@@ -136,7 +136,7 @@ export class Persistence {
     await this.directory.noteFiles(config.values.appendonly ? 'logs' : 'snapshot');
     this.isOn = config.values.appendonly;
     this.saves.skipFlushes();
-    this.#everySecond = setInterval(() => this.#beginWhatIsDue(), 1000).unref();
+    this.#doesBackgroundWork = true;
     config.onChange(['appendfsync'], ({ appendfsync }) => logControl.setPolicy(appendfsync));
     config.onChange(['appendonly'], ({ appendonly }) => this.#follow(appendonly));
   }
@@ -161,8 +161,7 @@ export class Persistence {
 
   /** Ends the background work that needs the shards: backups, compaction, and snapshots that are under way. */
   async endBackgroundWork(): Promise<void> {
-    clearInterval(this.#everySecond);
-    this.#everySecond = undefined;
+    this.#doesBackgroundWork = false;
     await this.backup.end();
     await this.compaction.end();
     await this.snapshots.end();
@@ -287,7 +286,9 @@ export class Persistence {
     this.#unlock();
   }
 
-  #beginWhatIsDue(): void {
+  /** Begins what is due. */
+  everySecond(): void {
+    if (!this.#doesBackgroundWork) return;
     const { clock, door, logControl, observer: { logSizes } } = this.#server;
     this.logLengths?.now();
     if (door.loading) return;
@@ -454,7 +455,7 @@ export class Persistence {
       this.#setStale(0);
     }).catch(async (error: unknown) => {
       // A load has replaced the data of the bases.
-      if (error instanceof SnapshotError && error.isCancelled && this.#everySecond !== undefined) {
+      if (error instanceof SnapshotError && error.isCancelled && this.#doesBackgroundWork) {
         return await this.snapshots.prepare().then(() => this.#follow(isWanted));
       }
       if (isWanted) this.#logger.warning(`Could not begin the append only files: ${(error as Error).message}`);

@@ -21,6 +21,7 @@ type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault
 /** Only clients that have sent or taken something within this time take load along. */
 const recentMs = 1500;
 const samplesPerSecond = 1000 / samplePeriodMs;
+const idleShareMax = 0.05;
 /** Clients get so many milliseconds to have their replies. Those that listen get as many again, in which no door takes up commands. */
 const movingMs = 10;
 
@@ -37,6 +38,7 @@ export class ThreadKeeper {
   #second: Times;
   #workerPercents: readonly number[] = [];
   #sampleCount = 0;
+  #areIdle = false;
   #isChanging = false;
   #isStopped = false;
 
@@ -99,13 +101,21 @@ export class ThreadKeeper {
     return this.movedCount - before;
   }
 
-  /** Has to be called each `samplePeriodMs`. */
-  tick(): void {
+  /** Whether the workers had next to nothing to do in the last sample, and no thread comes or goes. */
+  get areIdle(): boolean {
+    return this.#areIdle && !this.#isChanging;
+  }
+
+  /** Has to be called each `samplePeriodMs`, or while the node is idle after several of them. */
+  tick(periodCount: number): void {
     const { config: { values }, pool: { control: { locks } }, door, onFault } = this.#host;
     const { startFailures } = this.#workers;
     this.#host.stuckShards.sample();
     const load = this.#measure();
-    const isSecond = ++this.#sampleCount % samplesPerSecond === 0;
+    this.#areIdle = load.workers.every((share) => share < idleShareMax) && this.#leaving().length === 0;
+    const isSecond = (this.#sampleCount += periodCount) >= samplesPerSecond;
+    if (isSecond) this.#sampleCount = 0;
+    this.#rule.skip(periodCount - 1);
     if (isSecond) this.#publish();
     if (startFailures.isPausing) return;
     // A node that has begun without a worker tries again to get its first.

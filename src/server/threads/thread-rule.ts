@@ -85,6 +85,11 @@ export class ThreadRule {
     this.#indexers = new Demand(shardCount, calmSamples, workerShares);
   }
 
+  /** Lets the time of samples pass that an idle node has not taken. */
+  skip(sampleCount: number): void {
+    for (const demand of [this.#doors, this.#workers, this.#indexers]) demand.skip(sampleCount);
+  }
+
   decide(load: Load): Decision {
     const { doors, workers, allShardsHeld = 0, stuckCount, usedBytes, indexes, freeCores } = load;
     const indexers = indexes === undefined ? 1
@@ -132,6 +137,10 @@ class Demand {
     this.#keptSamples = keptSamples;
     this.#limits = limits;
     this.#neededAt = new Float64Array(most + 1).fill(-Infinity);
+  }
+
+  skip(sampleCount: number): void {
+    this.#sample += sampleCount;
   }
 
   /** A load that `isSerial` calls for no more than the least. */

@@ -82,6 +82,8 @@ export class Wire implements ConnectionWire {
   turnCount = 0;
   /** The time in which this thread is known not to have slept. That is all of it while the thread is saturated. */
   awakeMs = 0;
+  /** Whether Node's loop runs after each turn, so that an idle thread notices its first request there. */
+  yieldsEachTurn = false;
   #turnBytes = 0;
   readonly #piece: Piece = { addressLow: 0, addressHigh: 0, length: 0, isPatient: false };
 
@@ -275,7 +277,7 @@ export class Wire implements ConnectionWire {
     let hasWork = loop.hasWork(this.#delay);
     do {
       this.#turn(!hasWork);
-      hasWork ||= loop.hasWork(this.#delay);
+      hasWork ||= this.yieldsEachTurn || loop.hasWork(this.#delay);
     } while (!hasWork);
     if (this.#willSend.length > 0) this.#send();
     this.submit();

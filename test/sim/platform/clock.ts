@@ -4,6 +4,7 @@ import { running } from './scheduler.ts';
 
 /** The time of day at which each simulation begins. */
 const epochMs = Date.UTC(2030, 0, 1);
+const nextWakeMs = 50;
 
 export function uptimeMs(): number {
   const { scheduler, process } = running();
@@ -24,6 +25,8 @@ class Timer {
   #callback: (() => void) | undefined;
   readonly #delayMs: number | undefined;
   readonly #repeats: boolean;
+  /** An immediate without a reference waits until something else wakes the loop, for which a delay stands here. */
+  #isWaiting = false;
 
   /** A timer without a delay is an immediate. */
   constructor(callback: () => void, delayMs: number | undefined, repeats: boolean) {
@@ -38,6 +41,7 @@ class Timer {
   }
 
   unref(): this {
+    this.#isWaiting = this.#delayMs === undefined;
     return this;
   }
 
@@ -52,6 +56,10 @@ class Timer {
   }
 
   readonly #fire = (): void => {
+    if (this.#isWaiting) {
+      this.#isWaiting = false;
+      return void this.#thread.scheduler.after(nextWakeMs, () => this.#thread.post(this.#fire));
+    }
     if (this.#repeats && this.#callback !== undefined) this.#start();
     this.#callback?.();
   };

@@ -65,3 +65,13 @@ test('a dead node is dialled every third of a timeout, and at once when it is he
   play.from('b', 'ping');
   expect(dials(100)).toBe(1);
 });
+
+test('a node at rest ticks every fifteenth of a timeout, and ten times a second once a pong is overdue', () => {
+  const play = replica();
+  play.pass(1000);
+  expect(play.core.tickDelayMs).toBe(666);
+  expect(play.pass(100)).toEqual(['c <- ping']);
+  expect(play.core.tickDelayMs).toBe(666);
+  play.pass(100);
+  expect(play.core.tickDelayMs).toBe(100);
+});

@@ -1,0 +1,52 @@
+/** Tells the pulse (pulse.ts) whether a node is idle. Heartbeats, acknowledgements and an occasional PING are no news. */
+import { Figure } from '../channel/door-figures.ts';
+import type { Host } from './host.ts';
+
+type Surroundings = Pick<Host, 'disk' | 'pool' | 'threads'>;
+
+/** So many bytes of requests and replies within a second are news, whatever they are. INFO has fewer. */
+const trafficBytesMin = 16 * 1024;
+
+export class NodeNews {
+  readonly #host: Surroundings;
+  #work = 0;
+  #trafficBytes = 0;
+
+  constructor(host: Surroundings) {
+    this.#host = host;
+  }
+
+  everySecond(): void {
+    const bytes = this.#traffic();
+    if (bytes - this.#trafficBytes < trafficBytesMin) this.#trafficBytes = bytes;
+  }
+
+  /** Returns whether something has happened since the last call, or is under way. */
+  take(): boolean {
+    const {
+      disk,
+      threads,
+      pool: {
+        stats,
+        control: { sequence },
+      },
+    } = this.#host;
+    let work = 0;
+    let isQueued = false;
+    for (let shard = 0; shard < stats.length; shard++) {
+      work += stats[shard]!.executedCount + sequence.tailOf(shard);
+      isQueued ||= sequence.headOf(shard) !== sequence.tailOf(shard);
+    }
+    const bytes = this.#traffic();
+    const isCalm = work === this.#work && !isQueued && bytes - this.#trafficBytes < trafficBytesMin;
+    if (isCalm && disk.isIdle && threads.areIdle) return false;
+    this.#work = work;
+    this.#trafficBytes = bytes;
+    return true;
+  }
+
+  #traffic(): number {
+    const { figures } = this.#host.pool.control;
+    return figures.sum(Figure.receivedBytes) + figures.sum(Figure.writtenBytes);
+  }
+}
