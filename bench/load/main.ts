@@ -5,7 +5,7 @@
  *     npm run bench -- [--parts applications,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
  *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N]
  *                      [--warm SECONDS] [--kills N] [--quiet-minutes N] [--node-timeout MS] [--by-cores]
- *                      [--recordings DIR] [--checkout DIR [--give-up-us N]] [--rate N] [--gb N] [--turns N]
+ *                      [--recordings DIR] [--checkout DIR [--give-up-us N]] [--rate N] [--gb N] [--turns N] [--nodes N]
  *
  * --queues-from names another folder with the packages bullmq and ioredis. --only runs the workloads whose names contain a text.
  * --quick does a fifth of the work, and --smoke only shows that the parts run. These three save nothing unless --out names a directory.
@@ -18,6 +18,7 @@
  * --warm and --shards too. For `counts`, --only names requests, and --rounds is the number of Tessera's starts.
  * For `commands`, --only is a regular expression for the calls, and --keys the number of elements of a large value.
  * For `size`, --gb is about the size of the data set (1 unless given).
+ * For `fleet`, --nodes is the size of the large cluster (30 unless given).
  * --by-cores compares each part with one shard and with the defaults of 16 and 64 cores, in bench/results/by-cores.md.
  */
 import { spawnSync } from 'node:child_process';

@@ -9,6 +9,7 @@ import { measureCompressedMemory, measureCompressionCost } from './compression.t
 import { measureCores } from './cores.ts';
 import { obstacleToCounting } from './counts/tracer.ts';
 import { measureFailover } from './failover.ts';
+import { measureFleet } from './fleet/measure.ts';
 import { measureForwarding } from './forwarding.ts';
 import { measureGroup } from './group.ts';
 import { measureJson } from './json.ts';
@@ -31,7 +32,7 @@ const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
 export const optionTable = {
   parts: text, cores: text, 'queues-from': text, 'no-save': flag, out: text, quick: flag, smoke: flag,
   only: text, rounds: text, warm: text, shards: text, keys: text, requests: text, vectors: text,
-  kills: text, 'quiet-minutes': text, 'node-timeout': text, 'by-cores': flag, 'on-cores': text,
+  nodes: text, kills: text, 'quiet-minutes': text, 'node-timeout': text, 'by-cores': flag, 'on-cores': text,
   recordings: text, checkout: text, 'give-up-us': text, rate: text, gb: text, turns: text,
 };
 
@@ -78,6 +79,10 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
         const contestants = withRedis(tessera(Number(values.shards ?? 16), 1));
         await measureCommands(contestants, effort(24), Number(values.keys ?? 1000), report);
       },
+      fleet: (report: Report) => measureFleet([tesseraFor(Number(values.cores ?? 2)), ...peers(['valkey'])], {
+        nodeCount: Number(values.nodes ?? (values.smoke ? 6 : 30)), hurry,
+        nodeTimeoutMs: Number(values['node-timeout'] ?? (values.smoke ? 2000 : 15_000)),
+      }, report),
       mix: mix(false, 20),
       production: mix(true, 100),
       day: async (report: Report) => {
