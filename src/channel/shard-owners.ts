@@ -64,7 +64,7 @@ export class ShardOwners {
 
   setRestMs(restMs: number): void {
     Atomics.store(this.#i32, restWord, restMs);
-    for (let worker = 0; restMs === 0 && worker < this.count; worker++) this.wake(worker);
+    if (restMs === 0) for (let worker = 0; worker < this.count; worker++) this.wake(worker);
   }
 
   /** Returns the worker that sees to a shard's indexes, unless another keeps the shard. */

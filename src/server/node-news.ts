@@ -1,18 +1,24 @@
 /** Tells the pulse (pulse.ts) whether a node is idle. Heartbeats, acknowledgements and an occasional PING are no news. */
 import { Figure } from '../channel/door-figures.ts';
 import type { Host } from './host.ts';
+import type { ThreadKeeper } from './threads/thread-keeper.ts';
 
-type Surroundings = Pick<Host, 'disk' | 'pool' | 'threads'>;
+type Surroundings = Pick<Host, 'clock' | 'disk' | 'pool'>;
 
 /** So many bytes of requests and replies within a second are news, whatever they are. INFO has fewer. */
 const trafficBytesMin = 16 * 1024;
+/** A clock that is set by so much is news, since keys may be due. */
+const stepMsMin = 100;
 
 export class NodeNews {
   readonly #host: Surroundings;
+  readonly #threads: Pick<ThreadKeeper, 'areIdle'>;
   #work = 0;
+  #originMs = 0;
   #trafficBytes = 0;
 
-  constructor(host: Surroundings) {
+  constructor(host: Surroundings, threads: Pick<ThreadKeeper, 'areIdle'>) {
+    this.#threads = threads;
     this.#host = host;
   }
 
@@ -24,8 +30,8 @@ export class NodeNews {
   /** Returns whether something has happened since the last call, or is under way. */
   take(): boolean {
     const {
+      clock,
       disk,
-      threads,
       pool: {
         stats,
         control: { sequence },
@@ -39,8 +45,10 @@ export class NodeNews {
     }
     const bytes = this.#traffic();
     const isCalm = work === this.#work && !isQueued && bytes - this.#trafficBytes < trafficBytesMin;
-    if (isCalm && disk.isIdle && threads.areIdle) return false;
+    const originMs = clock.now() - clock.uptimeMs();
+    if (isCalm && originMs - this.#originMs < stepMsMin && disk.isIdle && this.#threads.areIdle) return false;
     this.#work = work;
+    this.#originMs = originMs;
     this.#trafficBytes = bytes;
     return true;
   }

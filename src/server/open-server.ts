@@ -145,7 +145,7 @@ export async function openServer(
   logger.writeInBackground();
   if (!values.witness) node.workers.endThreadlessTime();
   const coldFailures = new ColdFailures(pool.keyspaces, logger);
-  const news = new NodeNews(node);
+  const news = new NodeNews(node, threads);
   const everySecond = (): void => {
     const nowMs = clock.now();
     server.keyMigrations.everySecond(nowMs);
@@ -155,7 +155,7 @@ export async function openServer(
     void tls.everySecond();
     secrets.everySecond().catch(onFault);
     persistence.everySecond();
-    void node.indexes.everySecond();
+    void server.indexes.everySecond();
     news.everySecond();
   };
   const eviction = new ClientEviction(node);

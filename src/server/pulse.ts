@@ -28,12 +28,15 @@ const dozeAfterMs = 2000;
 /** Memory that a burst has left is given back by then. */
 const longRestAfterMs = 15_000;
 const longRestMs = 5000;
+/** More looks cost more than the beats that a doze saves. */
+const looksPerBeatMax = 200;
 
 export class Pulse {
   readonly #parts: PulseParts;
   #timer: NodeJS.Timeout | undefined;
   #watch: NodeJS.Immediate | undefined;
   #isDozing = false;
+  #lookCount = 0;
   /** The uptimes of the last sample, of the last second's duties, and of the last news. */
   #sampledMs: number;
   #secondMs: number;
@@ -66,6 +69,7 @@ export class Pulse {
     // Time in which this process did not run is not made up for.
     const periodCount = Math.round(Math.min(secondMs, nowMs - this.#sampledMs) / samplePeriodMs);
     this.#sampledMs = nowMs;
+    this.#lookCount = 0;
     parts.sample(this.#isDozing ? Math.max(1, periodCount) : 1);
     const isSecond = nowMs - this.#secondMs >= secondMs - samplePeriodMs / 2;
     if (isSecond) {
@@ -86,7 +90,7 @@ export class Pulse {
 
   /** An immediate without a reference does not keep the event loop from sleeping, and so runs when that has woken. */
   readonly #look = (): void => {
-    if (this.#parts.hasNews()) this.wake();
+    if (++this.#lookCount > looksPerBeatMax || this.#parts.hasNews()) this.wake();
     else this.#watch = setImmediate(this.#look).unref();
   };
 

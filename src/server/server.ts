@@ -88,6 +88,7 @@ export interface Server {
   readonly keyMigrations: KeyMigrations;
   readonly slotStatistics: SlotStatistics;
   readonly keyWindows: KeyWindows;
+  readonly indexes: NodeIndexes;
   readonly listeners: Listeners;
   readonly doors: DoorThreads;
   readonly threads: ThreadKeeper;
@@ -222,5 +223,8 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     isProtected: () => services.guard.isProtected,
   });
 
-  return { node, services, activity, membership, groupMembership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doors, threads };
+  return {
+    node, services, activity, membership, groupMembership, persistence, replication, keyMigrations, slotStatistics,
+    keyWindows, indexes, listeners, doors, threads,
+  };
 }
