@@ -8,6 +8,7 @@ import { scoreOf } from '../../structures/geo/geohash.ts';
 import type { Call } from '../call/call.ts';
 import { createCollection, findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
 import { beginEffect, noteChange } from '../log-change.ts';
+import { inBatch } from '../sorted-set/batch.ts';
 import { CommandOptions } from '../call/options.ts';
 import { usualQuickArgc } from '../table/command.ts';
 import { readPosition } from './geo-arguments.ts';
@@ -48,7 +49,7 @@ export const geoadd = shardRow('geoadd', {
     const entry = findCollectionForWrite(call, 1, ValueType.zset);
     if (entry === wrongTypeEntry) return;
     if (entry === 0 && (inHand.flags & PutFlag.ifPresent) !== 0) return call.reply.integer(0);
-    const added = entry === 0 ? putIntoNew(call, inHand) : putItems(call, entry, inHand);
+    const added = entry === 0 ? putIntoNew(call, inHand) : inBatch(call, entry, inHand.itemCount, putItems);
     const count = logChanged(call, inHand);
     call.changes += count;
     call.reply.integer(inHand.countsChanges ? count : added);
@@ -85,7 +86,7 @@ function putIntoNew(call: Call, addition: GeoAddition): number {
   const keyspace = call.keyspaceOf(1);
   try {
     keyspace.sortedSets.create(entry, call.length(addition.first + 2));
-    return putItems(call, entry, addition);
+    return inBatch(call, entry, addition.itemCount, putItems);
   } catch (error) {
     keyspace.remove(call.db, call.slotOf(1), entry);
     throw error;
@@ -93,7 +94,8 @@ function putIntoNew(call: Call, addition: GeoAddition): number {
 }
 
 /** Puts the items into the sorted set, and returns how many members are new. */
-function putItems(call: Call, entry: number, { first, itemCount, flags, scores, changed }: GeoAddition): number {
+function putItems(call: Call, entry: number): number {
+  const { first, itemCount, flags, scores, changed } = inHand;
   const { sortedSets } = call.keyspaceOf(1);
   let added = 0;
   for (let i = 0; i < itemCount; i++) {

@@ -45,7 +45,12 @@ function replaceOld(call: Call, query: SearchQuery, points: FoundPoints, order: 
 function fill(sortedSets: SortedSets, entry: number, query: SearchQuery, points: FoundPoints, order: readonly number[]): void {
   const { members } = points;
   sortedSets.createLarge(entry, order.length);
-  for (const i of order) sortedSets.put(entry, found.of(scoreOf(query, points, i), members.bytes, members.offsetOf(i), members.lengthOf(i)));
+  sortedSets.beginFilling(entry);
+  try {
+    for (const i of order) sortedSets.put(entry, found.of(scoreOf(query, points, i), members.bytes, members.offsetOf(i), members.lengthOf(i)));
+  } finally {
+    sortedSets.endBatch();
+  }
   sortedSets.settle(entry);
 }
 

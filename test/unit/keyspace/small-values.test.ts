@@ -11,7 +11,7 @@ const sizes = {
   'SET @ a-value-of-20-bytes.': 47,
   'SET @ a-value-of-20-bytes. EX 100': 55,
   'HSET @ name value': 55,
-  'HSETEX @ EX 100 FIELDS 1 name value': 79,
+  'HSETEX @ EX 100 FIELDS 1 name value': 63,
   'RPUSH @ one two': 55,
   'SADD @ 1 2': 47,
   'SADD @ one two': 55,
