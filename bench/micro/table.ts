@@ -9,10 +9,8 @@
  */
 import { parseArgs } from 'node:util';
 import { Random } from '../../src/base/random.ts';
-import { lookAheadMax } from '../../src/keyspace/look-ahead.ts';
 import { Arena, Purpose } from '../../src/memory/arena.ts';
 import { KeyHash } from '../../src/structures/key-hash.ts';
-import { Prefetch } from '../../src/structures/prefetch.ts';
 import { Table } from '../../src/structures/table.ts';
 import { nanosecondsPer } from './nanoseconds-per.ts';
 import { shuffled } from './shuffled.ts';
@@ -57,7 +55,6 @@ report('hash', () => {
 for (let round = 0; round < rounds; round++) {
   report('insert, with hash and record', insertAll);
   report('look-up, random', findAll);
-  report(`look-up, random, batches of ${lookAheadMax} prefetched`, findBatches);
   report('look-up of absent keys', findAbsent);
   if (round === 0) console.log(`${(tableBytes() / keyCount).toFixed(2).padStart(8)} B   table memory per key with the roots`);
   report('random record', drawAll);
@@ -84,19 +81,6 @@ function insertAll(): void {
 function findAll(): void {
   for (let turn = 0; turn < keyCount; turn++) {
     sink ^= table.find(askedRoots[turn]!, hashOf(turn), asked, turn * KEY_BYTES, KEY_BYTES);
-  }
-}
-
-function findBatches(): void {
-  const hashes = new Int32Array(lookAheadMax);
-  const prefetch = new Prefetch(lookAheadMax);
-  for (let first = 0; first + lookAheadMax <= keyCount; first += lookAheadMax) {
-    for (let slot = 0; slot < lookAheadMax; slot++) hashes[slot] = hashOf(first + slot);
-    for (let slot = 0; slot < lookAheadMax; slot++) prefetch.add(askedRoots[first + slot]!, hashes[slot]!);
-    prefetch.run(arena.i32);
-    for (let slot = 0; slot < lookAheadMax; slot++) {
-      sink ^= table.find(askedRoots[first + slot]!, hashes[slot]!, asked, (first + slot) * KEY_BYTES, KEY_BYTES);
-    }
   }
 }
 

@@ -190,6 +190,10 @@ export class AccessControl implements Access {
     return refusalText(denial, client.who.user, fullNames[request.id]!, request);
   }
 
+  allows(client: Client, request: Request): boolean {
+    return this.judge.judge(client.who.account as User, request, client.modes.db) === Denial.none;
+  }
+
   keyPatternsOf(client: Client, id: number, use: 'read' | 'write', db = 0): readonly string[] | undefined {
     return client.who.account.isRestricted ? keyPatternsOf(client.who.account as User, id, use, db) : undefined;
   }

@@ -44,6 +44,11 @@ export class ViewCache {
     return this.take(bytes, bytes === this.#formerBytes ? this.#formerView : viewOf(bytes));
   }
 
+  /** Returns undefined for any array but the last. */
+  ofLast(bytes: Uint8Array): DataView | undefined {
+    return bytes === this.#bytes ? this.#view : undefined;
+  }
+
   /** Returns undefined for an array without a view, unless it was also the last such array. */
   ofRepeated(bytes: Uint8Array): DataView | undefined {
     if (bytes === this.#bytes) return this.#view;

@@ -22,6 +22,12 @@ export const replyRecordBytesMin = 8 * 1024;
 export const replyRecordBytesMax = 256 * 1024;
 /** A run ends when it has reached this size, so that the door looks for room again. */
 export const maxRunBytes = 32 * 1024;
+/** The most commands of a read that a door parses before it executes them. */
+export const directRunCommandsMax = 32;
+/** Their replies are handed to the client's output once they have so many bytes. */
+export const directReplyBytesMax = 16 * 1024;
+/** The most of them that take one place in the AOF and in the stream for replicas, with the locks of all. */
+export const writesPerHoldMax = 16;
 /** Memory up to this size is kept for the next part. */
 export const partKeptBytes = 256 * 1024;
 /** A shared batch takes no further client once it has so many commands, which stay in the processor's cache. */
@@ -40,7 +46,7 @@ export const slabBytes = 64 * 1024;
 export const sharedArgcMax = 1024;
 /** The most parts that a thread executes before it sees to its other work. */
 export const partsInRowMax = 256;
-/** The most parts of quick commands whose time is taken together. */
+/** The most quick commands whose time is taken together. */
 export const quickPartsMax = 64;
 /**
  * The most work that is short. It takes about as long as a thousand quick commands; to wake a worker and be woken by it

@@ -189,14 +189,26 @@ export class Sequence {
   /** The same for a command that no log records. It stands between the last place and the next, beside others. */
   sharePlaceIfIdle(shards: readonly number[], command: Placed, isExclusive: boolean): boolean {
     if (!this.#areIdle(shards)) return false;
-    const last = this.#counter.seenPlace;
-    command.place = placeBehind(last);
-    if (!isExclusive) return true;
-    for (let i = 0; i < shards.length; i++) {
-      // A store of the same value would take the cache line from other cores.
-      if (this.placeOf(shards[i]!) !== last) this.notePlace(shards[i]!, last);
-    }
+    command.place = this.sharedPlace;
+    if (isExclusive) for (let i = 0; i < shards.length; i++) this.shareLastPlace(shards[i]!);
     return true;
+  }
+
+  /** Whether no batch is queued for a shard, or may be on its way. */
+  isIdle(shard: number): boolean {
+    return !this.#isKept && this.#counter.readUnfrozen() && this.isEmpty(shard);
+  }
+
+  /** The place of a command that has just found its shards idle, and that no log records. */
+  get sharedPlace(): number {
+    return placeBehind(this.#counter.seenPlace);
+  }
+
+  /** Has a shard's background work stand behind such a command. */
+  shareLastPlace(shard: number): void {
+    const last = this.#counter.seenPlace;
+    // A store of the same value would take the cache line from other cores.
+    if (this.placeOf(shard) !== last) this.notePlace(shard, last);
   }
 
   /** Whether a shard's queue is empty. It finds all parts queued before this thread's last atomic operation. */

@@ -50,6 +50,7 @@ const sleepsMax = 8;
 const lineWords = 16;
 const flagsWord = 1;
 const stepsWord = 2;
+const timeWord = 3;
 
 export class ShardLocks {
   readonly owners: ShardOwners;
@@ -124,8 +125,9 @@ export class ShardLocks {
     }
   }
 
-  unlock(shard: number, mode: LockMode = exclusive): void {
-    if (mode === exclusive) this.setReadersFlags(shard, 0);
+  /** An exclusive holder that knows the shard's flags leaves them to the next. */
+  unlock(shard: number, mode: LockMode = exclusive, flags = 0): void {
+    if (mode === exclusive) this.setReadersFlags(shard, flags);
     for (let state: number = mode; ;) {
       const isLast = (state & holders) === mode;
       const next = isLast ? state & (wanted | reserved) : state - mode;
@@ -278,6 +280,17 @@ export class ShardLocks {
   /** Readers may race here, since each one's word is right. */
   setReadersFlags(shard: number, flags: number): void {
     this.#words[shard * lineWords + flagsWord] = flags;
+  }
+
+  /** Notes the time of a command, as the low 32 bits of its milliseconds. Returns false if an earlier command had a later one. */
+  advanceTime(shard: number, shortTime: number): boolean {
+    const passedMs = (shortTime - this.#words[shard * lineWords + timeWord]!) | 0;
+    if (passedMs > 0) this.setTime(shard, shortTime);
+    return passedMs >= 0;
+  }
+
+  setTime(shard: number, shortTime: number): void {
+    this.#words[shard * lineWords + timeWord] = shortTime;
   }
 
   /** Returns the number of long commands that the worker has suspended, or of the writes among them. */

@@ -180,11 +180,11 @@ export class ShardStats {
     return this.get(Counter.leases) + this.#sumOfReaders(1);
   }
 
-  /** Counts a read under a shared lock for this shard. All its other statistics are in the door's own counters. */
-  countSharedRead(door: number, hasSeveralShards: boolean): void {
+  /** Counts reads under a shared lock for this shard. All their other statistics are in the door's own counters. */
+  countSharedReads(door: number, count: number, hasSeveralShards: boolean): void {
     const at = firstReaderCount + door * perReader;
-    this.f64[at]! += 1;
-    if (hasSeveralShards) this.f64[at + 1]! += 1;
+    this.f64[at]! += count;
+    if (hasSeveralShards) this.f64[at + 1]! += count;
   }
 
   #sumOfReaders(figure: number): number {

@@ -1,5 +1,5 @@
 /**
- * Memory for the reply to a command that the door executes directly. The reply is written into its client's output,
+ * Memory for the reply to a command that the door executes directly, or to several of a run. The reply is written into its client's output,
  * from where it is sent. One that does not fit there moves into a chunk of its own, so a large value is copied once.
  */
 import { copyUnshared } from '../base/copy-bytes.ts';
@@ -53,8 +53,21 @@ export class DirectReply implements ReplySink {
     writer.end = chunk.bytes.length;
   }
 
-  /** Hands the reply to its client, behind those to its earlier commands. */
-  deliver(replies: Replies, output: Output): void {
+  /** Hands the client the replies before a position, since those behind it have to wait for more. */
+  deliverBefore(position: number, replies: Replies, output: Output): void {
+    const length = position - this.start;
+    if (length === 0) return;
+    if (this.#chunk === undefined && replies.areSentAtOnce) {
+      output.keep(length);
+      replies.noteKept(length);
+    } else {
+      replies.deliverLocal(this.#writer.bytes, length, this.start);
+    }
+    this.start = position;
+  }
+
+  /** Hands the replies to so many commands to their client, behind those to its earlier commands. */
+  deliver(replies: Replies, output: Output, count: number): void {
     const { length } = this;
     if (this.#chunk === undefined && replies.areSentAtOnce) {
       output.keep(length);
@@ -66,7 +79,7 @@ export class DirectReply implements ReplySink {
       if (length > 0) replies.deliverLocal(this.#writer.bytes, length, this.start);
       this.drop(output);
     }
-    replies.countDirect(length);
+    replies.countDirect(count, length);
   }
 
   /** Ends a reply that is not sent. */

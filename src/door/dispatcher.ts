@@ -1,6 +1,6 @@
 /**
  * Takes up clients' requests: finds them in the bytes that clients have sent, has each judged (judge/judge.ts), and does what the
- * judge says.
+ * judge says. Short commands on keys, which most are, take a shorter way (pipelines.ts).
  *
  * `dispatch` executes as much as it may and says how far it came. It stops early when the client has to wait, and goes on when that is
  * over. It does not wait for the client to read: many write all their commands before they read the first reply.
@@ -24,11 +24,12 @@ import type { CommonParts } from './common-parts.ts';
 import { Behind, type Deliveries } from './deliveries.ts';
 import type { DoorAudit } from './door-audit.ts';
 import type { Judge } from './judge/judge.ts';
-import { goesToShard, needsMainThread } from './judge/main-commands.ts';
+import { goesToShard, needsMainThread, needsOnlyShards } from './judge/main-commands.ts';
 import { Outcome, type Verdict } from './judge/outcome.ts';
 import type { LocalCommands } from './local-commands.ts';
 import type { MemoryGate } from './memory-gate.ts';
 import type { Monitors } from './monitors.ts';
+import { Pipelines } from './pipelines.ts';
 import type { Prefetch } from './prefetch.ts';
 import { copyKeys, flagsOfCall, noteWatches } from './requests.ts';
 import type { RollCall } from './roll-call.ts';
@@ -43,10 +44,6 @@ import type { Step } from './transactions/transaction.ts';
 
 /** Holds 1 for each command that subscribes to channels. */
 const subscribes = Uint8Array.from(rows, (row) => Number('listening' in row && 'channels' in row));
-
-/** Holds 1 for each command to which the door adds nothing, and of which it keeps nothing. */
-const needsOnlyShards = Uint8Array.from(rows, (row) =>
-  Number(!['sessionArgument', 'mayWait', 'mayTakeLong', 'leavesWatches', 'awaitsFreeing'].some((fact) => fact in row)));
 
 export interface DispatcherParts extends CommonParts {
   readonly checks: Checks;
@@ -70,6 +67,7 @@ export class Dispatcher {
   readonly #judge: Judge;
   readonly #send: Send;
   readonly #router: Router;
+  readonly #pipelines: Pipelines;
   #audit: DoorAudit | undefined;
   /** Set while there is a memory limit. */
   #memoryGate: MemoryGate | undefined;
@@ -80,6 +78,7 @@ export class Dispatcher {
     this.#judge = parts.judge;
     this.#send = parts.send;
     this.#router = parts.router;
+    this.#pipelines = new Pipelines(parts);
   }
 
   /** Whether the client's next command may be taken up now. */
@@ -98,9 +97,12 @@ export class Dispatcher {
     const hasChecks = (this.#checks.word & Check.door) !== 0;
     const throttle = hasChecks && this.#parts.throttle.concerns(session) ? this.#parts.throttle : undefined;
     const prefetch = hasChecks && this.#parts.prefetch.concerns(session) ? this.#parts.prefetch : undefined;
+    const pipelines = throttle === undefined && prefetch === undefined ? this.#pipelines : undefined;
     while (at < end && this.mayExecute(session) && throttle?.holds(session) !== true) {
       if (prefetch?.holds(session, bytes, at, end) === true) break;
-      const status = parser.parseNext(bytes, at, end);
+      if (pipelines !== undefined) at = pipelines.execute(session, bytes, at, end);
+      if (at === end || !this.mayExecute(session)) break;
+      const status = pipelines?.isParsed === true ? ParseStatus.Complete : parser.parseNext(bytes, at, end);
       if (status === ParseStatus.Incomplete) break;
       if (status === ParseStatus.Failed) {
         session.failure = parser.failure;
@@ -113,9 +115,10 @@ export class Dispatcher {
       if (session.wait.prefetched > 0) session.wait.prefetched--;
       if (status === ParseStatus.Empty) this.#endOneCommand(session);
       if (status !== ParseStatus.Complete) continue;
-      this.#router.bytesBehind = end - at;
+      this.#router.runsReason = pipelines?.reason ?? Reason.none;
       if (throttle?.refuses(session) === true) this.#refuseForRate(session);
       else this.#execute(session, request);
+      this.#router.runsReason = Reason.none;
     }
     this.#send.closeRun();
     request.release();
@@ -127,7 +130,6 @@ export class Dispatcher {
     const held = session.wait.held!;
     this.#parts.waiting.end(session);
     this.#begin(session);
-    this.#router.bytesBehind = session.connection.input.length;
     this.#execute(session, held);
     this.#send.closeRun();
   }
@@ -146,10 +148,11 @@ export class Dispatcher {
   }
 
   #begin(session: Session, context?: number): void {
+    this.#router.runsReason = Reason.none;
     const arePlain = this.#checks.arePlain && session.plainContext >= 0;
     const isLimited = (this.#checks.word & Check.memoryLimit) !== 0 && this.#parts.control.memory.isLimited;
-    this.#memoryGate = isLimited ? this.#parts.memoryGate : undefined;
-    this.#audit = arePlain ? undefined : this.#parts.services.audit;
+    this.#memoryGate = this.#pipelines.memoryGate = isLimited ? this.#parts.memoryGate : undefined;
+    this.#audit = this.#pipelines.audit = arePlain ? undefined : this.#parts.services.audit;
     if (arePlain) return this.#send.begin(session, session.plainContext);
     this.#checks.dropClient(session);
     session.modes.isMonitored = this.#parts.monitors.areSome;

@@ -53,6 +53,11 @@ export class DoorAudit {
     this.#noteCommand(session, request, db, undefined, forwarded);
   }
 
+  /** Whether a command on keys would be logged. */
+  logs({ modes }: Session, request: Request): boolean {
+    return this.#auditor.select(request, modes.db) !== undefined;
+  }
+
   refusal(session: Session, reason: string, object: string | undefined): void {
     const context = session.transaction === undefined ? undefined : 'multi';
     const occasion = { nowMs: this.#clock.now(), by: this.#knownOf(session).by, db: session.modes.db, context } as const;

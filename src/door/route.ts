@@ -34,10 +34,11 @@ type Plan = typeof queue | typeof avoid | typeof retry;
 const Kind = { oneShard: 0, shortScript: 1, severalShards: 2, slowOverSeveral: 3 } as const;
 type Kind = (typeof Kind)[keyof typeof Kind];
 
-const plans: Record<Exclude<Reason, typeof Reason.none | typeof Reason.longScript>, readonly Plan[]> = {
+type Planned = Exclude<Reason, (typeof Reason)['none' | 'pipeline' | 'longScript']>;
+
+const plans: Record<Planned, readonly Plan[]> = {
   [Reason.client]: [queue, avoid, avoid, avoid],
   [Reason.command]: [queue, avoid, avoid, avoid],
-  [Reason.pipeline]: [queue, retry, retry, avoid],
   [Reason.earlierCommands]: [queue, retry, retry, avoid],
   [Reason.longWork]: [queue, retry, avoid, avoid],
   [Reason.slowShard]: [queue, retry, retry, avoid],
@@ -45,14 +46,11 @@ const plans: Record<Exclude<Reason, typeof Reason.none | typeof Reason.longScrip
   [Reason.room]: [queue, retry, retry, avoid],
 };
 
-/** With about so many commands for each shard behind it, a command is queued: a part looks its keys up together. */
-const deepPipeline = 8;
-
 export class Router {
-  /** The bytes that the client in hand has sent behind its command. */
-  bytesBehind = 0;
   /** Why the last command was not executed directly. */
   reason: Reason = Reason.none;
+  /** Why a run has just stopped at the command in hand, which is then not tried again. */
+  runsReason: Reason = Reason.none;
   /** Absent where workers execute everything. */
   readonly direct: DirectCommands | undefined;
   readonly #send: Send;
@@ -93,14 +91,30 @@ export class Router {
   tryDirect(session: Session, request: Request, shards: readonly number[], flags: number): boolean {
     const context = this.#send.context | (flags << 20);
     this.reason =
-      this.#reasonOf(session, request, context) ||
-      (this.#isGrouped(session, request, shards) ? Reason.pipeline : this.#execute(session, request, shards, context));
+      this.#reasonOf(session, request, context) || this.runsReason || this.#execute(session, request, shards, context);
     if (this.reason === Reason.longScript) this.#count(Wait.nothing);
     else if (this.reason !== Reason.none) return false;
-    else if (!session.who.isInternal) this.#links.countDirect();
+    else if (!session.who.isInternal) this.#links.countDirect(1);
     session.replies.retryCount = 0;
     session.commandCount++;
     return true;
+  }
+
+  /** Whether the client in hand gives no reason to queue a command. */
+  mayBeDirect(session: Session): boolean {
+    return this.#reasonOf(session, undefined, this.#send.context) === Reason.none;
+  }
+
+  /** Executes some commands of such a client's run. With a reason, the next one has to be routed by itself. */
+  executeRun(session: Session): Reason {
+    const links = this.#links;
+    const { run } = links.direct!;
+    const first = run.next;
+    if (links.batches.hasUnattended) links.runQueues();
+    const reason = this.direct!.executeRun(session, this.#send.senderOf(session, this.#send.context));
+    if (!session.who.isInternal) links.countDirect(run.next - first);
+    session.commandCount += run.next - first;
+    return reason;
   }
 
   /** Ends waits of the client that are over, and serves who is next: each shard for itself, or all held together. */
@@ -131,24 +145,11 @@ export class Router {
     if (!isOrdinary && needsQueue(session, contextFlags(context))) return Reason.client;
     if (this.direct === undefined || (contextFlags(context) & RequestFlag.long) !== 0) return Reason.command;
     if (request?.id === execId && session.transaction?.needsDoor !== false) return Reason.command;
-    if (replies.hasQueued) return this.reason === Reason.pipeline ? Reason.pipeline : Reason.earlierCommands;
-    if (!replies.takesDirect) return Reason.earlierCommands;
+    if (replies.hasQueued || !replies.takesDirect) return Reason.earlierCommands;
     if (replies.batch === undefined) return Reason.none;
     // Direct replies to listeners wait in a batch that takes no runs, and all others in one that does.
     const isListenersBatch = replies.batch.onlyShard === noShard;
     return isListenersBatch === (!isOrdinary && session.listens) ? Reason.none : Reason.earlierCommands;
-  }
-
-  /** Whether a command is queued for speed, with the other commands of its pipeline for the same shard. */
-  #isGrouped({ replies, who }: Session, { id, at, next }: Request, shards: readonly number[]): boolean {
-    const links = this.#links;
-    const { bytesBehind } = this;
-    // A primary's stream is routed to the workers where grouping pays (replication/stream-router.ts).
-    if (bytesBehind === 0 || who.isPrimary) replies.ungroupedCount = 0;
-    else if (shards.length > 1 || isScript(id)) replies.keepDirect();
-    else if (replies.ungroupedCount > 0) replies.ungroupedCount--;
-    else if (bytesBehind >= (next - at) * deepPipeline * links.count) return (links.hasPipelines = true);
-    return false;
   }
 
   /** Executes a command, unless the door's open batches or its shards give a reason. */

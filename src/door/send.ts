@@ -213,7 +213,6 @@ export class Send {
   #waitForWrites(): Wait {
     const { replies } = this.#session!;
     this.closeRun();
-    replies.keepDirect();
     return replies.batch === undefined ? Wait.room : Wait.replies;
   }
 

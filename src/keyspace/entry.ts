@@ -24,7 +24,7 @@
 import { copyBytes } from '../base/copy-bytes.ts';
 import type { Int64 } from '../base/int64.ts';
 import type { ColdPlace } from '../cold/cold-record.ts';
-import { storeBytes } from '../base/store-bytes.ts';
+import { storeArgument } from '../base/store-bytes.ts';
 import { uint32Range } from '../base/uint32-range.ts';
 import { type Arena, Purpose } from '../memory/arena.ts';
 
@@ -120,7 +120,7 @@ export function newCollectionEntry(arena: Arena, keyBytes: number, type: number,
 
 /** Writes the key of a record that was made for one of this length. */
 export function writeKey(arena: Arena, entry: number, key: Uint8Array, keyAt: number, keyBytes: number): void {
-  storeBytes(arena.u8, keyOffset(arena, entry), key, keyAt, keyBytes);
+  storeArgument(arena, keyOffset(arena, entry), key, keyAt, keyBytes);
 }
 
 export function keyLength(arena: Arena, entry: number): number {

@@ -68,14 +68,14 @@ export class KeyMover {
       const db = place[Place.db]! | 0;
       const slot = keyspace.nextUsedSlot(db, place[Place.slot]! | 0);
       if (slot < 0) {
-        if (keyspace.ahead.rootOf(db, keyspace.shard) !== 0) ownWork += workOfDatabase;
+        if (keyspace.rootOf(db, keyspace.shard) !== 0) ownWork += workOfDatabase;
         this.#goTo(db + 1, 0);
         continue;
       }
       if (slot !== place[Place.slot]) this.#goTo(db, slot);
       chargeTo(db);
       if (place[Place.hash] === 0) keyspace.dueTimes.moveTree(db, slot, this.#mover);
-      this.#moveBucket(keyspace.ahead.rootOf(db, slot));
+      this.#moveBucket(keyspace.rootOf(db, slot));
       if (place[Place.hash] === scanEnd) this.#goTo(db, slot + 1);
     }
     chargeTo(former);

@@ -30,7 +30,6 @@ import {
 import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
 import { Lists } from './lists.ts';
-import { LookAhead } from './look-ahead.ts';
 import { Sets } from './sets/sets.ts';
 import { Hashes } from './hashes/hashes.ts';
 import { addEntry, type SlotCounts, SlotRoots } from './slot-roots.ts';
@@ -83,8 +82,6 @@ export class Keyspace {
   readonly accounts: Accounts;
   readonly dueTimes: DueTimes;
   readonly waits: Waits;
-  /** The keys of the next commands, which are looked up together. */
-  readonly ahead: LookAhead;
   /** Where the values are that are not in memory; undefined where all are. */
   readonly cold: ColdFiles | undefined;
   readonly compressed: CompressedValues;
@@ -125,7 +122,6 @@ export class Keyspace {
     this.blessings = new Blessings(arena, this.#roots, this.candidates);
     this.accounts = new Accounts(this, this.#roots);
     this.dueTimes = new DueTimes(this, this.#roots);
-    this.ahead = new LookAhead(arena, hash, this.#roots, this.table);
   }
 
   /** Lays out a fresh arena. Threads that attach to it later must not. */
@@ -174,6 +170,11 @@ export class Keyspace {
   /** Returns the first slot of this shard at or after `slot` that active expiry has to visit, or -1. */
   nextVolatileSlot(db: number, slot: number): number {
     return this.#roots.nextVolatileSlot(db, slot);
+  }
+
+  /** Returns the Int32 index of a slot's table root, or 0 if it has none. */
+  rootOf(db: number, slot: number): number {
+    return this.#roots.of(db, slot);
   }
 
   /** Returns the entry of a key, expired or not, or 0. */
@@ -232,7 +233,6 @@ export class Keyspace {
       arena.i32[fresh * 2 + 2] = arena.i32[old * 2 + 2]! & ~rejectedFlags;
       this.#roots.countFlags(db, slot, fresh, arena.i32[old * 2]!, arena.i32[fresh * 2]!);
       this.table.replace(this.#roots.of(db, slot), hash, old, fresh);
-      this.ahead.forget(old);
       this.unlinked.freeEntry(old);
     }
     this.dueTimes.note(db, slot, fresh);
@@ -298,7 +298,6 @@ export class Keyspace {
     const open = arena.open(0);
     this.table.remove(this.#roots.of(db, slot), hash, entry);
     arena.open(open);
-    this.ahead.forget(entry);
     this.#roots.countKeys(db, slot, -1);
     this.dueTimes.shrink(db, slot);
     this.unlinked.freeEntry(entry);
@@ -390,7 +389,6 @@ export class Keyspace {
     this.dueTimes.release(db);
     this.candidates.clear(db);
     this.#roots.forget(db);
-    this.ahead.forgetAll();
   }
 
   /** Removes every key of a slot. The caller tells indexes of that (changed-keys.ts). */
@@ -409,7 +407,6 @@ export class Keyspace {
     this.table.clear(root);
     this.dueTimes.shrink(db, slot);
     chargeTo(former);
-    this.ahead.forgetAll();
   }
 
   /** Exchanges two databases. */
@@ -418,7 +415,6 @@ export class Keyspace {
     this.changedKeys.addAll(Math.min(a, b));
     this.#roots.swap(a, b);
     this.candidates.swap(a, b);
-    this.ahead.forgetAll();
   }
 
   /** Exchanges the keys of one slot between two databases. */
@@ -431,7 +427,6 @@ export class Keyspace {
     this.#eachOf(b, slot, (entry) => this.candidates.transfer(a, b, entry));
     this.accounts.swapSlot(a, b, slot);
     this.dueTimes.swapSlot(a, b, slot);
-    this.ahead.forgetAll();
     const moved = fromB.map((count, i) => count - fromA[i]!);
     this.#roots.addCounts(a, slot, moved as SlotCounts);
     this.#roots.addCounts(b, slot, moved.map((count) => -count) as SlotCounts);
@@ -491,7 +486,6 @@ export class Keyspace {
     const fresh = copyWithExpiryRoom(arena, entry);
     this.candidates.remove(db, entry);
     this.table.replace(this.#roots.of(db, slot), this.hashOfEntry(fresh), entry, fresh);
-    this.ahead.forget(entry);
     arena.free(entry, Purpose.entry);
     if (isCollection(arena, fresh)) arena.open(fresh);
     return fresh;

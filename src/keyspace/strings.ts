@@ -3,7 +3,7 @@
  * (entry.ts). Addresses of entries change: what is returned holds from then on.
  */
 import { copyBytes, zeroBytes } from '../base/copy-bytes.ts';
-import { storeBytes } from '../base/store-bytes.ts';
+import { storeArgument } from '../base/store-bytes.ts';
 import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
 import {
@@ -41,8 +41,8 @@ export class Strings {
   /** The second half. It can lack memory only for a new key. */
   store(string: NewString, target: number): number {
     const { entry, value, valueAt, valueBytes, expiry } = string;
-    const { i32, u8 } = this.#arena;
-    storeBytes(u8, valueOffset(this.#arena, target), value, valueAt, valueBytes);
+    const { i32 } = this.#arena;
+    storeArgument(this.#arena, valueOffset(this.#arena, target), value, valueAt, valueBytes);
     if (target !== entry) {
       this.#keyspace.install(string.db, string.slot, entry, target);
       return target;

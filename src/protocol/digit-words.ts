@@ -12,6 +12,12 @@ export function writeNumberLine(view: DataView, pos: number, typeByte: number, n
     view.setInt32(pos, typeByte | ((0x30 + n) << 8) | (lineEnd << 16), true);
     return pos + 4;
   }
+  if (n >= 10 && n < 100) {
+    const tens = Math.imul(n, 103) >> 10;
+    view.setInt32(pos, typeByte | (tens << 8) | ((n - tens * 10) << 16) | 0x0d303000, true);
+    view.setUint8(pos + 4, 0x0a);
+    return pos + 5;
+  }
   view.setUint8(pos, typeByte);
   return writeLineEnd(view, writeNumber(view, pos + 1, n));
 }

@@ -10,7 +10,7 @@ import { assert } from '../base/assert.ts';
 import { viewOf } from '../base/byte-views.ts';
 import { copyBytes, copyUnshared } from '../base/copy-bytes.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
-import { WordCopier, WORDS_MOST_BYTES } from '../base/word-copier.ts';
+import { copyWords, WordCopier, WORDS_MOST_BYTES } from '../base/word-copier.ts';
 import { growBuffer } from './buffer-sink.ts';
 import { writeLineEnd, writeNumber, writeNumberLine } from './digit-words.ts';
 
@@ -159,6 +159,17 @@ export class ReplyWriter {
     if (length > WORDS_MOST_BYTES && this.isUnshared) copyUnshared(this.bytes, pos, source, offset, length);
     else this.#copier.copy(this.#bytes, pos, source, offset, length);
     this.pos = writeLineEnd(view, pos + length);
+  }
+
+  /** The same for a source whose view is at hand. To look it up takes as long as a short copy. */
+  bulkIn(source: { readonly u8: Uint8Array; readonly view: DataView }, offset: number, length: number): void {
+    const view = this.#view;
+    const hasRoom = view !== undefined && this.end - this.pos >= length + HEADER_BYTES;
+    if (!hasRoom || length < 8 || length > WORDS_MOST_BYTES) return this.bulk(source.u8, offset, length);
+    const pos = writeNumberLine(view, this.pos, BULK, length | 0);
+    copyWords(view, pos, source.view, offset, length);
+    this.pos = writeLineEnd(view, pos + length);
+    return undefined;
   }
 
   /** Writes a text as UTF-8. */

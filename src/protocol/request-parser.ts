@@ -33,6 +33,7 @@ const DIGIT_ZERO = 0x30;
 const INITIAL_ARGUMENTS = 32;
 /** A table with room for more arguments is freed when an ordinary command follows. */
 const RETAINED_ARGUMENTS = 4096;
+const WHOLE_ARGUMENTS_MAX = 256;
 const UNKNOWN = -1;
 const UNFINISHED = -1;
 const TOO_LONG = -2;
@@ -67,6 +68,48 @@ export class RequestParser {
     this.#close();
   }
 
+  /** Whether no command has begun. */
+  get isIdle(): boolean {
+    return this.#expected === 0 && this.#searched === 0;
+  }
+
+  /**
+   * Reads a usual command into another request, for a client that has logged in: a multibulk that has arrived whole, with
+   * up to 256 arguments of fewer than 10,000 bytes. Returns false for any other. The parser stays as it is.
+   */
+  parseWhole(request: Request, bytes: Uint8Array, start: number, end: number): boolean {
+    const view = requestViews.of(bytes);
+    const { maxArguments, maxBulkBytes } = this.#limits;
+    const argc = readShortNumber(view, ASTERISK, start, end);
+    if (argc <= 0 || argc > maxArguments || argc > WHOLE_ARGUMENTS_MAX) return false;
+    this.#shrinkFor(argc);
+    if (argc * 2 > request.args.length) request.args = new Int32Array(argc * 4);
+    const { args } = request;
+    let at = start + lineBytesOf(argc);
+    for (let pair = 0; pair < argc * 2; pair += 2) {
+      const length = readShortNumber(view, DOLLAR, at, end);
+      if (length === UNKNOWN || length > maxBulkBytes) return false;
+      at += lineBytesOf(length);
+      args[pair] = at - start;
+      args[pair + 1] = length;
+      at += length + 2;
+    }
+    request.argc = argc;
+    request.bytes = bytes;
+    request.at = start;
+    request.next = at;
+    return at <= end;
+  }
+
+  /** Makes the result of `parseWhole` the current command. */
+  adopt({ args, argc, bytes, at, next }: Request): void {
+    const { request } = this;
+    while (argc * 2 > request.args.length) this.#grow();
+    for (let i = 0; i < argc * 2; i++) request.args[i] = args[i]!;
+    request.argc = argc;
+    this.#complete(bytes, at, next);
+  }
+
   /** Reads a command from `bytes[start, end)`. */
   parseNext(bytes: Uint8Array, start: number, end: number): ParseStatus {
     if (this.#expected === 0) {
@@ -86,9 +129,9 @@ export class RequestParser {
     const shortMax = Math.min(MAX_BULK_BYTES_BEFORE_AUTH, this.#limits.maxBulkBytes) | 0;
     while (argc < expected) {
       if (length === UNKNOWN) {
-        length = readShortLength(view, at, end);
+        length = readShortNumber(view, DOLLAR, at, end);
         if (length !== UNKNOWN && length <= shortMax) {
-          at += length < 10 ? 4 : length < 100 ? 5 : length < 1000 ? 6 : 7;
+          at += lineBytesOf(length);
         } else {
           request.argc = argc;
           this.#position = at - start;
@@ -173,10 +216,14 @@ export class RequestParser {
     }
     this.#expected = count;
     this.#searched = 0;
+    this.#shrinkFor(count);
+    return Complete;
+  }
+
+  #shrinkFor(count: number): void {
     if (this.request.args.length > 2 * RETAINED_ARGUMENTS && count <= INITIAL_ARGUMENTS) {
       this.request.args = new Int32Array(2 * INITIAL_ARGUMENTS);
     }
-    return Complete;
   }
 
   /** Reads a '$' line at #position that is long, cut off or wrong. The result Complete means that #bulkBytes is known. */
@@ -236,12 +283,17 @@ export class RequestParser {
   }
 }
 
-/** Returns the number in a complete `$n\r\n` line with at most 4 digits, or UNKNOWN for anything unusual. */
-function readShortLength(view: DataView, at: number, end: number): number {
+/** Returns the bytes of a line that `readShortNumber` has read. */
+function lineBytesOf(value: number): number {
+  return value < 10 ? 4 : value < 100 ? 5 : value < 1000 ? 6 : 7;
+}
+
+/** Returns the number in a complete line such as `$n\r\n` with at most 4 digits, or UNKNOWN for anything unusual. */
+function readShortNumber(view: DataView, typeByte: number, at: number, end: number): number {
   if (at + 4 > end) return UNKNOWN;
   const word = view.getInt32(at, true);
   let value = ((word >> 8) & 0xff) - DIGIT_ZERO;
-  if ((word & 0xff) !== DOLLAR || value >>> 0 > 9) return UNKNOWN;
+  if ((word & 0xff) !== typeByte || value >>> 0 > 9) return UNKNOWN;
   if (((word >> 16) & 0xff) === CR) return value;
   if (value === 0 || at + 8 > end) return UNKNOWN;
   // The bytes behind the first digit, and then one that is no digit.

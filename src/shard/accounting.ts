@@ -1,21 +1,17 @@
 /**
- * Accounts the time that commands take. A reading of the clock takes about as long as a quick command, so it is read at the end of each
- * stretch of one quick command's executions, and after each slower command. Quick commands that a script or EXEC carries share the time
- * between two readings.
+ * Accounts the time that commands take. A reading of the clock takes about as long as a quick command, so it is read at
+ * the end of each stretch of quick commands, which share the time, and after each slower command. The same goes for the
+ * commands that a script or EXEC carries.
  */
 import { quickPartsMax } from '../base/capacities.ts';
 import { isGroupMember, Setting } from '../channel/control.ts';
 import { bucketOf, Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import { execId, quickArgcOf } from '../commands/table/table.ts';
-import { type CommandUse, countsKeys, countsTime } from './command-use.ts';
+import { type CommandUse, countsTime } from './command-use.ts';
 import { Extra } from './executor.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { plainArgcOf } from './work-bound.ts';
-
-/** A door times each quick read at most once in this period. The calls in between count with the same duration. */
-const samplePeriodMs = 0.1;
-const sampledBytesMax = 4096;
 
 export class Accounting {
   /** The clock's last reading. */
@@ -26,8 +22,10 @@ export class Accounting {
   counter: number = Counter.commandsProcessed;
   /** What is done beside the commands of the run in hand: bits of CommandUse, and those of executor.ts. */
   extras = 0;
-  /** Commands since the clock was read that are no calls: they were refused or redirected, or are the door's own word. */
+  /** Not 0 if the command in hand is no call: it was refused or redirected, or is the door's own word. */
   uncalled = 0;
+  /** The time of all commands so far. */
+  spentUs = 0;
   readonly #parts: ShardParts;
   readonly #call: Call;
   readonly #use: CommandUse;
@@ -35,8 +33,16 @@ export class Accounting {
   readonly #quickParts = new Int32Array(quickPartsMax);
   #quickPartCount = 0;
   #partsFromMs = 0;
-  /** By command: when its last timed call began, and how long it took. Only shared reads need it. */
-  #samples: Float64Array | undefined;
+  /** The calls since the clock was read. */
+  readonly #stretch = new Int32Array(quickPartsMax);
+  #stretchLength = 0;
+  #lastUs = 0;
+  #quickUs = 0;
+  #sharesTime = false;
+  /** Whether some command has ended since then, whether the call is still at it, and whether the next one is quick. */
+  #isInStretch = false;
+  #isAtLast = false;
+  #isQuick = false;
 
   constructor(parts: ShardParts, call: Call, use: CommandUse) {
     this.#parts = parts;
@@ -55,9 +61,13 @@ export class Accounting {
     this.nowMs = this.#partsFromMs = other.nowMs;
   }
 
-  /** Whether each command of the run in hand has its time read by itself. */
-  get timesEach(): boolean {
-    return (this.extras & countsKeys) !== 0 || this.#parts.control.settings[Setting.slowerThanUs] === 0;
+  /**
+   * Has to be called before a run's commands. On a worker a quick command may meet a large value, so there only those
+   * of a primary's stream share their time.
+   */
+  beginRun(): void {
+    const mayShare = this.#parts.worker === undefined || this.counter === Counter.replicatedCommands;
+    this.#sharesTime = mayShare && this.isSlowLogCoarse;
   }
 
   /** Whether the slow log has no place for commands that take less than a millisecond. */
@@ -66,41 +76,39 @@ export class Accounting {
     return slowerThanUs < 0 || slowerThanUs >= 1000;
   }
 
-  /** Ends `count` executions of the command `id`, the head word of the first of which is at `first` in `index`. */
-  endStretch(id: number, count: number, index: Int32Array, first: number): void {
-    this.#account(id, count);
-    if ((this.extras & countsTime) !== 0) this.#use.countTimes(index, first, count);
+  /** Begins the command in hand. Returns whether the stretch before it has to end. */
+  begin(): boolean {
+    const { id, argc } = this.#call;
+    this.#isAtLast = false;
+    this.#isQuick = argc <= plainArgcOf[id]! && this.#sharesTime;
+    return !this.#isQuick;
+  }
+
+  /** Counts the command in hand. Returns whether the stretch has to end now. */
+  end(): boolean {
+    this.#count();
+    return !this.#isQuick || (this.extras & countsTime) !== 0 || this.#stretchLength === quickPartsMax;
+  }
+
+  /** The microseconds of the last command. For one whose stretch goes on, they are those of the last such. */
+  get commandUs(): number {
+    return this.#isInStretch ? this.#quickUs : this.#lastUs;
+  }
+
+  /** Reads the clock, and returns true, if commands have ended since its last reading. */
+  endStretch(): boolean {
+    if (!this.#isInStretch) return false;
+    const isShared = this.#stretchLength > 1;
+    this.#shareTime();
+    if (isShared) this.#quickUs = this.#lastUs;
+    if ((this.extras & countsTime) !== 0 && this.#isAtLast) this.#use.countTime();
+    return true;
   }
 
   /** Ends the command in hand, which was a run of its own. */
   endOne(): void {
-    this.#account(this.#call.id, 1);
-    if ((this.extras & countsTime) !== 0) this.#use.countTime();
-  }
-
-  /** The same for a read under shared locks. A quick one with a small reply cannot have been slow, and is sampled. */
-  endSharedRead(replyBytes: number): void {
-    const { id, argc } = this.#call;
-    const isQuick = argc <= plainArgcOf[id]! && replyBytes <= sampledBytesMax;
-    if (!isQuick || this.isInternal || !this.isSlowLogCoarse) return this.endOne();
-    const samples = (this.#samples ??= new Float64Array(plainArgcOf.length * 2));
-    const fromMs = this.nowMs;
-    const ageMs = fromMs - samples[id * 2]!;
-    if (ageMs > 0 && ageMs < samplePeriodMs) {
-      this.nowMs += samples[id * 2 + 1]!;
-      return this.#countUntimed(id, Math.round(samples[id * 2 + 1]! * 1e6));
-    }
-    this.endOne();
-    samples[id * 2] = fromMs;
-    samples[id * 2 + 1] = Math.max(0, this.nowMs - fromMs);
-    return undefined;
-  }
-
-  #countUntimed(id: number, ns: number): void {
-    const { stats, callStats = stats, control } = this.#parts;
-    stats.f64[this.counter]! += 1;
-    callStats.countCalls(id, 1, ns);
-    if (control.settings[Setting.latencyTracking] === 1) callStats.countLatency(id, ns, 1);
+    this.#count();
+    this.endStretch();
   }
 
   /**
@@ -125,43 +133,61 @@ export class Accounting {
   endSlowPart(): void {
     const carrierMs = this.nowMs;
     this.nowMs = this.#partsFromMs;
-    this.#account(this.#call.id, 1);
+    this.#count();
+    this.#shareTime();
     this.nowMs = carrierMs;
   }
 
   #endQuickParts(nowMs: number): void {
-    const { stats, callStats = stats, control } = this.#parts;
     const ns = Math.max(0, Math.round(((nowMs - this.#partsFromMs) * 1e6) / this.#quickPartCount));
-    const bucket = control.settings[Setting.latencyTracking] === 1 ? bucketOf(ns) : -1;
-    for (let i = 0; i < this.#quickPartCount; i++) {
-      callStats.countCalls(this.#quickParts[i]!, 1, ns);
-      if (bucket >= 0) callStats.countLatencyIn(bucket, this.#quickParts[i]!, 1);
-    }
-    stats.f64[this.counter]! += this.#quickPartCount;
+    this.#countCalls(this.#quickParts, this.#quickPartCount, ns);
+    this.#parts.stats.f64[this.counter]! += this.#quickPartCount;
     this.#quickPartCount = 0;
     this.#partsFromMs = nowMs;
   }
 
-  /** Reads the clock, and accounts the time since its last reading to `count` commands `id`, as far as clients have called them. */
-  #account(id: number, count: number): void {
-    const { stats, callStats = stats, clock, control } = this.#parts;
+  #count(): void {
+    const isCall = this.uncalled === 0 && !this.isInternal;
+    this.#isInStretch = this.#isAtLast = true;
+    this.uncalled = 0;
+    if (!isCall) return;
+    this.#parts.stats.f64[this.counter]! += 1;
+    this.#stretch[this.#stretchLength++] = this.#call.id;
+  }
+
+  /** Reads the clock, and shares the time since its last reading among the calls of the stretch. */
+  #shareTime(): void {
+    const { clock, control } = this.#parts;
     const { settings } = control;
+    const length = this.#stretchLength;
     const now = clock.now();
     if (this.#quickPartCount > 0) this.#endQuickParts(now);
-    const passedUs = now > this.nowMs ? (now - this.nowMs) * 1000 : 0;
-    const calls = count - this.uncalled;
+    const us = now > this.nowMs ? ((now - this.nowMs) * 1000) / Math.max(1, length) : 0;
     this.nowMs = this.#partsFromMs = now;
-    if (this.extras !== 0) this.#use.passedUs[0] = passedUs;
-    this.uncalled = 0;
-    if (calls === 0 || this.isInternal) return;
-    const us = calls === 1 ? passedUs : passedUs / calls;
-    stats.f64[this.counter]! += calls;
+    this.#lastUs = us;
+    this.spentUs += us * length;
+    this.#isInStretch = false;
+    this.#stretchLength = 0;
+    if (this.extras !== 0) this.#use.passedUs[0] = us;
+    if (length === 0) return;
     // A member of a group counts EXEC when its client sends it.
-    const isStreamExec = id === execId && this.counter === Counter.replicatedCommands && isGroupMember(control);
-    if (!isStreamExec) callStats.countCalls(id, calls, Math.round(passedUs * 1000));
-    if (settings[Setting.latencyTracking] === 1) callStats.countLatency(id, Math.round(us * 1000), calls);
+    const isStreamExec = this.#stretch[0] === execId && this.counter === Counter.replicatedCommands;
+    if (!isStreamExec || !isGroupMember(control)) this.#countCalls(this.#stretch, length, Math.round(us * 1000));
     const slowerThanUs = settings[Setting.slowerThanUs]!;
     const latencyUs = settings[Setting.latencyThresholdMs]! * 1000;
-    if ((slowerThanUs >= 0 && us >= slowerThanUs) || (latencyUs > 0 && us >= latencyUs)) this.#parts.onSlow(this.#call, us);
+    const isSlow = (slowerThanUs >= 0 && us >= slowerThanUs) || (latencyUs > 0 && us >= latencyUs);
+    if (isSlow && this.#isAtLast) this.#parts.onSlow(this.#call, us);
+  }
+
+  /** Counts the first `length` of these commands, each of which took `ns`. */
+  #countCalls(ids: Int32Array, length: number, ns: number): void {
+    const { stats, callStats = stats, control } = this.#parts;
+    const bucket = control.settings[Setting.latencyTracking] === 1 ? bucketOf(ns) : -1;
+    for (let first = 0, end = 1; first < length; first = end++) {
+      const id = ids[first]!;
+      while (end < length && ids[end] === id) end++;
+      callStats.countCalls(id, end - first, ns * (end - first));
+      if (bucket >= 0) callStats.countLatencyIn(bucket, id, end - first);
+    }
   }
 }

@@ -4,17 +4,16 @@
  *
  *   - commands with keys that the shard answers, with an error or not; what the door refuses is not counted
  *   - requests with all their framing, as they came
- *   - the time of commandstats: a stretch of equal commands counts for each of its slots by its share of the commands
+ *   - the time of commandstats, which is then read for each command
  */
 import { type Control, Setting, SlotMetric } from '../channel/control.ts';
-import { commandArgc, commandId } from '../channel/records.ts';
 import type { Call } from '../commands/call/call.ts';
 import { rows } from '../commands/table/table.ts';
 import { KeyUse } from './key-use.ts';
 import { requestBytes } from './request-bytes.ts';
 import type { ShardParts } from './shard-parts.ts';
 
-/** This bit, beside those of SlotMetric, says that keys are counted. Each command's time is then read by itself. */
+/** This bit, beside those of SlotMetric, says that keys are counted. */
 export const countsKeys = 1 << 2;
 export const countsTime = SlotMetric.cpu | countsKeys;
 export const countsTraffic = SlotMetric.net | countsKeys;
@@ -87,18 +86,6 @@ export class CommandUse {
     const { id, slot, stats } = this.#call;
     if ((this.#counted & SlotMetric.cpu) !== 0 && hasKeys[id] === 1) stats.countSlotCpu(this.#placeOf(slot), this.passedUs[0]!);
     if ((this.#counted & countsKeys) !== 0) this.#keys.count(this.#call, this.passedUs, this.#bytes);
-  }
-
-  /**
-   * `count` commands of equal names, the head word of the first of which is at `first`, took the time that has passed together. It is
-   * the command in hand alone where keys are counted.
-   */
-  countTimes(index: Int32Array, first: number, count: number): void {
-    if ((this.#counted & countsKeys) !== 0) this.#keys.count(this.#call, this.passedUs, this.#bytes);
-    if ((this.#counted & SlotMetric.cpu) === 0 || hasKeys[commandId(index[first]!)] === 0) return;
-    for (let i = 0, at = first; i < count; i++, at += 2 + commandArgc(index[at]!) * 2) {
-      this.#call.stats.countSlotCpu(this.#placeOf(index[at + 1]! & 0xffff), this.passedUs[0]! / count);
-    }
   }
 
   /** Returns the place of a slot among those of its shard. */

@@ -35,7 +35,8 @@ export class Commit {
   /** Commits the work of the call's shards. `traits` are bits of Trait. */
   run(work: Work, position: { readonly place: number }, traits: number): void {
     const { control, keyspaces, effectWriters, index, stats, taps, deferred } = this.#shard;
-    const { participants, reply } = this.#call;
+    const { participants, reply, shortTime } = this.#call;
+    for (let i = 0; i < participants.length; i++) control.locks.advanceTime(participants[i]!, shortTime);
     // A door seals the logs of its direct commands once a turn, and each command has reported its own memory.
     if (work !== Work.direct) {
       deferred.seal(effectWriters[index]!.log);

@@ -1,4 +1,6 @@
-/** What a door and a shard tell each other of a command that is executed directly (direct-execution.ts). One object serves all commands. */
+/** What a door and a shard tell each other of the commands of one hold (hold.ts), mostly one. One object serves all holds. */
+import { empty } from '../base/empty.ts';
+import type { Sequence } from '../channel/sequence.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 
@@ -11,6 +13,9 @@ export class DirectCommand {
   needsRank = false;
   rank = 0.5;
   ticket = 0;
+
+  /** The shards in which the client has writes that are not in the AOF yet. */
+  unsaved: readonly number[] = [];
 
   /** How much of `retriesMax` the command has used. */
   retryCount = 0;
@@ -30,6 +35,9 @@ export class DirectCommand {
   /** Whether it is a script over all shards, as the door's last command was, and nobody has held a shard between. */
   isRepeat = false;
 
+  /** The number of commands, and the position at which their replies begin. */
+  count = 0;
+  replyAt = 0;
   /** Whether it was executed under shared locks. */
   hasShared = false;
   /** Whether it is a script that has not ended. Its shards are locked until it is handed over. */
@@ -37,7 +45,17 @@ export class DirectCommand {
   /** RunEnd bits. */
   end = 0;
   hasMessages = false;
+  /** For commands that share a reading of the clock, this is an estimate. */
   tookUs = 0;
+
+  /** Makes this tell of a read in an idle shard whose log has nothing to save. */
+  describeSavedRead(isLogged: boolean, sequence: Sequence, shard: number): void {
+    this.place = sequence.sharedPlace;
+    this.isLogged = isLogged;
+    this.loggedPlace = sequence.placeOf(shard);
+    this.isMarked = this.hasMessages = false;
+    empty(this.logged);
+  }
 
   /** Takes the shards out of `logged` whose files have all effects so far. Their locks are held. */
   keepUnsaved(writers: readonly EffectWriter[]): void {

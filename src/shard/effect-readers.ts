@@ -33,6 +33,11 @@ export class EffectReaders {
     this.#indexReader = indexReader(parts.keyspaces, parts.control.definitions, runOrder);
   }
 
+  /** Whether somebody reads the changes of all shards: subscribers, caching clients or indexes. */
+  get areSomeForAll(): boolean {
+    return this.#keyNews.isWanted || !this.#parts.control.definitions.isEmpty;
+  }
+
   /** The effects into which commands over these shards write: they lead to `log`, past everybody who wants to read them. */
   before(log: Effects, shards: readonly number[]): Effects {
     const { control, keyspaces, taps } = this.#parts;

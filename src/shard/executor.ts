@@ -93,13 +93,17 @@ export class Executor {
     this.#isLimited = this.#shard.control.memory.isLimited || this.#saveError() !== 0;
   }
 
-  /** Executes a command, unless it has to be refused or redirected. */
-  execute(): void {
+  /** Executes a command, unless it has to be refused or redirected. Returns false if a read needs exclusive locks. */
+  execute(): boolean {
     const call = this.#call;
-    if (this.#isLimited) return this.executeWithExtras();
-    if (call.presencePolicy !== 0 && redirectMoving(call)) return this.#countRejected();
-    this.executeAllowed();
-    return growth.isDue ? this.#payDebts() : undefined;
+    if (call.sharesLocks) return this.#executeShared();
+    if (this.#isLimited || this.#accounting.extras !== 0 || call.presencePolicy !== 0) {
+      this.executeWithExtras();
+    } else {
+      this.executeAllowed();
+      if (growth.isDue) this.#payDebts();
+    }
+    return true;
   }
 
   /** Executes a command, does what there is to do beside it, and serves those who have waited for it. */
@@ -129,22 +133,25 @@ export class Executor {
     this.executeWithExtras();
   }
 
-  /** Executes a read under shared locks, which changes nothing. Returns false if it needs exclusive ones. */
-  executeShared(isSilent: boolean): boolean {
+  /** Executes a read under shared locks, which changes nothing. One that needs exclusive locks leaves no trace. */
+  #executeShared(): boolean {
     const call = this.#call;
     const position = this.#reply.pos;
-    call.sharesLocks = true;
     changeMark.isSet = false;
+    call.lookUps.clear();
     try {
       handlerOf[call.id]!(call);
     } catch (error) {
       if (!this.#recover(error, this.#stream.opened, position)) call.needsExclusiveLocks = true;
     }
-    call.sharesLocks = false;
     if (assertsAll) assert(!changeMark.isSet, 'a read under shared locks changes nothing');
-    if (call.needsExclusiveLocks) return (call.needsExclusiveLocks = false);
+    if (call.needsExclusiveLocks) {
+      this.#reply.pos = position;
+      return (call.needsExclusiveLocks = false);
+    }
+    call.lookUps.addTo(call.stats, call.db);
     if (call.failed) call.stats.countFailed(call.id);
-    const replyBytes = isSilent ? 0 : this.#reply.pos - position;
+    const replyBytes = this.#reply.pos - position;
     if (this.#looksAtSizes || replyBytes > maxRingCommandBytes) {
       if (!this.#accounting.isInternal) reportIfLarge(call, replyBytes, this.#shard.onLarge);
     }

@@ -9,6 +9,7 @@ import { clockAfterUse } from '../commands/call/clock-after-use.ts';
 import { payer } from '../keyspace/accounts.ts';
 import { setAccessClock } from '../keyspace/entry.ts';
 import { clockOfFrequency, clockOfSecond } from '../keyspace/access-clock.ts';
+import { KeysAhead } from '../keyspace/keys-ahead.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { KeyTarget } from '../persistence/key-loader.ts';
 import type { KeyPrefetch } from '../persistence/load-chunk.ts';
@@ -32,6 +33,7 @@ const reader = new RdbReader(new Uint8Array(0), 0, 0, true);
 export class KeyIntake implements KeyTarget, KeyPrefetch {
   readonly counts: KeyCounts = { keyCount: 0, replacedCount: 0, damagedCount: 0 };
   readonly #keyspace: Keyspace;
+  readonly #ahead: KeysAhead;
   readonly #plan: StorePlan;
   readonly #call: Call;
   readonly #afterEach: () => void;
@@ -42,6 +44,7 @@ export class KeyIntake implements KeyTarget, KeyPrefetch {
   constructor(keyspace: Keyspace, call: Call, plan: StorePlan, afterEach: () => void) {
     const onMended = (): void => call.stats.add(Counter.mendedValues, 1);
     this.#keyspace = keyspace;
+    this.#ahead = new KeysAhead(call.keyspaces);
     this.#afterEach = afterEach;
     this.#plan = plan;
     this.#call = call;
@@ -51,11 +54,14 @@ export class KeyIntake implements KeyTarget, KeyPrefetch {
   }
 
   add(db: number, slot: number, key: Uint8Array, offset: number, length: number): void {
-    if (db < this.#plan.databaseCount) this.#keyspace.ahead.add(db + this.#dbOffset, slot, key, offset, length);
+    const ahead = this.#ahead;
+    ahead.db = db + this.#dbOffset;
+    if (db < this.#plan.databaseCount) ahead.add(slot, key, offset, length);
   }
 
   run(): void {
-    this.#keyspace.ahead.run();
+    this.#ahead.fetch();
+    this.#ahead.clear();
   }
 
   /** Throws PersistenceError or ArenaFullError. */

@@ -1,5 +1,5 @@
 /**
- * The shard locks that a door holds for one direct command.
+ * The shard locks of a door's hold (hold.ts).
  *
  * It first tries them in any order. If one is taken, it releases all and waits for them in ascending order, so no two
  * doors wait for each other.
@@ -19,6 +19,9 @@ export class LockSet {
   readonly held: number[] = [];
   /** The time spent waiting, since the timer of requests last set it to 0. */
   waitedUs = 0;
+  /** Whether the door has waited or executed queued parts, and whether it has found a lock taken. The hold resets them. */
+  hasWaited = false;
+  wasContended = false;
   readonly #locks: ShardLocks;
   readonly #sequence: Sequence;
   readonly #runner: Runner;
@@ -84,11 +87,15 @@ export class LockSet {
     if (this.#grant !== Grant.refused) this.#deescalate();
     // A door that waits for the first lock then finds the others free.
     for (let i = held.length - 1; i >= 0; i--) this.#locks.unlock(held[i]!, this.#mode);
-    while (held.length > 0) {
-      const shard = held.pop()!;
-      // Rare: a part is queued while a direct command holds its shard.
-      if (!this.#sequence.isEmpty(shard)) this.#runner.tryRun(shard);
-    }
+    while (held.length > 0) this.attend(held.pop()!);
+  }
+
+  /** Does that for a shard which has just been unlocked. */
+  attend(shard: number): void {
+    if (this.#sequence.isEmpty(shard)) return;
+    // Rare: a part is queued while a direct command holds its shard.
+    this.hasWaited = true;
+    this.#runner.tryRun(shard);
   }
 
   /** Passes the locks of `shards` to the worker of the first, and unlocks the others. */
@@ -101,6 +108,7 @@ export class LockSet {
 
   /** Executes the parts that are queued for these shards, with no lock held before. Returns false at slow work. */
   drainQueues(shards: readonly number[]): boolean {
+    this.hasWaited = true;
     for (let i = 0; i < shards.length; i++) if (this.#locks.isSlow(shards[i]!)) return false;
     for (let i = 0; i < shards.length; i++) {
       const shard = shards[i]!;
@@ -119,6 +127,7 @@ export class LockSet {
 
   #waitForAll(shards: readonly number[]): boolean {
     const ascending = this.#ascending;
+    this.hasWaited = this.wasContended = true;
     this.unlockAll();
     empty(ascending);
     for (let i = 0; i < shards.length; i++) insertSorted(ascending, shards[i]!);

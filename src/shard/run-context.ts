@@ -60,6 +60,7 @@ export class RunContext {
     call.reply.resp = contextResp(context);
     accounting.isInternal = (flags & (RequestFlag.internal | RequestFlag.stream)) === RequestFlag.internal;
     accounting.counter = (flags & RequestFlag.stream) === 0 ? Counter.commandsProcessed : Counter.replicatedCommands;
+    accounting.beginRun();
     let extras = (flags & (RequestFlag.internal | RequestFlag.replay)) === 0 ? use.begin() : 0;
     if ((flags & RequestFlag.tracked) !== 0) extras |= Extra.reads;
     const servesWaiters = readers.hasWaiters && !executor.isMidTransaction;

@@ -1,19 +1,31 @@
 /**
- * One word with all that a direct command has to know of a shard. For readers it lies beside the lock, and so saves
- * some ten cache lines. Each exclusive holder clears it (`ShardLocks.unlock`), and the next reader computes it again.
+ * One word with all that a direct command has to know of a shard. It lies beside the lock, and so saves
+ * some ten cache lines. An exclusive holder clears it (`ShardLocks.unlock`), and the next one to need it computes it again.
  *
- *   database:16 | pages of the largest string or element:11 | ShardFlag:5
+ *   database:16 | pages of the largest string or element:9 | ShardFlag:7
  */
 import { assert, assertsAll } from '../base/assert.ts';
 import type { ShardLocks } from '../channel/shard-locks.ts';
 import { PAGE_BYTES } from '../memory/layout.ts';
 import type { ShardParts } from './shard-parts.ts';
 
-export const ShardFlag = { isKnown: 1, hasLongCommands: 2, isLogged: 4, hasExpiringFields: 8, isTapped: 16 } as const;
+export const ShardFlag = {
+  isKnown: 1,
+  hasLongCommands: 2,
+  isLogged: 4,
+  hasExpiringFields: 8,
+  isTapped: 16,
+  /** A client waits here that also waits in another shard. */
+  hasSpanningWaits: 32,
+  /** Replicas get the shard's writes, or clients watch or wait for some of its keys. */
+  isObserved: 64,
+} as const;
 
-const pagesShift = 5;
+const pagesShift = 7;
 /** A value of so many pages is too large for any door. */
-const pagesMax = 0x7ff;
+const pagesMax = 0x1ff;
+/** The bits that tell of values for which a quick command may take long. */
+export const valueFlags: number = ShardFlag.hasExpiringFields | (pagesMax << pagesShift);
 
 export class ShardFlags {
   readonly #locks: ShardLocks;
@@ -29,31 +41,42 @@ export class ShardFlags {
   /** Updates this thread's views of shards whose locks it shares, and returns the union of their words. */
   enter(shards: readonly number[], db: number): number {
     let union = 0;
-    for (let i = 0; i < shards.length; i++) {
-      const shard = shards[i]!;
-      let flags = this.#locks.readersFlags(shard);
-      if (flags !== 0 && flags >>> 16 === db) this.#keyspaces[shard]!.arena.refresh();
-      else this.#locks.setReadersFlags(shard, (flags = this.compute(shard, db)));
-      if (assertsAll) assert(flags === this.compute(shard, db), 'only an exclusive holder changes a shard');
-      union |= flags;
-    }
+    for (let i = 0; i < shards.length; i++) union |= this.enterOne(shards[i]!, db);
     return union;
+  }
+
+  enterOne(shard: number, db: number): number {
+    let flags = this.#locks.readersFlags(shard);
+    if (flags !== 0 && flags >>> 16 === db) this.#keyspaces[shard]!.arena.refresh();
+    else this.#locks.setReadersFlags(shard, (flags = this.compute(shard, db)));
+    if (assertsAll) assert(flags === this.compute(shard, db), 'only an exclusive holder changes a shard');
+    return flags;
   }
 
   /** Updates this thread's views of a shard whose lock it holds, and returns its word. */
   compute(shard: number, db: number): number {
-    const keyspace = this.#keyspaces[shard]!;
-    const { arena } = keyspace;
+    const { arena, waits, watches } = this.#keyspaces[shard]!;
     const { enabled, log } = this.#effectWriters[shard]!;
     arena.refresh();
-    const largestBytes = arena.hasLargeValues ? Math.max(arena.largestElementBytes, arena.largestFlatBytes) : 0;
-    return (
+    const flags =
       (db << 16) |
-      (largestBytes === 0 ? 0 : Math.min(Math.ceil(largestBytes / PAGE_BYTES), pagesMax) << pagesShift) |
       ShardFlag.isKnown |
       (this.#locks.longCount(shard, false) > 0 ? ShardFlag.hasLongCommands : 0) |
       (enabled ? ShardFlag.isLogged : 0) |
       (log.tapCount > 0 ? ShardFlag.isTapped : 0) |
+      (waits.spanningCount > 0 ? ShardFlag.hasSpanningWaits : 0) |
+      (log.streamNumber !== 0 || waits.count > 0 || watches.count > 0 ? ShardFlag.isObserved : 0);
+    return this.afterWrite(shard, db, flags);
+  }
+
+  /** Returns a shard's word after commands that have changed nothing but keys. */
+  afterWrite(shard: number, db: number, flags: number): number {
+    const keyspace = this.#keyspaces[shard]!;
+    const { arena } = keyspace;
+    const largestBytes = arena.hasLargeValues ? Math.max(arena.largestElementBytes, arena.largestFlatBytes) : 0;
+    return (
+      (flags & ~valueFlags) |
+      (largestBytes === 0 ? 0 : Math.min(Math.ceil(largestBytes / PAGE_BYTES), pagesMax) << pagesShift) |
       (keyspace.expiringFieldsCount(db) > 0 ? ShardFlag.hasExpiringFields : 0)
     );
   }

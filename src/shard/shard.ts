@@ -14,7 +14,7 @@ import { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
-import type { Effects } from '../effects/effects.ts';
+import { type Effects, noEffects } from '../effects/effects.ts';
 import { JointEffects } from '../effects/joint-effects.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -56,7 +56,8 @@ export class Shard {
   isMidway = false;
   /** Absent where all values stay in memory. */
   readonly cold: ColdKeys | undefined;
-  /** What executes commands, for direct ones too (direct-execution.ts). */
+  /** What executes commands, direct ones too (direct-execution.ts). */
+  readonly loop: RunLoop;
   readonly core: RunLoopParts & { readonly commit: Commit };
 
   readonly #parts: ShardParts;
@@ -67,7 +68,6 @@ export class Shard {
   readonly #readers: EffectReaders;
   readonly #waiters: Waiters;
   readonly #context: RunContext;
-  readonly #loop: RunLoop;
   readonly #commit: Commit;
   /** The effects of commands end here, whoever reads them on the way. */
   #chosenEffects: Effects;
@@ -128,7 +128,7 @@ export class Shard {
     this.core = {
       call, stream, news, accounting, use, executor, readers, waiters, cold, handover, context, commit: this.#commit,
     };
-    this.#loop = new RunLoop(parts, this.core);
+    this.loop = new RunLoop(parts, this.core);
     call.host = {
       refusalOfWrite: (flags) => executor.refusalOf(flags),
       fullDatabase: () => memory.fullDatabase(call),
@@ -225,7 +225,7 @@ export class Shard {
 
   /** Whether a worker that has stopped midway may go on. */
   get mayResume(): boolean {
-    return this.waitOrder.allowsRun(this.#part, this.#loop.run);
+    return this.waitOrder.allowsRun(this.#part, this.loop.run);
   }
 
   resume(): void {
@@ -236,7 +236,7 @@ export class Shard {
 
   #executeRuns(): void {
     const { waitOrder } = this;
-    const loop = this.#loop;
+    const { loop } = this;
     const part = this.#part;
     const isOrdered = waitOrder.isNeeded;
     while (loop.runsLeft > 0) {
@@ -264,14 +264,14 @@ export class Shard {
     this.#setBusySince(this.#beganMs);
     if (isMarkedAlone(part) && this.#parts.keyspaces.length === 1) this.#effects.beginLoneBatch();
     else if (isMarkedAlone(part)) this.#effects.beginBatch(this.#batchId(), this.#listShards());
-    this.#loop.begin(part);
+    this.loop.begin(part);
     this.#stream.begin(this.call.reply, part);
   }
 
   /** Executes and ends the coordinator's part of a multi-shard batch, once all parts have begun. */
   executeMultiShard(): void {
     const { call, jointEffects } = this;
-    const loop = this.#loop;
+    const { loop } = this;
     const { i32, traits } = this.#part;
     const { enabled } = this.#effects;
     const isMarked = (traits & Trait.marked) !== 0;
@@ -298,7 +298,7 @@ export class Shard {
   end(): void {
     const { stats, clock } = this.#parts;
     const part = this.#part;
-    this.#loop.endStretch();
+    this.loop.endStretch();
     this.cold?.expect(false);
     if (isMarkedAlone(part)) this.#effects.endBatch();
     stats.f64[Counter.heldUs]! += Math.max(0, clock.now() - this.#beganMs) * 1000;
@@ -309,11 +309,23 @@ export class Shard {
 
   // Commands that a door executes directly (direct-execution.ts).
 
-  /** The part of `moveTo` that a read under shared locks needs. It counts in the door's own figures. */
-  moveToRead(index: number, stats: ShardStats): void {
+  /** The part of `moveTo` that commands without effects need. They count in `stats`. */
+  moveToKeys(index: number, stats: ShardStats): void {
     this.index = this.#parts.index = index;
     this.call.moveToKeys(index);
     if (this.call.stats !== stats) this.#parts.stats = this.call.stats = stats;
+  }
+
+  /** Prepares for commands whose effects nobody needs (plain-hold.ts). */
+  beginPlain({ connection, context, number }: DirectCommand): void {
+    const { call } = this;
+    call.hold(this.#listedShards, 0, 0);
+    call.connection = connection;
+    call.effects = noEffects;
+    this.#readers.hasWaiters = this.#readers.keepsKeys = false;
+    this.#stream.beginRun(call.reply, connection, false);
+    if (this.#context.holds(context)) this.core.executor.begin(false, true);
+    else this.#context.enter(context, number);
   }
 
   /** Prepares the logs for a direct command with exclusive locks. */
@@ -322,6 +334,12 @@ export class Shard {
     if (logged.length > 1) this.jointEffects.begin(isMarked ? this.#batchId() : 0, logged);
     this.#readers.isUpToDate = isRepeat;
     this.#beginCommand(logged.length > 1 ? this.jointEffects : this.#effects);
+  }
+
+  /** Has the next direct command executed on another shard of its hold. Its effects go where those of the first went. */
+  continueDirectOn(index: number): void {
+    this.call.moveToKeys(index);
+    this.#chooseEffects(this.#chosenEffects);
   }
 
   endDirect({ logged }: DirectCommand): void {
@@ -357,7 +375,7 @@ export class Shard {
 
   /** Executes a long command as if it had come now. Returns false if it has been put off again. */
   #executeLong(part: Part): boolean {
-    const loop = this.#loop;
+    const { loop } = this;
     part.place = this.#parts.control.sequence.placeBetween(this.index);
     this.begin(part);
     this.long.begin();
@@ -374,7 +392,7 @@ export class Shard {
   }
 
   #endRun(): void {
-    const loop = this.#loop;
+    const { loop } = this;
     const part = this.#part;
     if ((part.traits & Trait.crossed) !== 0) this.#parts.stream?.mark(part.place, part.i32[loop.run + runWord.number]!);
     loop.endRun();

@@ -106,6 +106,12 @@ export class WorkBound {
     return this.#elements <= shortElements;
   }
 
+  /** Adds so many quick commands, with the bytes of all. */
+  admitsQuick(count: number, byteCount: number): boolean {
+    this.#elements += count + (byteCount >> argumentBytesShift);
+    return this.#elements <= shortElements;
+  }
+
   /** Whether a script may begin, with `further` elements. `addTime` has to count it afterwards. */
   admitsScript(call: Call, further: number): boolean {
     return this.#scriptElements + further + call.spanBytes / bytesPerElement <= shortElements;

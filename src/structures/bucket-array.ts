@@ -32,6 +32,32 @@ export function homeOf(tag: number, n: number): number {
   return Math.imul(tag, n) >>> 16;
 }
 
+/**
+ * Returns the places of a bucket that have a tag: bit i for place 2i, and bit 16 + i for place 2i + 1. It takes no
+ * branch, since a processor cannot predict in which place an entry is.
+ */
+export function placesWithTag(i32: Int32Array, bucket: number, tag: number): number {
+  const pattern = tag | (tag << 16);
+  return (
+    (zeroHalves(i32[bucket]! ^ pattern) >>> 15) |
+    (zeroHalves(i32[bucket + 1]! ^ pattern) >>> 14) |
+    (zeroHalves(i32[bucket + 2]! ^ pattern) >>> 13) |
+    (zeroHalves(i32[bucket + 3]! ^ pattern) >>> 12) |
+    (zeroHalves(i32[bucket + 4]! ^ pattern) >>> 11)
+  );
+}
+
+/** Returns the place of the lowest of such bits. */
+export function firstOf(places: number): number {
+  const bit = 31 - Math.clz32(places & -places);
+  return ((bit & 15) << 1) | (bit >> 4);
+}
+
+/** Returns the highest bit of each half of a word that is 0. */
+function zeroHalves(word: number): number {
+  return ~((((word & 0x7fff7fff) + 0x7fff7fff) | 0) | word) & 0x80008000;
+}
+
 /** Returns how many entries n buckets take. That is 87.5 % of the places; only a single bucket is filled completely. */
 export function limitOf(n: number): number {
   return n === 1 ? BUCKET_PLACES : (n * 70) >>> 3;

@@ -35,12 +35,17 @@ export function hasKey({ view }: Arena, addr: number, key: Uint8Array, offset: n
     for (let at = 0; at < length; at++) if (view.getUint8(start + at) !== keyView.getUint8(offset + at)) return false;
     return true;
   }
-  const last = (length - 4) | 0;
-  for (let at = 0; at < last; at = (at + 4) | 0) {
-    if (view.getInt32(start + at, true) !== keyView.getInt32(offset + at, true)) return false;
+  if (length < 8) {
+    const isAlike = view.getInt32(start, true) === keyView.getInt32(offset, true);
+    return isAlike && view.getInt32(start + length - 4, true) === keyView.getInt32(offset + length - 4, true);
+  }
+  const last = (length - 8) | 0;
+  for (let at = 8; at < last; at = (at + 8) | 0) {
+    if (view.getBigInt64(start + at, true) !== keyView.getBigInt64(offset + at, true)) return false;
   }
   // The last word may overlap the one before.
-  return view.getInt32(start + last, true) === keyView.getInt32(offset + last, true);
+  const isAlike = view.getBigInt64(start, true) === keyView.getBigInt64(offset, true);
+  return isAlike && view.getBigInt64(start + last, true) === keyView.getBigInt64(offset + last, true);
 }
 
 /** Writes the head of a record whose header has a last word to spare for the length of a long key. */

@@ -22,7 +22,8 @@ import { uint32Range } from '../base/uint32-range.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { AddressList } from './address-list.ts';
 import {
-  BUCKET_PLACES, BUCKET_WORDS, gather, homeOf, locate, PASSED_BY, put, REFERENCES, tagAt, tagOf, vacate,
+  BUCKET_PLACES, BUCKET_WORDS, firstOf, gather, homeOf, locate, PASSED_BY, placesWithTag, put, REFERENCES, tagAt, tagOf,
+  vacate,
 } from './bucket-array.ts';
 import type { KeyHash } from './key-hash.ts';
 import { hasKey } from './keyed-record.ts';
@@ -60,23 +61,13 @@ export class Table {
     const shape = i32[segment + SHAPE]!;
     const n = shape & N_MASK;
     const tag = tagOf(hash, depthOf(shape));
-    const pattern = tag | (tag << 16);
     const base = i32[segment]! * 2;
     let index = homeOf(tag, n);
     for (let left = n; left > 0; left--) {
       const bucket = base + index * BUCKET_WORDS;
-      for (let word = 0; word < 5; word++) {
-        const difference = i32[bucket + word]! ^ pattern;
-        // At least one half is zero. Because of the borrow, this may wrongly be assumed of the upper half.
-        if (((difference - 0x10001) & ~difference & 0x80008000) === 0) continue;
-        if ((difference & 0xffff) === 0) {
-          const addr = i32[bucket + REFERENCES + word * 2]!;
-          if (hasKey(this.#arena, addr, key, keyOffset, keyLength)) return addr;
-        }
-        if (difference >>> 16 === 0) {
-          const addr = i32[bucket + REFERENCES + 1 + word * 2]!;
-          if (hasKey(this.#arena, addr, key, keyOffset, keyLength)) return addr;
-        }
+      for (let places = placesWithTag(i32, bucket, tag); places !== 0; places &= places - 1) {
+        const addr = i32[bucket + REFERENCES + firstOf(places)]!;
+        if (hasKey(this.#arena, addr, key, keyOffset, keyLength)) return addr;
       }
       if (i32[bucket + PASSED_BY] === 0) return 0;
       index = index + 1 === n ? 0 : index + 1;

@@ -18,12 +18,12 @@ interface BrokenSession {
 }
 
 /** Where the door and its connections do their work for a client. */
-const broken = /\/src\/(door|protocol|socket)\/[^]*\.ts$|\/src\/(channel\/ring|shard\/direct-execution)\.ts$/;
+const broken = /\/src\/(door|protocol|socket)\/[^]*\.ts$|\/src\/(channel\/ring|shard\/direct-(execution|run))\.ts$/;
 /** What handles defects. The steps that it takes are broken. */
 const unbroken = /\/src\/door\/client-defects\.ts$/;
 /** What these functions do concerns all clients. */
 const shared = new Set([
-  'enqueue', 'publish', 'publishSoon', 'tryExecute', 'deliverAll', 'takeAll', 'work', 'plan', 'planTurn', 'soon',
+  'enqueue', 'publish', 'publishSoon', 'tryExecute', 'tryExecuteRun', 'deliverAll', 'takeAll', 'work', 'plan', 'planTurn', 'soon',
   'beginRead', 'endRead',
 ]);
 /** These change numbers alone, and call nothing else before that is done. */

@@ -27,10 +27,10 @@ export function probeShardLocks(locks: ShardLocks): void {
   locks.tryLockOwn = function (shard) {
     return tryLockOwn.call(this, shard) && recordLock(shard);
   };
-  locks.unlock = function (shard, mode) {
+  locks.unlock = function (shard, mode, flags) {
     refusesDirect = record(EventKind.unlock, shard) === 1;
     calibrateSometimes();
-    unlock.call(this, shard, mode);
+    unlock.call(this, shard, mode, flags);
   };
 }
 
@@ -59,7 +59,10 @@ export function probeSequence(sequence: Sequence): void {
 
 /** Lets the bench record the queued path, which a single door seldom takes by itself. */
 export function probeDirectExecution(execution: DirectExecution): void {
-  const { tryExecute } = execution;
+  const { tryExecute, tryExecuteRun } = execution;
+  execution.tryExecuteRun = function () {
+    return refusesDirect ? Reason.contention : tryExecuteRun.call(this);
+  };
   execution.tryExecute = function (...args) {
     return refusesDirect ? Reason.contention : tryExecute.apply(this, args);
   };

@@ -92,6 +92,8 @@ export interface Access {
   readonly denials: { newest(count: number): readonly KnownDenial[]; reset(): void };
   /** Returns why the client's user may not execute the command; '' if they may. What is refused is noted. */
   refusalOf(client: Client, request: Request): string;
+  /** Whether they may execute a command that is no script. Nothing is noted. */
+  allows(client: Client, request: Request): boolean;
   /** Returns the patterns of the keys of a database, or of 0, that the client may read, or write, with a command; undefined for all keys. */
   keyPatternsOf(client: Client, id: number, use: 'read' | 'write', db?: number): readonly string[] | undefined;
   /** Makes the client this user; false if the password is wrong, or the user is off or unknown. */

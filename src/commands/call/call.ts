@@ -21,9 +21,9 @@ import type { CallContext } from './call-context.ts';
 import { clockAfterUse } from './clock-after-use.ts';
 import { afterUpkeep, areAllFieldsOver, expireKey, isKeyOver, isOwnExpiryOver, needsUpkeep } from './expire-fields.ts';
 import type { CommandHost } from './command-host.ts';
-import { CommandFlag, leavesValues } from '../table/command.ts';
-import { CommandKeys, knownArgumentsMax } from '../../keyspace/command-keys.ts';
+import { CommandFlag } from '../table/command.ts';
 import { accessClock, expiryOwner, ownExpiryFlag, setAccessClock, typeOf } from '../../keyspace/entry.ts';
+import { type KeyAhead, KeysAhead } from '../../keyspace/keys-ahead.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { equalsIgnoreCase, latin1, parseInteger, parseInteger64, utf8 } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
@@ -43,7 +43,8 @@ export class Call {
   readonly random: Random;
   readonly news: CallContext<Call>['news'];
   #replicas: CallContext<Call>['replicas'];
-  readonly #keyspaces: readonly Keyspace[];
+  /** Those of all shards, held or not. */
+  readonly keyspaces: readonly Keyspace[];
   #own = 0;
   readonly #flagsOf: Int32Array;
   #ownKeyspace!: Keyspace;
@@ -75,11 +76,14 @@ export class Call {
   #hashArgument = 0;
   #hashOfArgument = 0;
   #entryOfArgument = 0;
-  /** The keys before this argument are in `#known`. */
+  /** The keys of this command and the next ones. */
+  readonly ahead: KeysAhead;
+  /** Whether `ahead` has the commands that EXEC carries. */
+  hasPartsAhead = false;
+  /** The command's keys before the argument `#knownEnd` are there. `#key` is that of `#keyArgument`. */
   #knownEnd = 0;
-  readonly #known = new CommandKeys();
-  /** The place in the keyspace's LookAhead of the only key that the command names; -1 if it was not looked up ahead. */
-  keyAhead = -1;
+  #keyArgument = 0;
+  #key: KeyAhead;
   /** Not 0 while the slot is moving, when the presence of the keys decides what becomes of the command (slot-decision.ts). */
   presencePolicy = 0;
   db = 0;
@@ -88,6 +92,8 @@ export class Call {
   #nowMs = 0;
   /** The time that relative times count from: `nowMs`, or the real time while a log is loaded. */
   countedFromMs = 0;
+  /** Its low 32 bits. */
+  shortTime = 0;
   /** The access clock of a key that has just been used, in seconds. */
   #accessClock = 0;
   /** Whether reads leave the access clock alone (CLIENT NO-TOUCH). */
@@ -112,7 +118,9 @@ export class Call {
     this.reply = context.reply;
     this.control = context.control;
     this.random = context.random;
-    this.#keyspaces = context.keyspaces;
+    this.keyspaces = context.keyspaces;
+    this.ahead = new KeysAhead(context.keyspaces);
+    this.#key = this.ahead.addNone();
     this.#flagsOf = context.flagsOf;
     this.news = context.news;
     this.effects = effects;
@@ -127,7 +135,7 @@ export class Call {
 
   moveToKeys(own: number): void {
     this.#own = this.#ownShards[0] = own;
-    this.#ownKeyspace = this.#keyspaces[own]!;
+    this.#ownKeyspace = this.keyspaces[own]!;
   }
 
   /** Milliseconds since 1970, the same throughout a command; 0 while a log is loaded. */
@@ -138,6 +146,7 @@ export class Call {
   /** Takes a reading of the clock. That comes in an object, since a fraction is boxed wherever V8 does not inline this method. */
   setTime(reading: { readonly nowMs: number }, isReplay = false): void {
     this.countedFromMs = Math.floor(reading.nowMs);
+    this.shortTime = this.countedFromMs | 0;
     this.#nowMs = isReplay ? 0 : this.countedFromMs;
     expiryOwner.flag = !isReplay && this.control.settings[Setting.followsPrimary] === 1 ? ownExpiryFlag : 0;
     this.#accessClock = Math.floor(this.countedFromMs / 1000) & 0xffffff;
@@ -174,7 +183,6 @@ export class Call {
     this.failed = false;
     this.isMade = false;
     this.changes = 0;
-    this.keyAhead = -1;
     this.#slotArgument = this.#hashArgument = this.#knownEnd = 0;
     return first + argc * 2;
   }
@@ -195,37 +203,31 @@ export class Call {
 
   /** Executes the commands that EXEC carries. */
   executeParts(): void {
-    const { id, argc, slot, db } = this;
-    const index = this.#index;
-    const first = this.#first;
-    assert(index[first] === 0, 'EXEC is the first command of its run: nothing was added to the words of its plan');
-    const end = first + argc * 2;
-    for (let part = first + planWord.firstCommand; part < end; part = nextPart(index, part)) {
-      const args = part + partWord.args;
-      if (index[part] === replyId) {
-        this.reply.raw(this.bytes, this.#base + index[args]!, index[args + 1]!);
-        continue;
-      }
-      this.db = index[part + partWord.db]!;
-      this.#point(index[part]!, index[part + partWord.argc]!, index[part + partWord.slot]!, args);
-      this.host.executePart();
-    }
-    this.db = db;
-    this.#point(id, argc, slot, first);
+    assert(this.planWord(0) === 0, 'EXEC is the first command of its run: nothing was added to the words of its plan');
+    this.#eachPart(undefined);
   }
 
   /** Returns the sum of what `measure` returns while the call points at each command that EXEC carries. */
   sumOverParts(measure: (call: Call) => number): number {
+    return this.#eachPart(measure);
+  }
+
+  /** Without `measure` they are executed, and the replies that the plan has among them are written. */
+  #eachPart(measure: ((call: Call) => number) | undefined): number {
     const { id, argc, slot, db } = this;
     const index = this.#index;
     const first = this.#first;
     let sum = 0;
     // Behind the parts there may be one more argument, with the error for a slot that moves.
     for (let part = first + planWord.firstCommand; part + partWord.args <= first + argc * 2; part = nextPart(index, part)) {
+      const args = part + partWord.args;
+      if (index[part] === replyId && !measure) this.reply.raw(this.bytes, this.#base + index[args]!, index[args + 1]!);
       if (index[part] === replyId) continue;
       this.db = index[part + partWord.db]!;
-      this.#point(index[part]!, index[part + partWord.argc]!, index[part + partWord.slot]!, part + partWord.args);
-      sum += measure(this);
+      this.#point(index[part]!, index[part + partWord.argc]!, index[part + partWord.slot]!, args);
+      if (!measure && this.hasPartsAhead && !this.ahead.isUsedUp) this.useKeysAhead().pass();
+      if (measure) sum += measure(this);
+      else this.host.executePart();
     }
     this.db = db;
     this.#point(id, argc, slot, first);
@@ -308,29 +310,24 @@ export class Call {
   // Keys.
 
   get shardCount(): number {
-    return this.#keyspaces.length;
+    return this.keyspaces.length;
   }
 
-  /** Prepares the look-ups of a command whose keys are every `step`th argument from 1 on. It needs no lock. */
-  fetchKeys(step: number, slots?: Int32Array): void {
-    const known = this.#known;
-    const end = Math.min(this.argc, knownArgumentsMax);
-    let i = 1;
-    for (; i < end; i += step) {
-      known.slots[i] = slots === undefined ? this.slotOf(i) : slots[i]!;
-      const shard = known.shards[i] = known.slots[i]! % this.#keyspaces.length;
-      if (assertsAll) assert(known.slots[i] === this.slotOf(i), 'a request has the slots of its own keys');
-      if (!this.#holds(shard)) break;
-      known.hashes[i] = this.#keyspaces[shard]!.hashOf(this.bytes, this.offset(i), this.length(i));
-    }
-    known.fetch(this.#keyspaces, this.db, this.#knownEnd = Math.min(i, end), step);
-    if ((this.#flagsOf[this.id]! & leavesValues) === 0) known.fetchValues(this.#keyspaces, this.#knownEnd, step);
+  /** Takes the slots and hashes of the command's keys from `ahead`, where it is the command in hand. */
+  useKeysAhead(): KeysAhead {
+    this.#knownEnd = (this.#key = this.ahead.begin()).endArgument;
+    this.#keyArgument = 1;
+    return this.ahead;
+  }
+
+  #known(i: number): KeyAhead {
+    return i === this.#keyArgument ? this.#key : (this.#key = this.ahead.keyAt((this.#keyArgument = i)));
   }
 
   /** Returns the slot of key argument `i`. A key at argument 1 is always the first, whose slot came with the request. */
   slotOf(i: number): number {
     if (i === 1) return this.slot;
-    if (i < this.#knownEnd) return this.#known.slots[i]!;
+    if (i < this.#knownEnd) return this.#known(i).slot;
     if (i !== this.#slotArgument) {
       this.#slotArgument = i;
       this.#slotOfArgument = keySlot(this.bytes, this.offset(i), this.length(i));
@@ -341,13 +338,17 @@ export class Call {
   /** Returns the keyspace that key argument `i` belongs to. Throws UndeclaredKeyError, as everything does that looks for a key. */
   keyspaceOf(i: number): Keyspace {
     if (i === 1 && this.#hasOneShard) return this.#ownKeyspace;
-    return i < this.#knownEnd ? this.#keyspaces[this.#known.shards[i]!]! : this.keyspaceOfSlot(this.slotOf(i));
+    if (i >= this.#knownEnd) return this.keyspaceOfSlot(this.slotOf(i));
+    // The shards of a command are those of these keys.
+    const { keyspace } = this.#known(i);
+    if (assertsAll) assert(this.#holds(keyspace.shard), 'a command holds the shards of the keys that it names');
+    return keyspace;
   }
 
   keyspaceOfSlot(slot: number): Keyspace {
-    const shard = slot % this.#keyspaces.length;
+    const shard = slot % this.keyspaces.length;
     if (!this.#holds(shard)) throw new UndeclaredKeyError();
-    return this.#keyspaces[shard]!;
+    return this.keyspaces[shard]!;
   }
 
   /** Makes the `count` shards from `index[at]` on the participants. With 0 the call's own shard is the only one. */
@@ -368,7 +369,7 @@ export class Call {
       return this.#ownKeyspaces;
     }
     const held = this.#heldKeyspaces;
-    for (let i = held.length; i < participants.length; i++) held[i] = this.#keyspaces[participants[i]!]!;
+    for (let i = held.length; i < participants.length; i++) held[i] = this.keyspaces[participants[i]!]!;
     return held;
   }
 
@@ -473,7 +474,7 @@ export class Call {
   }
 
   #holds(shard: number): boolean {
-    return shard === this.#own || this.participants.length === this.#keyspaces.length || this.#isHeld[shard] === 1;
+    return shard === this.#own || this.participants.length === this.keyspaces.length || this.#isHeld[shard] === 1;
   }
 
   /** The entry of key argument `i`, expired or not, or 0. Nothing changes. */
@@ -481,12 +482,11 @@ export class Call {
     if (this.sharesLocks && i === this.#hashArgument) return this.#entryOfArgument;
     const offset = this.offset(i);
     const length = this.length(i);
-    if (this.keyAhead >= 0) return keyspace.ahead.find(this.keyAhead, this.bytes, offset, length);
-    const root = keyspace.ahead.rootOf(this.db, slot);
+    const root = keyspace.rootOf(this.db, slot);
     if (root === 0) return 0;
     if (i !== this.#hashArgument) {
       this.#hashArgument = i;
-      this.#hashOfArgument = i < this.#knownEnd ? this.#known.hashes[i]! : keyspace.hashOf(this.bytes, offset, length);
+      this.#hashOfArgument = i < this.#knownEnd ? this.#known(i).hash : keyspace.hashOf(this.bytes, offset, length);
     }
     return (this.#entryOfArgument = keyspace.table.find(root, this.#hashOfArgument, this.bytes, offset, length));
   }

@@ -25,7 +25,7 @@ export const mget = shardRow('mget', {
       const entry = call.findForRead(i);
       const { arena } = call.keyspaceOf(i);
       if (entry === 0 || typeOf(arena, entry) !== ValueType.string) call.reply.nil();
-      else call.reply.bulk(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
+      else call.reply.bulkIn(arena, valueOffset(arena, entry), valueLength(arena, entry));
     }
   },
 });
@@ -50,5 +50,5 @@ export function replyString(call: Call, i: number, entry: number): void {
 /** Answers with the value of key argument `i`, which is a string. */
 export function replyValue(call: Call, i: number, entry: number): void {
   const { arena } = call.keyspaceOf(i);
-  call.reply.bulk(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
+  call.reply.bulkIn(arena, valueOffset(arena, entry), valueLength(arena, entry));
 }

@@ -3,15 +3,26 @@
  * all names in one array, each with the room that the longest needs.
  */
 import { assert } from '../../base/assert.ts';
+import { requestViews } from '../../base/byte-views.ts';
 
 const placeBits = 11;
+const spellingBits = 8;
 const firstLetter = 0x61;
 const lastLetter = 0x7a;
 const caseBit = 0x20;
 
+class Spelling {
+  first = 0;
+  last = 0;
+  length = 0;
+  position = -1;
+}
+
 export class NameTable {
   /** Positions + 1; 0 is an empty place. */
   readonly #places = new Uint16Array(1 << placeBits);
+  /** The results for short names as they were last spelled, which are compared in two words. */
+  readonly #spellings = Array.from({ length: 1 << spellingBits }, () => new Spelling());
   readonly #names: Uint8Array;
   readonly #lengths: Int32Array;
   /** Each name has room for two to the power of this number of bytes. */
@@ -28,6 +39,22 @@ export class NameTable {
 
   /** The position of a name, or -1. */
   find(bytes: Uint8Array, offset: number, length: number): number {
+    if (length < 3 || length > 8 || offset + 4 > bytes.length) return this.#search(bytes, offset, length);
+    // Two words, which may overlap, have all of the name.
+    const view = requestViews.of(bytes);
+    const first = length === 3 ? view.getInt32(offset, true) & 0xffffff : view.getInt32(offset, true);
+    const last = length === 3 ? 0 : view.getInt32(offset + length - 4, true);
+    const spelling = this.#spellings[Math.imul(first ^ (last << 3) ^ length, 0x9e3779b1) >>> (32 - spellingBits)]!;
+    if (spelling.first !== first || spelling.last !== last || spelling.length !== length) {
+      spelling.first = first;
+      spelling.last = last;
+      spelling.length = length;
+      spelling.position = this.#search(bytes, offset, length);
+    }
+    return spelling.position;
+  }
+
+  #search(bytes: Uint8Array, offset: number, length: number): number {
     if (length === 0) return -1;
     const places = this.#places;
     for (let at = this.#hash(bytes, offset, length); ; at = (at + 1) & (places.length - 1)) {

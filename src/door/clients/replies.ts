@@ -10,9 +10,6 @@ import type { Batch } from '../shards/batch.ts';
 import { type ChunkReceiver, nobody } from '../shards/part-replies.ts';
 import type { Forwarded } from './forwarded.ts';
 
-/** So many commands behind one that had to be direct stay direct. The next such command would wait for their batch. */
-const ungroupedMax = 256;
-
 export class Replies implements ChunkReceiver {
   /** The batch in which the client has commands that are not answered, and their number. */
   batch: Batch | undefined;
@@ -22,8 +19,6 @@ export class Replies implements ChunkReceiver {
   hasQueued = false;
   /** The batch of a suspended script, while the client's earlier replies wait in `batch`. */
   nextBatch: Batch | undefined;
-  /** How many further commands of the client's pipeline are not grouped by shard (door/route.ts). */
-  ungroupedCount = 0;
   /** Whether a shard has blocked the client's last command. */
   isBlocked = false;
   /** The number of commands in the batch whose replies wait for more than their shards. All its replies to the client wait with them. */
@@ -94,11 +89,6 @@ export class Replies implements ChunkReceiver {
   /** Whether the door has answered so much in this turn that the rest is for the next one. */
   get hasHadItsTurn(): boolean {
     return this.#localBytes >= maxLocalBytes;
-  }
-
-  /** Keeps the next commands of the client's pipeline from being grouped by shard. */
-  keepDirect(): void {
-    this.ungroupedCount = ungroupedMax;
   }
 
   /** Drops all further replies, since the client has gone. */
@@ -229,10 +219,10 @@ export class Replies implements ChunkReceiver {
     else this.batch.addChunk(chunk);
   }
 
-  /** Counts a direct command, whose reply had so many bytes. */
-  countDirect(replyBytes: number): void {
-    if (this.batch !== undefined) this.commands++;
-    else if (this.areLarge || replyBytes * initialWindow > windowReplyBytes) this.#fitWindow(1, replyBytes);
+  /** Counts direct commands, whose replies had so many bytes. */
+  countDirect(count: number, replyBytes: number): void {
+    if (this.batch !== undefined) this.commands += count;
+    else if (this.areLarge || replyBytes * initialWindow > windowReplyBytes * count) this.#fitWindow(count, replyBytes);
   }
 
   #fitWindow(commands: number, replyBytes: number): void {

@@ -25,7 +25,7 @@ import { decideSlot, SlotAnswer, SlotInput, slotErrorText } from '../slot-decisi
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
 import { KeyJudge, type KeyJudgeParts } from './key-judge.ts';
-import { goesToShard } from './main-commands.ts';
+import { goesToShard, mayJoinRun } from './main-commands.ts';
 import { Outcome, Verdict } from './outcome.ts';
 
 /** Holds 1 for each command that a client of RESP2 may send while it is subscribed to something. */
@@ -96,6 +96,19 @@ export class Judge {
       this.#ofPlace(session, request, isPlain);
   }
 
+  /**
+   * Judges a command of an ordinary client for a run (pipelines.ts), and leaves no trace. Returns `shard` or `shards`,
+   * or else `none`: then `judge` has to be asked when the command's turn has come.
+   */
+  forRun(session: Session, request: Request, isPlain: boolean): Outcome {
+    if (this.#ofName(session, request) !== Outcome.none || mayJoinRun[request.id] === 0) return Outcome.none;
+    if (this.#ofArity(session, request) !== Outcome.none) return Outcome.none;
+    if (session.who.isRestricted && !this.#services.node.access.allows(session, request)) return Outcome.none;
+    if (!isPlain && (this.isOverdue || this.#ofDoor(session, request) !== Outcome.none)) return Outcome.none;
+    const outcome = this.#ofKeys(session, request, isPlain);
+    return outcome <= Outcome.shards ? outcome : Outcome.none;
+  }
+
   #ofGuards(session: Session, request: Request): Outcome {
     return (this.isOverdue && !session.wait.isAlone ? this.verdict.wait(Wait.door) : Outcome.none) ||
       this.#ofArity(session, request) ||
@@ -103,7 +116,11 @@ export class Judge {
       (session.isOrdinary && !session.who.isRestricted ? Outcome.none : this.#ofRights(session, request)) ||
       (session.isOrdinary ? Outcome.none : this.#ofSubscriptions(session, request)) ||
       (session.transaction === undefined ? Outcome.none : this.#ofOpenTransaction(session, request)) ||
-      (this.#alone.session === undefined && !this.isExclusive ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
+      this.#ofDoor(session, request);
+  }
+
+  #ofDoor(session: Session, request: Request): Outcome {
+    return (this.#alone.session === undefined && !this.isExclusive ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
       (this.forwarding === undefined ? Outcome.none : this.#ofForwarding(session, request, this.forwarding)) ||
       (this.#refusals.areSome ? this.#ofRefusals(session, request) : Outcome.none);
   }
@@ -251,9 +268,13 @@ export class Judge {
       if (goesToShard[id] === 1 && !this.#refusals.isLoading) return this.#ofMessage(session, request);
       return this.keys.ofPause(session, request) || Outcome.door;
     }
-    const key = singleKeyOf[id]!;
-    if (key !== 0 && !this.keys.followsLinks(flagsOf[id]!)) return this.keys.ofOneKey(session, request, key, isPlain);
-    return id === execId ? this.#ofExec(session) : this.keys.ofKeys(session, request);
+    return id === execId ? this.#ofExec(session) : this.#ofKeys(session, request, isPlain);
+  }
+
+  #ofKeys(session: Session, request: Request, isPlain: boolean): Outcome {
+    const key = singleKeyOf[request.id]!;
+    const hasOneKey = key !== 0 && !this.keys.followsLinks(flagsOf[request.id]!);
+    return hasOneKey ? this.keys.ofOneKey(session, request, key, isPlain) : this.keys.ofKeys(session, request);
   }
 
   #awaitsDoors(session: Session, request: Request): boolean {

@@ -2,7 +2,7 @@
 import { keySlot } from '../../base/crc16.ts';
 import { empty } from '../../base/empty.ts';
 import { findKeys, KeyList } from '../../commands/table/keys.ts';
-import { knownArgumentsMax } from '../../keyspace/command-keys.ts';
+import { knownArgumentsMax } from '../../keyspace/keys-ahead.ts';
 import type { Request } from '../../protocol/request.ts';
 
 export class KeyHomes {
@@ -21,11 +21,11 @@ export class KeyHomes {
     const { keys } = this;
     this.clear();
     findKeys(request, keys);
-    request.keySlots = this.#slots;
+    const slots = (request.keySlots ??= this.#slots);
     for (let i = 0; i < keys.length; i++) {
       const key = keys.at(i);
       const slot = keySlot(request.bytes, request.offset(key), request.length(key));
-      if (key < knownArgumentsMax) this.#slots[key] = slot;
+      if (key < knownArgumentsMax) slots[key] = slot;
       if (i === 0) this.slot = slot;
       else if (slot !== this.slot) this.isCrossed = true;
       this.add(shardCount === 1 ? 0 : slot % shardCount);

@@ -1,7 +1,8 @@
-/** Which commands a door that has a thread of its own leaves to others. */
+/** Who has a part in each command: its door, the main thread, or only shards. */
 import { assert } from '../../base/assert.ts';
+import { Extent } from '../../commands/call/extent-kinds.ts';
 import { isForAnyDoor } from '../../commands/table/command.ts';
-import { fullNames, Place, placeOf, rows } from '../../commands/table/table.ts';
+import { execId, extentOf, fullNames, Place, placeOf, rows } from '../../commands/table/table.ts';
 
 /** Holds 1 for each command of the door that a shard executes unless data is being loaded: PUBLISH and SPUBLISH. */
 export const goesToShard = Uint8Array.from(rows, (row) => ('isCarried' in row ? 1 : 0));
@@ -16,3 +17,14 @@ for (const name of ['ping', 'info', 'config|get', 'config|set', 'cluster|slots',
   const id = fullNames.indexOf(name);
   assert(placeOf[id] === Place.door && goesToShard[id] === 0, 'what opens a connection or watches a node needs no shard');
 }
+
+const doorsFacts = ['sessionArgument', 'mayWait', 'mayTakeLong', 'leavesWatches', 'awaitsFreeing'];
+
+/** Holds 1 for each command to which the door adds nothing, and of which it keeps nothing. */
+export const needsOnlyShards = Uint8Array.from(rows, (row) => Number(!doorsFacts.some((fact) => fact in row)));
+
+/** Holds 1 for those of them whose keys tell their shards, and that carry no other commands. */
+export const mayJoinRun = needsOnlyShards.map((isPlain, id) => {
+  const hasKeys = placeOf[id] === Place.shard && rows[id]!.keys.length > 0 && !('route' in rows[id]!);
+  return hasKeys && id !== execId && extentOf[id]! < Extent.script ? isPlain : 0;
+});

@@ -192,12 +192,12 @@ export class Batch {
     if ((traits & Trait.writes) !== 0) this.#noteWrite(shard);
   }
 
-  /** Notes a command of the current client that has been executed directly. Its reply follows as one of the door. */
-  addDirect({ place, isMarked, hasMessages, needsRank }: DirectCommand): void {
+  /** Notes commands of the current client that have been executed directly. Their replies follow as those of the door. */
+  addDirect({ count, place, isMarked, hasMessages, needsRank }: DirectCommand): void {
     this.#directPlace = Math.min(this.#directPlace, place);
     if (needsRank) this.#addSegment(ranked, 0, 0);
     else this.hasNews ||= hasMessages;
-    this.commands++;
+    this.commands += count;
     if (!isMarked) return;
     this.#markedPlace = Math.min(this.#markedPlace, place);
     this.keepWhole();

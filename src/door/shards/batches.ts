@@ -83,8 +83,12 @@ export class Batches {
 
   /** Whether a direct command of these shards would overtake one that was read before it, or find no room for its batch. */
   hasOpenRuns(shards: readonly number[]): boolean {
-    for (let i = 0; i < shards.length; i++) if (this.#hasOpenRuns[shards[i]!] === 1 || !this.hasRoom(shards[i]!)) return true;
+    for (let i = 0; i < shards.length; i++) if (this.hasOpenRunsIn(shards[i]!)) return true;
     return false;
+  }
+
+  hasOpenRunsIn(shard: number): boolean {
+    return this.#hasOpenRuns[shard] === 1 || !this.hasRoom(shard);
   }
 
   open(): Batch {

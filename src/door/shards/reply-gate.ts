@@ -17,7 +17,7 @@ import { CommandFlag, followsLinks } from '../../commands/table/command.ts';
 import { flagsOf, keyStepOf, rows, singleKeyOf } from '../../commands/table/table.ts';
 import { LogWord } from '../../effects/effect-log.ts';
 import type { LogControl } from '../../effects/log-control.ts';
-import { knownArgumentsMax } from '../../keyspace/command-keys.ts';
+import { knownArgumentsMax } from '../../keyspace/keys-ahead.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { DirectCommand } from '../../shard/direct-command.ts';
 import type { Batch } from './batch.ts';

@@ -16,7 +16,6 @@ import type { LogControl } from '../../effects/log-control.ts';
 import { End } from '../../eviction/freeing.ts';
 import type { MemoryGuard } from '../../eviction/memory-guard.ts';
 import { DeferredCalls } from '../../shard/deferred-calls.ts';
-import type { DirectCommand } from '../../shard/direct-command.ts';
 import { DirectExecution } from '../../shard/direct-execution.ts';
 import { DoorUpkeep } from '../../shard/door-upkeep.ts';
 import { LockSet } from '../../shard/lock-set.ts';
@@ -63,8 +62,6 @@ export class ShardLinks {
   /** The Load of each shard when the first open batch was begun, and whether some had one. */
   readonly loads: Uint8Array;
   hasLoads = false;
-  /** Whether the open batches have commands that are queued for speed. */
-  hasPipelines = false;
   /** The execution time of direct commands, since the timer of requests last set it to 0. */
   directUs = 0;
 
@@ -81,9 +78,8 @@ export class ShardLinks {
   /** The shared batches that further clients join, in the order of their `onlyShard`. */
   readonly #newest: (Batch | undefined)[] = [];
   #knowsBusy = false;
-  /** Whether the door has had commands for shards since its last upkeep, and direct ones with exclusive locks. */
+  /** Whether the door has had commands for shards since its last upkeep. */
   #hasExecuted = false;
-  #mayHaveGrown = false;
 
   constructor({ door = 0, links, control, clock, logControl, partsOf }: ShardLinksParts) {
     this.door = door;
@@ -161,7 +157,7 @@ export class ShardLinks {
     if (this.hasUnpublished) return true;
     // With `?.` V8 would box the time.
     const isDue = this.#upkeep !== undefined && uptimeMs >= this.#upkeep.dueMs;
-    return this.#hasExecuted && (isDue || (this.#mayHaveGrown && this.control.memory.isLimited));
+    return this.#hasExecuted && (isDue || (this.control.memory.isLimited && this.direct?.mayHaveGrown === true));
   }
 
   /** Whether there is so much that shards should begin before the door reads further clients. */
@@ -232,17 +228,14 @@ export class ShardLinks {
     Atomics.store(this.control.claims, position, claimOf(run));
   }
 
-  /** Notes what a command that was executed directly has left for the end of the turn. */
-  noteDirect(command: DirectCommand): void {
-    this.directUs += command.tookUs;
+  /** Notes that commands were executed directly, which may leave upkeep for the end of the turn. */
+  noteDirect({ tookUs }: DirectExecution): void {
+    this.directUs += tookUs;
     this.#hasExecuted = true;
-    if (command.hasShared) return;
-    this.#mayHaveGrown = true;
-    if (command.isMarked) this.gate.openPlace = Math.min(this.gate.openPlace, command.place);
   }
 
-  countDirect(): void {
-    this.#stats!.f64[Counter.directCommands]! += 1;
+  countDirect(count: number): void {
+    this.#stats!.f64[Counter.directCommands]! += count;
   }
 
   noteQueued(): void {
@@ -251,7 +244,7 @@ export class ShardLinks {
 
   /** Gives the open batches their places, so that whatever is sent next comes behind them. */
   enqueue(): void {
-    this.#knowsBusy = this.hasPipelines = false;
+    this.#knowsBusy = false;
     this.gate.openPlace = Infinity;
     empty(this.#newest);
     for (let i = 0; i < this.#shared.length; i++) this.batches.enqueue(this.#shared[i]!);
@@ -262,10 +255,10 @@ export class ShardLinks {
 
   /**
    * Executes the open batches ahead of the turn's end, so that a direct command can follow them. They stay open if they
-   * have to wait for slow work, or if they group pipelines, which a command for one shard can join at little cost.
+   * have to wait for slow work.
    */
   clearTheWay(shards: readonly number[]): void {
-    if (this.#private.some(isSlow) || (this.hasPipelines && shards.length === 1)) return;
+    if (this.#private.some(isSlow)) return;
     for (let i = 0; i < shards.length; i++) if (this.control.locks.isSlow(shards[i]!)) return;
     this.publish();
   }
@@ -335,7 +328,8 @@ export class ShardLinks {
   keepUp(): void {
     if (this.#hasExecuted) this.#upkeep?.run();
     if (this.#hasExecuted && this.control.memory.isLimited && this.memory?.isLeftToWorker() !== true) this.freeMemory();
-    this.#hasExecuted = this.#mayHaveGrown = false;
+    this.#hasExecuted = false;
+    if (this.direct !== undefined) this.direct.mayHaveGrown = false;
   }
 
   /** Frees memory for a moment, for a database's limits or for all. A worker frees the rest. */

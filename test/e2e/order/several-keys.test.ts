@@ -1,6 +1,6 @@
 /** Commands whose keys are looked up together see what they, and those just before them, have changed. */
 import { expect, onTestFinished, test } from 'vitest';
-import { knownArgumentsMax } from '../../../src/keyspace/command-keys.ts';
+import { knownArgumentsMax } from '../../../src/keyspace/keys-ahead.ts';
 import { borrowTessera } from '../../support/server-pool.ts';
 import { connect } from '../../support/start-server.ts';
 

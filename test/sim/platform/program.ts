@@ -14,7 +14,7 @@ const replacedFile = /\/(loop|capacities)\.ts$/;
 
 /** The classes of modules' scratch objects that point at what they last worked on, and so keep dead nodes reachable. Each thread gets new ones. */
 const scratchClasses = [
-  'AddRequest', 'Addition', 'ArgumentSource', 'ChangedKey', 'ChunkPool', 'CommandKeys', 'CopiedElements', 'Glob', 'ListpackValue', 'Message', 'Move',
+  'AddRequest', 'Addition', 'ArgumentSource', 'ChangedKey', 'ChunkPool', 'CopiedElements', 'Glob', 'ListpackValue', 'Message', 'Move',
   'NewEntry', 'NewField', 'NewMember', 'NewString', 'ReplySink', 'Request', 'WatchedKey', 'WholeEffects', 'WordCopier', 'WorkBound',
 ];
 const scratchDeclaration = new RegExp(`^const (\\w+ = new (?:${scratchClasses.join('|')})\\(\\);)`, 'gm');

@@ -1,7 +1,6 @@
 /** The words by which direct commands skip checks are never outdated. */
 import { expect, it, vi } from 'vitest';
 import { Setting } from '../../../src/channel/control.ts';
-import { fullNames } from '../../../src/commands/table/table.ts';
 import { DoorRig } from './door-rig.ts';
 
 function open(readsTogether = true) {
@@ -69,20 +68,4 @@ it('a read goes to a worker once its value has become large', async () => {
   one.send('GET a');
   await rig.settle();
   expect([one.received.length, one.session.replies.hasQueued]).toEqual(['$-1\r\n'.length, true]);
-});
-
-it.each([
-  ['small', 10, 1],
-  ['large', 10_000, 10],
-])('all reads of a %s value are counted, though not all need be timed', async (_, bytes, timedCount) => {
-  const { rig, one } = open();
-  rig.control.settings[Setting.slowerThanUs] = 10_000;
-  one.send(`SETRANGE a ${bytes} x`);
-  await rig.drain();
-  const stepMs = 2 ** -10;
-  const now = vi.spyOn(rig.door.clock, 'now').mockImplementation(() => (rig.nowMs += stepMs));
-  for (let i = 0; i < 10; i++) one.send('GET a');
-  expect(now).toHaveBeenCalledTimes(10 + timedCount);
-  const { calls, us } = rig.node.shardStats[0]!.calls(fullNames.indexOf('get'));
-  expect([calls, us]).toEqual([10, expect.closeTo(10 * stepMs * 1000, 1)]);
 });

@@ -65,22 +65,6 @@ describe('a command of idle shards', () => {
     expect([client.received, rig.defects]).toEqual(['+PONG\r\n', []]);
   });
 
-  it('does not overtake a pipeline that the door has read before it', async () => {
-    const { rig, send, a } = open();
-    send(...Array<string>(60).fill(`INCR ${a}`));
-    const reader = send(`GET ${a}`);
-    await rig.settle();
-    expect(reader.received).toBe('$2\r\n60\r\n');
-  });
-
-  it('over several shards has that pipeline executed first, instead of being queued', async () => {
-    const { rig, send, parts, a, b } = open();
-    send(...Array<string>(60).fill(`INCR ${a}`));
-    const reader = send(`MGET ${a} ${b}`);
-    await rig.settle();
-    expect([reader.received, parts()]).toEqual(['*2\r\n$2\r\n60\r\n$-1\r\n', [1, 0, 0]]);
-  });
-
   it('stays direct behind the command of a subscriber', async () => {
     const { rig, send, a } = open();
     const subscriber = send('SUBSCRIBE news');
@@ -220,7 +204,9 @@ describe('with an AOF', () => {
 
   it('a third write is tied to the file of the second alone', async () => {
     const { rig, send, logOf, a, b, c } = open({ logged: true });
-    send(`SET ${a} 1`, `SET ${b} 2`, `SET ${c} 3`);
+    const writer = send(`SET ${a} 1`);
+    writer.send(`SET ${b} 2`);
+    writer.send(`SET ${c} 3`);
     await rig.settle();
     const batchesOf = (shard: number) => logOf(shard).filter((line) => line.startsWith('#B'));
     expect([0, 1, 2].map(batchesOf)).toEqual([['#B:2:3'], ['#B:2:3', '#B:3:6'], ['#B:3:6']]);

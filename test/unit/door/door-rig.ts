@@ -175,9 +175,9 @@ export class RigClient {
     this.#receive = receive;
   }
 
-  /** Sends inline commands, one in each line. */
+  /** Sends commands, one in each line: those of up to 256 plain words as libraries do, and others inline. */
   send(...lines: readonly string[]): void {
-    this.#receive(Buffer.from(lines.map((line) => `${line}\r\n`).join(''), 'latin1'));
+    this.#receive(Buffer.from(lines.map(requestOf).join(''), 'latin1'));
   }
 
   /** Sends bytes that the door gets in one read, at most 64 KiB. */
@@ -234,4 +234,10 @@ class RigSocket extends Duplex {
     if (this.writableFinished) this.destroy();
     else this.once('finish', () => this.destroy());
   }
+}
+
+function requestOf(line: string): string {
+  const words = line.split(' ');
+  if (words.length > 256 || line.startsWith('*') || !words.every((word) => /^[^\s"'\0]+$/.test(word))) return `${line}\r\n`;
+  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }

@@ -43,7 +43,7 @@ describe('order', () => {
     await rig.settle();
     for (let i = 0; i < 40; i++) client.send(...Array.from({ length: 1000 }, () => 'NOSUCH'));
     await rig.settle();
-    expect([client.session.connection.input.length, client.session.connection.reading]).toEqual([40_000 * 'NOSUCH\r\n'.length, false]);
+    expect([client.session.connection.input.length, client.session.connection.reading]).toEqual([40_000 * '*1\r\n$6\r\nNOSUCH\r\n'.length, false]);
     for (let i = 0; i < 10; i++) await rig.drain();
     expect(client.session.replies.earlyBytes).toBe(0);
     expect(client.received === `$-1\r\n${refusal.repeat(40_000)}`).toBe(true);

@@ -157,7 +157,6 @@ describe('beside a write that is not committed', () => {
 
   it.each([
     ['FLUSHDB', () => 'FLUSHDB'],
-    ['a deep pipeline', (key: string) => Array<string>(100).fill(`INCR ${key}`).join('\r\n')],
     [
       'a write of many slots',
       (key: string) => `MSET ${key} 1 ${Array.from({ length: 40 }, (_, i) => `k${i} 1`).join(' ')}`,

@@ -31,10 +31,10 @@ it('short commands of idle shards have no reason not to be direct', async () => 
   expect(routes()).toEqual({ queued: {}, waited: {} });
 });
 
-it('all commands of a deep pipeline are queued for that reason', async () => {
+it('the commands of a deep pipeline have none either', async () => {
   const { send, routes, a } = open();
-  await send(...Array<string>(40).fill(`GET ${a}`));
-  expect(routes()).toEqual({ queued: { pipeline: 40 }, waited: {} });
+  await send(...Array<string>(400).fill(`GET ${a}`));
+  expect(routes()).toEqual({ queued: {}, waited: {} });
 });
 
 it('behind long work a command of one shard is queued, and one of several waits and is direct then', async () => {

@@ -35,21 +35,6 @@ export class KeyspaceFixture {
     return this.keyspace.find(db, slotOf(key), bytes, 0, bytes.length);
   }
 
-  /** Looks keys up together; each result tells later whether its key is found as without that. */
-  lookAhead(wanted: readonly { readonly db: number; readonly key: string }[]): (() => boolean)[] {
-    const { ahead } = this.keyspace;
-    const checks = wanted.map(({ db, key }) => {
-      const bytes = Buffer.from(key, 'latin1');
-      const place = ahead.add(db, slotOf(key), bytes, 0, bytes.length);
-      return () => {
-        const entry = this.find(db, key);
-        return place < 0 || (ahead.find(place, bytes, 0, bytes.length) === entry && [0, entry].includes(ahead.likely(place)));
-      };
-    });
-    ahead.run();
-    return checks;
-  }
-
   put(db: number, key: string, value: string, keepExpiry: boolean): void {
     const [bytes, content] = [Buffer.from(key, 'latin1'), Buffer.from(value, 'latin1')];
     this.keyspace.strings.put(new NewString().into(db, slotOf(key), this.find(db, key)).under(bytes, 0, bytes.length).of(content, 0, content.length, 1, keepExpiry ? 'keep' : 'none'));

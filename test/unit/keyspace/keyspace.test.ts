@@ -7,7 +7,6 @@ import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { Keyspace, slotCount } from '../../../src/keyspace/keyspace.ts';
 import { NewString } from '../../../src/keyspace/new-string.ts';
-import { lookAheadMax } from '../../../src/keyspace/look-ahead.ts';
 import { Arena } from '../../../src/memory/arena.ts';
 import { AddressList } from '../../../src/structures/address-list.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
@@ -72,23 +71,6 @@ test('a keyspace holds what a map holds, whatever is done to it', () => {
     expect(fixture.differences()).toEqual([]);
     fixture.close();
   }), { seed, numRuns: sized(15, 150) });
-});
-
-test('keys that were looked up ahead are found as ever, whatever happened since', () => {
-  const all = keys.flatMap((each) => [{ db: 0, key: each }, { db: 1, key: each }]);
-  const batch = fc.shuffledSubarray(all, { minLength: lookAheadMax, maxLength: lookAheadMax });
-  const property = fc.property(fc.array(fc.tuple(batch, fc.array(operation, { maxLength: 20 })), { minLength: 5, maxLength: 20 }), (turns) => {
-    const fixture = new KeyspaceFixture();
-    for (const [wanted, operations] of turns) {
-      const checks = fixture.lookAhead(wanted);
-      for (const [serial, each] of operations.entries()) {
-        apply(fixture, each, serial);
-        expect(wanted.filter((_, i) => !checks[i]!())).toEqual([]);
-      }
-    }
-    fixture.close();
-  });
-  fc.assert(property, { seed, numRuns: sized(2, 60) });
 });
 
 describe('slots', () => {

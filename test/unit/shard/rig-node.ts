@@ -132,6 +132,8 @@ export class RigNode {
       stream.prepare(handle);
       stream.open(handle.number);
     }
+    // A server opens it under each shard's lock, which clears the shard's flags.
+    for (const shard of this.logs.keys()) this.control.locks.setReadersFlags(shard, 0);
   }
 
   #taps(readMail?: () => void): ThreadTaps {

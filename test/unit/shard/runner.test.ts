@@ -125,7 +125,8 @@ describe('a command over several shards, of which one has a slow command', () =>
   it('has its turn though that shard never runs out of them', async () => {
     const { rig, send, a, b } = open();
     rig.control.locks.mayBeSlow = (shard) => shard === 1;
-    rig.doors[0]!.links.direct!.tryExecute = () => Reason.contention;
+    const direct = rig.doors[0]!.links.direct!;
+    direct.tryExecute = direct.tryExecuteRun = () => Reason.contention;
     const joint = await send(`MSET ${a} 1 ${b} 1`);
     for (let i = 0; i <= retriesMax; i++) await rig.drain();
     expect([joint.received, rig.node.shardStats[1]!.get(Counter.batches)]).toEqual(['+OK\r\n', retriesMax + 1]);

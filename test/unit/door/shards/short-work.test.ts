@@ -60,15 +60,14 @@ describe('a door', () => {
     expect(await executes(rig, `BRPOP ${rig.keyOf(1)} ${rig.keyOf(2)} ${rig.keyOf(3)} 2`)).toBe(true);
   });
 
-  it.each([['alone', 1], ['in a deep pipeline', 40_000]])('goes by the work of a command and not by its form, %s', async (_, bytesBehind) => {
+  it('goes by the work of a command and not by its form', async () => {
     const rig = new DoorRig(4, { doorsExecute: true });
-    const behind = `ECHO ${'x'.repeat(bytesBehind)}`;
     const limiter = ['MULTI', 'ZREMRANGEBYSCORE window 0 5', 'ZADD window 6 a', 'HGETALL hash', 'EXPIRE window 60', 'EXEC'];
-    expect(await executes(rig, `HSET hash ${times(40, (i) => `f${i} v`).join(' ')}`, behind)).toBe(true);
-    for (const name of ['MGET', 'DEL']) expect(await executes(rig, `${name} ${times(200, (i) => `k${i}`).join(' ')}`, behind)).toBe(true);
-    expect(await executes(rig, ...limiter, behind)).toBe(true);
-    expect(await executes(rig, `ZADD window ${times(5000, (i) => `1 ${i}`).join(' ')}`, behind)).toBe(false);
-    expect(await executes(rig, ...limiter, behind)).toBe(false);
+    expect(await executes(rig, `HSET hash ${times(40, (i) => `f${i} v`).join(' ')}`)).toBe(true);
+    for (const name of ['MGET', 'DEL']) expect(await executes(rig, `${name} ${times(200, (i) => `k${i}`).join(' ')}`)).toBe(true);
+    expect(await executes(rig, ...limiter)).toBe(true);
+    expect(await executes(rig, `ZADD window ${times(5000, (i) => `1 ${i}`).join(' ')}`)).toBe(false);
+    expect(await executes(rig, ...limiter)).toBe(false);
   });
 
   it('leaves a part to the worker that reads many elements in all', async () => {
@@ -158,16 +157,6 @@ describe('a door', () => {
     expect(await executes(rig, ...times(40, (i) => `EXPIRE ${'ab'[i % 2]} 100`))).toBe(true);
     expect(await executes(rig, 'MULTI', ...times(20, () => 'EXPIRE c 100'), 'EXEC')).toBe(true);
     expect([await executes(rig, 'ZADD ranking 2 new'), await executes(rig, 'EXPIRE huge 100')]).toEqual([true, false]);
-  });
-
-  it('lets shards begin before the end of a turn once it has many commands, and not for each pipeline', () => {
-    const rig = new DoorRig(1, { doorsExecute: true });
-    const clients = Array.from({ length: 16 }, () => rig.connect());
-    const pipeline = Array.from({ length: 64 }, () => 'GET k');
-    for (const client of clients.slice(1)) client.send(...pipeline);
-    expect(clients[1]!.received).toBe('');
-    clients[0]!.send(...pipeline);
-    expect(clients[1]!.received).toBe('$-1\r\n'.repeat(64));
   });
 });
 
@@ -266,10 +255,10 @@ describe('the bound on work', () => {
     }
   });
 
-  it('counts the entries that a pipeline of XADD may trim', async () => {
+  it('counts the entries that a transaction of XADD may trim', async () => {
     const rig = await rigWith(stream);
-    expect(await executes(rig, ...times(30, () => 'XADD k MAXLEN 6000 * f v'))).toBe(true);
-    expect(await executes(rig, ...times(30, () => 'XADD k MAXLEN 0 * f v'))).toBe(false);
+    expect(await executes(rig, 'MULTI', ...times(30, () => 'XADD k MAXLEN 6000 * f v'), 'EXEC')).toBe(true);
+    expect(await executes(rig, 'MULTI', ...times(30, () => 'XADD k MAXLEN 0 * f v'), 'EXEC')).toBe(false);
   });
 
   it('counts what earlier commands of a transaction store or delete', async () => {

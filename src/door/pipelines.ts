@@ -1,0 +1,126 @@
+/**
+ * Takes the short commands of a read as runs (shard/direct-run.ts): it parses and judges some, and has them executed.
+ *
+ * No command of a run changes its client or the door, so a later one is judged as if its turn had come. Judging leaves
+ * no trace, and the client's parser keeps nothing of a run. So a run may stop anywhere, and the dispatcher then takes the next
+ * command up as if it had never been seen.
+ */
+import { maxRingCommandBytes } from '../base/capacities.ts';
+import { Reason } from '../channel/reasons.ts';
+import type { DirectRun, RunCommand } from '../shard/direct-run.ts';
+import type { Checks } from './checks.ts';
+import type { Session } from './clients/session.ts';
+import type { CommonParts } from './common-parts.ts';
+import type { DoorAudit } from './door-audit.ts';
+import type { Judge } from './judge/judge.ts';
+import { Outcome } from './judge/outcome.ts';
+import type { MemoryGate } from './memory-gate.ts';
+import type { Router } from './route.ts';
+import type { Batches } from './shards/batches.ts';
+
+export interface PipelineParts extends Pick<CommonParts, 'links'> {
+  readonly checks: Checks;
+  readonly judge: Judge;
+  readonly router: Router;
+}
+
+export class Pipelines {
+  /** Whether the client's parser has the command at which `execute` has ended. */
+  isParsed = false;
+  /** Why that command cannot be direct, if it has been tried. */
+  reason: Reason = Reason.none;
+  /** The dispatcher sets these while they concern commands. */
+  audit: DoorAudit | undefined;
+  memoryGate: MemoryGate | undefined;
+  readonly #checks: Checks;
+  readonly #judge: Judge;
+  readonly #router: Router;
+  readonly #batches: Batches;
+  /** Absent where workers execute everything. */
+  readonly #run: DirectRun | undefined;
+
+  constructor({ checks, judge, router, links }: PipelineParts) {
+    this.#checks = checks;
+    this.#judge = judge;
+    this.#router = router;
+    this.#batches = links.batches;
+    this.#run = links.direct?.run;
+  }
+
+  /** Executes the short commands from `bytes[start]` on. Returns where the first other one begins. */
+  execute(session: Session, bytes: Uint8Array, start: number, end: number): number {
+    const run = this.#run;
+    let at = start;
+    this.isParsed = false;
+    this.reason = Reason.none;
+    if (run === undefined || !session.parser.isIdle || !this.#takesRuns(session)) return at;
+    // A defect may have left commands behind.
+    if (run.count > 0) run.clear();
+    for (let isFull = true; isFull && at < end && mayGoOn(session); run.clear()) {
+      at = this.#gather(session, bytes, at, end);
+      isFull = run.isFull;
+      if (this.#executeRun(session, run)) continue;
+      at = run.commands[run.next]!.request.at;
+      isFull = this.isParsed = false;
+    }
+    return at;
+  }
+
+  /** Whether all commands of the client are executed and answered alike, and may be direct. */
+  #takesRuns(session: Session): boolean {
+    const { modes } = session;
+    if (session.transaction !== undefined || !this.#router.mayBeDirect(session)) return false;
+    if (this.#checks.arePlain) return true;
+    return session.isOrdinary && !session.listens && !modes.hasPassingMode && !modes.asking && !modes.isShown;
+  }
+
+  /** Fills the run, and returns where its commands end. */
+  #gather(session: Session, bytes: Uint8Array, start: number, end: number): number {
+    const { parser } = session;
+    const run = this.#run!;
+    let at = start;
+    while (at < end && !run.isFull) {
+      const command = run.free;
+      if (!parser.parseWhole(command.request, bytes, at, end)) break;
+      if (!this.#add(session, run, command)) {
+        parser.adopt(command.request);
+        this.isParsed = true;
+        break;
+      }
+      at = command.request.next;
+    }
+    return at;
+  }
+
+  /** Adds a parsed command to the run, if it needs nothing but its shards and overtakes no open batch. */
+  #add(session: Session, run: DirectRun, command: RunCommand): boolean {
+    const { request } = command;
+    const { verdict } = this.#judge;
+    if (request.next - request.at > maxRingCommandBytes) return false;
+    const outcome = this.#judge.forRun(session, request, this.#checks.arePlain);
+    if (outcome === Outcome.none || this.audit?.logs(session, request) === true) return false;
+    if (outcome === Outcome.shard) {
+      if (this.#batches.hasOpenRunsIn(verdict.shard)) return false;
+      run.add(command, verdict.shard);
+    } else {
+      if (this.#batches.hasOpenRuns(verdict.homes.shards)) return false;
+      run.addForShards(command, verdict.homes.shards);
+    }
+    return true;
+  }
+
+  /** Returns whether all commands of the run have been executed. */
+  #executeRun(session: Session, run: DirectRun): boolean {
+    while (!run.isOver) {
+      if (this.memoryGate?.holds(session, run.commands[run.next]!.request, Outcome.shard) === true) return false;
+      this.reason = this.#router.executeRun(session);
+      if (this.reason !== Reason.none) return false;
+      if (!mayGoOn(session)) break;
+    }
+    return run.isOver;
+  }
+}
+
+function mayGoOn({ replies, closing }: Session): boolean {
+  return replies.admits(0) && !closing;
+}

@@ -1,0 +1,148 @@
+/**
+ * The keys of the next commands, in whichever shards. Slots and hashes are computed once, and the entries are brought
+ * into the processor's cache together, so that their cache misses overlap.
+ *
+ * Nothing that commands use of this depends on what the tables hold. So a command may change any key or table before a
+ * later one looks its key up. No lock is needed either: beside a writer a read may go astray, which only fetches the
+ * wrong cache line.
+ */
+import { homeBucketOf, likelyRecordOf } from '../structures/prefetch.ts';
+import { coldFlag, outsideFlag } from './entry.ts';
+import type { Keyspace } from './keyspace.ts';
+
+/** Keys from this argument on are looked up one by one. */
+export const knownArgumentsMax = 256;
+/** No further command is added once there are so many keys. Their entries stay in the processor's first cache. */
+const keysAheadMax = 64;
+const lineWords = 16;
+/** The processor fetches the rest of a longer value by itself. */
+const fetchedBytesMax = 512;
+/** The words of an entry's header and of a usual key. */
+const headWords = 10;
+
+/** V8 reads a field of an object in a third of the instructions that an element of a typed array takes. */
+export class KeyAhead {
+  keyspace: Keyspace;
+  slot = 0;
+  hash = 0;
+  /** In a command's first key: the argument behind its last key, 1 if values lie between, and the number of its keys. */
+  endArgument = 0;
+  shift = 0;
+  count = 0;
+  /** The root of the key's table or 0, the word that was fetched last, and whether the value is needed. */
+  root = 0;
+  word = 0;
+  needsValue = false;
+
+  constructor(keyspace: Keyspace) {
+    this.keyspace = keyspace;
+  }
+}
+
+export class KeysAhead {
+  readonly keys: KeyAhead[] = [];
+  length = 0;
+  /** The position of the next command's first key. */
+  next = 0;
+  /** The database of the keys that are added next. */
+  db = 0;
+  /** The sum of what was read, which keeps V8 from optimising the reads away. */
+  read = 0;
+  readonly #keyspaces: readonly Keyspace[];
+  #inHand = 0;
+  #shift = 0;
+
+  constructor(keyspaces: readonly Keyspace[]) {
+    this.#keyspaces = keyspaces;
+  }
+
+  get isFull(): boolean {
+    return this.length >= keysAheadMax;
+  }
+
+  /** Whether all commands that were added have been passed. */
+  get isUsedUp(): boolean {
+    return this.next === this.length;
+  }
+
+  /** Makes the next command the one in hand, and returns its first key. */
+  begin(): KeyAhead {
+    const first = this.keys[(this.#inHand = this.next)]!;
+    this.#shift = first.shift;
+    return first;
+  }
+
+  /** Returns the key that is argument `i` of that command. */
+  keyAt(i: number): KeyAhead {
+    return this.keys[this.#inHand + ((i - 1) >> this.#shift)]!;
+  }
+
+  /** Passes on to the next command. */
+  pass(): void {
+    this.next += this.keys[this.next]!.count;
+  }
+
+  clear(): void {
+    this.length = this.next = 0;
+  }
+
+  add(slot: number, bytes: Uint8Array, offset: number, length: number): KeyAhead {
+    const keyspace = this.#keyspaces[slot % this.#keyspaces.length]!;
+    const key = this.addNone();
+    key.keyspace = keyspace;
+    key.slot = slot;
+    key.hash = keyspace.hashOf(bytes, offset, length);
+    keyspace.arena.refresh();
+    key.root = keyspace.rootOf(this.db, slot);
+    return key;
+  }
+
+  /** Adds a position for a command whose keys are not known. */
+  addNone(): KeyAhead {
+    const { keys } = this;
+    if (this.length === keys.length) keys.push(new KeyAhead(this.#keyspaces[0]!));
+    const key = keys[this.length++]!;
+    key.root = key.endArgument = 0;
+    key.count = 1;
+    return key;
+  }
+
+  /**
+   * Fetches the buckets, then the entries, then the values. A processor starts only the reads that come within the next
+   * few hundred instructions. So each step is a short loop, which begins the reads that the next one needs.
+   */
+  fetch(): void {
+    const { keys, length } = this;
+    // A single key has no misses to overlap.
+    if (length < 2) return;
+    let read = 0;
+    for (let at = 0; at < length; at++) {
+      const key = keys[at]!;
+      const { i32 } = key.keyspace.arena;
+      if (key.root !== 0) read ^= i32[(key.word = homeBucketOf(i32, key.root, key.hash))]!;
+    }
+    for (let at = 0; at < length; at++) {
+      const key = keys[at]!;
+      const { i32 } = key.keyspace.arena;
+      read ^= i32[(key.word = key.root === 0 ? 0 : likelyRecordOf(i32, key.root, key.hash, key.word) * 2)]!;
+    }
+    for (let at = 0; at < length; at++) {
+      const { keyspace, word, needsValue } = keys[at]!;
+      if (needsValue && word !== 0) read ^= touchValue(keyspace.arena.i32, word);
+    }
+    this.read ^= read;
+  }
+}
+
+/** Reads a string that lies in the entry at this word, or the beginning of a value that lives outside. */
+function touchValue(i32: Int32Array, entry: number): number {
+  const flags = i32[entry]! & (outsideFlag | coldFlag);
+  const second = i32[entry + 1]!;
+  if (flags !== 0) return flags === outsideFlag ? i32[second * 2]! : 0;
+  let read = 0;
+  // Processors fetch cache lines in pairs.
+  for (let word = headWords + (Math.min(second, fetchedBytesMax) >> 2); word > 0; word -= 2 * lineWords) {
+    read ^= i32[entry + word]!;
+  }
+  return read;
+}

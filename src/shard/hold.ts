@@ -1,0 +1,483 @@
+/**
+ * A door's hold on shards, under which it executes commands directly: their locks, a place in the sequence, one commit.
+ *
+ * A command has to be short, and its shards' queues empty. All earlier batches are then done on these shards and all
+ * later ones wait, so the hold stands in the sequence as a batch of its own would. The door waits for other doors and
+ * executes short queued parts to get there. Behind slow work it gives up, and says why (door/route.ts).
+ *
+ * Common reads share their locks. One that finds something to change, such as an expired key, starts over with
+ * exclusive locks. A hold goes on while the next command of a run needs no other shard, and ends otherwise, so that
+ * other doors get in. Where the AOF or replicas record each hold, one takes the shards of several writes at once.
+ * Where a hold has nothing to do but to lock, plain-hold.ts stands in for it.
+ */
+import { maxRingCommandBytes, writesPerHoldMax } from '../base/capacities.ts';
+import { empty } from '../base/empty.ts';
+import { insertSorted } from '../base/insert-sorted.ts';
+import { type Control, Setting } from '../channel/control.ts';
+import { Reason, retriesMax } from '../channel/reasons.ts';
+import { contextFlags, RequestFlag, RunEnd, Trait } from '../channel/records.ts';
+import { LockMode } from '../channel/shard-locks.ts';
+import { Counter } from '../channel/shard-stats.ts';
+import type { Call } from '../commands/call/call.ts';
+import { isShortScript } from '../commands/call/extent.ts';
+import { CommandFlag, sharesLock } from '../commands/table/command.ts';
+import { extentOf, flagsOf } from '../commands/table/table.ts';
+import { KeyEvent } from '../effects/key-events.ts';
+import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
+import type { Request } from '../protocol/request.ts';
+import { Work } from './commit.ts';
+import { DirectCommand } from './direct-command.ts';
+import type { DirectRun } from './direct-run.ts';
+import { Extra } from './executor.ts';
+import type { LockSet } from './lock-set.ts';
+import type { SuspendedCall } from './script-handover.ts';
+import { ShardFlag, ShardFlags } from './shard-flags.ts';
+import type { ShardParts } from './shard-parts.ts';
+import type { Shard } from './shard.ts';
+import { isScript, WorkBound } from './work-bound.ts';
+
+/** What a command needs of its shards. A hold serves the commands that need no more than its first. */
+const Use = { none: 0, sharedRead: 1, read: 2, write: 3 } as const;
+type Use = (typeof Use)[keyof typeof Use];
+const useOf = Uint8Array.from(flagsOf, (flags) => {
+  if ((flags & sharesLock) !== 0) return Use.sharedRead;
+  return (flags & CommandFlag.readonly) !== 0 ? Use.read : Use.write;
+});
+
+/** The result of one attempt. Unless that is `Reason.none`, nothing has changed. */
+const needsExclusiveLocks = -1;
+type Attempt = Reason | typeof needsExclusiveLocks;
+
+export interface HoldParts {
+  readonly door: number;
+  /** Those of all shards. */
+  readonly parts: readonly ShardParts[];
+  /** Stands for the first shard of each hold. */
+  readonly shard: Shard;
+  readonly locks: LockSet;
+  readonly run: DirectRun;
+  /** The free bytes that each log needs. */
+  readonly effectBytesMin: number;
+}
+
+export class Hold {
+  /** The caller fills in who sends the commands, and finds the result of a hold here. */
+  readonly command = new DirectCommand();
+  /** The caller begins it anew for each client's commands. */
+  readonly bound = new WorkBound();
+  /** The shards of the first command. */
+  shards: readonly number[] = [];
+  readonly #door: number = 0;
+  readonly #effectBytesMin: number = 0;
+  readonly #control: Control;
+  readonly #parts: readonly ShardParts[];
+  readonly #flags: ShardFlags;
+  readonly #shard: Shard;
+  readonly #core: Shard['core'];
+  readonly #call: Call;
+  readonly #locks: LockSet;
+  readonly #run: DirectRun;
+  /** The command in hand, unless it belongs to the run. */
+  #request: Request | undefined;
+  #use: Use = Use.none;
+  /** The least that the client's commands need, and that the command in hand needs since it has started over. */
+  #clientsUse: Use = Use.none;
+  #leastUse: Use = Use.none;
+  /** The shards to lock: the first command's, those of later writes and of unsaved ones, those of blocked clients. */
+  #needed: readonly number[] = [];
+  /** That list, where it is more than the command's own. */
+  readonly #extended: number[] = [];
+  /** How many of them are not of the last kind, and on how many further commands may be executed. */
+  #logCount = 0;
+  #openCount = 0;
+  /** The shard of the command in hand, and whether it has been another than the first. */
+  #own = 0;
+  #hasMoved = false;
+  #sharedFlags = 0;
+  #effectCount = 0;
+  /** How many commands of a run a recorded hold takes. It falls when other doors are in the way. */
+  #width: number = writesPerHoldMax;
+  /** Whether a repeated script need not check each shard. No script can add what `needsNoChecks` rules out. */
+  #skipsChecks = false;
+
+  constructor({ door, parts, shard, locks, run, effectBytesMin }: HoldParts) {
+    this.#effectBytesMin = effectBytesMin;
+    this.#door = door;
+    this.#control = parts[0]!.control;
+    this.#parts = parts;
+    this.#flags = new ShardFlags(parts[0]!);
+    this.#shard = shard;
+    this.#core = shard.core;
+    this.#call = shard.call;
+    this.#locks = locks;
+    this.#run = run;
+  }
+
+  get isTaken(): boolean {
+    return this.#use !== Use.none;
+  }
+
+  /** Whether the command in hand has started over, or its client's reads write to their shards. */
+  get needsExclusiveLocks(): boolean {
+    return this.#leastUse !== Use.sharedRead;
+  }
+
+  /** Begins a client's commands: the request, or else those of the run. */
+  begin(request?: Request): void {
+    this.#request = request;
+    this.#leastUse = this.#clientsUse = this.#mayShareLocks() ? Use.sharedRead : Use.read;
+    this.#locks.hasWaited = true;
+  }
+
+  /** Whether the hold can go on with the command that the call points at. */
+  covers(shards: readonly number[]): boolean {
+    if (this.#useOfCall() > this.#use || shards.length > 1) return false;
+    for (let i = 0; i < this.#openCount; i++) if (this.#needed[i] === shards[0]) return true;
+    return false;
+  }
+
+  /** Goes on with such a command, unless it is not short. */
+  goOn(shards: readonly number[]): Reason {
+    const shard = shards[0]!;
+    const hasShared = this.#use === Use.sharedRead;
+    if (shard !== this.#own) {
+      this.#own = shard;
+      this.#hasMoved = true;
+      this.#shard.continueDirectOn(shard);
+      this.#enterContext(this.#core.readers.hasWaiters);
+    }
+    this.#keepTime(shards);
+    const isShort = hasShared
+      ? this.bound.admitsRead(this.#call, this.#sharedFlags)
+      : this.#isShort(this.#flags.compute(shard, this.#call.db));
+    if (!isShort) return Reason.longWork;
+    this.#admit();
+    return Reason.none;
+  }
+
+  /** Takes the hold for the command that the call points at. Returns why the command cannot be executed now. */
+  take(shards: readonly number[]): Reason {
+    const { command } = this;
+    const locks = this.#locks;
+    let use = this.#useOfCall();
+    command.isSuspended = command.isRepeat = this.#hasMoved = false;
+    command.count = 0;
+    this.shards = this.#needed = shards;
+    this.#own = shards[0]!;
+    this.#logCount = shards.length;
+    if (use !== Use.sharedRead) this.#prepareExclusive(use);
+    for (;;) {
+      const attempt = use === Use.sharedRead ? this.#takeShared(shards) : this.#takeExclusive(shards, use);
+      if (attempt === Reason.none) break;
+      locks.unlockAll();
+      command.isRepeat = this.#skipsChecks = false;
+      // Rare: a read is counted in its shard, for which it needs exclusive locks.
+      if (attempt === needsExclusiveLocks) use = Use.read;
+      else if (attempt !== Reason.contention) return attempt;
+      else if (!locks.drainQueues(this.#needed)) return Reason.slowShard;
+      else if (++command.retryCount >= retriesMax) return attempt;
+    }
+    this.#use = use;
+    command.hasShared = this.#call.sharesLocks = use === Use.sharedRead;
+    command.replyAt = this.#call.reply.pos;
+    this.#admit();
+    return Reason.none;
+  }
+
+  /** Takes back the read in hand, which has found that it needs exclusive locks. */
+  startOver(): void {
+    // Rare: a read starts over with exclusive locks.
+    if (this.isTaken) this.command.count--;
+    this.#leastUse = Use.read;
+    this.#keepDraw();
+  }
+
+  /** Commits and unlocks, unless a script has been suspended. */
+  release(): void {
+    const { command } = this;
+    command.tookUs = command.count * this.#core.accounting.commandUs;
+    if (this.#use === Use.sharedRead) this.#endShared();
+    else this.#endExclusive();
+    this.#use = Use.none;
+  }
+
+  /** Gives the suspended script to a worker. `queue` has to put it first into the queues of `shards`. */
+  handOver(queue: (suspended: SuspendedCall, shards: readonly number[]) => void): void {
+    const { handover } = this.#shard;
+    const shards = this.#needed.slice(0, this.#logCount);
+    queue(handover.suspended!, shards);
+    handover.suspended = undefined;
+    this.#locks.handOver(shards);
+  }
+
+  #useOfCall(): Use {
+    return Math.max(useOf[this.#call.id]!, this.#leastUse) as Use;
+  }
+
+  #admit(): void {
+    this.command.count++;
+    this.#leastUse = this.#clientsUse;
+  }
+
+  #takeShared(shards: readonly number[]): Attempt {
+    const call = this.#call;
+    const { index, stats, callStats = stats } = this.#parts[shards[0]!]!;
+    this.#shard.moveToKeys(index, callStats);
+    call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
+    if (!this.#locks.lockAll(shards, LockMode.shared)) return Reason.contention;
+    const flags = (this.#sharedFlags = this.#flags.enter(shards, call.db));
+    if ((flags & ShardFlag.hasLongCommands) !== 0) return Reason.slowShard;
+    this.#keepTime(shards);
+    if (!this.bound.admitsRead(call, flags)) return Reason.longWork;
+    if (!this.#control.sequence.sharePlaceIfIdle(shards, this.command, false)) return Reason.contention;
+    this.#enterContext(false);
+    this.#openCount = shards.length === 1 ? 1 : 0;
+    if ((this.#core.accounting.extras & ~Extra.waits) === 0) return Reason.none;
+    this.#keepDraw();
+    return needsExclusiveLocks;
+  }
+
+  /** A read under shared locks has nothing to commit. */
+  #endShared(): void {
+    const { command, shards } = this;
+    this.#call.sharesLocks = false;
+    this.#parts[shards[0]!]!.stats.countSharedReads(this.#door, command.count, shards.length > 1);
+    command.end = 0;
+    command.isMarked = command.hasMessages = false;
+    this.#listLogged((this.#sharedFlags & ShardFlag.isLogged) !== 0);
+    if (command.isLogged) command.keepUnsaved(this.#parts[0]!.effectWriters);
+    this.#locks.unlockAll();
+  }
+
+  #takeExclusive(shards: readonly number[], use: Use): Attempt {
+    const { command } = this;
+    const { stream, readers, waiters, use: counts } = this.#core;
+    const shard = this.#shard.moveTo(this.#parts[shards[0]!]!);
+    const call = this.#call;
+    if (!command.isRepeat) call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
+    if (!this.#locks.lockAll(this.#needed, LockMode.exclusive)) return Reason.contention;
+    const flags = this.#enterShards();
+    if ((flags & ShardFlag.hasLongCommands) !== 0) return Reason.slowShard;
+    if (!this.#haveRoom(flags)) return Reason.room;
+    this.#keepTime(shards);
+    if (!this.#isShort(flags)) return Reason.longWork;
+    empty(command.awaited);
+    const hasRivals = use === Use.write && (flags & ShardFlag.hasSpanningWaits) !== 0;
+    if (hasRivals && !this.#lockWaitersShards(shards)) return Reason.contention;
+    if (!this.#takePlace(use === Use.write)) return Reason.contention;
+    this.#openCount = hasRivals || shards.length > 1 ? 0 : counts.countsAny ? 1 : this.#logCount;
+    if (this.#openCount < this.#logCount) this.#locks.wasContended = true;
+    this.#effectCount = shard.jointEffects.count;
+    shard.beginDirect(command);
+    this.#enterContext(readers.hasWaiters);
+    stream.beginRun(call.reply, command.connection, (contextFlags(command.context) & RequestFlag.silent) !== 0);
+    waiters.runInHand = command.number;
+    waiters.lockedKeyspaces = command.awaited;
+    return Reason.none;
+  }
+
+  #endExclusive(): void {
+    const { command } = this;
+    const { stream, news, commit } = this.#core;
+    const shard = this.#shard;
+    const call = this.#call;
+    command.end = stream.endDirect(call.reply, command.number, news.length);
+    if (movesAllTheTime) moveEagerly(shard.keyspaces[this.#own]!);
+    shard.endDirect(command);
+    this.#countHeld(command);
+    command.isSuspended = shard.handover.suspended !== undefined;
+    if (command.isSuspended) return;
+    if (command.isMarked && shard.jointEffects.count !== this.#effectCount) command.end |= RunEnd.wrote;
+    if (this.#hasMoved) {
+      call.moveToKeys(shard.index);
+      call.hold(this.#needed, 0, this.#logCount);
+    }
+    command.hasMessages = stream.hasMessages;
+    const traits = (this.#use === Use.write ? Trait.writes : 0) | (command.needsRank ? Trait.listener : 0);
+    commit.run(Work.direct, command, traits);
+    if (command.needsRank) stream.copyRankTo(command);
+    if (command.isLogged) command.keepUnsaved(this.#parts[0]!.effectWriters);
+    this.#locks.unlockOrKeep(this.#door);
+  }
+
+  /** With slot statistics, `keymiss` events or DEBUG SET-ALL-COLD, reads write to their shards, as a listener's do. */
+  #mayShareLocks(): boolean {
+    const { settings } = this.#control;
+    const { needsRank, context } = this.command;
+    return (
+      !needsRank &&
+      (contextFlags(context) & RequestFlag.silent) === 0 &&
+      settings[Setting.slotMetrics] === 0 &&
+      settings[Setting.allCold] === 0 &&
+      (settings[Setting.eventClasses]! & KeyEvent.keyMiss.classes) === 0
+    );
+  }
+
+  /** Tries for the node lock if the command is a script over all shards, and adds the shards of other writes. */
+  #prepareExclusive(use: Use): void {
+    const { shards, command } = this;
+    const isEscalated = shards.length > 1 && shards.length === this.#parts.length && isScript(this.#call.id);
+    command.isRepeat = isEscalated && this.#locks.escalate(this.#door) && shards[0] === this.#shard.index;
+    this.#skipsChecks = command.isRepeat && (this.#skipsChecks || this.#parts.every(needsNoChecks));
+    if (use !== Use.write) return;
+    if (this.#request === undefined && shards.length === 1 && this.isRecorded(shards[0]!)) this.#needLaterWrites();
+    // A write must not survive a crash without the client's earlier ones.
+    for (let i = 0; i < command.unsaved.length; i++) this.#need(command.unsaved[i]!);
+    this.#logCount = this.#needed.length;
+  }
+
+  /** Adds the shards of the run's next commands, up to the last write that the hold can take. */
+  #needLaterWrites(): void {
+    const { next, count, commands } = this.#run;
+    if (count === next + 1) return;
+    this.#width = this.#locks.wasContended ? (this.#width + 1) >> 1 : Math.min(this.#width + 1, writesPerHoldMax);
+    this.#locks.wasContended = false;
+    const end = Math.min(count, next + this.#width);
+    let last = next;
+    for (let i = next + 1; i < end && commands[i]!.shard >= 0; i++) {
+      if (useOf[commands[i]!.request.id] === Use.write) last = i;
+    }
+    for (let i = next + 1; i <= last; i++) this.#need(commands[i]!.shard);
+  }
+
+  /** Adds a shard to those to lock. Returns false if it is among them. */
+  #need(shard: number): boolean {
+    const needed = this.#needed;
+    const extended = this.#extended;
+    for (let i = 0; i < needed.length; i++) if (needed[i] === shard) return false;
+    if (needed !== extended) {
+      empty(extended);
+      for (let i = 0; i < needed.length; i++) extended.push(needed[i]!);
+      this.#needed = extended;
+    }
+    extended.push(shard);
+    return true;
+  }
+
+  /**
+   * The commands of a run share a reading of the clock. It is read again after a wait, and if a shard has seen a later
+   * time, which must never go back for a key.
+   */
+  #keepTime(shards: readonly number[]): void {
+    const call = this.#call;
+    const { locks } = this.#control;
+    let isBehind = this.#locks.hasWaited;
+    for (let i = 0; i < shards.length && !isBehind; i++) isBehind = !locks.advanceTime(shards[i]!, call.shortTime);
+    if (!isBehind) return;
+    this.#locks.hasWaited = false;
+    this.#core.accounting.startOver();
+    call.setTime(this.#core.accounting, (contextFlags(this.command.context) & RequestFlag.replay) !== 0);
+    for (let i = 0; i < shards.length; i++) locks.setTime(shards[i]!, call.shortTime);
+  }
+
+  /** The call has its database and its time. Mostly the rest of its context is that of the last command. */
+  #enterContext(hasWaiters: boolean): void {
+    const { connection, context: clientContext, number } = this.command;
+    const { context, use, executor, cold } = this.#core;
+    const isBig = this.#request !== undefined && this.#call.spanBytes > maxRingCommandBytes;
+    const word = isBig ? clientContext | (RequestFlag.big << 20) : clientContext;
+    const isAlike = context.holds(word) && contextFlags(word) === 0;
+    if (isAlike && !hasWaiters && !use.countsAny && cold === undefined) executor.begin(false, true);
+    else context.enter(word, number);
+    this.#call.connection = connection;
+  }
+
+  /** Has the next context keep the draw that made the command a sample of hot keys, or none. */
+  #keepDraw(): void {
+    this.#core.context.forget();
+    this.#core.use.keepDraw();
+  }
+
+  #countHeld({ tookUs }: DirectCommand): void {
+    const needed = this.#needed;
+    const parts = this.#parts;
+    if (needed.length === parts.length) parts[0]!.stats.f64[Counter.allHeldUs]! += tookUs;
+    else for (let i = 0; i < needed.length; i++) parts[needed[i]!]!.stats.f64[Counter.heldUs]! += tookUs;
+  }
+
+  /** Updates this thread's views of the shards, and returns the union of their flags. */
+  #enterShards(): number {
+    let flags = 0;
+    for (let i = 0; i < this.#logCount && !this.#skipsChecks; i++) {
+      flags |= this.#flags.compute(this.#needed[i]!, this.#call.db);
+    }
+    return flags;
+  }
+
+  /** Whether all logs of the shards take a command's effects without a wait. */
+  #haveRoom(flags: number): boolean {
+    const { effectWriters, stream, taps } = this.#parts[this.#shard.index]!;
+    for (let i = 0; i < this.#logCount && (flags & (ShardFlag.isLogged | ShardFlag.isTapped)) !== 0; i++) {
+      const shard = this.#needed[i]!;
+      const { log, enabled } = effectWriters[shard]!;
+      if (log.tapCount > 0 && !taps.admitDoor(shard)) return false;
+      if (enabled && !log.hasRoom(this.#effectBytesMin)) return false;
+      if (enabled) log.startOver();
+    }
+    stream?.takeOver();
+    return stream?.hasRoom(this.#effectBytesMin) !== false;
+  }
+
+  #isShort(flags: number): boolean {
+    const { bound } = this;
+    const call = this.#call;
+    bound.cold.isPrefetched = (contextFlags(this.command.context) & RequestFlag.prefetched) !== 0;
+    const saveWork = (flags & ShardFlag.isTapped) === 0 ? 0 : this.#shard.saveWork.of(call);
+    if (!isScript(call.id)) return bound.admits(call, saveWork, flags);
+    this.#shard.handover.begin();
+    const isShort = isShortScript(this.#control.scripts, extentOf[call.id]!, this.#request!);
+    return isShort && bound.admitsScript(call, saveWork);
+  }
+
+  /** Adds the locks that wait-order.ts asks for. If one is taken, the next attempt waits for it. */
+  #lockWaitersShards(shards: readonly number[]): boolean {
+    const { awaited } = this.command;
+    this.#shard.waitOrder.listRivals(this.#request ?? this.#run.inHand.request, shards, this.#call.db, awaited);
+    for (let i = 0; i < awaited.length; i++) {
+      const { shard, arena } = awaited[i]!;
+      if (this.#need(shard) && !this.#locks.tryLock(shard)) return false;
+      arena.refresh();
+    }
+    return true;
+  }
+
+  /** Whether the AOF or replicas get a shard's writes. Without its lock that is a guess. */
+  isRecorded(shard: number): boolean {
+    const { enabled, log } = this.#parts[shard]!.effectWriters[shard]!;
+    return enabled || log.streamNumber !== 0;
+  }
+
+  /** The AOF, replicas and indexes need a place of its own for each write. Other commands only read the counter. */
+  #takePlace(writes: boolean): boolean {
+    const { sequence, rounds, definitions } = this.#control;
+    const { effectWriters, index } = this.#parts[this.#shard.index]!;
+    const { command } = this;
+    const isLogged = effectWriters[index]!.enabled;
+    command.isMarked = isLogged && this.#logCount > 1 && writes;
+    // A script needs one in case it is suspended.
+    const hasPlace =
+      this.isRecorded(index) || rounds.isOn || !definitions.isEmpty || isScript(this.#call.id)
+        ? sequence.takePlaceIfIdle(this.#needed, this.#door, command)
+        : sequence.sharePlaceIfIdle(this.#needed, command, true);
+    this.#listLogged(isLogged);
+    return hasPlace;
+  }
+
+  #listLogged(isLogged: boolean): void {
+    const { command } = this;
+    command.isLogged = isLogged;
+    empty(command.logged);
+    if (!isLogged) return;
+    command.loggedPlace = 0;
+    for (let i = 0; i < this.#logCount; i++) {
+      insertSorted(command.logged, this.#needed[i]!);
+      command.loggedPlace = Math.max(command.loggedPlace, this.#control.sequence.placeOf(this.#needed[i]!));
+    }
+  }
+}
+
+/** Whether a shard has no log that could fill up, and no client that waits for several shards. */
+function needsNoChecks({ index, effectWriters, keyspaces }: ShardParts): boolean {
+  const { enabled, log } = effectWriters[index]!;
+  return !enabled && log.tapCount === 0 && keyspaces[index]!.waits.spanningCount === 0;
+}
