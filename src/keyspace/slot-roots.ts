@@ -134,7 +134,7 @@ export class SlotRoots {
   }
 
   nextUsedSlot(db: number, slot: number): number {
-    return this.nextUsedSlotIn(this.directory(db), slot);
+    return this.keyCount(db) === 0 ? -1 : this.nextUsedSlotIn(this.directory(db), slot);
   }
 
   nextUsedSlotIn(directory: number, slot: number): number {

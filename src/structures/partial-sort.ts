@@ -15,19 +15,18 @@ type Compare<Item> = (a: Item, b: Item) => number;
 
 /** Puts those items that belong to the indexes `first` to `last` (inclusive) there, in order. */
 export function sortPart<Item>(items: Item[], compare: Compare<Item>, first: number, last: number): void {
-  let [begin, end] = [0, items.length];
-  while (end - begin >= insertionMax) {
-    swap(items, begin, pivotOf(items, compare, begin, end));
-    const { smaller, greater } = partition(items, compare, begin, end);
-    if (smaller > 1 && overlaps(begin, begin + smaller, first, last)) {
-      const part = items.slice(begin, begin + smaller);
-      sortPart(part, compare, first - begin, last - begin);
-      for (let i = 0; i < smaller; i++) items[begin + i] = part[i]!;
+  const sortRange = (start: number, end: number): void => {
+    let begin = start;
+    while (end - begin >= insertionMax) {
+      swap(items, begin, pivotOf(items, compare, begin, end));
+      const { smaller, greater } = partition(items, compare, begin, end);
+      if (smaller > 1 && overlaps(begin, begin + smaller, first, last)) sortRange(begin, begin + smaller);
+      if (greater <= 1 || !overlaps(end - greater, end, first, last)) return;
+      begin = end - greater;
     }
-    if (greater <= 1 || !overlaps(end - greater, end, first, last)) return;
-    begin = end - greater;
-  }
-  insert(items, compare, begin, end);
+    insert(items, compare, begin, end);
+  };
+  sortRange(0, items.length);
 }
 
 function overlaps(begin: number, end: number, first: number, last: number): boolean {
@@ -64,8 +63,10 @@ function median<Item>(items: Item[], compare: Compare<Item>, a: number, b: numbe
  * at both ends, and then swapped into the middle.
  */
 function partition<Item>(items: Item[], compare: Compare<Item>, begin: number, end: number): { smaller: number; greater: number } {
-  let [equalLeft, left] = [begin + 1, begin + 1];
-  let [equalRight, right] = [end - 1, end - 1];
+  let left = begin + 1;
+  let right = end - 1;
+  let equalLeft = left;
+  let equalRight = right;
   for (;;) {
     for (let order; left <= right && (order = compare(items[left]!, items[begin]!)) <= 0; left++) {
       if (order === 0) swap(items, equalLeft++, left);

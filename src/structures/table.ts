@@ -30,6 +30,7 @@ import { hasKey } from './keyed-record.ts';
 import {
   COUNT, depthOf, directoryDepthOf, N_MASK, ownSegmentOf, segmentOf, Segments, SHAPE, SPLIT_BUCKETS,
 } from './segments.ts';
+import { scanEnd } from './scan-end.ts';
 import { checkTable } from './table-check.ts';
 import { touchRecords } from './touch-records.ts';
 
@@ -193,11 +194,16 @@ export class Table {
     const segment = segmentOf(i32, root, position);
     const shape = i32[segment + SHAPE]!;
     const n = shape & N_MASK;
-    const span = uint32Range / (1 << depthOf(shape));
-    const start = position - (position % span);
-    if (n === 0) return start + span;
-    const perTag = span / 65536;
-    const home = homeOf(Math.floor((position - start) / perTag), n);
+    // Most slots of a small database have one bucket.
+    if (n <= 1 && segment === root) {
+      if (n === 1) this.recordsBeside(i32[root]! * 2, out);
+      return scanEnd;
+    }
+    const depth = depthOf(shape);
+    const perTag = 1 << (16 - depth);
+    const start = position - ((position << depth) >>> depth);
+    if (n === 0) return start + 65536 * perTag;
+    const home = homeOf((position << depth) >>> 16, n);
     gather(i32, i32[segment]! * 2, n, home, out);
     return start + Math.ceil(((home + 1) * 65536) / n) * perTag;
   }

@@ -21,7 +21,7 @@ export class FoundPoints {
     return this.members.length;
   }
 
-  add({ score, bytes, offset, length }: SortedSetCursor, { longitude, latitude }: GeoPosition, meters: number): void {
+  add({ bytes, offset, length }: SortedSetCursor, score: number, { longitude, latitude }: GeoPosition, meters: number): void {
     const at = this.members.length * fieldCount;
     if (at === this.#fields.length) this.#grow();
     const fields = this.#fields;
@@ -50,15 +50,7 @@ export class FoundPoints {
 
   /** The numbers of the points in order of their distances, the first `wanted` of them at least. */
   byDistance(isAscending: boolean, wanted: number): number[] {
-    const nearFirst = (i: number, j: number): number => {
-      const [a, b] = [this.meters(i), this.meters(j)];
-      return a > b ? 1 : a === b ? 0 : -1;
-    };
-    const farFirst = (i: number, j: number): number => {
-      const [a, b] = [this.meters(i), this.meters(j)];
-      return a > b ? -1 : a === b ? 0 : 1;
-    };
-    const compare = isAscending ? nearFirst : farFirst;
+    const compare = isAscending ? this.#nearFirst : this.#farFirst;
     const order = this.asFound();
     if (wanted === order.length) return order.toSorted(compare);
     sortPart(order, compare, 0, wanted - 1);
@@ -66,13 +58,23 @@ export class FoundPoints {
   }
 
   asFound(): number[] {
-    return Array.from({ length: this.length }, (_, i) => i);
+    const order: number[] = [];
+    for (let i = 0; i < this.length; i++) order.push(i);
+    return order;
   }
 
   clear(): void {
     this.members.clear();
     if (this.#fields.length > keptCount * fieldCount) this.#fields = new Float64Array(roomCount * fieldCount);
   }
+
+  readonly #nearFirst = (i: number, j: number): number => {
+    const a = this.#fields[i * fieldCount + metersField]!;
+    const b = this.#fields[j * fieldCount + metersField]!;
+    return a > b ? 1 : a === b ? 0 : -1;
+  };
+
+  readonly #farFirst = (i: number, j: number): number => 0 - this.#nearFirst(i, j);
 
   #grow(): void {
     const fields = new Float64Array(this.#fields.length * 2);

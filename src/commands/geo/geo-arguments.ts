@@ -24,8 +24,8 @@ export function readPosition(call: Call, i: number): GeoPoint | undefined {
 
 /** The meters of the unit that argument `i` names. */
 export function readUnit(call: Call, i: number): number | undefined {
-  const unit = unitWords.find(({ word }) => call.is(i, word));
-  return unit === undefined ? refuse(call, errors.unsupportedUnit) : unit.meters;
+  for (const { word, meters } of unitWords) if (call.is(i, word)) return meters;
+  return refuse(call, errors.unsupportedUnit);
 }
 
 export function readDouble(call: Call, i: number, error: string): number | undefined {

@@ -1,7 +1,7 @@
 /** GEOPOS, GEOHASH and GEODIST: what single members' scores say. */
 import { ValueType } from '../../keyspace/entry.ts';
 import * as errors from '../../protocol/errors.ts';
-import { formatFixed } from '../../protocol/format-fixed.ts';
+import { formatFixed, writeFixed } from '../../protocol/format-fixed.ts';
 import { distanceMeters } from '../../structures/geo/geo-distance.ts';
 import { geohashText, GeoPosition } from '../../structures/geo/geohash.ts';
 import type { Call } from '../call/call.ts';
@@ -11,6 +11,7 @@ import { usualQuickArgc } from '../table/command.ts';
 import { shardRow } from './family.ts';
 
 const distanceDecimals = 4;
+const distanceText = new Uint8Array(32);
 const firstMember = 2;
 const from = new GeoPosition();
 const to = new GeoPosition();
@@ -19,20 +20,14 @@ export const geopos = shardRow('geopos', {
   arity: -2, flags: ['readonly'], keys: 'RO access', quickArgc: usualQuickArgc,
   since: '3.2.0', summary: 'Tells longitudes and latitudes of members of a geospatial index.', syntax: 'GEOPOS key [member [member ...]]',
   complexity: 'O(1) for each member.',
-  execute: (call) => eachMember(call, (isMember) => {
-    if (isMember) replyPosition(call, from.longitude, from.latitude);
-    else call.reply.nilArray();
-  }),
+  execute: (call) => eachMember(call, replyMemberPosition),
 });
 
 export const geohash = shardRow('geohash', {
   arity: -2, flags: ['readonly'], keys: 'RO access', quickArgc: usualQuickArgc,
   since: '3.2.0', summary: 'Tells positions of members of a geospatial index as geohash strings.',
   syntax: 'GEOHASH key [member [member ...]]', complexity: 'O(1) for each member.',
-  execute: (call) => eachMember(call, (isMember) => {
-    if (isMember) call.reply.bulkLatin1(geohashText(from));
-    else call.reply.nil();
-  }),
+  execute: (call) => eachMember(call, replyMemberHash),
 });
 
 export const geodist = shardRow('geodist', {
@@ -47,9 +42,15 @@ export const geodist = shardRow('geodist', {
     if (entry === wrongTypeEntry) return;
     if (entry === 0 || !locate(call, entry, 2, from) || !locate(call, entry, 3, to)) return call.reply.nil();
     const meters = distanceMeters(from.longitude, from.latitude, to.longitude, to.latitude);
-    call.reply.bulkLatin1(formatFixed(meters / unitMeters, distanceDecimals));
+    replyDistance(call, meters / unitMeters);
   },
 });
+
+export function replyDistance({ reply }: Call, distance: number): void {
+  const length = writeFixed(distanceText, distance, distanceDecimals);
+  if (length < 0) reply.bulkLatin1(formatFixed(distance, distanceDecimals));
+  else reply.bulk(distanceText, 0, length);
+}
 
 export function replyPosition(call: Call, longitude: number, latitude: number): void {
   call.reply.array(2);
@@ -57,12 +58,23 @@ export function replyPosition(call: Call, longitude: number, latitude: number): 
   call.reply.double(latitude);
 }
 
+function replyMemberPosition(call: Call, isMember: boolean): void {
+  if (isMember) replyPosition(call, from.longitude, from.latitude);
+  else call.reply.nilArray();
+}
+
+function replyMemberHash({ reply }: Call, isMember: boolean): void {
+  if (!isMember) return reply.nil();
+  const text = geohashText(from);
+  reply.bulk(text, 0, text.length);
+}
+
 /** Answers with what `reply` says of each member argument, whose position is in `from` if it is a member. */
-function eachMember(call: Call, reply: (isMember: boolean) => void): void {
+function eachMember(call: Call, reply: (call: Call, isMember: boolean) => void): void {
   const entry = findCollection(call, 1, ValueType.zset);
   if (entry === wrongTypeEntry) return;
   call.reply.array(call.argc - firstMember);
-  for (let i = firstMember; i < call.argc; i++) reply(entry !== 0 && locate(call, entry, i, from));
+  for (let i = firstMember; i < call.argc; i++) reply(call, entry !== 0 && locate(call, entry, i, from));
 }
 
 function locate(call: Call, entry: number, i: number, position: GeoPosition): boolean {

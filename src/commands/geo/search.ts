@@ -4,18 +4,16 @@
  */
 import { ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { formatFixed } from '../../protocol/format-fixed.ts';
 import { GeoPosition } from '../../structures/geo/geohash.ts';
 import { scoreRangesOf } from '../../structures/geo/geo-search.ts';
 import { type GeoPoint, type GeoShape, outside } from '../../structures/geo/geo-shape.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { FoundPoints } from './found-points.ts';
-import { replyPosition } from './positions.ts';
+import { replyDistance, replyPosition } from './positions.ts';
 import { readSearch, type SearchQuery, type SearchStyle } from './search-query.ts';
 import { storePoints } from './search-store.ts';
 
-const distanceDecimals = 4;
 const points = new FoundPoints();
 const position = new GeoPosition();
 
@@ -47,10 +45,12 @@ function collect({ sortedSets }: Keyspace, entry: number, shape: GeoShape, limit
   const { cursor } = sortedSets;
   for (const { from, to } of scoreRangesOf(shape)) {
     const rank = sortedSets.rankOfScore(entry, from, false);
-    for (let on = cursor.moveTo(entry, rank); on && cursor.score < to; on = cursor.next()) {
-      position.setScore(cursor.score);
+    for (let on = cursor.moveTo(entry, rank); on; on = cursor.next()) {
+      const { score } = cursor;
+      if (score >= to) break;
+      position.setScore(score);
       const meters = shape.distanceTo(position.longitude, position.latitude);
-      if (meters !== outside) points.add(cursor, position, meters);
+      if (meters !== outside) points.add(cursor, score, position, meters);
       if (points.length >= limit) return;
     }
   }
@@ -63,7 +63,7 @@ function reply(call: Call, { withDistance, withHash, withPosition, unitMeters }:
   for (const i of order) {
     if (partCount > 1) call.reply.array(partCount);
     call.reply.bulk(members.bytes, members.offsetOf(i), members.lengthOf(i));
-    if (withDistance) call.reply.bulkLatin1(formatFixed(points.meters(i) / unitMeters, distanceDecimals));
+    if (withDistance) replyDistance(call, points.meters(i) / unitMeters);
     if (withHash) replyHash(call, points.score(i));
     if (withPosition) replyPosition(call, points.longitude(i), points.latitude(i));
   }

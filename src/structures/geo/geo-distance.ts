@@ -18,7 +18,8 @@ export function toDegrees(radians: number): number {
 export function distanceMeters(longitude1: number, latitude1: number, longitude2: number, latitude2: number): number {
   const v = Math.sin((toRadians(longitude2) - toRadians(longitude1)) / 2);
   if (v === 0) return meridianMeters(latitude1, latitude2);
-  const [from, to] = [toRadians(latitude1), toRadians(latitude2)];
+  const from = toRadians(latitude1);
+  const to = toRadians(latitude2);
   const u = Math.sin((to - from) / 2);
   return 2 * earthRadiusMeters * Math.asin(Math.sqrt(u * u + Math.cos(from) * Math.cos(to) * v * v));
 }

@@ -61,7 +61,7 @@ function cellAt({ longitude, latitude }: GeoPoint, step: number): Cell {
 
 /** Returns the neighbour of a cell. The map has no edge here: after its last cell comes the first one. */
 function neighbour({ x, y }: Cell, step: number, east: number, north: number): Cell {
-  const mask = 2 ** step - 1;
+  const mask = (1 << step) - 1;
   return { x: east === 0 ? x : (x + east) & mask, y: north === 0 ? y : (y + north) & mask };
 }
 

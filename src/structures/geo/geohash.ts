@@ -17,19 +17,18 @@ export const latitudeMax = 85.05112878;
 export const stepMax = 26;
 
 const alphabet = '0123456789bcdefghjkmnpqrstuvwxyz';
-const textLength = 11;
-const cellsMax = 2 ** stepMax;
+const text = new Uint8Array(11).fill(alphabet.charCodeAt(0));
 const two63 = 2 ** 63;
 const two64 = 2 ** 64;
 
 /** The cell of a longitude or latitude on an axis from -max to max. */
 export function cellOf(degrees: number, degreesMax: number, step: number): number {
-  return Math.trunc(((degrees + degreesMax) / (degreesMax + degreesMax)) * 2 ** step);
+  return Math.trunc(((degrees + degreesMax) / (degreesMax + degreesMax)) * (1 << step));
 }
 
 /** Returns where a cell begins on its axis. It ends where the next one begins. */
 export function edgeOf(cell: number, degreesMax: number, step: number): number {
-  return -degreesMax + (cell / 2 ** step) * (degreesMax + degreesMax);
+  return -degreesMax + (cell / (1 << step)) * (degreesMax + degreesMax);
 }
 
 /** The score of a position on the map. */
@@ -41,7 +40,8 @@ export function scoreOf(longitude: number, latitude: number): number {
 export function cellScore(x: number, y: number, step: number, further: number): number {
   const low = (spread(y) | (spread(x) << 1)) >>> 0;
   const high = (spread(y >>> 16) | (spread(x >>> 16) << 1)) >>> 0;
-  return (high * uint32Range + (low + further)) * 2 ** (2 * (stepMax - step));
+  const side = 1 << (stepMax - step);
+  return (high * uint32Range + (low + further)) * side * side;
 }
 
 /** A position that is read from a score. */
@@ -54,27 +54,26 @@ export class GeoPosition {
     const whole = Math.trunc(score);
     const isInRange = whole < two64 && whole >= -two63;
     const high = isInRange ? Math.floor(whole / uint32Range) | 0 : beyondRange(score);
-    const low = isInRange ? whole % uint32Range | 0 : 0;
+    const low = isInRange ? whole | 0 : 0;
     this.longitude = middleOf(gather(low >>> 1) + gather(high >>> 1) * 0x10000, longitudeMax);
     this.latitude = middleOf(gather(low) + gather(high) * 0x10000, latitudeMax);
   }
 }
 
-/** Returns the geohash of a position as text, in the usual form, whose latitudes go up to 90. */
-export function geohashText({ longitude, latitude }: GeoPosition): string {
+/** Returns the geohash of a position as text, in the usual form, whose latitudes go up to 90. The next call overwrites it. */
+export function geohashText({ longitude, latitude }: GeoPosition): Uint8Array {
   const x = cellOf(longitude, longitudeMax, stepMax);
   const y = cellOf(latitude, 90, stepMax);
-  let text = '';
   // The 52 bits give ten characters and a rest, in place of which there is a 0.
-  for (let at = 0; at < textLength - 1; at++) {
+  for (let at = 0; at < text.length - 1; at++) {
     let digit = 0;
     for (let bit = at * 5; bit < at * 5 + 5; bit++) {
       const axis = bit % 2 === 0 ? x : y;
       digit = digit * 2 + ((axis >>> (stepMax - 1 - (bit >> 1))) & 1);
     }
-    text += alphabet[digit]!;
+    text[at] = alphabet.charCodeAt(digit);
   }
-  return `${text}0`;
+  return text;
 }
 
 /** Returns the high word of a double that does not fit in a uint64, as x86-64 converts it. */
@@ -84,10 +83,8 @@ function beyondRange(score: number): number {
 
 /** Returns the middle of a cell of step 26, limited to the map. */
 function middleOf(cell: number, degreesMax: number): number {
-  // The edges are computed here and not with `edgeOf`, whose power costs as much as everything else.
-  const span = degreesMax + degreesMax;
-  const begin = -degreesMax + (cell / cellsMax) * span;
-  const end = -degreesMax + ((cell + 1) / cellsMax) * span;
+  const begin = edgeOf(cell, degreesMax, stepMax);
+  const end = edgeOf(cell + 1, degreesMax, stepMax);
   const middle = (begin + end) / 2;
   return middle > degreesMax ? degreesMax : middle < -degreesMax ? -degreesMax : middle;
 }

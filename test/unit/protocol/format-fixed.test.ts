@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { formatFixed } from '../../../src/protocol/format-fixed.ts';
+import { Random } from '../../../src/base/random.ts';
+import { formatFixed, writeFixed } from '../../../src/protocol/format-fixed.ts';
 
 // Numbers, each with a count of decimals and what C's printf("%.*f") prints.
 test.each([
@@ -11,4 +12,14 @@ test.each([
   [Infinity, 4, 'inf'], [-Infinity, 4, '-inf'], [NaN, 4, '-nan'],
 ] as const)('%d with %i decimals is %s', (value, decimals, text) => {
   expect(formatFixed(value, decimals)).toBe(text);
+});
+
+test('digits without a string are those of the string, also beside ties', () => {
+  const [random, bytes] = [new Random(1), Buffer.alloc(32)];
+  const near = (): number => (random.below(10 ** random.below(13)) + random.below(3) / 2) / 1e4;
+  const values = Array.from({ length: 5000 }, (_, i) => near() + (i % 2) * random.float() * 10 ** -random.below(12));
+  const written = values.filter((value) => writeFixed(bytes, value, 4) >= 0);
+  expect(written.length).toBeGreaterThan(3000);
+  const texts = written.map((value) => bytes.toString('latin1', 0, writeFixed(bytes, value, 4)));
+  expect(texts).toEqual(written.map((value) => formatFixed(value, 4)));
 });
