@@ -8,7 +8,7 @@ import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
 import {
   expiryFlag, expiryOf, hasExpiryRoom, keyLength, keyOffset, maxInlineValueBytes, newEntry, type NextExpiry, outsideFlag, ownExpiryFlag,
-  typeShift, ValueType, valueHeaderBytes, valueLength, valueOffset, writeKey,
+  setEncoding, typeShift, ValueType, valueHeaderBytes, valueLength, valueOffset, writeKey,
 } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
 import { NewString } from './new-string.ts';
@@ -57,10 +57,14 @@ export class Strings {
   /** Changes the length of a string value, keeping its bytes up to there and zeroing new ones. Returns the entry. */
   resize(db: number, slot: number, entry: number, valueBytes: number, encoding: number): number {
     changeMark.isSet = true;
-    const keep = Math.min(valueLength(this.#arena, entry), valueBytes);
+    const oldBytes = valueLength(this.#arena, entry);
+    if (oldBytes === valueBytes) {
+      setEncoding(this.#arena, entry, encoding);
+      return entry;
+    }
     const target = this.#resizeInPlace(entry, valueBytes, encoding) ? entry : this.#move(db, slot, entry, valueBytes, encoding);
     const start = valueOffset(this.#arena, target);
-    zeroBytes(this.#arena.u8, start + keep, start + valueBytes);
+    zeroBytes(this.#arena.u8, start + oldBytes, start + valueBytes);
     return target;
   }
 

@@ -192,7 +192,7 @@ export class Call {
     request.id = this.id;
     request.bytes = this.bytes;
     request.at = this.#base;
-    request.args = this.#index.subarray(this.#first);
+    request.args = this.#first === 0 ? this.#index : this.#index.subarray(this.#first);
     request.argc = this.argc;
   }
 

@@ -1,5 +1,6 @@
 /** Bounds on work, in elements (shard/work-bound.ts), that commands of several types share. Nothing changes, and the arguments may be wrong. */
-import { isCold, typeOf, valueLength, ValueType } from '../../keyspace/entry.ts';
+import { Setting } from '../../channel/control.ts';
+import { isCold, maxInlineValueBytes, typeOf, valueLength, ValueType } from '../../keyspace/entry.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import type { Call } from './call.ts';
 import { bytesPerElement, copiedBytesPerElement, elementsToRead, measuredBlocks, onDisk, peekValue } from './extent.ts';
@@ -50,6 +51,7 @@ export function elementsOfValue(call: Call, i: number, count: number): number {
 
 /** Bounds a write into the first `bytes` bytes of the first argument's string, which is moved and filled with zeros if it is shorter. */
 export function elementsOfGrowth(call: Call, bytes: number): number {
+  if (bytes >= 0 && bytes <= maxInlineValueBytes && call.control.settings[Setting.mayHaveCold] === 0) return handledElement;
   const entry = peekValue(call, 1, ValueType.string);
   if (entry === onDisk || !(bytes >= 0)) return Infinity;
   const isLongEnough = entry !== 0 && valueLength(call.keyspaceOf(1).arena, entry) >= bytes;

@@ -1,7 +1,7 @@
 /** EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT and PERSIST. All leave PEXPIREAT, PERSIST or DEL as their effect. */
 import { addInt64, INT64_MAX, INT64_MIN, type Int64 } from '../../base/int64.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
-import { expiry64, expiryFlag } from '../../keyspace/entry.ts';
+import { expiryFlag, expiryOf } from '../../keyspace/entry.ts';
 import * as errors from '../../protocol/errors.ts';
 import { beginEffect, logDelete, logVerbatim, noteChange } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
@@ -15,10 +15,10 @@ const xx = options.flag('xx');
 const gt = options.flag('gt');
 const lt = options.flag('lt');
 
-export const expire = expireRow('expire', '1.0.0', 'seconds from now', 1000n, true);
-export const pexpire = expireRow('pexpire', '2.6.0', 'milliseconds from now', 1n, true);
-export const expireat = expireRow('expireat', '1.2.0', 'a time in seconds', 1000n, false);
-export const pexpireat = expireRow('pexpireat', '2.6.0', 'a time in milliseconds', 1n, false);
+export const expire = expireRow('expire', '1.0.0', 'seconds from now', 1000, true);
+export const pexpire = expireRow('pexpire', '2.6.0', 'milliseconds from now', 1, true);
+export const expireat = expireRow('expireat', '1.2.0', 'a time in seconds', 1000, false);
+export const pexpireat = expireRow('pexpireat', '2.6.0', 'a time in milliseconds', 1, false);
 
 export const persist = shardRow('persist', {
   arity: 2, flags: ['write', 'fast'], keys: 'RW update',
@@ -35,8 +35,8 @@ export const persist = shardRow('persist', {
   },
 });
 
-function expireRow(name: string, since: string, what: string, unitMs: bigint, isRelative: boolean): ShardCommand {
-  const unit = `${isRelative ? '' : 'unix-time-'}${unitMs === 1n ? 'milliseconds' : 'seconds'}`;
+function expireRow(name: string, since: string, what: string, unitMs: number, isRelative: boolean): ShardCommand {
+  const unit = `${isRelative ? '' : 'unix-time-'}${unitMs === 1 ? 'milliseconds' : 'seconds'}`;
   return shardRow(name, {
     arity: -3, flags: ['write', 'fast'], keys: 'RW update',
     since, summary: `Sets the expiry of a key to ${what}.`, syntax: `${name.toUpperCase()} key ${unit} [NX | XX | GT | LT]`,
@@ -45,7 +45,7 @@ function expireRow(name: string, since: string, what: string, unitMs: bigint, is
   });
 }
 
-function execute(call: Call, name: string, unitMs: bigint, isRelative: boolean): void {
+function execute(call: Call, name: string, unitMs: number, isRelative: boolean): void {
   if (!readConditions(call)) return;
   const atMs = parseTime(call, name, unitMs, isRelative);
   if (atMs === undefined) return;
@@ -68,15 +68,15 @@ function readConditions(call: Call): boolean {
 }
 
 /** Reads a time as milliseconds since 1970. Returns undefined after an error reply. */
-function parseTime(call: Call, name: string, unitMs: bigint, isRelative: boolean): Int64 | undefined {
-  const small = call.int(2);
-  const ms = small * Number(unitMs) + (isRelative ? call.countedFromMs : 0);
+function parseTime(call: Call, name: string, unit: number, isRelative: boolean): Int64 | undefined {
+  const ms = call.int(2) * unit + (isRelative ? call.countedFromMs : 0);
   if (Number.isSafeInteger(ms)) return ms;
   const value = call.int64(2);
   if (value === undefined) {
     call.fail(errors.notInteger);
     return undefined;
   }
+  const unitMs = BigInt(unit);
   const inRange = value <= INT64_MAX / unitMs && value >= INT64_MIN / unitMs;
   const atMs = inRange ? addInt64(value * unitMs, isRelative ? call.countedFromMs : 0) : undefined;
   if (atMs === undefined) call.fail(errors.invalidExpire(name));
@@ -90,8 +90,8 @@ function isMet(call: Call, entry: number, atMs: Int64): boolean {
   const hasExpiry = (arena.i32[entry * 2]! & expiryFlag) !== 0;
   if (nx.at !== 0) return !hasExpiry;
   if (xx.at !== 0 && !hasExpiry) return false;
-  if (gt.at !== 0) return hasExpiry && BigInt(atMs) > expiry64(arena, entry);
-  if (lt.at !== 0) return !hasExpiry || BigInt(atMs) < expiry64(arena, entry);
+  if (gt.at !== 0) return hasExpiry && atMs > (expiryOf(arena, entry) as Int64);
+  if (lt.at !== 0) return !hasExpiry || atMs < (expiryOf(arena, entry) as Int64);
   return true;
 }
 

@@ -62,7 +62,8 @@ function replyAndExpire(call: Call, entry: number, atMs: Int64): void {
   if (!call.effects.enabled) return;
   noteChange(call, 1, KeyEvent.expire);
   beginEffect(call, 1, 'PEXPIREAT', 2);
-  call.effects.text(atMs.toString());
+  if (typeof atMs === 'number') call.effects.integer(atMs);
+  else call.effects.text(atMs.toString());
 }
 
 function logPersist(call: Call): void {

@@ -31,8 +31,8 @@ describe('geohashes', () => {
     expect(scoreOf(13.361389, 38.115556)).toBe(3_479_099_956_230_698);
     expect(scoreOf(15.087269, 37.502669)).toBe(3_479_447_370_796_909);
     expect(positionOf(3_479_099_956_230_698)).toEqual({ longitude: 13.361389338970184, latitude: 38.1155563954963 });
-    expect(geohashText(positionOf(3_479_099_956_230_698))).toBe('sqc8b49rny0');
-    expect(geohashText(positionOf(3_479_447_370_796_909))).toBe('sqdtr74hyu0');
+    expect(Buffer.from(geohashText(positionOf(3_479_099_956_230_698))).toString()).toBe('sqc8b49rny0');
+    expect(Buffer.from(geohashText(positionOf(3_479_447_370_796_909))).toString()).toBe('sqdtr74hyu0');
   });
 
   test('of the corners of the map, of which the east and north edge are cells of their own', () => {
