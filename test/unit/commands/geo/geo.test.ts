@@ -142,7 +142,7 @@ describe('GEOSEARCH BYPOLYGON', () => {
 });
 
 test('a search that cannot be stored changes nothing', () => {
-  const bench = new CommandBench({ maxBytes: 2 ** 21 });
+  const bench = new CommandBench({ maxBytes: 2 ** 22 });
   bench.run('SET d value');
   const long = 'm'.repeat(3000);
   let members = 0;
