@@ -17,12 +17,14 @@ const keysAheadMax = 64;
 const lineWords = 16;
 /** The processor fetches the rest of a longer value by itself. */
 const fetchedBytesMax = 512;
-/** The words of an entry's header and of a usual key. */
+/** The words of an entry with a usual key and a short value, and those of that value. */
 const headWords = 10;
+const shortWords = 3;
 
 /** V8 reads a field of an object in a third of the instructions that an element of a typed array takes. */
 export class KeyAhead {
   keyspace: Keyspace;
+  memory: Int32Array;
   slot = 0;
   hash = 0;
   /** In a command's first key: the argument behind its last key, 1 if values lie between, and the number of its keys. */
@@ -36,6 +38,7 @@ export class KeyAhead {
 
   constructor(keyspace: Keyspace) {
     this.keyspace = keyspace;
+    this.memory = keyspace.arena.i32;
   }
 }
 
@@ -93,7 +96,8 @@ export class KeysAhead {
     key.slot = slot;
     key.hash = keyspace.hashOf(bytes, offset, length);
     keyspace.arena.refresh();
-    key.root = keyspace.rootOf(this.db, slot);
+    key.memory = keyspace.arena.i32;
+    key.root = key.word = keyspace.rootOf(this.db, slot);
     return key;
   }
 
@@ -102,47 +106,61 @@ export class KeysAhead {
     const { keys } = this;
     if (this.length === keys.length) keys.push(new KeyAhead(this.#keyspaces[0]!));
     const key = keys[this.length++]!;
-    key.root = key.endArgument = 0;
+    key.root = key.word = key.endArgument = 0;
     key.count = 1;
     return key;
   }
 
   /**
-   * Fetches the buckets, then the entries, then the values. A processor starts only the reads that come within the next
-   * few hundred instructions. So each step is a short loop, which begins the reads that the next one needs.
+   * Fetches the tables' roots, the buckets, the entries and then the values. A processor starts only the reads that come
+   * within the next few hundred instructions. So each step finds its words in one loop, and reads them in a shorter one.
    */
   fetch(): void {
     const { keys, length } = this;
     // A single key has no misses to overlap.
     if (length < 2) return;
+    this.#touch();
+    for (let at = 0; at < length; at++) {
+      const key = keys[at]!;
+      if (key.root !== 0) key.word = homeBucketOf(key.memory, key.root, key.hash);
+    }
+    this.#touch();
+    for (let at = 0; at < length; at++) {
+      const key = keys[at]!;
+      if (key.root !== 0) key.word = likelyRecordOf(key.memory, key.root, key.hash, key.word) * 2;
+    }
     let read = 0;
     for (let at = 0; at < length; at++) {
-      const key = keys[at]!;
-      const { i32 } = key.keyspace.arena;
-      if (key.root !== 0) read ^= i32[(key.word = homeBucketOf(i32, key.root, key.hash))]!;
+      const { memory, word } = keys[at]!;
+      read ^= memory[word]! ^ memory[word + headWords]!;
     }
     for (let at = 0; at < length; at++) {
-      const key = keys[at]!;
-      const { i32 } = key.keyspace.arena;
-      read ^= i32[(key.word = key.root === 0 ? 0 : likelyRecordOf(i32, key.root, key.hash, key.word) * 2)]!;
+      const { memory, word, needsValue } = keys[at]!;
+      if (needsValue && word !== 0) read ^= touchValue(memory, word);
     }
+    this.read ^= read;
+  }
+
+  #touch(): void {
+    const { keys, length } = this;
+    let read = 0;
     for (let at = 0; at < length; at++) {
-      const { keyspace, word, needsValue } = keys[at]!;
-      if (needsValue && word !== 0) read ^= touchValue(keyspace.arena.i32, word);
+      const { memory, word } = keys[at]!;
+      read ^= memory[word]!;
     }
     this.read ^= read;
   }
 }
 
-/** Reads a string that lies in the entry at this word, or the beginning of a value that lives outside. */
+/** Reads the rest of a string that lies in the entry at this word, or the beginning of a value that lives outside. */
 function touchValue(i32: Int32Array, entry: number): number {
   const flags = i32[entry]! & (outsideFlag | coldFlag);
   const second = i32[entry + 1]!;
   if (flags !== 0) return flags === outsideFlag ? i32[second * 2]! : 0;
   let read = 0;
   // Processors fetch cache lines in pairs.
-  for (let word = headWords + (Math.min(second, fetchedBytesMax) >> 2); word > 0; word -= 2 * lineWords) {
-    read ^= i32[entry + word]!;
+  for (let word = Math.min(second, fetchedBytesMax) >> 2; word > shortWords; word -= 2 * lineWords) {
+    read ^= i32[entry + headWords + word]!;
   }
   return read;
 }
