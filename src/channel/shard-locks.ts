@@ -12,7 +12,7 @@
  */
 import { assert } from '../base/assert.ts';
 import type { Layout } from './layout.ts';
-import { spinWhile } from './memory-order.ts';
+import { readFence, spinWhile } from './memory-order.ts';
 import { NodeLock } from './node-lock.ts';
 import { ShardOwners } from './shard-owners.ts';
 
@@ -51,6 +51,7 @@ const lineWords = 16;
 const flagsWord = 1;
 const stepsWord = 2;
 const timeWord = 3;
+const versionWord = 4;
 
 export class ShardLocks {
   readonly owners: ShardOwners;
@@ -127,7 +128,11 @@ export class ShardLocks {
 
   /** An exclusive holder that knows the shard's flags leaves them to the next. */
   unlock(shard: number, mode: LockMode = exclusive, flags = 0): void {
-    if (mode === exclusive) this.setReadersFlags(shard, flags);
+    if (mode === exclusive) {
+      this.setReadersFlags(shard, flags);
+      this.fence();
+      this.#words[shard * lineWords + versionWord]! += 1;
+    }
     for (let state: number = mode; ;) {
       const isLast = (state & holders) === mode;
       const next = isLast ? state & (wanted | reserved) : state - mode;
@@ -269,6 +274,19 @@ export class ShardLocks {
   /** Counts the queued parts with slow commands that are not answered. */
   countSlow(shard: number, change: number): void {
     Atomics.add(this.#slowCounts, shard, change);
+  }
+
+  /**
+   * Counts the exclusive holds that have ended. What a thread has read without the lock, behind this and `fence`, still
+   * holds if it finds the same count under the lock.
+   */
+  versionOf(shard: number): number {
+    return this.#words[shard * lineWords + versionWord]!;
+  }
+
+  /** Orders the plain reads, and the plain writes, on its two sides. x64 does that by itself. */
+  fence(): void {
+    readFence();
   }
 
   // Words that the lock guards.

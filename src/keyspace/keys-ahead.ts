@@ -2,10 +2,11 @@
  * The keys of the next commands, in whichever shards. Slots and hashes are computed once, and the entries are brought
  * into the processor's cache together, so that their cache misses overlap.
  *
- * Nothing that commands use of this depends on what the tables hold. So a command may change any key or table before a
- * later one looks its key up. No lock is needed either: beside a writer a read may go astray, which only fetches the
- * wrong cache line.
+ * That needs no lock: beside a writer a read may go astray, which only fetches the wrong cache line. So the entry that
+ * is found counts only for a reader, and only if nobody has held its shard exclusively since. All others look their key
+ * up again, whatever earlier commands have done to it or to its table.
  */
+import { hasKey } from '../structures/keyed-record.ts';
 import { homeBucketOf, likelyRecordOf } from '../structures/prefetch.ts';
 import { coldFlag, outsideFlag } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
@@ -14,6 +15,7 @@ import type { Keyspace } from './keyspace.ts';
 export const knownArgumentsMax = 256;
 /** No further command is added once there are so many keys. Their entries stay in the processor's first cache. */
 const keysAheadMax = 64;
+const nothing = new Int32Array(0);
 const lineWords = 16;
 /** The processor fetches the rest of a longer value by itself. */
 const fetchedBytesMax = 512;
@@ -21,24 +23,34 @@ const fetchedBytesMax = 512;
 const headWords = 10;
 const shortWords = 3;
 
+/** Counts the exclusive holds of each shard that have ended. */
+export interface ShardVersions {
+  versionOf(shard: number): number;
+  /** Keeps the reads of versions ahead of later reads. */
+  fence(): void;
+}
+
 /** V8 reads a field of an object in a third of the instructions that an element of a typed array takes. */
 export class KeyAhead {
   keyspace: Keyspace;
-  memory: Int32Array;
+  memory: Int32Array = nothing;
   slot = 0;
   hash = 0;
   /** In a command's first key: the argument behind its last key, 1 if values lie between, and the number of its keys. */
   endArgument = 0;
   shift = 0;
   count = 0;
-  /** The root of the key's table or 0, the word that was fetched last, and whether the value is needed. */
+  db = 0;
+  needsValue = false;
+  /** The root of the key's table or 0, and the word that was fetched last. */
   root = 0;
   word = 0;
-  needsValue = false;
+  /** The entry that probably had the key at this version of its shard, or 0. */
+  entry = 0;
+  version = 0;
 
   constructor(keyspace: Keyspace) {
     this.keyspace = keyspace;
-    this.memory = keyspace.arena.i32;
   }
 }
 
@@ -52,10 +64,12 @@ export class KeysAhead {
   /** The sum of what was read, which keeps V8 from optimising the reads away. */
   read = 0;
   readonly #keyspaces: readonly Keyspace[];
+  readonly #versions: ShardVersions;
   #inHand = 0;
   #shift = 0;
 
-  constructor(keyspaces: readonly Keyspace[]) {
+  constructor(keyspaces: readonly Keyspace[], versions: ShardVersions) {
+    this.#versions = versions;
     this.#keyspaces = keyspaces;
   }
 
@@ -95,9 +109,8 @@ export class KeysAhead {
     key.keyspace = keyspace;
     key.slot = slot;
     key.hash = keyspace.hashOf(bytes, offset, length);
-    keyspace.arena.refresh();
-    key.memory = keyspace.arena.i32;
-    key.root = key.word = keyspace.rootOf(this.db, slot);
+    key.db = this.db;
+    key.version = this.#versions.versionOf(keyspace.shard);
     return key;
   }
 
@@ -106,7 +119,8 @@ export class KeysAhead {
     const { keys } = this;
     if (this.length === keys.length) keys.push(new KeyAhead(this.#keyspaces[0]!));
     const key = keys[this.length++]!;
-    key.root = key.word = key.endArgument = 0;
+    key.db = -1;
+    key.entry = key.endArgument = 0;
     key.count = 1;
     return key;
   }
@@ -119,6 +133,14 @@ export class KeysAhead {
     const { keys, length } = this;
     // A single key has no misses to overlap.
     if (length < 2) return;
+    this.#versions.fence();
+    for (let at = 0; at < length; at++) {
+      const key = keys[at]!;
+      const { keyspace } = key;
+      keyspace.arena.refresh();
+      key.memory = keyspace.arena.i32;
+      key.root = key.word = key.db < 0 ? 0 : keyspace.rootOf(key.db, key.slot);
+    }
     this.#touch();
     for (let at = 0; at < length; at++) {
       const key = keys[at]!;
@@ -127,7 +149,7 @@ export class KeysAhead {
     this.#touch();
     for (let at = 0; at < length; at++) {
       const key = keys[at]!;
-      if (key.root !== 0) key.word = likelyRecordOf(key.memory, key.root, key.hash, key.word) * 2;
+      if (key.root !== 0) key.word = (key.entry = likelyRecordOf(key.memory, key.root, key.hash, key.word) | 0) * 2;
     }
     let read = 0;
     for (let at = 0; at < length; at++) {
@@ -139,6 +161,13 @@ export class KeysAhead {
       if (needsValue && word !== 0) read ^= touchValue(memory, word);
     }
     this.read ^= read;
+  }
+
+  /** Returns the entry of a key for a reader that shares the shard's lock; 0 if the key has to be looked up. */
+  foundEntry(key: KeyAhead, bytes: Uint8Array, offset: number, length: number): number {
+    const { entry, keyspace } = key;
+    const isCurrent = entry !== 0 && key.version === this.#versions.versionOf(keyspace.shard);
+    return isCurrent && hasKey(keyspace.arena, entry, bytes, offset, length) ? entry : 0;
   }
 
   #touch(): void {

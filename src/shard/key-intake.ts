@@ -44,7 +44,7 @@ export class KeyIntake implements KeyTarget, KeyPrefetch {
   constructor(keyspace: Keyspace, call: Call, plan: StorePlan, afterEach: () => void) {
     const onMended = (): void => call.stats.add(Counter.mendedValues, 1);
     this.#keyspace = keyspace;
-    this.#ahead = new KeysAhead(call.keyspaces);
+    this.#ahead = new KeysAhead(call.keyspaces, call.control.locks);
     this.#afterEach = afterEach;
     this.#plan = plan;
     this.#call = call;

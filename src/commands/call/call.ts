@@ -72,9 +72,8 @@ export class Call {
   /** The argument whose slot was asked for last, and that slot. */
   #slotArgument = 0;
   #slotOfArgument = 0;
-  /** The same for a hash, and the entry that was found with it. */
-  #hashArgument = 0;
-  #hashOfArgument = 0;
+  /** The same for an entry. */
+  #foundArgument = 0;
   #entryOfArgument = 0;
   /** The keys of this command and the next ones. */
   readonly ahead: KeysAhead;
@@ -119,7 +118,7 @@ export class Call {
     this.control = context.control;
     this.random = context.random;
     this.keyspaces = context.keyspaces;
-    this.ahead = new KeysAhead(context.keyspaces);
+    this.ahead = new KeysAhead(context.keyspaces, context.control.locks);
     this.#key = this.ahead.addNone();
     this.#flagsOf = context.flagsOf;
     this.news = context.news;
@@ -183,7 +182,7 @@ export class Call {
     this.failed = false;
     this.isMade = false;
     this.changes = 0;
-    this.#slotArgument = this.#hashArgument = this.#knownEnd = 0;
+    this.#slotArgument = this.#foundArgument = this.#knownEnd = 0;
     return first + argc * 2;
   }
 
@@ -479,16 +478,17 @@ export class Call {
 
   /** The entry of key argument `i`, expired or not, or 0. Nothing changes. */
   findStored(keyspace: Keyspace, slot: number, i: number): number {
-    if (this.sharesLocks && i === this.#hashArgument) return this.#entryOfArgument;
+    const { bytes, sharesLocks } = this;
+    if (sharesLocks && i === this.#foundArgument) return this.#entryOfArgument;
     const offset = this.offset(i);
     const length = this.length(i);
-    const root = keyspace.rootOf(this.db, slot);
-    if (root === 0) return 0;
-    if (i !== this.#hashArgument) {
-      this.#hashArgument = i;
-      this.#hashOfArgument = i < this.#knownEnd ? this.#known(i).hash : keyspace.hashOf(this.bytes, offset, length);
-    }
-    return (this.#entryOfArgument = keyspace.table.find(root, this.#hashOfArgument, this.bytes, offset, length));
+    const key = i < this.#knownEnd ? this.#known(i) : undefined;
+    const found = sharesLocks && key !== undefined ? this.ahead.foundEntry(key, bytes, offset, length) : 0;
+    const root = found === 0 ? keyspace.rootOf(this.db, slot) : 0;
+    if (root === 0) return found;
+    const hash = key === undefined ? keyspace.hashOf(bytes, offset, length) : key.hash;
+    this.#foundArgument = i;
+    return (this.#entryOfArgument = keyspace.table.find(root, hash, bytes, offset, length));
   }
 
   #live(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): number {

@@ -135,6 +135,21 @@ describe('a run', () => {
     expect(send(`GET ${a}`, `PTTL ${b}`).received).toBe('$-1\r\n:100\r\n');
   });
 
+  it('does not read an entry that was fetched ahead, and that another door has removed since', () => {
+    const { rig, send, a, b } = open({ doorCount: 2 });
+    const { locks } = rig.control;
+    const other = rig.connect('tcp', 1);
+    send(`SET ${b} old`);
+    const { tryLock } = locks;
+    locks.tryLock = (shard, mode) => {
+      locks.tryLock = tryLock;
+      const bytes = encodeRequest('SET', b, 'a longer value, which needs another entry');
+      other.session.onBytes(bytes, 0, bytes.length);
+      return tryLock.call(locks, shard, mode);
+    };
+    expect(send(`GET ${a}`, `STRLEN ${b}`).received).toBe('$-1\r\n:41\r\n');
+  });
+
   it('stops at a shard with slow work, and goes on in order behind it', async () => {
     const { rig, send, a, b } = open();
     rig.node.workers[1]!.runner.acquire(1);
