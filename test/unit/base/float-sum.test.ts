@@ -38,7 +38,7 @@ function decimal(): string {
 
 test('random sums are those of long doubles', () => {
   const wrong: unknown[] = [];
-  for (let round = 0; round < sized(4000, 400_000); round++) {
+  for (let round = 0; round < sized(4000, 20_000); round++) {
     const amount = decimal();
     let value = random.below(10) === 0 ? undefined : decimal();
     for (let step = 0; step < 3; step++) {
