@@ -153,6 +153,15 @@ describe('in the words of Valkey', () => {
       expect(await second.client.call('DBSIZE')).toBe(0);
     });
 
+    test('may send a command that is larger than what waits to be executed', async () => {
+      expect(await establish()).toBe('+OK\r\n');
+      say('SET', '{06S}large', 'v'.repeat(8_000_000));
+      say('CLUSTER', 'SYNCSLOTS', 'SNAPSHOT-EOF');
+      expect(await hear()).toBe('REQUEST-PAUSE');
+      source.close();
+      await whenIdle(second);
+    });
+
     test('is asked for the pause and the grant, and the slots are taken with all that it sent', async () => {
       expect(await establish()).toBe('+OK\r\n');
       say('CLUSTER', 'SYNCSLOTS', 'ACK');

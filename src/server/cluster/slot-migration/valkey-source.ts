@@ -33,9 +33,10 @@ export class ValkeySource {
   /** Takes over the connection. */
   start(): void {
     this.#session.reader = guarded(this.#job.fail, (bytes) => {
+      this.#job.heard();
       this.#stream.push(bytes);
       this.#waitingBytes += bytes.length;
-      if (this.#waitingBytes > waitingBytesMax) this.#session.connection.reading = false;
+      if (this.#isBusy && this.#waitingBytes > waitingBytesMax) this.#session.connection.reading = false;
       if (!this.#isBusy) this.#execute().catch(this.#job.fail);
     });
   }
@@ -50,6 +51,8 @@ export class ValkeySource {
         this.#waitingBytes -= length;
         if (this.#waitingBytes <= waitingBytesMax) this.#session.connection.reading = true;
       }
+      // What is left is the beginning of a command, however large.
+      this.#session.connection.reading = true;
     } catch (error) {
       this.#job.giveUp((error as Error).message);
       this.#end();
