@@ -173,9 +173,9 @@ export class ShardThread implements Loop {
 
   #tick(nowMs: number): void {
     const { restMs } = this.#owners;
+    if (this.#isRestOver()) this.#statisticsDueMs = Math.min(this.#statisticsDueMs, nowMs + statisticsPeriodMs);
     this.#isResting = restMs > 0;
     this.#tickMs = nextTickMs(this.#clock, restMs || periodMs);
-    if (!this.#isResting) this.#statisticsDueMs = Math.min(this.#statisticsDueMs, nowMs + statisticsPeriodMs);
     this.#mail.read(0);
     if (this.#hasServedSinceTick) collectYoungGarbage();
     this.#hasServedSinceTick = false;
