@@ -12,7 +12,7 @@ import type { Host } from '../host.ts';
 
 type Surroundings = Pick<Host, 'cluster' | 'pool' | 'order'>;
 
-const lookAgainMs = 20;
+const lookAgainMs = 50;
 
 /** Resolves when the slots are empty or are to stay (`keepOwnSlots`), and their deletions are in the logs. */
 export async function dropSlots(host: Surroundings, ranges: readonly Range[]): Promise<void> {
@@ -27,10 +27,13 @@ export async function dropSlots(host: Surroundings, ranges: readonly Range[]): P
   for (const { start, end } of lost) droppedSlots.fill(1, start, end + 1);
   control.settings[Setting.slotDrops]! += 1;
   try {
-    for (let shard = 0; shard < control.shardCount; shard++) control.wakeShard(shard);
     for (const { start, end } of lost) {
       const marks = droppedSlots.subarray(start, end + 1);
-      while (marks.includes(1) && !control.stopping) await delay(lookAgainMs, undefined, { ref: false });
+      while (marks.includes(1) && !control.stopping) {
+        // A worker that has had to wait, as for the end of a pause, may sleep for long.
+        for (let shard = 0; shard < control.shardCount; shard++) control.wakeShard(shard);
+        await delay(lookAgainMs, undefined, { ref: false });
+      }
     }
   } finally {
     control.settings[Setting.slotDrops]! -= 1;
