@@ -1,6 +1,6 @@
 /**
  * Reads doubles as clients write them: everything that glibc's strtod reads, decimal and hexadecimal, "inf" and "infinity",
- * correctly rounded. Most numbers of up to 19 digits, and "inf", are read without making a string, and times without a pattern.
+ * correctly rounded. Most numbers of up to 18 digits, and "inf", are read without making a string, and times without a pattern.
  */
 const PLUS = 0x2b;
 const MINUS = 0x2d;
@@ -8,11 +8,11 @@ const POINT = 0x2e;
 const DIGIT_ZERO = 0x30;
 const LOWER_CASE = 0x20;
 const infinity = Uint8Array.from('inf', (letter) => letter.charCodeAt(0));
-/** Numbers with up to this many digits are exact doubles, and so are the powers of ten up to 10^22. */
-const EXACT_DIGITS = 15;
+/** The powers of ten up to this one are exact doubles. */
 const EXACT_POWER = 22;
-/** Digits beyond the exact ones are below this. */
-const FURTHER_SCALE_MAX = 1e4;
+/** Digits are collected in two small integers of up to nine each. */
+const PART_DIGITS = 9;
+const FULL_PART_LEAST = 1e8;
 /** Splits a double into halves whose products are exact. */
 const SPLITTER = 2 ** 27 + 1;
 /** Far more than the relative error of a quotient's correction. */
@@ -65,48 +65,45 @@ function parseShort(bytes: Uint8Array, offset: number, length: number): number {
   let at = sign === MINUS || sign === PLUS ? offset + 1 : offset;
   const first = at;
   if (length > PLAIN_LENGTH) return Number.NaN;
-  let digits = 0;
+  let upper = 0;
+  let lower = 0;
+  let lowerDigits = 0;
   let point = -1;
   for (; at < end; at++) {
     const byte = bytes[at]!;
     const digit = byte - DIGIT_ZERO;
-    if (digit >= 0 && digit <= 9) digits = digits * 10 + digit;
-    else if (byte === POINT && point < 0) point = at;
-    else if (at === first && isInfinity(bytes, at, end - at)) return sign === MINUS ? -Infinity : Infinity;
-    else return Number.NaN;
+    if (digit < 0 || digit > 9) {
+      if (byte === POINT && point < 0) point = at;
+      else if (at === first && isInfinity(bytes, at, end - at)) return sign === MINUS ? -Infinity : Infinity;
+      else return Number.NaN;
+    } else if (upper < FULL_PART_LEAST) {
+      upper = upper * 10 + digit;
+    } else if (++lowerDigits <= PART_DIGITS) {
+      lower = lower * 10 + digit;
+    }
   }
   const digitCount = end - first - (point < 0 ? 0 : 1);
   if (digitCount === 0) return Number.NaN;
   const decimals = point < 0 ? 0 : end - point - 1;
-  if (decimals > EXACT_POWER) return Number(textOf(bytes, offset, length));
-  // If both numbers are exact, only the quotient is rounded.
-  const power = powersOfTen[decimals]!;
-  const value = digits <= Number.MAX_SAFE_INTEGER ? digits / power : divideLong(bytes, first, end, power);
+  const isShort = decimals <= EXACT_POWER && lowerDigits <= PART_DIGITS;
+  const value = isShort ? divide(upper, lowerDigits, lower, decimals) : Number.NaN;
+  if (Number.isNaN(value)) return Number(textOf(bytes, offset, length));
   return sign === MINUS ? -value : value;
 }
 
-/** Divides the digits from `first` to before `end`, which are no exact double, by the power of ten that their point stands for. */
-function divideLong(bytes: Uint8Array, first: number, end: number, power: number): number {
-  let upper = 0;
-  let lower = 0;
-  let scale = 1;
-  for (let at = first; at < end; at++) {
-    if (bytes[at] === POINT) continue;
-    if (upper < 10 ** (EXACT_DIGITS - 1)) {
-      upper = upper * 10 + (bytes[at]! - DIGIT_ZERO);
-    } else {
-      lower = lower * 10 + (bytes[at]! - DIGIT_ZERO);
-      scale *= 10;
-    }
-  }
-  // The digits are exactly `head + tail`. The quotient of the head is corrected by that of all that remains.
-  const head = upper * scale;
-  const tail = productError(upper, scale) + lower;
+/** Returns the nearest double to the digits of `upper` and `lower` with so many decimals, or NaN if that is too close to a tie. */
+function divide(upper: number, lowerDigits: number, lower: number, decimals: number): number {
+  const scale = powersOfTen[lowerDigits]!;
+  const power = powersOfTen[decimals]!;
+  const head = upper * scale + lower;
   const quotient = head / power;
+  // If both numbers are exact, only the quotient is rounded.
+  if (head <= Number.MAX_SAFE_INTEGER) return quotient;
+  // The digits are exactly `head + tail`. The quotient is corrected by that of all that remains.
+  const tail = upper * scale - head + lower + productError(upper, scale);
   const correction = (head - quotient * power - productError(quotient, power) + tail) / power;
   const value = quotient + correction * (1 + CORRECTION_ERROR);
-  const isCertain = scale <= FURTHER_SCALE_MAX && value === quotient + correction * (1 - CORRECTION_ERROR);
-  return isCertain ? value : Number(textOf(bytes, first, end - first));
+  return value === quotient + correction * (1 - CORRECTION_ERROR) ? value : Number.NaN;
 }
 
 /** Returns what the exact product has more than `a * b` (Dekker, "A floating-point technique for extending the available precision"). */
