@@ -1,4 +1,5 @@
 /** Elements of listpacks, integers or strings, on their way into replies and effects. */
+import type { Arena } from '../../memory/arena.ts';
 import { elementBytesAt, LISTPACK_END, readElement } from '../../structures/listpack-encoding.ts';
 import { LISTPACK_HEADER_BYTES } from '../../structures/listpack-reader.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
@@ -23,8 +24,9 @@ export function replyElement(call: Call, element: ListpackValue): void {
 }
 
 /** Answers with the elements of the listpack at `base`, which has rows of `width`. `columns` has a bit for each that is wanted. */
-export function replyListpack(call: Call, u8: Uint8Array, base: number, width: number, columns: number): void {
+export function replyListpack(call: Call, arena: Arena, base: number, width: number, columns: number): void {
   const { reply } = call;
+  const { u8 } = arena;
   let column = 0;
   for (let at = base + LISTPACK_HEADER_BYTES; u8[at] !== LISTPACK_END;) {
     const isWanted = ((columns >> column) & 1) !== 0;
@@ -32,7 +34,7 @@ export function replyListpack(call: Call, u8: Uint8Array, base: number, width: n
     const head = u8[at]!;
     if (head >= 0x80 && head < 0xc0) {
       const length = head & 63;
-      if (isWanted) reply.bulk(u8, at + 1, length);
+      if (isWanted) reply.bulkIn(arena, at + 1, length);
       at += length + 2;
     } else if (head < 0x80) {
       if (isWanted) reply.bulkInteger(head);

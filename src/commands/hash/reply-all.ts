@@ -26,7 +26,7 @@ export function replyAll(call: Call, entry: number, part: Part): void {
   if (entry === 0) return;
   if (overdue > 0) replyLive(call, keyspace, entry, part);
   else if (hashes.isTable(entry)) replyTable(call, keyspace, entry, part);
-  else replyListpack(call, keyspace.arena.u8, hashes.listpackOffset(entry), hashes.isWide(entry) ? 3 : 2, part);
+  else replyListpack(call, keyspace.arena, hashes.listpackOffset(entry), hashes.isWide(entry) ? 3 : 2, part);
 }
 
 function replyLive(call: Call, { hashes }: Keyspace, entry: number, part: Part): void {
@@ -46,10 +46,11 @@ function replyTable(call: Call, { arena, hashes }: Keyspace, entry: number, part
 }
 
 /** Answers with fields of a table, without a header. */
-export function replyRecords({ reply }: Call, { i32, u8 }: Arena, records: AddressList, part: Part): void {
+export function replyRecords({ reply }: Call, arena: Arena, records: AddressList, part: Part): void {
+  const { i32 } = arena;
   for (let i = 0; i < records.length; i++) {
     const record = records.at(i);
-    if ((part & Part.field) !== 0) reply.bulk(u8, keyOffsetOf(i32, record), keyLengthOf(i32, record));
-    if ((part & Part.value) !== 0) reply.bulk(u8, recordValueOffset(i32, record), recordValueLength(i32, record));
+    if ((part & Part.field) !== 0) reply.bulkIn(arena, keyOffsetOf(i32, record), keyLengthOf(i32, record));
+    if ((part & Part.value) !== 0) reply.bulkIn(arena, recordValueOffset(i32, record), recordValueLength(i32, record));
   }
 }

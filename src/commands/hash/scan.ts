@@ -89,7 +89,7 @@ function walkAll(call: Call, hashes: Hashes, entry: number, options: FieldScan):
   if (returnsAll(call, hashes, entry, options)) {
     call.reply.array(hashes.length(entry) * (options.hasValues ? 2 : 1));
     const part = options.hasValues ? Part.both : Part.field;
-    return replyListpack(call, call.keyspaceOf(1).arena.u8, hashes.listpackOffset(entry), hashes.isWide(entry) ? 3 : 2, part);
+    return replyListpack(call, call.keyspaceOf(1).arena, hashes.listpackOffset(entry), hashes.isWide(entry) ? 3 : 2, part);
   }
   const deferred = call.reply.arrayDeferred();
   let count = 0;

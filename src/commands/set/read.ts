@@ -85,7 +85,7 @@ export const sscan = shardRow('sscan', {
 /** Answers with every member of a set in the shard of key argument 1, without the header. */
 export function replyAll(call: Call, sets: Sets, entry: number): void {
   const { arena } = call.keyspaceOf(1);
-  if (sets.isListpack(entry)) return replyListpack(call, arena.u8, valueAddress(arena, entry) * 8, 1, 1);
+  if (sets.isListpack(entry)) return replyListpack(call, arena, valueAddress(arena, entry) * 8, 1, 1);
   for (cursor.start(sets, entry, call.nowMs); cursor.next();) replyMember(call, cursor.member);
 }
 

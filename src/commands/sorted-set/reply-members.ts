@@ -7,6 +7,7 @@ import { valueAddress } from '../../keyspace/entry.ts';
 import { scoreOfElement } from '../../keyspace/sorted-sets/compact-form.ts';
 import type { SortedSetCursor } from '../../keyspace/sorted-sets/cursor.ts';
 import { recordScore } from '../../keyspace/sorted-sets/member-record.ts';
+import type { Arena } from '../../memory/arena.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
 import { elementBytesAt, readElement } from '../../structures/listpack-encoding.ts';
@@ -51,7 +52,7 @@ function replyRecords(call: Call, entry: number, first: number, end: number, has
   const count = Math.abs(end - first);
   const { reply } = call;
   const { arena, sortedSets } = call.keyspaceOf(1);
-  const { i32, u8 } = arena;
+  const { i32 } = arena;
   for (let done = 0; done < count; done += recordsAtOnce) {
     const length = Math.min(recordsAtOnce, count - done);
     const lowest = isBackward ? first - done - length + 1 : first + done;
@@ -61,7 +62,7 @@ function replyRecords(call: Call, entry: number, first: number, end: number, has
       const record = records.at(isBackward ? length - 1 - i : i);
       const head = i32[record * 2]!;
       if (hasScores && reply.resp === 3) reply.array(2);
-      reply.bulk(u8, keyOffsetOf(i32, record, head), keyLengthOf(i32, record, head));
+      reply.bulkIn(arena, keyOffsetOf(i32, record, head), keyLengthOf(i32, record, head));
       if (hasScores) reply.double(recordScore(i32, record));
     }
   }
@@ -79,22 +80,23 @@ function replyPairs(call: Call, entry: number, first: number, end: number, hasSc
     if (hasScores && reply.resp === 3) reply.array(2);
     const head = u8[at]!;
     if (head >= 0x80 && head < 0xc0) {
-      reply.bulk(u8, at + 1, head & 63);
+      reply.bulkIn(arena, at + 1, head & 63);
       at += (head & 63) + 2;
     } else {
       readElement(u8, at, element);
       replyElement(call, element);
       at += elementBytesAt(u8, at);
     }
-    if (hasScores) replyScoreAt(call, u8, at);
+    if (hasScores) replyScoreAt(call, arena, at);
     if (end > first) at += elementBytesAt(u8, at);
     else if (left > 1) at = base + prevOf(u8, base, prevOf(u8, base, memberAt - base));
   }
 }
 
-function replyScoreAt(call: Call, u8: Uint8Array, at: number): void {
+function replyScoreAt(call: Call, arena: Arena, at: number): void {
+  const { u8 } = arena;
   readElement(u8, at, element);
   const { offset, length } = element;
-  if (!element.isInteger && call.reply.resp === 2 && isPrintedDecimal(u8, offset, length)) call.reply.bulk(u8, offset, length);
+  if (!element.isInteger && call.reply.resp === 2 && isPrintedDecimal(u8, offset, length)) call.reply.bulkIn(arena, offset, length);
   else call.reply.double(scoreOfElement(element));
 }

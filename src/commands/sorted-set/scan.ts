@@ -42,7 +42,7 @@ function replyScan(call: Call, entry: number, from: number, { count, match }: Sc
     begin(call, 0);
     if (match === 0) {
       call.reply.array(sortedSets.length(entry) * 2);
-      return replyListpack(call, arena.u8, valueAddress(arena, entry) * 8, 1, 1);
+      return replyListpack(call, arena, valueAddress(arena, entry) * 8, 1, 1);
     }
     const members = call.reply.arrayDeferred();
     let shown = 0;

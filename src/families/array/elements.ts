@@ -58,7 +58,7 @@ export function replyElement(call: Call, word: number): void {
   const { arena } = call.keyspaceOf(1);
   const arrays = arraysOf(call.keyspaceOf(1));
   if (word === 0) call.reply.nil();
-  else call.reply.bulk(arena.u8, arrays.elementOffset(word), arrays.elementLength(word));
+  else call.reply.bulkIn(arena, arrays.elementOffset(word), arrays.elementLength(word));
 }
 
 /**

@@ -12,7 +12,7 @@
  * 10-byte value takes 32 bytes, and about 8 more for its place in the table.
  */
 import { copyBytes } from '../../base/copy-bytes.ts';
-import { storeBytes } from '../../base/store-bytes.ts';
+import { storeArgument } from '../../base/store-bytes.ts';
 import { uint32Range } from '../../base/uint32-range.ts';
 import { ArenaFullError, Purpose, type Arena } from '../../memory/arena.ts';
 import type { BlockMover } from '../../memory/block-mover.ts';
@@ -118,15 +118,15 @@ export function fitsRecord(arena: Arena, record: number, valueBytes: number): bo
 
 /** Writes the name of a record that was made for one of this length. */
 export function writeRecordName(arena: Arena, record: number, name: Uint8Array, nameAt: number, nameBytes: number): void {
-  storeBytes(arena.u8, keyOffsetOf(arena.i32, record), name, nameAt, nameBytes);
+  storeArgument(arena, keyOffsetOf(arena.i32, record), name, nameAt, nameBytes);
 }
 
 /** Writes a value that fits. */
 export function writeRecordValue(arena: Arena, record: number, value: Uint8Array, valueAt: number, valueBytes: number): void {
-  const { i32, u8 } = arena;
+  const { i32 } = arena;
   const lengthAt = (i32[record * 2]! & OUTSIDE) === 0 ? record * 2 + 1 : i32[record * 2 + 1]! * 2;
   i32[lengthAt] = valueBytes;
-  storeBytes(u8, recordValueOffset(i32, record), value, valueAt, valueBytes);
+  storeArgument(arena, recordValueOffset(i32, record), value, valueAt, valueBytes);
 }
 
 /** Milliseconds since 1970; 0 for none. */

@@ -7,7 +7,7 @@
  * A 20-byte member takes 24 bytes and its share of the table, 7 to 10 bytes.
  */
 import type { Random } from '../../base/random.ts';
-import { storeBytes } from '../../base/store-bytes.ts';
+import { storeArgument } from '../../base/store-bytes.ts';
 import { zeroWords } from '../../base/zero-words.ts';
 import { Purpose, type Arena } from '../../memory/arena.ts';
 import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
@@ -159,7 +159,7 @@ export class MemberTable {
     const { i32 } = arena;
     i32[record * 2] = (headerWords << 16) | Math.min(length, LONG_KEY);
     if (headerWords > 1) i32[record * 2 + 1] = length;
-    storeBytes(arena.u8, record * 8 + headerWords * 4, bytes, offset, length);
+    storeArgument(arena, record * 8 + headerWords * 4, bytes, offset, length);
     return record;
   }
 

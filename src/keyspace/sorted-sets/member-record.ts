@@ -7,7 +7,7 @@
  *   member bytes
  */
 import { compareBytes, compareWithin } from '../../base/compare-bytes.ts';
-import { storeBytes } from '../../base/store-bytes.ts';
+import { storeArgument } from '../../base/store-bytes.ts';
 import { Purpose, type Arena } from '../../memory/arena.ts';
 import { keyLengthOf, keyOffsetOf, LONG_KEY } from '../../structures/keyed-record.ts';
 import { Order } from '../../structures/tree-search.ts';
@@ -26,7 +26,7 @@ export function newMemberRecord(arena: Arena, score: number, bytes: Uint8Array, 
   i32[at] = (isLong ? LONG_KEY : length) | (headerWords << 16);
   setRecordScore(i32, record, score);
   if (isLong) i32[at + HEADER_WORDS] = length;
-  storeBytes(arena.u8, record * 8 + headerWords * 4, bytes, offset, length);
+  storeArgument(arena, record * 8 + headerWords * 4, bytes, offset, length);
   return record;
 }
 
