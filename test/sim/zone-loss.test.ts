@@ -81,6 +81,14 @@ describe.each(seeds)('with seed %i', (seed) => {
     },
   );
 
+  test('manual failovers happen even if all of them together take longer than each may', async () => {
+    const world = await startFleet({ seed, ...small, settings: { manualFailoverMs: 1000 } });
+    world.network.weather = { ...world.network.weather, delayMaxMs: 120 };
+    const tookMs = await failOver(world, world.nodes.slice(small.nodeCount / 2), 'agreed');
+    expect(tookMs).toBeGreaterThan(1000);
+    expect(tookMs).toBeLessThan(10_000);
+  });
+
   test('two replicas of one primary that are told at once both get its place, one after the other', async () => {
     const world = await startFleet({ seed, nodeCount: 9, nodeTimeoutMs, replicaCount: 2 });
     const replicas = [world.nodes[3]!, world.nodes[6]!];

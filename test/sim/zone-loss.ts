@@ -3,6 +3,7 @@
  * zones, and each replica is in the zone after its primary's.
  */
 import { type BusMessage, MessageFlag } from '../../src/cluster/bus/message.ts';
+import type { ClusterSettings } from '../../src/cluster/settings.ts';
 import { startFormed } from './formation.ts';
 import { firstMoved } from './moving-node.ts';
 import { SimNode } from './sim-node.ts';
@@ -17,6 +18,7 @@ export interface FleetOptions {
   readonly nodeTimeoutMs: number;
   readonly nodeClass?: NodeClass;
   readonly replicaCount?: number;
+  readonly settings?: Partial<ClusterSettings>;
 }
 
 /** Processes that are `killed` close their connections. From `silent` hosts nothing comes any more. */
@@ -63,7 +65,8 @@ export class SyncMember extends SyncNode {
 /** Returns a cluster at rest. Its primaries come first. */
 export async function startFleet(options: FleetOptions): Promise<World> {
   const { seed, nodeCount, nodeTimeoutMs, nodeClass = SimNode, replicaCount = 1 } = options;
-  const world = new World({ seed, nodeCount, nodeClass, settings: { nodeTimeoutMs, requireFullCoverage: true } });
+  const settings = { nodeTimeoutMs, requireFullCoverage: true, ...options.settings };
+  const world = new World({ seed, nodeCount, nodeClass, settings });
   startFormed(world, { primaryCount: nodeCount / (1 + replicaCount), collides: false });
   if (nodeClass === SyncMember) world.nodes[0]!.link.write({ [firstMoved]: 1, [keyedSlot]: 1 });
   await pass(world, Math.max(3000, nodeTimeoutMs) + world.random.below(nodeTimeoutMs / 2));

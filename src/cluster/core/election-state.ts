@@ -39,8 +39,9 @@ export interface Vote {
 /** A manual failover that is under way, as either side sees it. */
 export interface ManualFailover {
   readonly beganMs: number;
-  readonly untilMs: number;
-  /** When the replica last asked the primary to pause; 0 if it has not. */
+  untilMs: number;
+  /** Whether the replica has asked the primary to pause, and the time after which it waits to do so again. */
+  hasRequested: boolean;
   requestedMs: number;
   /** The replica that is to replace this primary; '' at the replica itself. */
   readonly replicaId: string;

@@ -8,6 +8,7 @@
  *                                           becomes a replica, and its clients are sent on
  *
  * The replica asks again while it hears of no pause, and asks the new primary if another replica has been faster.
+ * It begins anew if its time runs out in a long queue of elections.
  *
  * With FORCE it begins with the election, for a primary that cannot be asked. With TAKEOVER nobody is asked: the replica gives
  * itself an epoch. That is for an operator who knows that most primaries are gone for good.
@@ -25,7 +26,7 @@ import { replacePrimary, stand } from './candidacy.ts';
 import { broadcastPong, composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
 import { type ManualFailover, isPauseDoubtful } from './election-state.ts';
-import { isWithin } from './turns.ts';
+import { isQueueMoving, isWithin } from './turns.ts';
 
 /** `while-silent` is a FORCE that is called off when the primary's synchronous stream runs again. */
 export type FailoverKind = 'agreed' | 'force' | 'while-silent' | 'takeover';
@@ -48,8 +49,7 @@ export function beginFailover(core: CoreContext, kind: FailoverKind): string | u
   if (isOutOfSync && kind !== 'takeover') return clusterErrors.failoverOutOfSync;
   core.candidacy = undefined;
   core.manual = { ...newFailover(core, '', isForced), needsSilence: kind === 'while-silent' };
-  // Replicas of other primaries that are told at the same time take turns with this one (turns.ts).
-  if (kind !== 'takeover' && core.sync === undefined) broadcastPong(core, MessageFlag.forceAck);
+  if (isForced) announce(core);
   if (kind === 'takeover' && core.sync !== undefined) takeOver(core, core.sync);
   else if (kind === 'takeover') {
     core.log('notice', 'Taking over the master (user request).');
@@ -66,9 +66,20 @@ export function beginFailover(core: CoreContext, kind: FailoverKind): string | u
   return undefined;
 }
 
+/** Has replicas of other primaries that are told at the same time take turns with this one (turns.ts). */
+function announce(core: CoreContext): void {
+  if (core.sync === undefined) broadcastPong(core, MessageFlag.forceAck);
+}
+
 function requestPause(core: CoreContext, manual: ManualFailover): void {
   const link = core.peers.get(core.me.primaryId)?.outLink ?? 0;
   if (core.links.get(link)?.isConnected !== true) return;
+  if (!manual.hasRequested) {
+    // The primary counts from a later moment, so its pause outlasts the election.
+    manual.untilMs = core.nowMs + core.settings.manualFailoverMs;
+    announce(core);
+  }
+  manual.hasRequested = true;
   manual.requestedMs = core.nowMs;
   core.send(link, { kind: 'mfstart', header: composeHeader(core) });
 }
@@ -100,7 +111,7 @@ export function notePaused(core: CoreContext): void {
 /** Notes where the primary's stream ends, if the header tells it. */
 export function noteEndOffset(core: CoreContext, sender: NodeInfo, header: MessageHeader): void {
   const { manual } = core;
-  if (manual === undefined || sender.id !== core.me.primaryId || (header.messageFlags & MessageFlag.paused) === 0) return;
+  if (manual?.hasRequested !== true || sender.id !== core.me.primaryId || (header.messageFlags & MessageFlag.paused) === 0) return;
   manual.heardMs = core.nowMs;
   if (manual.mayStart) return;
   if (manual.endOffset === undefined) core.log('notice', `Received replication offset for paused master manual failover: ${header.replicationOffset}`);
@@ -112,7 +123,9 @@ export function advanceFailover(core: CoreContext): void {
   const { manual } = core;
   if (manual === undefined) return;
   const isStranded = manual.replicaId !== '' && (isReplica(core.me) || !core.peers.has(manual.replicaId));
-  if (isStranded || core.nowMs > manual.untilMs) {
+  if (core.nowMs > manual.untilMs && manual.mayStart && core.sync === undefined && isQueueMoving(core)) {
+    beginAnew(core, manual);
+  } else if (isStranded || core.nowMs > manual.untilMs) {
     if (!isStranded) core.log('warning', 'Manual failover timed out.');
     endFailover(core);
   } else if (manual.isPaused) sendPing(core, core.peer(manual.replicaId).outLink, 'ping');
@@ -121,6 +134,15 @@ export function advanceFailover(core: CoreContext): void {
     core.log('notice', 'All master replication stream processed, manual failover can start.');
     manual.mayStart = true;
   } else if (isUnanswered(core, manual)) requestPause(core, manual);
+}
+
+/** The primary's pause ends now, so what it has said about that has to arrive before it is asked for another. */
+function beginAnew(core: CoreContext, { endOffset, needsSilence = false }: ManualFailover): void {
+  core.log('notice', 'Manual failover goes on waiting for its turn.');
+  const isForced = endOffset === undefined;
+  core.manual = { ...newFailover(core, '', isForced), needsSilence, requestedMs: core.nowMs };
+  if (isForced) announce(core);
+  else core.manual.untilMs += requestMs;
 }
 
 /** A primary that has restarted counts its stream anew, so a higher offset, or one from a former link, says nothing. */
@@ -147,6 +169,7 @@ export function endFailover(core: CoreContext): void {
 function newFailover({ nowMs, settings }: CoreContext, replicaId: string, mayStart: boolean): ManualFailover {
   const untilMs = nowMs + settings.manualFailoverMs;
   return {
-    beganMs: nowMs, untilMs, requestedMs: 0, replicaId, isPaused: false, endOffset: undefined, heardMs: 0, mayStart,
+    beganMs: nowMs, untilMs, hasRequested: false, requestedMs: 0, replicaId, isPaused: false,
+    endOffset: undefined, heardMs: 0, mayStart,
   };
 }

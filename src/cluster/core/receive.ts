@@ -74,7 +74,8 @@ function noteSender(core: CoreContext, id: string, header: MessageHeader): void 
   if ((header.messageFlags & MessageFlag.extensions) !== 0) peer.takesExtensions = true;
   peer.takesLightHeader = (header.flags & LIGHT_HEADER_FLAG) !== 0;
   peer.replicationOffset = header.replicationOffset;
-  if ((header.messageFlags & MessageFlag.forceAck) !== 0) peer.chosenMs = core.nowMs;
+  if (header.primaryId === '') peer.chosenMs = 0;
+  else if ((header.messageFlags & MessageFlag.forceAck) !== 0) peer.chosenMs = core.nowMs;
   noteWitnessFlags(core, id, header);
   takeEpoch(core, header.currentEpoch);
   takeEpoch(core, header.configEpoch);

@@ -17,7 +17,7 @@ import type { Queue } from './election-state.ts';
 export const turnMs = 150;
 /** The time before a candidate's second request. A turn in which somebody has asked lasts twice as long. */
 export const firstRetryMs = 400;
-/** An operator's choice or a request keeps a primary in the queue for this long. */
+/** A request keeps a primary in the queue for this long. */
 const queuedMs = 2000;
 const listeningMs = 50;
 /** By this time after a failure, the best replica of a Redis has asked. */
@@ -61,6 +61,13 @@ export function isMyTurn(core: CoreContext, queue: Queue): boolean {
   return !core.members().some((node) => hasJustAsked(core, node));
 }
 
+/** Whether a replica of another primary has just won, so that this one may only have waited for its turn. */
+export function isQueueMoving(core: CoreContext): boolean {
+  return core
+    .members()
+    .some(({ id, primaryId }) => primaryId === '' && isWithin(core, core.peer(id).askedMs, queuedMs));
+}
+
 /** Whether less than `spanMs` have passed since a time, which a clock that was put back does not prolong. */
 export function isWithin({ nowMs }: CoreContext, sinceMs: number, spanMs: number): boolean {
   return Math.abs(nowMs - sinceMs) < spanMs;
@@ -69,7 +76,7 @@ export function isWithin({ nowMs }: CoreContext, sinceMs: number, spanMs: number
 function isQueued(core: CoreContext, primaryId: string, replicas: readonly NodeInfo[]): boolean {
   return (
     hasFailedWithin(core, primaryId, core.settings.nodeTimeoutMs * failureTime) ||
-    replicas.some((node) => isAsking(core, node) || isWithin(core, core.peer(node.id).chosenMs, queuedMs))
+    replicas.some((node) => isAsking(core, node) || isChosen(core, node))
   );
 }
 
@@ -80,6 +87,10 @@ function isTurnRunning(core: CoreContext, { firstId, firstSinceMs }: Queue, repl
     hasFailedWithin(core, firstId, electionDelayMs(core) + lengthMs) ||
     replicas.some((node) => !isAsking(core, node) && isWithin(core, core.peer(node.id).chosenMs, 2 * turnMs))
   );
+}
+
+function isChosen(core: CoreContext, { id }: NodeInfo): boolean {
+  return isWithin(core, core.peer(id).chosenMs, core.settings.manualFailoverMs);
 }
 
 function isAsking(core: CoreContext, { id, primaryId }: NodeInfo): boolean {

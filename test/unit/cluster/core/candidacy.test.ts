@@ -197,6 +197,22 @@ describe('CLUSTER FAILOVER', () => {
     expect(play.pass(200, 'bcde')).toContain('c <- mfstart');
   });
 
+  test('begins anew if its time runs out while others are elected, and trusts only the new pause', () => {
+    const play = replica({ manualFailoverMs: 1000 });
+    play.progress = { offset: 120, isConnected: true, heardMs: play.nowMs };
+    const paused = { configEpoch: 2n, slots: [5, 6], replicationOffset: 120n, messageFlags: MessageFlag.paused };
+    play.core.failOver(play.nowMs, 'agreed');
+    play.from('c', 'ping', paused);
+    play.from('d', 'auth-req', { primaryId: idOf('e'), flags: NodeFlag.replica });
+    play.from('d', 'pong', { currentEpoch: 10n, configEpoch: 10n, slots: [7] });
+    expect(play.pass(1100, 'bcde')).toContain('log Manual failover goes on waiting for its turn.');
+    play.from('c', 'ping', paused);
+    expect(asksAfter(play, 900)).toBe(0);
+    expect(play.pass(200, 'bcde')).toContain('c <- mfstart');
+    play.from('c', 'ping', paused);
+    expect(asksAfter(play, 500)).toBe(1);
+  });
+
   test('takes no vote after its time is over, since the primary takes writes again', () => {
     const play = replica({ manualFailoverMs: 1000 });
     play.core.failOver(play.nowMs, 'force');
