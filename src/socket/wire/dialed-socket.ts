@@ -145,7 +145,7 @@ export class DialedSocket extends EventEmitter implements ConnectionOwner {
 }
 
 /** Returns the context for the settings in force. It is made once, since parsing a system's authorities takes 10 ms. */
-function clientContext(): bigint | undefined {
+export function clientContext(): bigint | undefined {
   const options = currentTls()?.outgoing;
   if (options === shared.options) return shared.context;
   // Open connections hold their own references.

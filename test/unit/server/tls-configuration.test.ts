@@ -11,6 +11,8 @@ import { type ConfigValues, defaultValues } from '../../../src/config/options.ts
 import { TlsConfiguration } from '../../../src/server/tls-configuration.ts';
 import { openNodeSocket } from '../../../src/socket/node-connection.ts';
 import { currentTls, setCurrentTls } from '../../../src/socket/tls-settings.ts';
+import { clientContext } from '../../../src/socket/wire/dialed-socket.ts';
+import { TlsSession } from '../../../src/socket/wire/tls/tls-session.ts';
 import { certificates } from '../../support/certificates.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
@@ -163,6 +165,16 @@ test('an expired certificate is replaced without a command, which nobody could s
   openssl('outdated', `x509 -req -in ${request} ${signed}`);
   await wait();
   expect(await seenByPeer()).toMatchObject({ subject: 'CN=server' });
+});
+
+test.runIf(process.platform === 'linux')("a replica's dials share a context until the settings change", async () => {
+  const { set } = await open({ 'tls-replication': true });
+  const context = clientContext();
+  expect([typeof context, clientContext()]).toEqual(['bigint', context]);
+  const session = new TlsSession(TlsSession.openAsClient(context!, ''));
+  await set({ 'tls-cert-file': made.certFile });
+  expect(clientContext()).not.toBe(context);
+  session.free();
 });
 
 async function open(changes: Partial<ConfigValues> = {}) {
