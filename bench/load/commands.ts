@@ -45,11 +45,15 @@ export function measureCommands(
   const chosen = examples.filter(({ text }) => new RegExp(only, 'i').test(text));
   const sizes = [small, { ...large, elements, named: Math.min(large.named, elements / 4) }];
   return withServers(contestants, {}, async (servers) => {
+    // Nobody reads the servers' output during a load, and some commands would fill it.
+    for (const server of servers)
+      await withClient(server, (client) => client.call('CONFIG', 'SET', 'loglevel', 'nothing'));
     const results: Result[] = [];
     for (const size of sizes) {
       const payloads = await withClient(servers[0]!, (client) => dumpValues(client, chosen, size));
       for (const example of chosen.filter((each) => size === small || dependsOnSize(each))) {
         results.push(compare({ example, size, payloads }, servers, Math.ceil(rounds / hurry)));
+        console.error(cellsOf(results.at(-1)!).join('  '));
       }
     }
     show(results, contestants, report);
@@ -168,19 +172,11 @@ class Subject {
 function show(results: readonly Result[], [tessera, redis]: readonly Contestant[], report: Report): void {
   const refused = results.filter(({ ours }) => Number.isNaN(ours));
   if (refused.length > 0) process.exitCode = 1;
-  const ratioOf = ({ ours, theirs }: Result): number => ours / theirs;
   const compared = results.filter((each) => ratioOf(each) > 0).toSorted((a, b) => ratioOf(b) - ratioOf(a));
   const alone = results.filter(({ ours, theirs }) => ours > 0 && !(theirs > 0)).toSorted((a, b) => b.ours - a.ours);
   const headings = ['call', 'value', `${tessera!.name}, µs`, `${redis?.name ?? 'Redis'}, µs`, 'ratio'];
-  const cells = (each: Result): string[] => [
-    `\`${each.example.text}\``,
-    each.size.name,
-    round(each.ours),
-    round(each.theirs),
-    times(ratioOf(each)),
-  ];
   report.section(`The ${worstCount} calls that take the most CPU time compared with Redis`);
-  report.table(headings, compared.slice(0, worstCount).map(cells));
+  report.table(headings, compared.slice(0, worstCount).map(cellsOf));
   for (const name of ['small', 'large']) {
     const ratios = compared.filter(({ size }) => size.name === name).map(ratioOf);
     const mean = Math.exp(ratios.reduce((sum, ratio) => sum + Math.log(ratio), 0) / ratios.length);
@@ -195,10 +191,19 @@ function show(results: readonly Result[], [tessera, redis]: readonly Contestant[
     alone
       .filter(({ size }) => size === small)
       .slice(0, worstCount)
-      .map(cells),
+      .map(cellsOf),
   );
   const commandCount = new Set(results.flatMap(({ example }) => example.ids.map((id) => fullNames[id]))).size;
   report.remark(`${results.length} loads ran ${commandCount} commands.`);
-  const lines = [...compared, ...alone].map((each) => cells(each).join('\t').replaceAll('`', ''));
+  const lines = [...compared, ...alone].map((each) => cellsOf(each).join('\t').replaceAll('`', ''));
   report.files.set('commands.tsv', `${headings.join('\t')}\n${lines.join('\n')}\n`);
+}
+
+function ratioOf({ ours, theirs }: Result): number {
+  return ours / theirs;
+}
+
+function cellsOf(result: Result): string[] {
+  const { example, size, ours, theirs } = result;
+  return [`\`${example.text}\``, size.name, round(ours), round(theirs), times(ratioOf(result))];
 }
