@@ -19,7 +19,7 @@ export class DistributionSort {
   order: Int32Array = new Int32Array(0);
   #dealt: Int32Array = new Int32Array(0);
   #starts: Int32Array = new Int32Array(0);
-  #compareTies: Compare = () => 0;
+  #compareTies: Compare | undefined;
 
   /** Makes room for `count` elements, and puts them in the order of their numbers. */
   begin(count: number): void {
@@ -29,7 +29,7 @@ export class DistributionSort {
   }
 
   /** `compareTies` orders elements with equal keys. */
-  sort(count: number, compareTies: Compare): void {
+  sort(count: number, compareTies?: Compare): void {
     this.#compareTies = compareTies;
     this.#sortRange(0, count, roundsMax);
   }
@@ -56,6 +56,7 @@ export class DistributionSort {
       if (key > greatest) greatest = key;
     }
     const scale = (to - from - 1) / (greatest - least);
+    if (least === greatest && this.#compareTies === undefined) return undefined;
     if (roundsLeft === 0 || !(scale > 0 && scale < Infinity)) return this.#compareAll(from, to);
     this.#deal(from, to, least, scale);
     let start = from;
@@ -102,6 +103,6 @@ export class DistributionSort {
 
   #compare(i: number, j: number): number {
     const { keys } = this;
-    return keys[i]! < keys[j]! ? -1 : keys[i]! > keys[j]! ? 1 : this.#compareTies(i, j);
+    return keys[i]! < keys[j]! ? -1 : keys[i]! > keys[j]! ? 1 : (this.#compareTies?.(i, j) ?? 0);
   }
 }

@@ -20,6 +20,32 @@ export function loadAll(keyspace: Keyspace, entry: number, nowMs: number, out: B
   while (setCursor.next()) add(setCursor.member, out);
 }
 
+/**
+ * Puts the `length` live elements of a list or set into `out` as numbers. Returns false at the first that is not stored
+ * as an integer, or that a double cannot hold.
+ */
+export function loadIntegers(
+  keyspace: Keyspace, entry: number, length: number, nowMs: number, out: Float64Array,
+): boolean {
+  const type = typeOf(keyspace.arena, entry);
+  if (type === ValueType.zset) return false;
+  const { cursor } = keyspace.lists;
+  if (type === ValueType.list) keyspace.lists.seek(entry, 0, cursor);
+  else setCursor.start(keyspace.sets, entry, nowMs);
+  for (let i = 0; i < length; i++) {
+    if (type === ValueType.list) {
+      cursor.read(element);
+      cursor.next();
+    } else {
+      setCursor.next();
+    }
+    const value = type === ValueType.list ? element : setCursor.member;
+    if (!value.isInteger || !value.isSafe) return false;
+    out[i] = value.integer;
+  }
+  return true;
+}
+
 /** A range of `count` elements from `index` on, all of which there are. */
 interface ElementRange {
   readonly index: number;

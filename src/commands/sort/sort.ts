@@ -15,7 +15,7 @@ import { oneKey } from '../table/key-specs.ts';
 import { byBytes, fillKeysOfStrings, notFound, putInOrder } from './order.ts';
 import { lookUp } from './sort-lookup.ts';
 import { destinationOf, readSortRequest, readsOtherKeys, type SortRequest } from './sort-request.ts';
-import { loadAll, loadRange } from './sort-source.ts';
+import { loadAll, loadIntegers, loadRange } from './sort-source.ts';
 import { storeList } from './sort-store.ts';
 import { weighPatterns } from './sort-weight.ts';
 import { shardRow } from './family.ts';
@@ -60,6 +60,7 @@ function run(call: Call, mayStore: boolean): void {
   if (request === undefined) return;
   const entry = call.findForRead(1);
   if (entry !== 0 && !isSortable(typeOf(call.keyspaceOf(1).arena, entry))) return call.failType();
+  if (entry !== 0 && answersIntegers(call, entry, request)) return sorter.end();
   elements.clear();
   values.clear();
   const sorted = sortEntry(call, entry, request);
@@ -70,6 +71,21 @@ function run(call: Call, mayStore: boolean): void {
   values.clear();
   stored.clear();
   sorter.end();
+}
+
+/** Answers a plain SORT of integers, which need not be made texts first. Returns false if it is none. */
+function answersIntegers(call: Call, entry: number, request: SortRequest): boolean {
+  const { by, get, destination, isAlphabetic, isDescending } = request;
+  if (by !== undefined || get.length > 0 || destination !== 0 || isAlphabetic) return false;
+  const length = liveLength(call, call.keyspaceOf(1), entry);
+  sorter.begin(length);
+  const { keys, order } = sorter;
+  if (!loadIntegers(call.keyspaceOf(1), entry, length, call.nowMs, keys)) return false;
+  sorter.sort(length);
+  const { first, count } = limits(request, length);
+  call.reply.array(count);
+  for (let i = first; i < first + count; i++) call.reply.bulkInteger(keys[order[isDescending ? length - 1 - i : i]!]!);
+  return true;
 }
 
 function isSortable(type: number): boolean {

@@ -152,3 +152,24 @@ function denied(option: string): string {
 function compareBytes(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }
+
+describe('many elements', () => {
+  const random = new Random(seed);
+  const many = (make: () => string): string[] => Array.from({ length: 300 }, make);
+  const byBytes = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
+
+  test.each([
+    ['integers', '', many(() => `${random.below(400) - 200}`)],
+    ['integers beyond doubles', '', many(() => `900719925474099${random.below(10)}`)],
+    ['integers and fractions', '', many(() => `${random.below(99)}${random.below(20) === 0 ? '.0' : ''}`)],
+    ['texts that begin alike', ' ALPHA', many(() => `user:${'0'.repeat(random.below(9))}${random.below(999)}`)],
+  ])('come in the order of a plain sort: %s', (_, option, elements) => {
+    const bench = new CommandBench({ shards: 1 });
+    bench.run(`RPUSH l ${elements.join(' ')}`);
+    bench.run(`SADD s ${elements.join(' ')}`);
+    const sorted = elements.toSorted((a, b) => (option === '' ? Number(a) - Number(b) : 0) || byBytes(a, b));
+    expect(bench.read(`SORT l${option}`)).toEqual(sorted);
+    expect(bench.read(`SORT l${option} DESC LIMIT 7 50`)).toEqual(sorted.toReversed().slice(7, 57));
+    expect(bench.read(`SORT s${option}`)).toEqual([...new Set(sorted)]);
+  });
+});
