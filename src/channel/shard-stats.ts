@@ -265,6 +265,15 @@ export class ShardStats {
     return this.f64[at]! + this.f64[at + 2]! + this.f64[at + 3]! > 0;
   }
 
+  /** Adds the calls, microseconds, rejections and failures of each command to four numbers in `sums`. */
+  addCalls(sums: Float64Array): void {
+    const { f64 } = this;
+    for (let i = 0, at = this.#commands; i < sums.length; i += perCommand, at += perCommand) {
+      if (f64[at]! + f64[at + 2]! + f64[at + 3]! === 0) continue;
+      for (let figure = 0; figure < perCommand; figure++) sums[i + figure]! += f64[at + figure]!;
+    }
+  }
+
   calls(command: number): { calls: number; us: number; rejected: number; failed: number } {
     const at = this.#commands + command * perCommand;
     return { calls: this.f64[at]!, us: this.f64[at + 1]!, rejected: this.f64[at + 2]!, failed: this.f64[at + 3]! };

@@ -5,6 +5,8 @@
 import { bucketUpperUs, histogramBuckets, type ShardStats } from '../channel/shard-stats.ts';
 
 const bucketsPerOctave = 4;
+/** What ShardStats.addCalls sums up for each command. */
+const figureCount = 4;
 
 export interface CommandCount {
   readonly name: string;
@@ -26,37 +28,45 @@ export class CommandStatistics {
   readonly #namesById: readonly string[];
   /** The ids of the commands with each name, in the order of the table. */
   readonly #idsByName: ReadonlyMap<string, readonly number[]>;
+  readonly #sums: Float64Array;
 
   constructor(stats: readonly ShardStats[], namesById: readonly string[]) {
     this.#stats = stats;
     this.#namesById = namesById;
     this.#idsByName = Map.groupBy(namesById.keys(), (id) => namesById[id]!);
+    this.#sums = new Float64Array(namesById.length * figureCount);
   }
 
   /** Returns the counts of every command that was called or refused. */
   counts(): CommandCount[] {
-    return this.#used().map(([name, ids]) => {
-      const sum = { name, calls: 0, us: 0, rejected: 0, failed: 0 };
-      for (const id of ids) {
-        for (const stats of this.#stats) {
-          const { calls, us, rejected, failed } = stats.calls(id);
-          sum.calls += calls;
-          sum.us += us;
-          sum.rejected += rejected;
-          sum.failed += failed;
-        }
-      }
-      return sum;
-    });
+    const sums = this.#sums.fill(0);
+    for (const stats of this.#stats) stats.addCalls(sums);
+    const byName = new Map<string, { -readonly [Figure in keyof CommandCount]: CommandCount[Figure] }>();
+    for (let at = 0; at < sums.length; at += figureCount) {
+      if (sums[at]! + sums[at + 2]! + sums[at + 3]! === 0) continue;
+      const name = this.#namesById[at / figureCount]!;
+      const sum = byName.get(name) ?? { name, calls: 0, us: 0, rejected: 0, failed: 0 };
+      sum.calls += sums[at]!;
+      sum.us += sums[at + 1]!;
+      sum.rejected += sums[at + 2]!;
+      sum.failed += sums[at + 3]!;
+      byName.set(name, sum);
+    }
+    return [...byName.values()];
   }
 
   /** Returns the histograms of all wanted commands that have latencies. */
   histograms(isWanted: (name: string) => boolean = () => true): Histogram[] {
-    return this.#used().filter(([name]) => isWanted(name)).map(([name, ids]) => {
-      const buckets = new Float64Array(histogramBuckets);
-      for (const id of ids) for (const stats of this.#stats) stats.addLatencies(id, buckets);
-      return { name, total: buckets.reduce((sum, count) => sum + count, 0), buckets };
-    }).filter(({ total }) => total > 0);
+    const wanted = this.counts().filter(({ name }) => isWanted(name));
+    return wanted.map(({ name }) => this.histogramOf(name)).filter(({ total }) => total > 0);
+  }
+
+  histogramOf(name: string): Histogram {
+    const buckets = new Float64Array(histogramBuckets);
+    for (const id of this.#idsByName.get(name)!) for (const stats of this.#stats) stats.addLatencies(id, buckets);
+    let total = 0;
+    for (let i = 0; i < histogramBuckets; i++) total += buckets[i]!;
+    return { name, total, buckets };
   }
 
   /**
@@ -75,14 +85,6 @@ export class CommandStatistics {
       steps.push({ us: Math.round(bucketUpperUs(bucket)), count: seen });
     }
     return steps;
-  }
-
-  /** Returns the names and ids of the commands that were called or rejected. Most never are, and to add up their zeros would take most of the time. */
-  #used(): (readonly [string, readonly number[]])[] {
-    const isUsed = new Uint8Array(this.#namesById.length);
-    for (const stats of this.#stats) for (let id = 0; id < isUsed.length; id++) if (stats.hasCounted(id)) isUsed[id] = 1;
-    const names = this.#namesById.filter((_, id) => isUsed[id] === 1);
-    return Array.from(new Set(names), (name) => [name, this.#idsByName.get(name)!]);
   }
 }
 

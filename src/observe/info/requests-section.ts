@@ -14,6 +14,7 @@ import type { Field, InfoContext } from './section.ts';
 /** The buckets that end at the powers of two from 16 microseconds to 8 seconds. */
 const shownBuckets = Array.from({ length: 20 }, (_, i) => 4 * (i + 4));
 const recentTexts = new WeakMap<Latency, string>();
+const wholeTexts = new WeakMap<Latency, string>();
 
 export function requestFields({ source, requests }: InfoContext): readonly Field[] {
   const { figures } = source.doors;
@@ -39,10 +40,20 @@ function recentText(latency: Latency): string {
 }
 
 export function requestStatFields({ requests }: InfoContext): readonly Field[] {
-  return rowsOf('requeststat', requests.all(), ({ sinceReset }) => {
-    const countUpTo = (bucket: number): number => sinceReset.buckets.subarray(0, bucket + 1).reduce((sum, count) => sum + count, 0);
-    return [sumsOf(sinceReset), ...shownBuckets.map((bucket) => `le_${Math.round(bucketUpperUs(bucket))}=${countUpTo(bucket)}`)].join(',');
-  });
+  return rowsOf('requeststat', requests.all(), wholeText);
+}
+
+function wholeText(latency: Latency): string {
+  if (wholeTexts.has(latency)) return wholeTexts.get(latency)!;
+  const { buckets } = latency.sinceReset;
+  let text = sumsOf(latency.sinceReset);
+  let [bucket, count] = [0, 0];
+  for (const last of shownBuckets) {
+    while (bucket <= last) count += buckets[bucket++]!;
+    text += `,le_${Math.round(bucketUpperUs(last))}=${count}`;
+  }
+  wholeTexts.set(latency, text);
+  return text;
 }
 
 function rowsOf(prefix: string, latencies: readonly Latency[], textOf: (latency: Latency) => string): Field[] {
