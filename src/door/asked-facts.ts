@@ -7,11 +7,11 @@ import { rows } from '../commands/table/table.ts';
 
 type Facts<Row, Name extends keyof Row> = { readonly [Field in Name & string]: Row[Field] };
 type RowFacts = Facts<ShardCommand, 'route' | 'readsOtherKeys' | 'crossesSlots' | 'linkedKeys' | 'inTransaction'> &
-  Facts<DoorCommand, 'refusal' | 'isImmediate' | 'needsOnlySession' | 'listening'>;
+  Facts<DoorCommand, 'refusal' | 'isImmediate' | 'needsOnlySession' | 'changesNothing' | 'listening'>;
 
 export const factsOf: readonly RowFacts[] = rows.map((row) => {
   const { route, readsOtherKeys, crossesSlots, linkedKeys, inTransaction } = row as ShardCommand;
-  const { refusal, isImmediate, needsOnlySession, listening } = row as DoorCommand;
+  const { refusal, isImmediate, needsOnlySession, changesNothing, listening } = row as DoorCommand;
   return {
     route,
     readsOtherKeys,
@@ -21,6 +21,7 @@ export const factsOf: readonly RowFacts[] = rows.map((row) => {
     refusal,
     isImmediate,
     needsOnlySession,
+    changesNothing,
     listening,
   };
 });

@@ -476,6 +476,6 @@ export class Dispatcher {
 /** Whether a command changes nothing but keys and its own client. */
 function leavesDoorAlone({ listens, transaction, watchedBytes }: Session, { id }: Request, outcome: Outcome): boolean {
   if (listens || watchedBytes > 0) return false;
-  if (outcome === Outcome.door) return factsOf[id]!.needsOnlySession === true;
+  if (outcome === Outcome.door) return (factsOf[id]!.needsOnlySession ?? factsOf[id]!.changesNothing) === true;
   return outcome === Outcome.queue || (outcome === Outcome.transaction && !transaction!.needsDoor);
 }

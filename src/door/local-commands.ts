@@ -13,6 +13,7 @@ import { BufferSink } from '../protocol/buffer-sink.ts';
 import { defect } from '../protocol/defect-errors.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Request } from '../protocol/request.ts';
+import { factsOf } from './asked-facts.ts';
 import type { Session } from './clients/session.ts';
 import { Patience } from './clients/patience.ts';
 import { Wait } from './clients/wait.ts';
@@ -26,12 +27,25 @@ const queuedReply = Buffer.from('+QUEUED\r\n');
 export const passesReplyGate = Uint8Array.from(rows, (row, id) =>
   Number('showsData' in row || (flagsOf[id]! & (CommandFlag.write | CommandFlag.readonly)) !== 0));
 
+/** Rows have so many shapes that it is slow to read these from them. */
+const isForAnyDoorOf = rows.map(isForAnyDoor);
+const handlerOf = rows.map((row) => (row as DoorCommand).execute);
+
+/** Of the commands that only answer, one in so many is timed: two readings of the clock take longer than the command. */
+const timedOneIn = 16;
+const notTimed = -1;
+/** Such a command has at most so many bytes. A time above this is not assumed for the next ones. */
+const [untimedBytesMax, untimedUsMax] = [256, 2];
+
 export class LocalCommands {
   readonly patience: Patience;
   readonly #parts: CommonParts;
   readonly #errorSink = new BufferSink();
   readonly #errorReply = new ReplyWriter(this.#errorSink);
   readonly #replies: ReplyWriter[] = [];
+  /** For each command, the time of its last timed call, and how many further calls count with that. */
+  readonly #lastUs = new Float64Array(rows.length);
+  readonly #untimedCounts = new Uint8Array(rows.length);
 
   constructor(parts: CommonParts) {
     this.#parts = parts;
@@ -40,12 +54,15 @@ export class LocalCommands {
 
   /** Executes a command; what the client sends next waits until it has ended. */
   execute(session: Session, request: Request): void {
-    const fromMs = session.lastInteractionMs = this.#parts.clock.now();
-    const call = this.#callOf(session, request, fromMs);
+    const isTimed = this.#untimedCounts[request.id] === 0 || request.next - request.at > untimedBytesMax;
+    if (isTimed) session.lastInteractionMs = this.#parts.clock.now();
+    else this.#untimedCounts[request.id]!--;
+    const fromMs = isTimed ? session.lastInteractionMs : notTimed;
+    const call = this.#callOf(session, request, session.lastInteractionMs);
     const { asking } = session.modes;
     session.modes.asking = false;
     session.commandCount++;
-    const refusal = (rows[request.id] as DoorCommand).refusal?.(session, this.#parts.services.node, request);
+    const refusal = factsOf[request.id]!.refusal?.(session, this.#parts.services.node, request);
     if (refusal !== undefined) call.fail(refusal);
     // What the command itself has its client told leaves behind the reply.
     session.replies.holdPushes();
@@ -124,7 +141,7 @@ export class LocalCommands {
 
   #callOf(session: Session, request: Request, nowMs: number): AnyDoorCall {
     const { node, wholeNode = node } = this.#parts.services;
-    const server = isForAnyDoor(rows[request.id]!) ? node : wholeNode;
+    const server = isForAnyDoorOf[request.id] ? node : wholeNode;
     const call = new DoorCall(session, server, this.#replies.pop() ?? new ReplyWriter(new BufferSink()), request);
     call.nowMs = Math.floor(nowMs);
     call.reply.resp = session.modes.resp;
@@ -143,14 +160,9 @@ export class LocalCommands {
   }
 
   #executeRow(call: AnyDoorCall): Promise<void> | void {
-    const row = rows[call.id] as DoorCommand;
-    if (isForAnyDoor(row)) return row.execute(call);
-    assert(this.#hasWholeNode(call), 'a command about the node is executed by the main thread');
-    return row.execute(call);
-  }
-
-  #hasWholeNode(call: AnyDoorCall): call is DoorCall {
-    return call.server === this.#parts.services.wholeNode;
+    const hasItsNode = isForAnyDoorOf[call.id] || call.server === this.#parts.services.wholeNode;
+    assert(hasItsNode, 'a command about the node is executed by the main thread');
+    return handlerOf[call.id]!(call as DoorCall);
   }
 
   /**
@@ -194,8 +206,12 @@ export class LocalCommands {
   }
 
   #finish(call: AnyDoorCall, fromMs: number, take: (call: AnyDoorCall) => void): void {
-    const { reply } = call;
-    this.#parts.services.onDoorCommand(call.session as Session, call, Math.max(0, this.#parts.clock.now() - fromMs) * 1000);
+    const { id, reply } = call;
+    if (fromMs !== notTimed) {
+      const us = (this.#lastUs[id] = Math.max(0, this.#parts.clock.now() - fromMs) * 1000);
+      this.#untimedCounts[id] = factsOf[id]!.changesNothing === true && us <= untimedUsMax ? timedOneIn - 1 : 0;
+    }
+    this.#parts.services.onDoorCommand(call.session as Session, call, this.#lastUs[id]!);
     take(call);
     (reply.sink as BufferSink).clear();
     if (this.#replies.length < pooledReplies) this.#replies.push(reply);

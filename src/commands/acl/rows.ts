@@ -143,7 +143,7 @@ export const acl = containerRow('acl', {
       execute: (call) => replyTexts(call, call.server.access.listedUsers().map(({ name }) => name)),
     }),
     anyDoorRow('whoami', {
-      arity: 2, flags: ['noscript', 'loading', 'stale'],
+      arity: 2, flags: ['noscript', 'loading', 'stale'], changesNothing: true,
       since: '6.0.0', summary: 'Tells which user the client is.', syntax: 'ACL WHOAMI',
       execute: (call) => call.reply.bulkLatin1(call.session.who.user),
     }),

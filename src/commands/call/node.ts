@@ -106,7 +106,11 @@ export interface Node extends AnyDoorNode {
 export interface Clients {
   /** Whether data is being loaded. Only commands that allow it are served then. */
   loading: boolean;
-  readonly sessions: { byName(name: ClientName): Client | undefined };
+  readonly sessions: {
+    byName(name: ClientName): Client | undefined;
+    /** Returns those of the door's clients that pass a test. */
+    clients(test: (client: Client) => boolean): Client[];
+  };
   /** The clients that see what all others execute. */
   readonly monitors: { add(client: Client): void; remove(client: Client): void };
   /** Whether the node is the primary of a group. */

@@ -34,18 +34,18 @@ export const client = containerRow('client', {
       execute: addCapabilities,
     }),
     clientRow('getname', {
-      arity: 2, flags: own,
+      arity: 2, flags: own, changesNothing: true,
       since: '2.6.9', summary: 'Tells the name of the connection.', syntax: 'CLIENT GETNAME',
       execute: getName,
     }),
     clientRow('getredir', {
-      arity: 2, flags: own,
+      arity: 2, flags: own, changesNothing: true,
       since: '6.0.0', summary: 'Tells which client gets the invalidation messages.', syntax: 'CLIENT GETREDIR',
       execute: showRedirect,
     }),
     helpRow('CLIENT', '5.0.0', clientHelp),
     clientRow('id', {
-      arity: 2, flags: own,
+      arity: 2, flags: own, changesNothing: true,
       since: '5.0.0', summary: 'Tells the id of the connection.', syntax: 'CLIENT ID',
       execute: (call) => call.reply.integer(call.session.id),
     }),

@@ -6,7 +6,7 @@ import type { AnyDoorCall } from '../call/door-call.ts';
 import { clientRow } from './family.ts';
 
 export const ping = clientRow('ping', {
-  arity: -1, flags: ['fast'], needsOnlySession: true, isImmediate: 'unlessListening',
+  arity: -1, flags: ['fast'], needsOnlySession: true, isImmediate: 'unlessListening', changesNothing: true,
   since: '1.0.0', summary: 'Answers.', syntax: 'PING [message]',
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'], inSubscription: true,
   execute: answer,
@@ -34,6 +34,7 @@ function answerAsMessage(call: AnyDoorCall): void {
 
 export const echo = clientRow('echo', {
   arity: 2, flags: ['loading', 'stale', 'fast'], needsOnlySession: true, isImmediate: 'unlessListening',
+  changesNothing: true,
   since: '1.0.0', summary: 'Gives back its argument.', syntax: 'ECHO message',
   execute: (call) => call.replyArgument(1),
   executeInScript: echoInScript,

@@ -5,7 +5,7 @@ import { anyDoorRow } from './family.ts';
 const usPerSecond = 1_000_000;
 
 export const time = anyDoorRow('time', {
-  arity: 1, flags: ['loading', 'stale', 'fast'],
+  arity: 1, flags: ['loading', 'stale', 'fast'], changesNothing: true,
   since: '2.6.0', summary: 'Tells the time.', syntax: 'TIME',
   tips: ['nondeterministic_output'],
   execute: ({ server, reply }) => writeTime(reply, server.clock.now()),

@@ -97,6 +97,8 @@ export interface DoorCommand extends RowBase {
   readonly isImmediate?: true | 'unlessListening';
   /** Whether the command needs nothing of the node but its session, so that any node may execute it for the client. */
   readonly needsOnlySession?: true;
+  /** Whether the command only answers, and at once, so that the door need not look at its own state again. */
+  readonly changesNothing?: true;
   /** Says that the command changes what its client listens to. With `ends` it only takes away. */
   readonly listening?: 'begins' | 'ends';
   /** Whether the shard of a transaction or a script executes the command where it is one of theirs. */

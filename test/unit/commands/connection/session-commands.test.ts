@@ -121,7 +121,7 @@ describe('CLIENT', () => {
     const line = await ask(rig, client, 'CLIENT INFO');
     expect(fieldsOf(line.split('\r\n')[1]!)).toMatchObject({
       id: '1', addr: '127.0.0.1:50000', laddr: '127.0.0.1:6379', age: '2', idle: '0', flags: 'N', multi: '-1', events: 'r',
-      cmd: 'client|info', user: 'default', redir: '-1', resp: '2', 'tot-net-in': '19', 'tot-net-out': '7', 'tot-cmds': '2',
+      cmd: 'client|info', user: 'default', redir: '-1', resp: '2', 'tot-net-in': '40', 'tot-net-out': '7', 'tot-cmds': '2',
     });
   });
 
