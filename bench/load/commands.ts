@@ -2,9 +2,10 @@
  * Compares the CPU time of every command with Redis's, on a small and on a large value (test/examples/calls.txt). One
  * client sends pipelines of 16 calls. Before each round of writes the values are restored, which does not count.
  */
+import { readFileSync } from 'node:fs';
 import { addressOf, BareSocket } from '../../src/benchmark/bare-socket.ts';
 import { type RoundTrip, roundTrip } from '../../src/benchmark/exchanges.ts';
-import { threadTimes } from '../../src/benchmark/processor-time.ts';
+import { type ThreadTime, threadTimes } from '../../src/benchmark/processor-time.ts';
 import { ReplyCounter } from '../../src/benchmark/reply-counter.ts';
 import { median } from '../../src/benchmark/statistics.ts';
 import { fullNames, rows } from '../../src/commands/table/table.ts';
@@ -20,6 +21,7 @@ const depth = 16;
 /** A round has so many calls at most, and fewer if they take longer than this. */
 const [callsMax, roundUs] = [512, 2000];
 const worstCount = 20;
+const compileWaitMsMax = 3000;
 const pause = new Int32Array(new SharedArrayBuffer(4));
 const received = Buffer.allocUnsafeSlow(256 * 1024);
 const receivedAddress = addressOf(received);
@@ -81,6 +83,7 @@ function compare(load: Load, servers: readonly Server[], rounds: number): Result
   const isRead = load.example.ids.every((id) => rows[id]!.flags.includes('readonly'));
   for (let turn = 0, spentUs = 0; turn < rounds * 0.75 && spentUs < rounds * roundUs * 2; turn++) {
     spentUs += subjects[0]!.measure(usual, turn === 0 || !isRead) * usual.callCount;
+    subjects[0]!.awaitCompiler();
   }
   const samples = subjects.map((): number[] => []);
   for (let turn = 0; turn < rounds / 4; turn++) {
@@ -143,6 +146,14 @@ class Subject {
       this.#isRefused = true;
       return Number.NaN;
     }
+  }
+
+  /** On a busy host V8 may be far behind with optimizing what the warm-up has made hot. */
+  awaitCompiler(): void {
+    const compilers = threadTimes(this.#pid).filter(({ name }) => name.includes('V8'));
+    const isBusy = ({ id }: ThreadTime): boolean =>
+      readFileSync(`/proc/${this.#pid}/task/${id}/stat`, 'utf8').includes(') R ');
+    for (let left = compileWaitMsMax; left > 0 && compilers.some(isBusy); left--) Atomics.wait(pause, 0, 0, 1);
   }
 
   close(): void {

@@ -269,7 +269,7 @@ export class ShardStats {
   addCalls(sums: Float64Array): void {
     const { f64 } = this;
     for (let i = 0, at = this.#commands; i < sums.length; i += perCommand, at += perCommand) {
-      if (f64[at]! + f64[at + 2]! + f64[at + 3]! === 0) continue;
+      if (!(f64[at]! + f64[at + 2]! + f64[at + 3]! > 0)) continue;
       for (let figure = 0; figure < perCommand; figure++) sums[i + figure]! += f64[at + figure]!;
     }
   }

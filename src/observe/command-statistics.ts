@@ -43,7 +43,7 @@ export class CommandStatistics {
     for (const stats of this.#stats) stats.addCalls(sums);
     const byName = new Map<string, { -readonly [Figure in keyof CommandCount]: CommandCount[Figure] }>();
     for (let at = 0; at < sums.length; at += figureCount) {
-      if (sums[at]! + sums[at + 2]! + sums[at + 3]! === 0) continue;
+      if (!(sums[at]! + sums[at + 2]! + sums[at + 3]! > 0)) continue;
       const name = this.#namesById[at / figureCount]!;
       const sum = byName.get(name) ?? { name, calls: 0, us: 0, rejected: 0, failed: 0 };
       sum.calls += sums[at]!;
