@@ -153,11 +153,11 @@ function compareBytes(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }
 
+const many = (make: () => string): string[] => Array.from({ length: 300 }, make);
 const byBytes = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
 
 describe('many elements', () => {
   const random = new Random(seed);
-  const many = (make: () => string): string[] => Array.from({ length: 300 }, make);
 
   test.each([
     ['integers', '', many(() => `${random.below(400) - 200}`)],
