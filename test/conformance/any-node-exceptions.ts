@@ -10,9 +10,9 @@ export interface Exception {
 
 export const ofGroup: readonly Exception[] = [
   { says: 'Ids of clients are large', lines: /^CLIENT ID$/ },
-  { says: 'CLIENT LIST and CLIENT KILL without ids concern only the member', cases: /: CLIENT (KILL closes other|LIST knows subscribers)/ },
-  { says: 'They include the links of replicas', lines: /^CLIENT (LIST|KILL) TYPE (replica|slave|master)$/i },
-  { says: 'first gets QUEUED, and then EXEC fails', cases: /: memory that is full/, lines: /^(SET a 1|EXEC)$/ },
+  { says: 'the connection, or [its own clients]', cases: /: CLIENT (KILL closes other|LIST knows subscribers)/ },
+  { says: 'without ids include the links of replicas', lines: /^CLIENT (LIST|KILL) TYPE (replica|slave|master)$/i },
+  { says: 'an error such as OOM shows only then', cases: /: memory that is full/, lines: /^(SET a 1|EXEC)$/ },
   { says: 'WAIT counts the replicas', cases: /: WAIT without replicas/ },
   { says: 'It is refused if it also has AUTH, HELLO, CLIENT', cases: /^transactions: (commands about the connection|the protocol changes|configuration in)|: subscriptions begin and end in a/ },
 ];

@@ -73,8 +73,9 @@ describe('nodes that forward', () => {
   });
 });
 
-test.each([['group-clients.md', ofGroup], ['forwarding.md', ofCluster]])('%s or guarantees.md names each exception', (page, exceptions) => {
-  const text = [page, 'guarantees.md'].map((name) => readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8')).join('').replaceAll(/\s+/g, ' ');
+test.each([['group-clients.md', ofGroup], ['forwarding.md', ofCluster]])('%s or a page behind it names each exception', (page, exceptions) => {
+  const pages = [page, 'guarantees.md', 'internals/groups.md'];
+  const text = pages.map((name) => readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8')).join('').replaceAll(/\s+/g, ' ');
   expect(exceptions.map(({ says }) => says).filter((says) => !text.includes(says))).toEqual([]);
 });
 
