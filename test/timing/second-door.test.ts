@@ -3,7 +3,7 @@
  *
  * The rule wants three quarters of a core idle. On a host with two, the first door takes one, so the clients have to
  * make do with next to nothing: a few send deep pipelines, and read two replies for each. These are mostly of TIME,
- * which a door executes itself. It would pass a part of such a pipeline on data to a worker, which takes that core.
+ * which needs no shard, and so no worker that would take that core.
  */
 import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';

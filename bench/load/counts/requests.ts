@@ -13,6 +13,14 @@ export const countedRequests: Readonly<Record<string, (i: number) => Exchange>> 
   get: (i) => [['GET', ...fragments(1, i)]],
   set: (i) => [['SET', ...fragments(1, i), 'v'.repeat(400), 'EX', 3600]],
   'get-16': (i) => fragments(16, i).map((key) => ['GET', key]),
+  'set-16': (i) => fragments(16, i).map((key) => ['SET', key, 'v'.repeat(400), 'EX', 3600]),
+  'mixed-16': (i) =>
+    fragments(4, i).flatMap((key, k) => [
+      ['GET', key],
+      ['HSET', `session:${4 * i + k}`, 'seen', 1e8 + i],
+      ['EXPIRE', `session:${4 * i + k}`, 1800],
+      ['INCR', `views:${4 * i + k}`],
+    ]),
   'mget-20': (i) => [['MGET', ...fragments(20, i)]],
   hgetall: (i) => [['HGETALL', `session:${i}`]],
   transaction: (i) => [

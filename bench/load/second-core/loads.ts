@@ -3,7 +3,14 @@ import { hash } from 'node:crypto';
 import { callsOfOneJob } from '../../support/bullmq.ts';
 import { tessera, withServer } from '../../support/contestants.ts';
 import { prepareExchanges } from '../../../src/benchmark/exchanges.ts';
-import { contendedLoads, type Load, reseed, usualClientCount, usualLoads } from '../../../src/benchmark/loads.ts';
+import {
+  contendedLoads,
+  type Exchange,
+  type Load,
+  reseed,
+  usualClientCount,
+  usualLoads,
+} from '../../../src/benchmark/loads.ts';
 import type { PreparedLoad } from './inside-server.ts';
 
 /** Each client adds, takes and completes jobs in a queue of its own, with the calls that BullMQ makes. */
@@ -13,11 +20,38 @@ interface QueueLoad extends Pick<Load, 'name' | 'summary'> {
 }
 
 /** `config` has directives for Tessera. */
-export type InsideLoad = (Load | QueueLoad) & { readonly config?: Readonly<Record<string, string>> };
+export type InsideLoad = (Load | QueueLoad) & {
+  readonly config?: Readonly<Record<string, string>>;
+  readonly exchangeCount?: number;
+};
+
+/** Four commands on each of 50 of the 100,000 users. */
+function deepPipeline(index: number): Exchange {
+  return Array.from({ length: 50 }, (_, i) => ((50 * index + i) * 7919) % 100_000).flatMap((user) => [
+    ['GET', `name:${user}`],
+    ['SET', `name:${user}`, `user ${index}`],
+    ['HINCRBY', `visits:${user}`, `day${index % 7}`, 1],
+    ['EXPIRE', `visits:${user}`, 3600],
+  ]);
+}
 
 export const insideLoads: readonly InsideLoad[] = [
   ...usualLoads.filter(({ name }) => !['cache-tls', 'pages', 'blobs'].includes(name)),
   ...contendedLoads,
+  {
+    name: 'deep',
+    summary: 'pipelines of 200 GETs, SETs, HINCRBYs and EXPIREs',
+    fill: () => [],
+    exchange: deepPipeline,
+    exchangeCount: 3000,
+  },
+  {
+    name: 'deep-aof',
+    summary: '`deep` with an AOF',
+    fill: () => [['CONFIG', 'SET', 'appendonly', 'yes']],
+    exchange: deepPipeline,
+    exchangeCount: 3000,
+  },
   { name: 'bullmq', summary: '50 queues of BullMQ; an exchange adds, takes or completes a job', prefix: 'app##' },
   {
     name: 'bullmq-tags',
@@ -27,7 +61,7 @@ export const insideLoads: readonly InsideLoad[] = [
   },
 ];
 
-const exchangeCount = 30_000;
+const usualExchangeCount = 30_000;
 const stepsOfJob = 3;
 
 export async function prepareLoad(chosen: InsideLoad, queuesFrom: string): Promise<PreparedLoad> {
@@ -35,7 +69,7 @@ export async function prepareLoad(chosen: InsideLoad, queuesFrom: string): Promi
   const clientCount = load.clientCount ?? usualClientCount;
   reseed();
   const fill = load.fill();
-  const exchanges = prepareExchanges(load, exchangeCount);
+  const exchanges = prepareExchanges(load, chosen.exchangeCount ?? usualExchangeCount);
   // A client that starts over has to be at the first step of a job, and in its own queue.
   exchanges.length -= exchanges.length % (stepsOfJob * clientCount);
   return { fill, exchanges, clientCount };
