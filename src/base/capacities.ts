@@ -23,11 +23,11 @@ export const replyRecordBytesMax = 256 * 1024;
 /** A run ends when it has reached this size, so that the door looks for room again. */
 export const maxRunBytes = 32 * 1024;
 /** The most commands of a read that a door parses before it executes them. */
-export const directRunCommandsMax = 32;
+export const directRunCommandsMax = 64;
 /** Their replies are handed to the client's output once they have so many bytes. */
 export const directReplyBytesMax = 16 * 1024;
 /** The most of them that take one place in the AOF and in the stream for replicas, with the locks of all. */
-export const writesPerHoldMax = 16;
+export const writesPerHoldMax = 64;
 /** Memory up to this size is kept for the next part. */
 export const partKeptBytes = 256 * 1024;
 /** A shared batch takes no further client once it has so many commands, which stay in the processor's cache. */
