@@ -18,7 +18,7 @@
  * --warm and --shards too. For `counts`, --only names requests, and --rounds is the number of Tessera's starts.
  * For `commands`, --only is a regular expression for the calls, and --keys the number of elements of a large value.
  * For `size`, --gb is about the size of the data set (1 unless given).
- * For `fleet`, --nodes is the size of the large cluster (30 unless given).
+ * For `fleet`, --nodes is the size of the large cluster (30 unless given), and `--only migration` skips the rest.
  * --by-cores compares each part with one shard and with the defaults of 16 and 64 cores, in bench/results/by-cores.md.
  */
 import { spawnSync } from 'node:child_process';

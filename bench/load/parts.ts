@@ -10,6 +10,7 @@ import { measureCores } from './cores.ts';
 import { obstacleToCounting } from './counts/tracer.ts';
 import { measureFailover } from './failover.ts';
 import { measureFleet } from './fleet/measure.ts';
+import { measureMigration } from './fleet/migration.ts';
 import { measureForwarding } from './forwarding.ts';
 import { measureGroup } from './group.ts';
 import { measureJson } from './json.ts';
@@ -79,10 +80,16 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
         const contestants = withRedis(tessera(Number(values.shards ?? 16), 1));
         await measureCommands(contestants, effort(24), Number(values.keys ?? 1000), report);
       },
-      fleet: (report: Report) => measureFleet([tesseraFor(Number(values.cores ?? 2)), ...peers(['valkey'])], {
-        nodeCount: Number(values.nodes ?? (values.smoke ? 6 : 30)), hurry,
-        nodeTimeoutMs: Number(values['node-timeout'] ?? (values.smoke ? 2000 : 15_000)),
-      }, report),
+      fleet: async (report: Report) => {
+        const ours = tesseraFor(Number(values.cores ?? 2));
+        if (values.only !== 'migration') {
+          await measureFleet([ours, ...peers(['valkey'])], {
+            nodeCount: Number(values.nodes ?? (values.smoke ? 6 : 30)), hurry,
+            nodeTimeoutMs: Number(values['node-timeout'] ?? (values.smoke ? 2000 : 15_000)),
+          }, report);
+        }
+        await measureMigration([ours, ...peers()], hurry, report);
+      },
       mix: mix(false, 20),
       production: mix(true, 100),
       day: async (report: Report) => {
