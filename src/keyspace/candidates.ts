@@ -284,7 +284,7 @@ export class Candidates {
     }
   }
 
-  /** Each key has the same chance, however many its slot has. Neighbours are taken together, which share cache lines. */
+  /** Each key has the same chance, however many its slot has. Runs of neighbours share their cache misses. */
   #sampleKeys(db: number, count: number, random: Random, out: AddressList): void {
     const roots = this.#roots;
     const keyCount = this.#keys.keyCount(db);

@@ -118,7 +118,7 @@ export class SlotDirectories {
     this.#arena.i32[body * 2 + this.#groupsAt + ((slot / this.#shardCount) >> groupShift)]! += change;
   }
 
-  /** Returns the first slot at or after `slot` in whose root a word is not 0, or -1. Only a slot with keys may have such a word. */
+  /** Returns the first slot at or after `slot` in whose root a word is not 0, or -1. It has to be 0 in empty slots. */
   nextSlotWith(word: number, directory: number, slot: number): number {
     if (directory === 0) return -1;
     if (this.isDense(directory)) return this.#nextDenseSlotWith(word, this.rootAt(directory, 0), slot);

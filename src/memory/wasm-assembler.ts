@@ -120,7 +120,7 @@ interface Scope {
   readonly labels: string[];
 }
 
-/** A shared memory has a page at least, and may grow to `pages`. Any other has exactly so many, which makes its bounds checks cheaper. */
+/** A shared memory has from one page to `pages`. Any other has exactly so many, which makes bounds checks cheaper. */
 export interface MemoryImport {
   readonly pages: number;
   readonly isShared: boolean;

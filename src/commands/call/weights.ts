@@ -51,7 +51,8 @@ export function elementsOfValue(call: Call, i: number, count: number): number {
 
 /** Bounds a write into the first `bytes` bytes of the first argument's string, which is moved and filled with zeros if it is shorter. */
 export function elementsOfGrowth(call: Call, bytes: number): number {
-  if (bytes >= 0 && bytes <= maxInlineValueBytes && call.control.settings[Setting.mayHaveCold] === 0) return handledElement;
+  const isSmall = bytes >= 0 && bytes <= maxInlineValueBytes;
+  if (isSmall && call.control.settings[Setting.mayHaveCold] === 0) return handledElement;
   const entry = peekValue(call, 1, ValueType.string);
   if (entry === onDisk || !(bytes >= 0)) return Infinity;
   const isLongEnough = entry !== 0 && valueLength(call.keyspaceOf(1).arena, entry) >= bytes;

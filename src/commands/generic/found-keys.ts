@@ -18,7 +18,7 @@ export class FoundKeys {
     return this.#entries.length;
   }
 
-  /** `showsHidden` is for a walk that has chosen its slots itself. One that is hidden meanwhile would else seem to be empty. */
+  /** `showsHidden` is for a walk that has chosen its slots. One that is hidden meanwhile would else seem empty. */
   begin(showsHidden = false): this {
     this.#showsHidden = showsHidden;
     this.#entries.clear();
@@ -68,7 +68,7 @@ export class FoundKeys {
     for (let i = 0; i < this.length; i++) {
       const { arena } = call.keyspaceOfSlot(this.#slots.at(i));
       const entry = this.#entries.at(i);
-      call.reply.bulk(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+      call.reply.bulkIn(arena, keyOffset(arena, entry), keyLength(arena, entry));
       if (withTypes) call.reply.bulkLatin1(typeName(typeOfKey(arena, entry)));
     }
     this.#entries.release();

@@ -21,7 +21,8 @@ export class FoundPoints {
     return this.members.length;
   }
 
-  add({ bytes, offset, length }: SortedSetCursor, score: number, { longitude, latitude }: GeoPosition, meters: number): void {
+  add({ bytes, offset, length }: SortedSetCursor, score: number, position: GeoPosition, meters: number): void {
+    const { longitude, latitude } = position;
     const at = this.members.length * fieldCount;
     if (at === this.#fields.length) this.#grow();
     const fields = this.#fields;

@@ -14,8 +14,8 @@ export const digest = shardRow('digest', {
   execute(call) {
     const entry = call.findForRead(1);
     const keyspace = call.keyspaceOf(1);
-    if (entry === 0) call.reply.nil();
-    else if (call.hasType(keyspace, entry, ValueType.string)) call.reply.bulk(digestOf(keyspace, entry), 0, digestLength);
+    if (entry === 0) return call.reply.nil();
+    if (call.hasType(keyspace, entry, ValueType.string)) call.reply.bulk(digestOf(keyspace, entry), 0, digestLength);
   },
 });
 

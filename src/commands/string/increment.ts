@@ -113,6 +113,7 @@ function addFloat(call: Call): void {
   if (!floatSum.isFinite) return call.fail(errors.nanOrInfinity);
   const length = floatSum.print();
   const { text } = floatSum;
-  writeString(call, 1, stringUnder(call, 1, entry).of(text, 0, length, encodingOfLength(length), 'keep'), KeyEvent.incrbyfloat);
+  const string = stringUnder(call, 1, entry).of(text, 0, length, encodingOfLength(length), 'keep');
+  writeString(call, 1, string, KeyEvent.incrbyfloat);
   call.reply.bulk(text, 0, length);
 }

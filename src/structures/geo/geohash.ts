@@ -60,7 +60,7 @@ export class GeoPosition {
   }
 }
 
-/** Returns the geohash of a position as text, in the usual form, whose latitudes go up to 90. The next call overwrites it. */
+/** Returns a position's geohash in the usual form, whose latitudes go up to 90. The next call overwrites it. */
 export function geohashText({ longitude, latitude }: GeoPosition): Uint8Array {
   const x = cellOf(longitude, longitudeMax, stepMax);
   const y = cellOf(latitude, 90, stepMax);

@@ -88,12 +88,13 @@ const scalarCode = [
 ];
 
 /** Counts the eight registers of `word`, which are `bits` apart. */
-const countEach = (bits: number): string =>
-  Array.from(
-    { length: histogramCount },
-    (_, i) => `(local.set cell (i64.shl (i64.and (i64.shr_u word ${i * bits}) ${valueCount - 1}) 2))
-    (i64.store32+${histogramsAt + i * histogramBytes} cell (i64.add (i64.load32_u+${histogramsAt + i * histogramBytes} cell) 1))`,
-  ).join('\n');
+function countEach(bits: number): string {
+  return Array.from({ length: histogramCount }, (_, i) => {
+    const histogram = histogramsAt + i * histogramBytes;
+    return `(local.set cell (i64.shl (i64.and (i64.shr_u word ${i * bits}) ${valueCount - 1}) 2))
+      (i64.store32+${histogram} cell (i64.add (i64.load32_u+${histogram} cell) 1))`;
+  }).join('\n');
+}
 
 const countingCode = [
   overRegisters('countPacked', 8, 'word i64 cell i64', `(local.set word (i64.load packed)) ${countEach(6)}`),

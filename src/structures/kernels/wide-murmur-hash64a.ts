@@ -1,4 +1,4 @@
-/** MurmurHash64A in words of 64 bits for longer inputs, which are copied into WebAssembly's memory a window at a time. */
+/** MurmurHash64A in 64-bit words for longer inputs, which are copied into WebAssembly's memory in windows. */
 import { MurmurHash64A } from '../../base/murmur-hash64a.ts';
 import { storeBytes } from '../../base/store-bytes.ts';
 import { loadWasm, type WasmProgram } from '../../memory/wasm-program.ts';

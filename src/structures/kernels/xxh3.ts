@@ -164,7 +164,7 @@ const hexDigits = Uint8Array.from(Buffer.from('0123456789abcdef'));
 const digits = new Uint8Array(16);
 let program: WasmProgram<Functions> | undefined;
 
-/** Returns the digest of `length` bytes from `offset` as 16 lower-case hexadecimal digits, valid until the next call. */
+/** Returns the digest of `length` bytes from `offset` in 16 lower-case hex digits, valid until the next call. */
 export function xxh3(bytes: Uint8Array, offset: number, length: number): Uint8Array {
   const { functions, u8 } = (program ??= load());
   if (length > shortBytesMax) {

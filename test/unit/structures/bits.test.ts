@@ -12,7 +12,8 @@ import { seed } from '../base/seed.ts';
 const arena = Arena.create({ initialBytes: 2 ** 20, maxBytes: 2 ** 26 });
 const block = arena.alloc(200_000, Purpose.value) * 8;
 const uniform = fc.tuple(fc.constantFrom(0, 0xff, 0x55), fc.nat(300)).map(([byte, length]) => Uint8Array.from({ length }, () => byte));
-const bytes = fc.array(fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ minLength: 150, maxLength: 200 }), uniform), { maxLength: 4 }).map((parts) => Uint8Array.from(Buffer.concat(parts)));
+const part = fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ minLength: 150, maxLength: 200 }), uniform);
+const bytes = fc.array(part, { maxLength: 4 }).map((parts) => Uint8Array.from(Buffer.concat(parts)));
 
 function bitsOf(range: Uint8Array): string {
   return Array.from(range, (byte) => byte.toString(2).padStart(8, '0')).join('');
