@@ -1,9 +1,9 @@
 /**
  * Takes the short commands of a read as runs (shard/direct-run.ts): it parses and judges some, and has them executed.
  *
- * No command of a run changes its client or the door, so a later one is judged as if its turn had come. Judging leaves
- * no trace, and the client's parser keeps nothing of a run. So a run may stop anywhere, and the dispatcher then takes the next
- * command up as if it had never been seen.
+ * No command of a run changes its client or the door, so a later one is judged as if its turn had come. Judging
+ * answers, counts and logs nothing, and the client's parser keeps nothing of a run. So a run may stop anywhere, and the
+ * dispatcher then takes the next command up as if it had never been seen.
  */
 import { maxRingCommandBytes } from '../base/capacities.ts';
 import { Reason } from '../channel/reasons.ts';
@@ -25,7 +25,7 @@ export interface PipelineParts extends Pick<CommonParts, 'links'> {
 }
 
 export class Pipelines {
-  /** Whether the client's parser has the command at which `execute` has ended. */
+  /** Whether the command at which `execute` has ended is parsed already, in the request of the client's parser. */
   isParsed = false;
   /** Why that command cannot be direct, if it has been tried. */
   reason: Reason = Reason.none;
@@ -47,7 +47,7 @@ export class Pipelines {
     this.#run = links.direct?.run;
   }
 
-  /** Executes the short commands from `bytes[start]` on. Returns where the first other one begins. */
+  /** Executes the short commands from `bytes[start]` on. Returns where the first unexecuted command begins. */
   execute(session: Session, bytes: Uint8Array, start: number, end: number): number {
     const run = this.#run;
     let at = start;

@@ -83,12 +83,16 @@ export class Hold {
   /** The least that the client's commands need, and that the command in hand needs since it has started over. */
   #clientsUse: Use = Use.none;
   #leastUse: Use = Use.none;
-  /** The shards to lock: the first command's, those of later writes and of unsaved ones, those of blocked clients. */
+  /**
+   * The shards to lock, in this order: the first command's, those of the run's later writes, those in which the client
+   * has unsaved writes, and those of blocked clients.
+   */
   #needed: readonly number[] = [];
   /** That list, where it is more than the command's own. */
   readonly #extended: number[] = [];
-  /** How many of them are not of the last kind, and on how many further commands may be executed. */
+  /** How many of them come before those of blocked clients. The hold depends on their logs. */
   #logCount = 0;
+  /** Further commands may be executed on the first so many of them. */
   #openCount = 0;
   /** The shard of the command in hand, and whether it has been another than the first. */
   #own = 0;
@@ -117,7 +121,7 @@ export class Hold {
     return this.#use !== Use.none;
   }
 
-  /** Whether the command in hand has started over, or its client's reads write to their shards. */
+  /** Whether the read in hand has started over, or its client's reads write to their shards. */
   get needsExclusiveLocks(): boolean {
     return this.#leastUse !== Use.sharedRead;
   }
@@ -167,6 +171,7 @@ export class Hold {
     this.#logCount = shards.length;
     if (use !== Use.sharedRead) this.#prepareExclusive(use);
     for (;;) {
+      this.#call.forgetAttempt();
       const attempt = use === Use.sharedRead ? this.#takeShared(shards) : this.#takeExclusive(shards, use);
       if (attempt === Reason.none) break;
       locks.unlockAll();

@@ -32,9 +32,10 @@ export interface ReadGate {
 
 export class PlainHold {
   gate!: ReadGate;
-  /** Whether the client's commands may try, and whether their context has been entered since the last full hold. */
+  /** Whether the run's commands may try for a shared lock, and for an exclusive one. */
   takesReads = false;
   takesWrites = false;
+  /** Whether their context has been entered since the last full hold. */
   isEntered = false;
   /** Whether a lock has been taken exclusively, since the caller has last reset this. */
   hasWritten = false;
@@ -130,6 +131,7 @@ export class PlainHold {
     if (((flags & ShardFlag.isLogged) !== 0 || rounds.isOn) && !this.#isSettled(shard, flags)) return false;
     const { stats, callStats = stats } = this.#parts[shard]!;
     if (!this.isEntered) this.#enter();
+    if (!this.takesReads) return false;
     this.#shard.moveToKeys(shard, callStats);
     return (this.#call.sharesLocks = true);
   }
@@ -161,6 +163,8 @@ export class PlainHold {
   #enter(): void {
     this.isEntered = true;
     this.#shard.beginPlain(this.#command);
+    // Another thread may have switched on hot keys or slot statistics, for which reads write to their shards.
+    if (this.#shard.core.accounting.extras !== 0) this.takesReads = false;
   }
 
   #readClock(shard: number): void {
@@ -169,7 +173,7 @@ export class PlainHold {
     this.#locks.setTime(shard, this.#call.shortTime);
   }
 
-  /** The caller has counted the steps of quick commands, which is all that they take in a shard of small values. */
+  /** A quick command in a shard of small values is not weighed: `admitsQuick` has counted it with its run. */
   #isShort(): boolean {
     const call = this.#call;
     const flags = this.#heldFlags;

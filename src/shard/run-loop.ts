@@ -70,7 +70,10 @@ export class RunLoop {
     this.#routedParts = new RoutedParts(shard.index, shard.keyspaces.length);
   }
 
-  /** Executes commands, up to one that `door` does not admit. `endStretch` has to follow. */
+  /**
+   * Executes commands, up to one that `door` does not admit. `endStretch` has to follow. Only a read under a door's
+   * shared lock can fail to execute, and is then tried again.
+   */
   execute(commands: Commands, door?: Admission): void {
     const call = this.#call;
     const { ahead } = call;

@@ -1,6 +1,7 @@
 /**
  * One word with all that a direct command has to know of a shard. It lies beside the lock, and so saves
- * some ten cache lines. An exclusive holder clears it (`ShardLocks.unlock`), and the next one to need it computes it again.
+ * some ten cache lines. An exclusive holder clears it (`ShardLocks.unlock`), and the next one to need it computes it
+ * again. A plain hold, which changes only keys, updates it instead.
  *
  *   database:16 | pages of the largest string or element:9 | ShardFlag:7
  */

@@ -72,7 +72,7 @@ export class Call {
   /** The argument whose slot was asked for last, and that slot. */
   #slotArgument = 0;
   #slotOfArgument = 0;
-  /** The same for an entry. */
+  /** The argument that was looked up last, and its entry. That holds only until the locks are released. */
   #foundArgument = 0;
   #entryOfArgument = 0;
   /** The keys of this command and the next ones. */
@@ -184,6 +184,12 @@ export class Call {
     this.changes = 0;
     this.#slotArgument = this.#foundArgument = this.#knownEnd = 0;
     return first + argc * 2;
+  }
+
+  /** Forgets what an attempt at the command has found under locks that have been released since. */
+  forgetAttempt(): void {
+    this.#foundArgument = 0;
+    this.failed = false;
   }
 
   /** Makes `request` show this command, with the call's own arguments. */

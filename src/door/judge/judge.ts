@@ -97,7 +97,7 @@ export class Judge {
   }
 
   /**
-   * Judges a command of an ordinary client for a run (pipelines.ts), and leaves no trace. Returns `shard` or `shards`,
+   * Judges a command of an ordinary client for a run (pipelines.ts), and logs no refusal. Returns `shard` or `shards`,
    * or else `none`: then `judge` has to be asked when the command's turn has come.
    */
   forRun(session: Session, request: Request, isPlain: boolean): Outcome {

@@ -2,7 +2,8 @@
 import { describe, expect, it, vi } from 'vitest';
 import { directRunCommandsMax } from '../../../src/base/capacities.ts';
 import { Random } from '../../../src/base/random.ts';
-import { Setting } from '../../../src/channel/control.ts';
+import { Setting, SlotMetric } from '../../../src/channel/control.ts';
+import { LockMode } from '../../../src/channel/shard-locks.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { fullNames } from '../../../src/commands/table/table.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
@@ -148,6 +149,39 @@ describe('a run', () => {
       return tryLock.call(locks, shard, mode);
     };
     expect(send(`GET ${a}`, `STRLEN ${b}`).received).toBe('$-1\r\n:41\r\n');
+  });
+
+  it.each(['in a run', 'alone'])('does not read an entry that an earlier attempt has found: %s', (way) => {
+    const { rig, send, a } = open({ doorCount: 2 });
+    const { locks, sequence } = rig.control;
+    const other = rig.connect('tcp', 1);
+    send(`RPUSH ${a} mine`);
+    // The read has weighed its list when it finds a batch on its way.
+    using _isIdle = vi.spyOn(sequence, 'isIdle').mockReturnValueOnce(false);
+    using _sharePlace = vi.spyOn(sequence, 'sharePlaceIfIdle').mockImplementationOnce(() => {
+      const { tryLock } = locks;
+      locks.tryLock = (shard, mode) => {
+        locks.tryLock = tryLock;
+        const lines = ['FLUSHDB', 'SELECT 1', `RPUSH ${rig.keyOf(0, 1)} other`];
+        const bytes = Buffer.from(lines.map((line) => `${line}\r\n`).join(''));
+        other.session.onBytes(bytes, 0, bytes.length);
+        return tryLock.call(locks, shard, mode);
+      };
+      return false;
+    });
+    // The quotes make it an inline command.
+    expect(send(way === 'alone' ? `LRANGE "${a}" 0 -1` : `LRANGE ${a} 0 -1`).received).toBe('*0\r\n');
+  });
+
+  it('takes an exclusive lock for a read whose slot statistics have been switched on meanwhile', () => {
+    const { rig, send, a } = open();
+    const { locks, settings } = rig.control;
+    const { tryLock } = locks;
+    using spy = vi.spyOn(locks, 'tryLock').mockImplementation((shard, mode) => {
+      settings[Setting.slotMetrics] = SlotMetric.cpu;
+      return tryLock.call(locks, shard, mode);
+    });
+    expect([send(`GET ${a}`).received, spy.mock.lastCall]).toEqual(['$-1\r\n', [0, LockMode.exclusive]]);
   });
 
   it('stops at a shard with slow work, and goes on in order behind it', async () => {
