@@ -5,8 +5,8 @@ import type { ThreadKeeper } from './threads/thread-keeper.ts';
 
 type Surroundings = Pick<Host, 'clock' | 'disk' | 'pool'>;
 
-/** So many bytes of requests and replies within a second are news, whatever they are. INFO has fewer. */
-const trafficBytesMin = 16 * 1024;
+/** So many bytes of requests and replies within a second are news, whatever they are. Heartbeats have fewer. */
+const trafficBytesMin = 64 * 1024;
 /** A clock that is set by so much is news, since keys may be due. */
 const stepMsMin = 100;
 

@@ -11,10 +11,14 @@ import { takeSurvey } from './seed-survey.ts';
 
 type Surroundings = Pick<Host, 'config' | 'clock' | 'logger' | 'pool' | 'onFault' | 'replication'>;
 
-/** The pause between surveys: short for some surveys after the status has changed, and long while nothing happens. */
+/**
+ * The pause between surveys: short for some surveys after the status has changed, and then a quarter of the time for
+ * which no member has changed, within limits. A cluster with dead members goes on asking its seeds for good.
+ */
 const shortPauseMs = 200;
-const longPauseMs = 1000;
 const shortPauseCount = 10;
+const [longPauseMsMin, formingPauseMsMax, formedPauseMsMax] = [1000, 5000, 30_000];
+const quietShare = 0.25;
 
 export class Forming {
   readonly #host: Surroundings;
@@ -22,12 +26,16 @@ export class Forming {
   readonly #formation: Formation;
   readonly #replacement: Replacement;
   #isStopped = false;
+  /** The uptime at which the members or the status last changed. */
+  #changedMs: number;
+  #onChange = (): void => undefined;
 
   /** Has to be made before the bus is opened. */
   constructor(host: Surroundings, node: ClusterNode) {
     const { values } = host.config;
     this.#host = host;
     this.#node = node;
+    this.#changedMs = host.clock.uptimeMs();
     // The node may have been started at another address, which it learns from the first node that pings it.
     if (values['cluster-announce-ip'] === '') node.adopt(withNode(node.state, node.state.myId, { ip: '' }));
     this.#formation = new Formation({
@@ -40,7 +48,14 @@ export class Forming {
     node.forming = {
       get status() { return formation.status; }, get plan() { return formation.plan; }, zone: formation.zone, get replacing() { return replacement.status; },
     };
-    node.onChange(() => this.#formation.observe(this.#view()));
+    let { nodes } = node.state;
+    node.onChange(({ state }) => {
+      this.#formation.observe(this.#view());
+      if (state.nodes === nodes) return;
+      nodes = state.nodes;
+      this.#changedMs = host.clock.uptimeMs();
+      this.#onChange();
+    });
   }
 
   start(): void {
@@ -61,7 +76,7 @@ export class Forming {
     const [formation, replacement] = [this.#formation, this.#replacement];
     const status = (): string => (replacement.isUnderWay ? replacement.status : formation.status);
     let logged = status();
-    for (let quietCount = 0; !this.#isOver(); await delay(quietCount++ < shortPauseCount ? shortPauseMs : longPauseMs, undefined, { ref: false })) {
+    for (let quietCount = 0; !this.#isOver(); await this.#pause(quietCount++ < shortPauseCount)) {
       const view = this.#view();
       const addresses = replacement.isOver ? formation.addressesToAsk(view) : othersIn(view);
       const survey = addresses && await takeSurvey(config.values, addresses);
@@ -72,8 +87,22 @@ export class Forming {
       if (status() === logged) continue;
       logged = status();
       quietCount = 0;
+      this.#changedMs = clock.uptimeMs();
       logger.notice(`Cluster formation: ${logged}`);
     }
+  }
+
+  /** A change of the members cuts a long pause down to the least. */
+  async #pause(isShort: boolean): Promise<void> {
+    await delay(isShort ? shortPauseMs : longPauseMsMin, undefined, { ref: false });
+    if (isShort || this.#replacement.isUnderWay) return;
+    const longestMs = this.#node.state.owners.ranges.length > 0 ? formedPauseMsMax : formingPauseMsMax;
+    const leftMs = Math.min(longestMs, (this.#host.clock.uptimeMs() - this.#changedMs) * quietShare) - longPauseMsMin;
+    if (leftMs <= 0) return;
+    await new Promise<void>((resolve) => {
+      const timer = setTimeout(resolve, leftMs).unref();
+      this.#onChange = () => resolve(clearTimeout(timer));
+    });
   }
 
   #carryOut(action: Action): void {

@@ -52,9 +52,9 @@ export class DiskMonitor {
     return this.#slowMsLeft > 0;
   }
 
-  /** Whether nothing waits for the disk, and no earlier wait is remembered. */
+  /** Whether nothing waited for the disk at the last sample, and no earlier wait is remembered. */
   get isIdle(): boolean {
-    return !this.#isWaiting && this.#tracked.size === 0 && this.recentWriteWaitMs === 0 && !this.isSlow;
+    return !this.#isWaiting && this.recentWriteWaitMs === 0 && !this.isSlow;
   }
 
   /** Has the timeout count for other work on the same disk too. */
@@ -83,7 +83,7 @@ export class DiskMonitor {
     const syncMs = Math.max(...logs.map(({ durable, written }, shard) => this.#syncs[shard]!.sample(keeper.isSyncing && durable !== written, durable)));
     const waitMs = Math.max(this.writeWaitMs, syncMs, ...Array.from(this.#tracked, (wait) => wait.sample(true, 0)));
     this.#slowMsLeft = waitMs >= slowShare * timeoutMs ? slowTimeouts * timeoutMs : Math.max(0, this.#slowMsLeft - samplePeriodMs);
-    this.#isWaiting = this.#writes.some((wait) => wait.isUnderWay) || this.#syncs.some((wait) => wait.isUnderWay);
+    this.#isWaiting = [...this.#writes, ...this.#syncs, ...this.#tracked].some((wait) => wait.isUnderWay);
     this.#setStalled(waitMs >= timeoutMs);
     if (this.holdsReplies) for (const resolve of this.#onHolding) resolve();
   }
