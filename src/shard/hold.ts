@@ -171,7 +171,9 @@ export class Hold {
     this.#logCount = shards.length;
     if (use !== Use.sharedRead) this.#prepareExclusive(use);
     for (;;) {
-      this.#call.forgetAttempt();
+      // What an earlier attempt has found under its locks holds no more.
+      this.#call.foundArgument = 0;
+      this.#call.failed = false;
       const attempt = use === Use.sharedRead ? this.#takeShared(shards) : this.#takeExclusive(shards, use);
       if (attempt === Reason.none) break;
       locks.unlockAll();
@@ -191,8 +193,8 @@ export class Hold {
 
   /** Takes back the read in hand, which has found that it needs exclusive locks. */
   startOver(): void {
-    // Rare: a read starts over with exclusive locks.
     if (this.isTaken) this.command.count--;
+    // Rare: a read starts over with exclusive locks.
     this.#leastUse = Use.read;
     this.#keepDraw();
   }

@@ -72,8 +72,8 @@ export class Call {
   /** The argument whose slot was asked for last, and that slot. */
   #slotArgument = 0;
   #slotOfArgument = 0;
-  /** The argument that was looked up last, and its entry. That holds only until the locks are released. */
-  #foundArgument = 0;
+  /** The argument that was looked up last, and its entry. Whoever takes the command's locks anew sets it to 0. */
+  foundArgument = 0;
   #entryOfArgument = 0;
   /** The keys of this command and the next ones. */
   readonly ahead: KeysAhead;
@@ -182,14 +182,8 @@ export class Call {
     this.failed = false;
     this.isMade = false;
     this.changes = 0;
-    this.#slotArgument = this.#foundArgument = this.#knownEnd = 0;
+    this.#slotArgument = this.foundArgument = this.#knownEnd = 0;
     return first + argc * 2;
-  }
-
-  /** Forgets what an attempt at the command has found under locks that have been released since. */
-  forgetAttempt(): void {
-    this.#foundArgument = 0;
-    this.failed = false;
   }
 
   /** Makes `request` show this command, with the call's own arguments. */
@@ -485,7 +479,7 @@ export class Call {
   /** The entry of key argument `i`, expired or not, or 0. Nothing changes. */
   findStored(keyspace: Keyspace, slot: number, i: number): number {
     const { bytes, sharesLocks } = this;
-    if (sharesLocks && i === this.#foundArgument) return this.#entryOfArgument;
+    if (sharesLocks && i === this.foundArgument) return this.#entryOfArgument;
     const offset = this.offset(i);
     const length = this.length(i);
     const key = i < this.#knownEnd ? this.#known(i) : undefined;
@@ -493,7 +487,7 @@ export class Call {
     const root = found === 0 ? keyspace.rootOf(this.db, slot) : 0;
     if (root === 0) return found;
     const hash = key === undefined ? keyspace.hashOf(bytes, offset, length) : key.hash;
-    this.#foundArgument = i;
+    this.foundArgument = i;
     return (this.#entryOfArgument = keyspace.table.find(root, hash, bytes, offset, length));
   }
 
