@@ -30,7 +30,7 @@ export class SortPattern {
     const visible = nul < 0 ? text : text.slice(0, nul);
     const star = visible.indexOf('*');
     this.isElement = visible === '#';
-    this.namesKeys = star >= 0 && !this.isElement;
+    this.namesKeys = namesKeys(text);
     const arrowAt = star < 0 ? -1 : visible.indexOf(arrow, star + 1);
     const fieldAt = arrowAt < 0 || arrowAt + arrow.length >= visible.length ? text.length : arrowAt + arrow.length;
     const hasField = fieldAt < text.length;
@@ -38,6 +38,11 @@ export class SortPattern {
     this.behind = latin1(text.slice(star + 1, hasField ? arrowAt : text.length));
     this.field = hasField ? latin1(text.slice(fieldAt)) : undefined;
   }
+}
+
+/** Whether a pattern has a `*` before any NUL. */
+export function namesKeys(text: string): boolean {
+  return /^[^\0*]*\*/.test(text);
 }
 
 /** Whether a hash tag before anything that varies keeps all keys that the pattern may name in the slot. */

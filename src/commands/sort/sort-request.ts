@@ -4,7 +4,7 @@ import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import type { RequestArguments } from '../table/command.ts';
-import { isInSlot, SortPattern } from './sort-pattern.ts';
+import { isInSlot, namesKeys, SortPattern } from './sort-pattern.ts';
 
 export interface SortRequest {
   isDescending: boolean;
@@ -79,13 +79,13 @@ export function destinationOf(request: RequestArguments): number {
 export function readsOtherKeys(request: RequestArguments): boolean {
   let reads = false;
   eachOption(request, (name, i) => {
-    if ((name === 'by' || name === 'get') && new SortPattern(request.text(i + 1)).namesKeys) reads = true;
+    if ((name === 'by' || name === 'get') && namesKeys(request.text(i + 1))) reads = true;
   });
   return reads;
 }
 
 function eachOption(request: RequestArguments, visit: (name: string, i: number) => void): void {
-  for (let i = firstOption; i < request.argc; i++) {
+  for (let i = firstOption; i < request.argc - 1; i++) {
     const name = request.text(i).toLowerCase();
     const valueCount = valueCounts.get(name) ?? 0;
     if (valueCount === 0 || i + valueCount >= request.argc) continue;

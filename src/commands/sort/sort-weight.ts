@@ -10,20 +10,22 @@ const [byWord, getWord] = [wordBytes('by'), wordBytes('get')];
 const unseenBytes = 4096;
 
 export function weighPatterns(call: Call): number {
-  let ofElement = 0;
+  let [count, bytes] = [0, 0];
   for (let i = 2; i < call.argc - 1; i++) {
-    if (call.is(i, byWord) || call.is(i, getWord)) ofElement += weighLookUp(call, call.length(i + 1));
+    if (!call.is(i, byWord) && !call.is(i, getWord)) continue;
+    count++;
+    bytes += call.length(i + 1);
   }
-  return ofElement === 0 ? 0 : ofElement * Math.max(1, lengthOf(call));
+  return count === 0 ? 0 : (count * weighLookUp(call) + bytes / bytesPerElement) * Math.max(1, lengthOf(call));
 }
 
-function weighLookUp(call: Call, patternBytes: number): number {
+function weighLookUp(call: Call): number {
   let largestBytes = unseenBytes;
   for (const keyspace of call.heldKeyspaces()) {
     if (keyspace.expiringFieldsCount(call.db) > 0 || keyspace.compressed.count > 0) return Infinity;
     largestBytes = Math.max(largestBytes, keyspace.arena.largestElementBytes, keyspace.arena.largestFlatBytes);
   }
-  return handledElement + Math.ceil(patternBytes / bytesPerElement + largestBytes / copiedBytesPerElement);
+  return handledElement + largestBytes / copiedBytesPerElement;
 }
 
 function lengthOf(call: Call): number {

@@ -5,7 +5,6 @@ import * as errors from '../../protocol/errors.ts';
 import { type LcsRange, type LcsResult, lcs as findLcs } from '../../structures/lcs.ts';
 import type { Call } from '../call/call.ts';
 import { onDisk, peekValue } from '../call/extent.ts';
-import { Extent } from '../call/extent-kinds.ts';
 import { keyRange } from '../table/key-specs.ts';
 import { CommandOptions } from '../call/options.ts';
 import { shardRow } from './family.ts';
@@ -18,6 +17,8 @@ const withLengths = options.flag('withmatchlen');
 
 /** The cells of the table that take as long as an element. */
 const cellsPerElement = 256;
+/** The passes over each string count as so many further rows and columns. */
+const marginCells = 32;
 
 const failures: Readonly<Record<Exclude<LcsResult['kind'], 'found'>, string>> = {
   'string-too-long': errors.lcsStringTooLong,
@@ -30,7 +31,7 @@ export const lcs = shardRow('lcs', {
   since: '7.0.0', summary: 'Finds the longest common subsequence of two string values.',
   syntax: 'LCS key1 key2 [LEN] [IDX] [MINMATCHLEN min-match-len] [WITHMATCHLEN]',
   complexity: 'O(N*M) where N and M are the lengths of s1 and s2, respectively',
-  extent: Extent.all, weigh: (call) => (lengthAt(call, 1) * lengthAt(call, 2)) / cellsPerElement,
+  weigh: (call) => ((lengthAt(call, 1) + marginCells) * (lengthAt(call, 2) + marginCells)) / cellsPerElement,
   execute(call) {
     const [a, b] = [textAt(call, 1), textAt(call, 2)];
     if (a === undefined || b === undefined) return call.fail(errors.lcsNotStrings);
