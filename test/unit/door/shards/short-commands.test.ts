@@ -1,5 +1,6 @@
 /** Tests that each command of the table stays in its door on small values, or has a reason why it does not. */
 import { expect, it } from 'vitest';
+import { Random } from '../../../../src/base/random.ts';
 import { Setting } from '../../../../src/channel/control.ts';
 import { fullNames, Place, placeOf, rows } from '../../../../src/commands/table/table.ts';
 import { goesToShard, needsMainThread } from '../../../../src/door/judge/main-commands.ts';
@@ -9,6 +10,7 @@ import { isScript } from '../../../../src/shard/work-bound.ts';
 import { commandsOf, type Example, examples, keyOf, withoutExample } from '../../../examples/example-calls.ts';
 import { commandsToMake, small } from '../../../examples/values.ts';
 import { encodeCommand, type Word } from '../../../support/resp-client.ts';
+import { seed } from '../../base/seed.ts';
 import { DoorRig, type RigClient } from '../door-rig.ts';
 
 /** The commands for shards that are not direct even on small values, by the reason. */
@@ -48,6 +50,42 @@ it('leaves commands to the main thread only for a reason', () => {
 });
 
 it('executes each command for shards directly, unless it is listed', async () => {
+  const rig = openRig();
+  const client = rig.connect();
+  const notDirect = new Set<string>();
+  for (const example of examples.filter(({ ids }) => ids.every((id) => needsMainThread[id] === 0 || isForShards(id)))) {
+    if (!example.ids.some(isForShards)) continue;
+    for (const name of await queuedCommandsOf(rig, client, example)) notDirect.add(name);
+  }
+  expect([...notDirect].toSorted()).toEqual(listed.toSorted());
+});
+
+it('weighs calls with wrong arguments and keys of other types without a defect', async () => {
+  const rig = openRig();
+  const client = rig.connect();
+  const random = new Random(seed);
+  const values = [...new Set(examples.flatMap((example) => example.values))];
+  const making = values.flatMap((value) => commandsToMake(value, keyOf(value, 0), small));
+  const others = ['', '-1', '0', '2', '9'.repeat(19), 'nan', 'x', ...values.map((value) => keyOf(value, 0))];
+  const use = { size: small, keySet: 0, callNumber: 1, payloads: new Map<string, Uint8Array>() };
+  await send(rig, client, [['MULTI'], ...making, ['EXEC']]);
+  for (const { ids, text, dumped } of examples) {
+    const row = rows[ids[0]!]!;
+    if (ids.length > 1 || dumped.length > 0 || !('weigh' in row) || 'mayWait' in row) continue;
+    const words = commandsOf(text, use)[0]!;
+    for (let at = 1; at < words.length; at++) {
+      const changed = [
+        words.slice(0, at),
+        words.with(at, others[random.below(7)]!),
+        words.with(at, others[random.below(others.length)]!),
+      ];
+      await ask(rig, client, changed);
+    }
+  }
+  expect([rig.defects, client.isClosed, /internal error/i.test(client.received)]).toEqual([[], false, false]);
+});
+
+function openRig(): DoorRig {
   const rig = new DoorRig(4, { doorsExecute: true });
   for (const [i, directive] of familyDirectives.entries()) {
     const usual =
@@ -58,14 +96,8 @@ it('executes each command for shards directly, unless it is listed', async () =>
           : 0;
     rig.control.settings[Setting.familyDirectives + i] = usual;
   }
-  const client = rig.connect();
-  const notDirect = new Set<string>();
-  for (const example of examples.filter(({ ids }) => ids.every((id) => needsMainThread[id] === 0 || isForShards(id)))) {
-    if (!example.ids.some(isForShards)) continue;
-    for (const name of await queuedCommandsOf(rig, client, example)) notDirect.add(name);
-  }
-  expect([...notDirect].toSorted()).toEqual(listed.toSorted());
-});
+  return rig;
+}
 
 async function queuedCommandsOf(rig: DoorRig, client: RigClient, example: Example): Promise<string[]> {
   if ('mayTakeLong' in rows[example.ids[0]!]!) return [nameOf(example.ids[0]!)];
@@ -93,6 +125,12 @@ async function queuedCommandsOf(rig: DoorRig, client: RigClient, example: Exampl
 
 /** Returns the replies, of which none may be an error. */
 async function send(rig: DoorRig, client: RigClient, commands: readonly Word[][]): Promise<string> {
+  const received = await ask(rig, client, commands);
+  if (/^-[A-Z]/m.test(received)) throw new Error(`${commands.join(' ')} is answered with ${received}`);
+  return received;
+}
+
+async function ask(rig: DoorRig, client: RigClient, commands: readonly Word[][]): Promise<string> {
   const from = client.received.length;
   client.sendBytes(Buffer.concat(commands.map(encodeCommand)));
   const { replies, connection, wait } = client.session;
@@ -100,7 +138,5 @@ async function send(rig: DoorRig, client: RigClient, commands: readonly Word[][]
     if (turn === 50) throw new Error(`no reply to ${commands.join(' ')}`);
     await rig.drain();
   }
-  const received = client.received.slice(from);
-  if (/^-[A-Z]/m.test(received)) throw new Error(`${commands.join(' ')} is answered with ${received}`);
-  return received;
+  return client.received.slice(from);
 }
