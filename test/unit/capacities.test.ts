@@ -84,6 +84,7 @@ const others: Record<string, readonly string[]> = {
     'dictionary-trainer smallBytesMax sampleBytesMax restCount',
     'busy-channels hashCount',
     'replies ungroupedMax',
+    'bus-outbox batchBytesMax',
     'shared-answers requestBytesMax',
     'main-calls shortRequestBytes',
     'limit unitBytes overstatedUnitsMax growthStepBytes',
