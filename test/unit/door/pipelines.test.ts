@@ -114,7 +114,8 @@ describe('a run', () => {
     client.send(...times(directRunCommandsMax, (i) => (i % 2 === 0 ? `GET ${a}` : `INCR ${b}`)));
     const calls = (name: string) =>
       rig.node.shardStats.reduce((sum, stats) => sum + stats.calls(fullNames.indexOf(name)).calls, 0);
-    expect([now.mock.calls.length, calls('get'), calls('incr')]).toEqual([2 * loneCount, 16, 16]);
+    const half = directRunCommandsMax / 2;
+    expect([now.mock.calls.length, calls('get'), calls('incr')]).toEqual([2 * loneCount, half, half]);
   });
 
   it('does not take the time of a key back, which another door has moved on', () => {
