@@ -133,10 +133,10 @@ export class ImportIntake {
     try {
       // No command may be under way.
       await nextTurn();
-      const lack = lackOfRoom(server.config.values);
-      if (lack !== undefined) throw new Error(lack);
       this.#pushBatch();
       for (let piece = this.#stream.next(); piece !== undefined && !this.#isClosed; piece = this.#stream.next()) {
+        const lack = lackOfRoom(server.config.values, piece.bytes.length);
+        if (lack !== undefined) throw new Error(lack);
         await applyPiece(server, this.#client, piece);
       }
       if (!this.#isClosed) await this.#host.keepPace(importWaitingBytesMax);
