@@ -27,9 +27,8 @@ const queuedReply = Buffer.from('+QUEUED\r\n');
 export const passesReplyGate = Uint8Array.from(rows, (row, id) =>
   Number('showsData' in row || (flagsOf[id]! & (CommandFlag.write | CommandFlag.readonly)) !== 0));
 
-/** Rows have so many shapes that it is slow to read these from them. */
+/** Rows have so many shapes that it is slow to read this from them. */
 const isForAnyDoorOf = rows.map(isForAnyDoor);
-const handlerOf = rows.map((row) => (row as DoorCommand).execute);
 
 /** Of the commands that only answer, one in so many is timed: two readings of the clock take longer than the command. */
 const timedOneIn = 16;
@@ -162,7 +161,7 @@ export class LocalCommands {
   #executeRow(call: AnyDoorCall): Promise<void> | void {
     const hasItsNode = isForAnyDoorOf[call.id] || call.server === this.#parts.services.wholeNode;
     assert(hasItsNode, 'a command about the node is executed by the main thread');
-    return handlerOf[call.id]!(call as DoorCall);
+    return (rows[call.id] as DoorCommand).execute(call as DoorCall);
   }
 
   /**
