@@ -1,8 +1,7 @@
 /** The order in which candidates are taken. A rank is a whole number: the lowest goes first, and a use raises it. */
-import { evictionPolicies } from '../base/eviction-policy.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { frequencyOf, idleMinutes, idleSeconds } from '../keyspace/access-clock.ts';
-import { allDatabases, List } from '../keyspace/candidates.ts';
+import { List } from '../keyspace/candidates.ts';
 import { accessClock, expiryMs } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 
@@ -14,14 +13,6 @@ export class Ranking {
   constructor(control: Control, list: List) {
     this.#control = control;
     this.#list = list;
-  }
-
-  /** Whether the ranks are all equal in a database, or with `allDatabases` in those without a policy of their own. */
-  isRandom(db: number): boolean {
-    const control = this.#control;
-    const policy =
-      db === allDatabases ? evictionPolicies[control.settings[Setting.evictionPolicy]!]! : control.policyOf(db);
-    return this.#list === List.evict && policy.order === 'random';
   }
 
   of({ arena, databaseCount }: Keyspace, db: number, entry: number): number {

@@ -79,8 +79,6 @@ export class Victims {
   #sampledDb = 0;
   /** Whether this round leaves out the databases with policies of their own. */
   #skipsOwnPolicies = false;
-  /** Whether this round has sampled a key of a migrating slot. Otherwise a random policy takes the whole sample. */
-  #hasMetLeaving = false;
 
   constructor(parts: FreeingParts, limits: Limits, limit: Limit, way: Way) {
     this.#parts = parts;
@@ -135,14 +133,12 @@ export class Victims {
     for (const keyspace of keyspaces) count += this.#countIn(keyspace);
     const perVictim = Math.min(samplesPerVictimMax, control.settings[Setting.evictionSamples]! || 1);
     const wanted = Math.ceil(Math.min(most, count * victimShare, sampledMax / perVictim));
-    const takesAny = this.#ranking.isRandom(this.#sampledDb);
-    const share = Math.min(1, Math.max(sampledMin, takesAny ? wanted : wanted * perVictim) / count);
+    const share = Math.min(1, Math.max(sampledMin, wanted * perVictim) / count);
     const first = random.below(keyspaces.length);
     let missedCount = 0;
     let reachedCount = 0;
     this.readClock();
     sampled.length = 0;
-    this.#hasMetLeaving = false;
     for (let i = 0; i < keyspaces.length; i++) {
       const keyspace = keyspaces[(first + i) % keyspaces.length]!;
       if (!this.#limit.offers(keyspace, this.#way)) continue;
@@ -157,8 +153,7 @@ export class Victims {
       access.unlock(keyspace.shard);
     }
     if (missedCount > reachedCount && (reachedCount === 0 || !insists)) return false;
-    const perKept = takesAny && !this.#hasMetLeaving ? 1 : perVictim;
-    this.#keepLowest(Math.min(wanted || 1, Math.ceil(sampled.length / perKept)));
+    this.#keepLowest(Math.min(wanted || 1, Math.ceil(sampled.length / perVictim)));
     return true;
   }
 
@@ -221,7 +216,6 @@ export class Victims {
     if (!this.#isFit(keyspace, db, slot, entry)) return;
     const isLeaving = this.#list === List.evict && this.#parts.control.slotMarks[slot] === SlotMark.leaving;
     const at = sampled.length++;
-    this.#hasMetLeaving ||= isLeaving;
     sampled.ranks[at] = this.#ranking.of(keyspace, db, entry) + (isLeaving ? leavingRank : 0) + this.#fraction() / 2;
     sampled.databases[at] = db;
     sampled.slots[at] = slot;
