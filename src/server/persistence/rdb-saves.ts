@@ -17,7 +17,7 @@ import type { Host } from '../host.ts';
 import type { RunningSnapshot, Snapshots } from './snapshots.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'pool' | 'replication'>;
+type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'pool' | 'replication' | 'order'>;
 
 /** What has to be done for the other files of the directory. */
 export interface OtherFiles {
@@ -184,15 +184,18 @@ export class RdbSaves implements Saves {
   }
 
   async #save(): Promise<void> {
+    const followsFlush = this.#isOutdated;
     this.#isOutdated = false;
     const { clock, config: { values } } = this.#server;
     const startedMs = clock.now();
-    const changes = this.#countChanges();
     const { promise, resolve: begin } = Promise.withResolvers<void>();
     this.begun = promise;
     this.startedMs = startedMs;
     this.#triedMs = startedMs;
     try {
+      // FLUSHALL shows in its own counter while it runs, and among the changes only when it has ended.
+      if (followsFlush) await this.#server.order(() => ({ order: 'hello' }));
+      const changes = this.#countChanges();
       const byteCount = await this.#write(values, begin);
       const path = join(values.dir, values.dbfilename);
       await this.#others.onSaved(path);
