@@ -306,7 +306,7 @@ test('an id names one client at all members', async () => {
     await direct.call('INCR', 'a');
     expect(await next(client)).toBe('*3 $7 message $20 __redis__:invalidate *1 $1 a');
     expect(await say(operator, `CLIENT KILL ID ${id}`, `CLIENT TRACKING on REDIRECT ${id}`)).toEqual([':1', '-ERR The client ID you want redirect to does not exist']);
-    expect(await next(client)).toBe('closed');
+    expect([await next(client), await next(client)]).toEqual(['*3 $7 message $20 __redis__:invalidate $-1', 'closed']);
   }
 });
 
