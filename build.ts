@@ -58,7 +58,7 @@ if (!isFresh()) {
 }
 const isForTesting = process.argv.includes('--testing');
 if (isForTesting || process.argv.includes('--types')) writeTypes();
-if (isForTesting) makeTestingPackage();
+if (isForTesting) await makeTestingPackage();
 
 function isFresh(): boolean {
   const builtMs = statSync(`${dist}/src/main.js`, { throwIfNoEntry: false })?.mtimeMs ?? 0;
@@ -185,6 +185,12 @@ async function bundleQuickPrograms(rolldown: typeof import('rolldown').rolldown)
   await writeStart(rolldown, 'src/boot/quick-shard', { programName: await writeProgram(rolldown, 'workers/shard') }, 'src/quick-shard');
 }
 
+/** Names stay as they are, for the stacks of errors. */
+async function withoutSpaces(code: string): Promise<string> {
+  const { minify } = await import('rolldown/utils');
+  return escapeBeyondAscii((await minify('program.js', code, { compress: false, mangle: false })).code);
+}
+
 /** Returns the name of the file. */
 async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry: string): Promise<string> {
   const program = await rolldown({
@@ -199,10 +205,7 @@ async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry:
   const { output: [{ code }] } = await program.generate({ format: 'esm', codeSplitting: false, comments: false });
   const body = takeBuiltins(takeLateLibraries(code, 'src/shared')).replaceAll('import.meta.url', 'moduleUrl')
     .replace(/^export (\{.*\});?$/m, (_, names: string) => `return ${names.replaceAll(/([\w$]+) as ([\w$]+)/g, '$2: $1')};`);
-  // Names stay as they are, for the stacks of errors.
-  const { minify } = await import('rolldown/utils');
-  const { code: small } = await minify('program.js', `(function (moduleDirectory, moduleUrl) {"use strict";${body}})`, { compress: false, mangle: false });
-  const text = escapeBeyondAscii(small);
+  const text = await withoutSpaces(`(function (moduleDirectory, moduleUrl) {"use strict";${body}})`);
   // What is kept of one program must never be taken for another, and V8 compares only their lengths.
   const name = `program-${shortHash(text)}.js`;
   writeFileSync(`${next}/src/shared/${name}`, text);
@@ -292,11 +295,15 @@ function writeIfNew(path: string, text: string): void {
  * Makes the package for those who only want servers for tests: the same program without what an operator needs, and without a Node of its own,
  * so that it is small and has neither dependencies nor install scripts.
  */
-function makeTestingPackage(): void {
+async function makeTestingPackage(): Promise<void> {
   const target = `${root}/dist-testing`;
   rmSync(target, { recursive: true, force: true });
   for (const path of ['dist', 'LICENSE', 'src/node-options.txt']) cpSync(`${root}/${path}`, `${target}/${path}`, { recursive: true, filter: (file) => !/\.(map|archive)$|late-parts\.json$|program-\w+\.js\./.test(file) });
   removeOperatorsProgram(`${target}/dist`);
+  // This package has no source maps, which would need the lines as they are.
+  for (const path of globSync(`${target}/dist/src/shared/{run-node,table,door-duties}.js`)) {
+    writeFileSync(path, await withoutSpaces(readFileSync(path, 'utf8')));
+  }
   // This package lacks the other pages, so links to them become plain text.
   const page = readFileSync(`${root}/docs/testing.md`, 'utf8');
   writeFileSync(`${target}/README.md`, page.replaceAll(/\[([^\][]+)\]\([\w./-]+(#[\w-]+)?\)/g, '$1'));
