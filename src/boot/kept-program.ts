@@ -19,6 +19,13 @@ const firstCommandsMs = 500;
  */
 const optionsAt = 12;
 
+let keepOwn: (() => void) | undefined;
+
+/** Keeps what this thread has compiled, if that is due. A worker gets no event `exit` when its pool ends it. */
+export function keepProgram(): void {
+  keepOwn?.();
+}
+
 /** Returns what the program `name` exports, which build.ts has put into `directory`. */
 export function runKeptProgram(directory: string, name: string): unknown {
   const program = `${directory}/${name}`;
@@ -44,6 +51,7 @@ function keepSoon(script: Script, options: number, compiled: string): void {
   setTimeout(keep, firstCommandsMs).unref();
   // On a busy machine the start is not over by then.
   process.once('exit', keep);
+  keepOwn = keep;
 
   function keep(): void {
     // Several threads of several servers may do this at the same time.
