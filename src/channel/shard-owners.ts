@@ -64,7 +64,9 @@ export class ShardOwners {
 
   setRestMs(restMs: number): void {
     Atomics.store(this.#i32, restWord, restMs);
-    if (restMs === 0) for (let worker = 0; worker < this.count; worker++) this.wake(worker);
+    if (restMs !== 0) return;
+    // A node without a worker would start one for a wake-up (`untilNeeded`).
+    for (let worker = 0; worker < Atomics.load(this.#i32, countWord); worker++) this.wake(worker);
   }
 
   /** Returns the worker that sees to a shard's indexes, unless another keeps the shard. */

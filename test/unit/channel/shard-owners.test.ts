@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Control } from '../../../src/channel/control.ts';
 
@@ -18,4 +19,14 @@ test('a shard that is in a step of another worker is settled on its own', async 
 
 test('a shard that another worker keeps stays there', async () => {
   expect(await settledOwners(false)).toEqual([0, 1, 0]);
+});
+
+test('the end of a rest wakes workers, but asks for none where there is none, as on a witness', async () => {
+  const { owners } = Control.create(1).locks;
+  const needed = owners.untilNeeded().then(() => 'woken');
+  owners.setRestMs(0);
+  expect(await Promise.race([needed, delay(20, 'asleep')])).toBe('asleep');
+  owners.count = 1;
+  owners.setRestMs(0);
+  expect(await needed).toBe('woken');
 });
