@@ -14,8 +14,8 @@ const unasked: readonly KeyEvent[] = [KeyEvent.expired, KeyEvent.hexpired, KeyEv
 const aboutMarks: readonly KeyEvent[] = [KeyEvent.bless, KeyEvent.unbless, KeyEvent.markInherited];
 const arrivals: readonly KeyEvent[] = [KeyEvent.renameTo, KeyEvent.moveTo, KeyEvent.copyTo];
 
-/** Work that changes more slots counts as a change of its whole shards. A hold of a run has at most as many writes. */
-const changedSlotsMax = 64;
+/** Work that changes more slots counts as a change of its whole shards. */
+const changedSlotsMax = 32;
 
 export class StreamEffects implements Effects {
   readonly enabled = true;
