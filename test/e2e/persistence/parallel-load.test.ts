@@ -70,8 +70,11 @@ describe.runIf(process.platform === 'linux')('with many shards', () => {
 
   test('a start reads dump.rdb once', async () => {
     await first.stop();
+    const [empty] = await start(makeTempDir('empty'), 8);
     const [server, client] = await start(dir, 8);
-    expect(readBytesOf(server)).toBeLessThan(2.2 * fileBytes);
+    // Each thread reads the program too, also those that only a load starts.
+    expect(readBytesOf(server) - readBytesOf(empty)).toBeLessThan(1.9 * fileBytes);
+    await empty.kill();
     expect(await client.call('DEBUG', 'DIGEST')).toBe(digest);
     await server.kill();
   });
