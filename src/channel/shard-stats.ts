@@ -5,7 +5,7 @@
  *   counters | per reason: queued, waited | errors by prefix | other errors: count, and 32 bytes of prefix | per door: shared reads
  *   | per database: hits, misses, evictions
  *   | per command: calls, usec, rejected, failed | per command: latency histogram | per database: mean time to live
- *   | per slot of the shard: usec, bytes in, bytes out
+ *   | a bit per command: whether it has been counted | per slot of the shard: usec, bytes in, bytes out
  */
 import { type Reason, reasonCount } from './reasons.ts';
 
@@ -150,11 +150,14 @@ export class ShardStats {
   readonly #commands: number;
   readonly #databases: number;
   readonly #slots: number;
+  /** A bit for each command that has ever been counted here, so that a reader skips all others. */
+  readonly #used: Int32Array;
 
   /** Creates the counters of a shard. `slotCount` is the number of slots that it owns; without any, slots cannot be counted. */
   static create(commandCount: number, databaseCount = 0, slotCount = 0): ShardStats {
     const words = firstDatabaseCount + commandCount * (perCommand + histogramBuckets) + databaseCount * (1 + perDatabase) + slotCount * perSlot;
-    return new ShardStats(new SharedArrayBuffer(words * 8), commandCount, databaseCount);
+    const buffer = new SharedArrayBuffer((words + usedWordsOf(commandCount)) * 8);
+    return new ShardStats(buffer, commandCount, databaseCount);
   }
 
   constructor(buffer: SharedArrayBuffer, commandCount: number, databaseCount: number) {
@@ -163,7 +166,8 @@ export class ShardStats {
     this.commandCount = commandCount;
     this.#commands = firstDatabaseCount + databaseCount * perDatabase;
     this.#databases = this.#commands + commandCount * (perCommand + histogramBuckets);
-    this.#slots = this.#databases + databaseCount;
+    this.#used = new Int32Array(buffer, (this.#databases + databaseCount) * 8, usedWordsOf(commandCount) * 2);
+    this.#slots = this.#databases + databaseCount + usedWordsOf(commandCount);
   }
 
   get(counter: number): number {
@@ -204,16 +208,23 @@ export class ShardStats {
   /** Counts `calls` executions that took `ns` together. It is a whole number, since a fraction is boxed wherever V8 does not inline a method. */
   countCalls(command: number, calls: number, ns: number): void {
     const at = this.#commands + command * perCommand;
+    if (this.f64[at] === 0) this.#noteUsed(command);
     this.f64[at]! += calls;
     this.f64[at + 1]! += ns / 1000;
   }
 
   countRejected(command: number): void {
+    this.#noteUsed(command);
     this.f64[this.#commands + command * perCommand + 2]! += 1;
   }
 
   countFailed(command: number): void {
+    this.#noteUsed(command);
     this.f64[this.#commands + command * perCommand + 3]! += 1;
+  }
+
+  #noteUsed(command: number): void {
+    Atomics.or(this.#used, command >>> 5, 1 << (command & 31));
   }
 
   countLatency(command: number, ns: number, calls: number): void {
@@ -268,9 +279,11 @@ export class ShardStats {
   /** Adds the calls, microseconds, rejections and failures of each command to four numbers in `sums`. */
   addCalls(sums: Float64Array): void {
     const { f64 } = this;
-    for (let i = 0, at = this.#commands; i < sums.length; i += perCommand, at += perCommand) {
-      if (!(f64[at]! + f64[at + 2]! + f64[at + 3]! > 0)) continue;
-      for (let figure = 0; figure < perCommand; figure++) sums[i + figure]! += f64[at + figure]!;
+    for (let word = 0; word < this.#used.length; word++) {
+      for (let bits = this.#used[word]!; bits !== 0; bits &= bits - 1) {
+        const first = (word * 32 + 31 - Math.clz32(bits & -bits)) * perCommand;
+        for (let i = first; i < first + perCommand; i++) sums[i]! += f64[this.#commands + i]!;
+      }
     }
   }
 
@@ -349,6 +362,11 @@ export class ShardStats {
   #histogram(command: number): number {
     return this.#commands + this.commandCount * perCommand + command * histogramBuckets;
   }
+}
+
+/** Returns the number of 64-bit words with a bit for each command. */
+function usedWordsOf(commandCount: number): number {
+  return Math.ceil(commandCount / 64);
 }
 
 /** Returns the histogram bucket of a latency in nanoseconds. */

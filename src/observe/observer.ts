@@ -89,9 +89,9 @@ export class Observer {
     return infoText(wanted, this.#context(nowMs, viewer));
   }
 
-  /** Returns the default sections as bytes, which are valid until the next call. */
-  plainInfo(nowMs: number, viewer: Viewer): Uint8Array {
-    return this.#plain.bytesFor(this.#context(nowMs, viewer));
+  /** Returns the default sections, or all, as bytes, which are valid until the next call. */
+  plainInfo(wanted: readonly string[], nowMs: number, viewer: Viewer): Uint8Array {
+    return this.#plain.bytesFor(wanted, this.#context(nowMs, viewer));
   }
 
   /** Whether `info` would hold the thread up for more than a moment. */

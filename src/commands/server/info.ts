@@ -4,6 +4,7 @@ import { doorRow } from './family.ts';
 
 /** Whoever names one of these monitors the member itself, as probes, exporters and the CLI do, and is told its own role. */
 const monitoringSections = /^(?:all|everything|group)$/i;
+const setsOfSections = /^(?:default|all|everything)$/i;
 
 export const info = doorRow('info', {
   arity: -1, flags: ['loading', 'stale'], acl: ['dangerous'],
@@ -20,7 +21,8 @@ export const info = doorRow('info', {
     // Under synchronous replication the replies to all writes wait for this thread.
     const isSliced = replication.sync.isOn && call.mayTakeTime && observer.takesLong(wanted);
     if (isSliced) return observer.infoInSlices(wanted, clock, viewer).then(answer);
-    if (wanted.length > 0 || !call.mayTakeTime) return answer(observer.info(wanted, clock.now(), viewer));
-    return call.reply.verbatim('txt', observer.plainInfo(clock.now(), viewer));
+    const namesSection = !wanted.every((word) => setsOfSections.test(word));
+    if (namesSection || !call.mayTakeTime) return answer(observer.info(wanted, clock.now(), viewer));
+    return call.reply.verbatim('txt', observer.plainInfo(wanted, clock.now(), viewer));
   },
 });

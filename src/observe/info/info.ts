@@ -52,7 +52,7 @@ const sections: readonly Section[] = [
   { title: 'Errorstats', names: ['errorstats'], isDefault: true, fields: errorFields },
   { title: 'Latencystats', names: ['latencystats'], isDefault: false, fields: latencyFields },
   { title: 'Requests', names: ['requests'], isDefault: true, mayBeKept: true, fields: requestFields },
-  { title: 'Requeststats', names: ['requeststats'], isDefault: false, fields: requestStatFields },
+  { title: 'Requeststats', names: ['requeststats'], isDefault: false, mayBeKept: true, fields: requestStatFields },
   { title: 'Cluster', names: ['cluster'], isDefault: true, fields: clusterFields },
   { title: 'Databases', names: ['databases'], isDefault: true, mayBeKept: true, fields: databaseFields },
   { title: 'Keyspace', names: ['keyspace'], isDefault: true, mayBeKept: true, fields: keyspaceFields },

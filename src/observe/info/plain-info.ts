@@ -1,6 +1,6 @@
 /**
- * Answers INFO without arguments, which libraries send on each new connection. The sections that add up all shards are
- * kept for a moment, until a command reads or changes data or settings.
+ * Answers INFO without the name of a section, which libraries send on each new connection, and monitoring all the time.
+ * The sections that add up all shards are kept for a moment, until a command reads or changes data or settings.
  */
 import { Counter } from '../../channel/shard-stats.ts';
 import { ageMsMax } from '../process-figures.ts';
@@ -16,13 +16,13 @@ export class PlainInfo {
   #callCount = 0;
 
   /** The bytes are valid until the next call. */
-  bytesFor(context: InfoContext): Uint8Array {
+  bytesFor(wanted: readonly string[], context: InfoContext): Uint8Array {
     this.#callCount++;
     const marks = this.#marks(context);
     if (marks !== this.#kept.marks || Math.abs(context.nowMs - this.#kept.fromMs) > ageMsMax) {
       this.#kept = { texts: new Map(), marks, fromMs: context.nowMs };
     }
-    const text = infoText([], context, this.#kept.texts);
+    const text = infoText(wanted, context, this.#kept.texts);
     if (this.#room.length < text.length * 3) this.#room = Buffer.allocUnsafeSlow(text.length * 4);
     return this.#room.subarray(0, this.#room.write(text));
   }

@@ -97,6 +97,14 @@ describe('INFO without arguments', () => {
     happen();
     expect(plain(laterMs)).toContain('gc_count=55');
   });
+
+  it('shares those lines with INFO all, whose counts of commands are current', () => {
+    plain(10);
+    node.pool.stats[0]!.set(Counter.gcCount, 55);
+    node.stats.countCalls(0, 77, 0);
+    const text = plain(11, ['all']);
+    expect([text.includes('gc_count=55'), text.includes('calls=77,')]).toEqual([false, true]);
+  });
 });
 
 describe('figures', () => {
@@ -298,9 +306,9 @@ describe('CONFIG RESETSTAT', () => {
   });
 });
 
-/** Sends INFO without arguments. The door counts a call once it is answered. */
-function plain(laterMs: number): string {
-  const text = Buffer.from(observer.plainInfo(nowMs + laterMs, { db: 0 })).toString();
+/** Sends INFO without the name of a section. The door counts a call once it is answered. */
+function plain(laterMs: number, wanted: readonly string[] = []): string {
+  const text = Buffer.from(observer.plainInfo(wanted, nowMs + laterMs, { db: 0 })).toString();
   node.stats.add(Counter.commandsProcessed, 1);
   return text;
 }
