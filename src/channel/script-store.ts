@@ -423,3 +423,7 @@ export class ScriptStore {
     Atomics.add(this.#words, generationWord, 1);
   }
 }
+
+export function digestOf(text: string): string {
+  return crypto().hash('sha1', Buffer.from(text, 'latin1'), 'hex');
+}

@@ -10,7 +10,7 @@ import { assert, assertsAll } from '../base/assert.ts';
 import { Reason } from '../channel/reasons.ts';
 import { RequestFlag } from '../channel/records.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
-import { execId, rows } from '../commands/table/table.ts';
+import { execId, fullNames, rows } from '../commands/table/table.ts';
 import * as errors from '../protocol/errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { ParseStatus } from '../protocol/request-parser.ts';
@@ -44,6 +44,7 @@ import type { Step } from './transactions/transaction.ts';
 
 /** Holds 1 for each command that subscribes to channels. */
 const subscribes = Uint8Array.from(rows, (row) => Number('listening' in row && 'channels' in row));
+const multiId = fullNames.indexOf('multi');
 
 export interface DispatcherParts extends CommonParts {
   readonly checks: Checks;
@@ -145,6 +146,10 @@ export class Dispatcher {
   discardTransaction(session: Session): void {
     session.endTransaction();
     this.#send.unwatch(session);
+  }
+
+  unwatch(session: Session): void {
+    this.#router.unwatch(session);
   }
 
   #begin(session: Session, context?: number): void {
@@ -250,6 +255,10 @@ export class Dispatcher {
     if (sessionArgument !== undefined) sent = sent.withArgument(sessionArgument(session, request));
     if (outcome === Outcome.shardsDecide) sent = this.#withRedirect(session, sent);
     const isLong = mayTakeLong === true && session.mayPutOff;
+    // Such a command is short all the same if its value is small.
+    if (isLong && outcome === Outcome.shards && router.tryDirect(session, request, shards, 0)) {
+      return this.#endOneCommand(session);
+    }
     const flags = (waits ? RequestFlag.mayWait : 0) | (isLong ? RequestFlag.long : 0);
     const wait = router.route(session, request, sent, shards, flags);
     if (wait !== Wait.nothing) return this.#hold(session, request, wait);
@@ -475,7 +484,8 @@ export class Dispatcher {
 
 /** Whether a command changes nothing but keys and its own client. */
 function leavesDoorAlone({ listens, transaction, watchedBytes }: Session, { id }: Request, outcome: Outcome): boolean {
-  if (listens || watchedBytes > 0) return false;
+  // What ends watches leaves work for the end of the turn.
+  if (listens || (watchedBytes > 0 && outcome !== Outcome.queue && id !== multiId)) return false;
   if (outcome === Outcome.door) return (factsOf[id]!.needsOnlySession ?? factsOf[id]!.changesNothing) === true;
   return outcome === Outcome.queue || (outcome === Outcome.transaction && !transaction!.needsDoor);
 }

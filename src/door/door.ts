@@ -322,7 +322,7 @@ export class Door {
 
   /** Ends all watches of a client. */
   unwatch(session: Session): void {
-    this.#send.unwatch(session);
+    this.#dispatcher.unwatch(session);
   }
 
   /**

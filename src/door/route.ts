@@ -18,7 +18,7 @@ import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
 import { DirectCommands } from './direct-commands.ts';
 import type { Monitors } from './monitors.ts';
-import { isLarge, type Send, settlement, traitsOf } from './send.ts';
+import { isLarge, release, type Send, settlement, traitsOf } from './send.ts';
 import { noShard } from './shards/batch.ts';
 import { Load, type ShardLinks } from './shards/shard-links.ts';
 
@@ -120,12 +120,21 @@ export class Router {
   /** Ends waits of the client that are over, and serves who is next: each shard for itself, or all held together. */
   settleWaits(session: Session, shards: readonly number[], isTogether: boolean): void {
     if (isTogether) return this.#send.unasked(session, settlement, shards);
-    for (const shard of shards)
-      if (!this.#settlesDirectly(session, shard)) this.#send.unasked(session, settlement, [shard]);
+    for (const shard of shards) this.#unasked(session, settlement, shard);
     return undefined;
   }
 
-  #settlesDirectly(session: Session, shard: number): boolean {
+  /** Ends the watches of the client in hand. */
+  unwatch(session: Session): void {
+    for (const shard of session.watchedShards) this.#unasked(session, release, shard);
+    session.forgetWatches();
+  }
+
+  #unasked(session: Session, request: Request, shard: number): void {
+    if (!this.#executesUnasked(session, request, shard)) this.#send.unasked(session, request, [shard]);
+  }
+
+  #executesUnasked(session: Session, request: Request, shard: number): boolean {
     if (session.wait.reason !== Wait.nothing || session.replies.isBlocked) return false;
     // The client would wait for a commit, and be closed if that fails.
     if (this.#links.control.rounds.isOn || session.listens) return false;
@@ -133,7 +142,7 @@ export class Router {
     this.#send.begin(session, context);
     this.#oneShard[0] = shard;
     const reason =
-      this.#reasonOf(session, undefined, context) || this.#execute(session, settlement, this.#oneShard, context);
+      this.#reasonOf(session, undefined, context) || this.#execute(session, request, this.#oneShard, context);
     return reason === Reason.none;
   }
 

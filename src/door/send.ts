@@ -45,7 +45,7 @@ const ownContext = packContext(0, 2, RequestFlag.silent | RequestFlag.internal);
 /** Has no keys, so that to fetch its values is only to wait for a shard. */
 const keyless = Request.of(execId, [Buffer.from('EXEC')]);
 /** These carry no commands (commands/transactions/plan.ts). */
-const release = new ExecRequest().as(PlanMode.part).request;
+export const release = new ExecRequest().as(PlanMode.part).request;
 export const settlement = new ExecRequest().as(PlanMode.waits).request;
 
 export class Send {

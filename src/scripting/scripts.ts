@@ -1,8 +1,7 @@
 /** EVAL and its kind, and SCRIPT: finds scripts by their text or digest, compiles them, and has them run. */
 import { compiledScriptsMax } from '../base/capacities.ts';
-import { crypto } from '../base/lazy-modules.ts';
 import { ArgumentCache } from '../channel/argument-cache.ts';
-import { ScriptTrait } from '../channel/script-store.ts';
+import { digestOf, ScriptTrait } from '../channel/script-store.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { ScriptMode, ScriptRunner } from '../commands/call/command-host.ts';
 import { wordBytes } from '../protocol/ascii.ts';
@@ -170,8 +169,4 @@ export class Scripts implements ScriptRunner {
     this.#byDigest.clear();
     this.#byText.clear();
   }
-}
-
-function digestOf(text: string): string {
-  return crypto().hash('sha1', Buffer.from(text, 'latin1'), 'hex');
 }

@@ -1,6 +1,6 @@
 /** EVAL and its kind, and SCRIPT. What they do is in src/scripting. */
-import { crypto } from '../../base/lazy-modules.ts';
-import { ScriptKind, type ScriptStore, ScriptTrait } from '../../channel/script-store.ts';
+import { digestOf, ScriptKind, type ScriptStore, ScriptTrait } from '../../channel/script-store.ts';
+import type { Call } from '../call/call.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { Request } from '../../protocol/request.ts';
 import * as errors from '../../protocol/script-errors.ts';
@@ -12,6 +12,9 @@ import { containerRow, doorRow, helpRow, shardRow } from './family.ts';
 import { functionCommands } from './function-rows.ts';
 import { killRow } from './kill.ts';
 import { callFlags, flagsOfScript, ScriptRefusal, traitsOfFlags } from './script-flags.ts';
+
+/** To look a longer script up may take long, since its text is hashed. */
+const weighedBytesMax = 64 * 1024;
 
 /** The row of EVAL and its kind: with 'ro' in the name the script must not write, with 'sha' it is called by its digest. */
 function evalRow(name: string, since: string, summary: string, syntax: string): ShardCommand {
@@ -45,7 +48,7 @@ function traitsOfDigest(request: RequestArguments, scripts: ScriptStore): number
 
 function traitsOfEvaluated(request: RequestArguments, scripts: ScriptStore): number {
   if (request instanceof Request) return scripts.traitsOfText(request.bytes, request.offset(1), request.length(1));
-  return scripts.traitsOf(crypto().hash('sha1', Buffer.from(request.text(1), 'latin1'), 'hex'));
+  return scripts.traitsOf(digestOf(request.text(1)));
 }
 
 /** Returns what a script's first line says. A line that makes no sense says nothing, and is refused later. */
@@ -56,6 +59,11 @@ export function traitsOfText(text: string): number {
     if (thrown instanceof ScriptRefusal) return 0;
     throw thrown;
   }
+}
+
+/** Whether the text of SCRIPT LOAD has been loaded before, as it has by each client but the first. */
+function isLoaded(call: Call): boolean {
+  return (call.control.scripts.traitsOfText(call.bytes, call.offset(2), call.length(2)) & ScriptTrait.loaded) !== 0;
 }
 
 /** Scripts are the same in all shards, so any of them answers. */
@@ -106,7 +114,8 @@ const script = containerRow('script', {
       since: '2.6.0', summary: 'Keeps a script for EVALSHA.', syntax: 'SCRIPT LOAD script',
       complexity: 'O(N) with N being the length in bytes of the script.',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      execute: (call) => call.host.scripts().load(call),
+      weigh: (call) => (call.length(2) <= weighedBytesMax && isLoaded(call) ? 0 : Infinity),
+      execute: (call) => (isLoaded(call) ? call.reply.bulkLatin1(digestOf(call.latin1(2))) : call.host.scripts().load(call)),
     }),
     shardRow('show', {
       ...anyShard, arity: 3, flags: ['noscript', 'stale'],

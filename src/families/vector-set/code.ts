@@ -6,6 +6,7 @@ import { vrandmember } from './random.ts';
 import { vrange } from './range.ts';
 import { vcard, vdim, vemb, vgetattr, vinfo, vismember, weighVector } from './read.ts';
 import { vadd } from './vadd.ts';
+import { weighSearch } from './search-weight.ts';
 import { vlinks } from './vlinks.ts';
 import { vsim } from './vsim.ts';
 
@@ -13,6 +14,6 @@ export const code: FamilyCode = {
   handlers: {
     vadd, vcard, vdim, vemb, vgetattr, vinfo, vismember, vlinks, vrandmember, vrange, vrem, vsetattr, vsim,
   },
-  weights: { vemb: weighVector },
+  weights: { vadd: weighSearch, vemb: weighVector, vrem: weighSearch, vsim: weighSearch },
   kinds: { vectorset: (keyspace) => new StoredVectorSets(keyspace) },
 };

@@ -4,7 +4,7 @@ import type { Family, FamilyRow } from '../family.ts';
 
 const rows: Record<string, FamilyRow> = {
   vadd: {
-    arity: -5, flags: ['write', 'denyoom'], keys: 'RW update',
+    arity: -5, flags: ['write', 'denyoom'], keys: 'RW update', extent: Extent.all, isWeighed: true,
     since: '8.0.0', summary: 'Adds an element with its vector to a vector set, or gives it another vector; creates the key if need be.',
     syntax: 'VADD key [REDUCE dim] <FP32 | VALUES> vector element [CAS] [NOQUANT | BIN | Q8] [EF build-exploration-factor] [SETATTR attributes] [M numlinks]',
     complexity: 'O(log(N)) with N elements of the vector set',
@@ -52,7 +52,7 @@ const rows: Record<string, FamilyRow> = {
     argumentTypes: { start: 'string', end: 'string' },
   },
   vrem: {
-    arity: 3, flags: ['write'], keys: 'RW delete',
+    arity: 3, flags: ['write'], keys: 'RW delete', extent: Extent.all, isWeighed: true,
     since: '8.0.0', summary: 'Removes an element from a vector set; with the last one goes the key.', syntax: 'VREM key element',
     complexity: 'O(log(N)) with N elements of the vector set',
   },
@@ -62,7 +62,7 @@ const rows: Record<string, FamilyRow> = {
     argumentTypes: { json: 'string' },
   },
   vsim: {
-    arity: -4, flags: ['readonly'], keys: 'RO access',
+    arity: -4, flags: ['readonly'], keys: 'RO access', extent: Extent.all, isWeighed: true,
     since: '8.0.0', summary: 'Returns the elements of a vector set that are most like a vector or an element.',
     syntax: 'VSIM key <ELE | FP32 | VALUES> vector_or_element [WITHSCORES] [WITHATTRIBS] [COUNT count] [EPSILON max_distance] '
       + '[EF search-exploration-factor] [FILTER expression] [FILTER-EF max-filtering-effort] [TRUTH] [NOTHREAD]',

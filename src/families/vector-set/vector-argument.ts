@@ -8,7 +8,7 @@ import type { Call } from '../../commands/call/call.ts';
 import { findCollection, wrongTypeEntry } from '../../commands/call/collection.ts';
 import { vectorSetType, vectorSetsOf } from './type.ts';
 
-const reduceWord = wordBytes('reduce');
+export const reduceWord = wordBytes('reduce');
 const floatsWord = wordBytes('fp32');
 const valuesWord = wordBytes('values');
 

@@ -48,9 +48,9 @@ describe.runIf(linuxFfi() !== undefined && existsSync('/proc/self/io'))('a door'
     const config = { 'slowlog-log-slower-than': '0', 'slowlog-max-len': '1000' };
     const { server, client, costOf } = await start({ shards: 2, config });
     const sender = await connect(server);
-    // A worker executes VREM.
+    // A worker executes JSON.DEBUG.
     const sent = Array.from({ length: repeats }, (_, i) =>
-      i % 150 === 7 ? ['VREM', 'key', `${i}`] : ['GET', `key\n${i}*`],
+      i % 150 === 7 ? ['JSON.DEBUG', 'MEMORY', `key${i}`] : ['GET', `key\n${i}*`],
     );
     await sender.call('CLIENT', 'SETNAME', 'sender');
     expect(await costOf((i) => sender.call(...sent[i]!))).toMatchObject({ doorWrites: 0, mainSleeps: 0 });

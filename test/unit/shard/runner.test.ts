@@ -229,7 +229,7 @@ describe('a multi-shard batch', () => {
 it("the node's own commands wait for a long command before them, and those of clients do not", async () => {
   const { rig, send, a } = open();
   const worker = rig.node.workers[0]!;
-  await send(`VADD ${a} VALUES 2 1 0 element`);
+  await send(`VADD ${a} REDUCE 2 VALUES 2 1 0 element`);
   await rig.drain();
   const [other, own] = [await send(`EXISTS ${a}`), rig.connect()];
   own.session.who.isInternal = true;

@@ -15,7 +15,6 @@ import { DoorRig, type RigClient } from '../door-rig.ts';
 
 /** The commands for shards that are not direct even on small values, by the reason. */
 const queued: Readonly<Record<string, string>> = {
-  'a search in a graph has no bound, and runs in steps': 'vadd vsim vrem',
   'only the filter tells which series are read': 'ts.mget ts.mrange ts.mrevrange ts.queryindex ts.querylabels',
   'they compile or forget code, which all threads have to follow':
     'function|delete function|flush function|load script|flush script|load',
@@ -85,6 +84,30 @@ it('weighs calls with wrong arguments and keys of other types without a defect',
   expect([rig.defects, client.isClosed, /internal error/i.test(client.received)]).toEqual([[], false, false]);
 });
 
+it('leaves a search in a graph to a worker once the set is not small', async () => {
+  const rig = openRig();
+  const client = rig.connect();
+  const adding = Array.from({ length: 100 }, (_, i): Word[] => ['VADD', 'v', 'VALUES', 2, i, 1, `e${i}`]);
+  await send(rig, client, [['MULTI'], ...adding, ['EXEC']]);
+  const areAnswered = ['VREM v e1', 'VADD v VALUES 2 1 1 new', 'VSIM v ELE e2'].map((line) => {
+    const other = rig.connect();
+    other.send(line);
+    return other.session.replies.isSettled;
+  });
+  expect(areAnswered).toEqual([false, false, false]);
+});
+
+it('answers SCRIPT LOAD of a loaded script and UNWATCH without a queue', async () => {
+  const rig = openRig();
+  const client = rig.connect();
+  const load = ['SCRIPT', 'LOAD', 'return 1'];
+  const digest = await send(rig, client, [load]);
+  await send(rig, client, [['WATCH', 'a', 'b', 'c']]);
+  const answered = send(rig, client, [load, ['UNWATCH']]);
+  expect([client.session.replies.isSettled, await answered]).toEqual([true, `${digest}+OK\r\n`]);
+  expect(rig.node.keyspaces.map(({ watches }) => watches.count)).toEqual([0, 0, 0, 0]);
+});
+
 function openRig(): DoorRig {
   const rig = new DoorRig(4, { doorsExecute: true });
   for (const [i, directive] of familyDirectives.entries()) {
@@ -100,7 +123,6 @@ function openRig(): DoorRig {
 }
 
 async function queuedCommandsOf(rig: DoorRig, client: RigClient, example: Example): Promise<string[]> {
-  if ('mayTakeLong' in rows[example.ids[0]!]!) return [nameOf(example.ids[0]!)];
   const payloads = new Map<string, Uint8Array>();
   for (const value of example.dumped) {
     await send(rig, client, [['DEL', value], ...commandsToMake(value, value, small)]);

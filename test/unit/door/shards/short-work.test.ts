@@ -48,7 +48,7 @@ describe('a door', () => {
     const [a, b] = [rig.keyOf(0), rig.keyOf(1)];
     expect(await executes(rig, `SET ${a} 1`, `INCR ${b}`)).toBe(true);
     expect(await executes(rig, `MSET ${a} 1 ${b} 2`)).toBe(true);
-    expect(await executes(rig, `VREM ${a} x`)).toBe(false);
+    expect(await executes(rig, `XCFGSET ${a} IDMP-DURATION 1`)).toBe(false);
     expect(await executes(rig, `EVAL "return 1" 2 ${a} ${b}`)).toBe(false);
   });
 
