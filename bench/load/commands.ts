@@ -76,8 +76,10 @@ async function dumpValues(client: RespClient, chosen: readonly Example[], size: 
 function compare(load: Load, servers: readonly Server[], rounds: number): Result {
   const subjects = servers.map((server, i) => new Subject(server, i === 0));
   const probe = prepareRound(load, depth);
+  // The first calls of a kind load and compile code, which would make the rounds too short.
+  subjects[0]!.measure(probe, true);
   const [coldUs, theirUs] = subjects.map((subject) => subject.measure(probe, true));
-  // A first call takes many times as long as later ones.
+  // Early calls take many times as long as later ones.
   const likelyUs = Math.max(1, coldUs! / 30 || 0, theirUs || 0);
   const usual = prepareRound(load, depth * Math.ceil(Math.min(callsMax, roundUs / likelyUs) / depth));
   const isRead = load.example.ids.every((id) => rows[id]!.flags.includes('readonly'));
