@@ -84,7 +84,10 @@ export class Audience {
     if (this.#bytes[first + door] === Number(isWanted)) return;
     this.#lock.write(() => {
       this.#bytes[first + door] = Number(isWanted);
-      this.#words[interestsWord + interest] = this.#bytes.subarray(first, first + doorsMax).reduce((doors, wants, each) => doors | (wants << each), 0);
+      const bit = door & 31;
+      let doors = this.doorsWith(interest) & ~(1 << bit);
+      for (let each = bit; each < doorsMax; each += 32) doors |= this.#bytes[first + each]! << bit;
+      this.#words[interestsWord + interest] = doors;
     });
   }
 

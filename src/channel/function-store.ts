@@ -49,6 +49,8 @@ export class FunctionStore {
   readonly #words: Int32Array;
   /** Returns the function that a shard runs. */
   readonly #runningOn: (shard: number) => SharedValue<RunningFunction | null>;
+  /** Those of all shards, once somebody has asked. */
+  #allRunning: readonly SharedValue<RunningFunction | null>[] | undefined;
   readonly #shared: SharedValue<readonly StoredLibrary[]>;
   /** The libraries from which the next fields follow. */
   #libraries: readonly StoredLibrary[] = [];
@@ -157,7 +159,8 @@ export class FunctionStore {
 
   /** The function that some shard runs, if it takes long. */
   get running(): RunningFunction | undefined {
-    return Array.from({ length: shardsMax }, (_, shard) => this.#runningOn(shard).value).find((running) => running !== null);
+    this.#allRunning ??= Array.from({ length: shardsMax }, (_, shard) => this.#runningOn(shard));
+    return this.#allRunning.map(({ value }) => value).find((running) => running !== null);
   }
 
   #refresh(): void {

@@ -18,6 +18,8 @@ export type Outcome = (typeof Outcome)[keyof typeof Outcome];
 /** The most bytes by which one change can lengthen the opcodes. */
 const spareBytes = 3;
 const mergeSteps = 5;
+/** So many empty registers are skipped at once. */
+const blockRegisters = 32;
 const registers = new Registers();
 
 export class HyperLogLog {
@@ -54,9 +56,10 @@ export class HyperLogLog {
   /** Raises each register to the given one if that is higher. This does the same as `raise` for each, but faster. */
   raiseAll({ bytes, words }: Registers, sparseBytesMax: number): void {
     this.#cursor.rewind();
-    for (let i = 0; i < words.length; i++) {
-      if (words[i] === 0) continue;
-      for (let index = i * 4; index < i * 4 + 4; index++) if (bytes[index] !== 0) this.#raise(index, bytes[index]!, sparseBytesMax);
+    for (let first = nextUsed(words, 0); first < REGISTER_COUNT; first = nextUsed(words, first + blockRegisters)) {
+      for (let index = first; index < first + blockRegisters; index++) {
+        if (bytes[index] !== 0) this.#raise(index, bytes[index]!, sparseBytesMax);
+      }
     }
   }
 
@@ -150,4 +153,13 @@ export class HyperLogLog {
       }
     }
   }
+}
+
+/** Returns the first register of the next block from `first` on that is not empty, or REGISTER_COUNT. */
+function nextUsed(words: Int32Array, first: number): number {
+  for (let i = first >>> 2; i < REGISTER_COUNT / 4; i += blockRegisters / 4) {
+    const low = words[i]! | words[i + 1]! | words[i + 2]! | words[i + 3]!;
+    if ((low | words[i + 4]! | words[i + 5]! | words[i + 6]! | words[i + 7]!) !== 0) return i * 4;
+  }
+  return REGISTER_COUNT;
 }

@@ -10,16 +10,17 @@ export const wait = doorRow('wait', {
   arity: 3, flags: ['blocking'], acl: ['connection'],
   group: 'generic', since: '3.0.0', summary: 'Waits until replicas have what the client has written.', syntax: 'WAIT numreplicas timeout',
   tips: ['request_policy:all_shards', 'response_policy:agg_min'], isNotForScripts: true,
-  async execute(call) {
+  execute(call) {
     const { replication } = call.server;
     if (replication.isReplica) return call.fail(replicationErrors.waitOnReplica);
     const wanted = call.int(1);
     if (Number.isNaN(wanted)) return call.fail(errors.notInteger);
     const timeoutMs = readTimeout(call, 2);
-    if (timeoutMs === undefined) return;
+    if (timeoutMs === undefined) return undefined;
     const end = endOfWrites(replication, false);
     const count = (): number => replication.acknowledged(end.offset);
-    if (await comesAbout(call, timeoutMs, end, () => count() >= wanted)) call.reply.integer(count());
+    const answer = (isDue: boolean): void => (isDue ? call.reply.integer(count()) : undefined);
+    return count() >= wanted ? answer(true) : comesAbout(call, timeoutMs, end, () => count() >= wanted).then(answer);
   },
 });
 

@@ -15,7 +15,8 @@ export const time = anyDoorRow('time', {
 
 function writeTime(reply: ReplyWriter, nowMs: number): void {
   const us = Math.floor(nowMs * 1000);
+  const seconds = Math.floor(us / usPerSecond);
   reply.array(2);
-  reply.bulkInteger(Math.floor(us / usPerSecond));
-  reply.bulkInteger(us % usPerSecond);
+  reply.bulkInteger(seconds);
+  reply.bulkInteger(us - seconds * usPerSecond);
 }
