@@ -88,7 +88,6 @@ export class Door {
   onChange: (isStricter: boolean) => void = () => {};
   readonly #defects: ClientDefects;
   readonly #dispatcher: Dispatcher;
-  readonly #send: Send;
   readonly #agenda = new Agenda(() => this.planTurn());
   readonly #turn: Turn;
 
@@ -116,7 +115,7 @@ export class Door {
       end: (session) => attempt(session, (ended) => turn.end(ended)),
       close: (session) => this.#forget(session, true),
     };
-    const send = this.#send = new Send(links, scripts);
+    const send = new Send(links, scripts);
     const sessions = this.sessions = new Sessions({ limits, events }, control, main && ((position) => main.free(position)));
     const pause = this.pause = new ClientPause(clock, told, whenOver(Wait.pause), () => {
       // Whoever reads during the pause sees all writes that were taken up before it.
