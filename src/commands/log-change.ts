@@ -42,7 +42,7 @@ export function logDelete(call: Call, i: number, event: KeyEvent = KeyEvent.del)
  */
 export function logBlessedValue(call: Call, i: number): boolean {
   const keyspace = call.keyspaceOf(i);
-  const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
+  const entry = call.findStored(keyspace, call.slotOf(i), i);
   if (!isBlessed(keyspace.arena, entry)) return false;
   emitValueAtomically(call.effects, call.db, keyspace, entry);
   return true;
@@ -62,7 +62,7 @@ export function removeEmptied(call: Call, i: number, entry: number): void {
 /** Removes what is under key argument `i` for a result that is empty. As in Redis it is a `del` even if its time is over. */
 export function removeTarget(call: Call, i: number): void {
   const keyspace = call.keyspaceOf(i);
-  const old = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
+  const old = call.findStored(keyspace, call.slotOf(i), i);
   if (old === 0) return;
   keyspace.remove(call.db, call.slotOf(i), old);
   logDelete(call, i);

@@ -228,7 +228,7 @@ export class WorkBound {
 function ofKey(call: Call, i: number, copies: number): number {
   const keyspace = call.keyspaceOf(i);
   const { arena } = keyspace;
-  const entry = call.findStored(keyspace, call.slotOf(i), i);
+  const entry = call.findToWeigh(i);
   if (entry === 0 || isCold(arena, entry)) return 0;
   const due = (arena.i32[entry * 2]! & fieldExpiryFlag) === 0 ? 0 : keyspace.expiringKindOf(entry).dueCount(entry, call.nowMs + soonMs);
   return due * removedElement + (copies === 0 ? 0 : (copies * elementBytesMax(keyspace, entry)) / copiedBytesPerElement);

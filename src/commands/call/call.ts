@@ -8,7 +8,6 @@
  * not declare it, is an error of the command.
  */
 import { assert, assertsAll } from '../../base/assert.ts';
-import { keySlot } from '../../base/crc16.ts';
 import { empty } from '../../base/empty.ts';
 import { Random } from '../../base/random.ts';
 import { Interest } from '../../channel/audience.ts';
@@ -30,6 +29,7 @@ import * as errors from '../../protocol/errors.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { Request } from '../../protocol/request.ts';
 import { nextPart, partWord, planWord, replyId } from '../transactions/plan.ts';
+import { KeyArguments } from './key-arguments.ts';
 import { LookUps } from './look-ups.ts';
 import { publishMessage } from './publish-message.ts';
 import { UndeclaredKeyError } from './undeclared-key.ts';
@@ -69,12 +69,9 @@ export class Call {
   id = 0;
   /** Slot of the first key; 0 for commands without one. */
   slot = 0;
-  /** The argument whose slot was asked for last, and that slot. */
-  #slotArgument = 0;
-  #slotOfArgument = 0;
-  /** The argument that was looked up last, and its entry. Whoever takes the command's locks anew sets it to 0. */
+  /** `#keyArguments` count up to this argument. Whoever takes the command's locks anew sets it to 0. */
   foundArgument = 0;
-  #entryOfArgument = 0;
+  readonly #keyArguments = new KeyArguments();
   /** The keys of this command and the next ones. */
   readonly ahead: KeysAhead;
   /** Whether `ahead` has the commands that EXEC carries. */
@@ -182,7 +179,7 @@ export class Call {
     this.failed = false;
     this.isMade = false;
     this.changes = 0;
-    this.#slotArgument = this.foundArgument = this.#knownEnd = 0;
+    this.foundArgument = this.#knownEnd = 0;
     return first + argc * 2;
   }
 
@@ -301,9 +298,7 @@ export class Call {
 
   /** Takes the last argument away, which the door has added. */
   takeLast(): string {
-    const text = this.latin1(this.argc - 1);
-    this.argc--;
-    return text;
+    return this.latin1(--this.argc);
   }
 
   // Keys.
@@ -326,18 +321,13 @@ export class Call {
   /** Returns the slot of key argument `i`. A key at argument 1 is always the first, whose slot came with the request. */
   slotOf(i: number): number {
     if (i === 1) return this.slot;
-    if (i < this.#knownEnd) return this.#known(i).slot;
-    if (i !== this.#slotArgument) {
-      this.#slotArgument = i;
-      this.#slotOfArgument = keySlot(this.bytes, this.offset(i), this.length(i));
-    }
-    return this.#slotOfArgument;
+    return i < this.#knownEnd ? this.#known(i).slot : this.#keyArguments.of(this, i).slot;
   }
 
   /** Returns the keyspace that key argument `i` belongs to. Throws UndeclaredKeyError, as everything does that looks for a key. */
   keyspaceOf(i: number): Keyspace {
     if (i === 1 && this.#hasOneShard) return this.#ownKeyspace;
-    if (i >= this.#knownEnd) return this.keyspaceOfSlot(this.slotOf(i));
+    if (i >= this.#knownEnd) return this.#heldKeyspace(this.#keyArguments.of(this, i).shard);
     // The shards of a command are those of these keys.
     const { keyspace } = this.#known(i);
     if (assertsAll) assert(this.#holds(keyspace.shard), 'a command holds the shards of the keys that it names');
@@ -345,7 +335,10 @@ export class Call {
   }
 
   keyspaceOfSlot(slot: number): Keyspace {
-    const shard = slot % this.keyspaces.length;
+    return this.#heldKeyspace(slot % this.keyspaces.length);
+  }
+
+  #heldKeyspace(shard: number): Keyspace {
     if (!this.#holds(shard)) throw new UndeclaredKeyError();
     return this.keyspaces[shard]!;
   }
@@ -478,17 +471,25 @@ export class Call {
 
   /** The entry of key argument `i`, expired or not, or 0. Nothing changes. */
   findStored(keyspace: Keyspace, slot: number, i: number): number {
-    const { bytes, sharesLocks } = this;
-    if (sharesLocks && i === this.foundArgument) return this.#entryOfArgument;
+    return i > this.foundArgument ? this.lookUp(keyspace, slot, i) : this.#keyArguments.find(this, keyspace, slot, i);
+  }
+
+  /** The same, and the call remembers the entry for the handler. */
+  findToWeigh(i: number): number {
+    return this.#keyArguments.find(this, this.keyspaceOf(i), this.slotOf(i), i);
+  }
+
+  /** The same, whatever the call remembers. */
+  lookUp(keyspace: Keyspace, slot: number, i: number): number {
+    const { bytes } = this;
     const offset = this.offset(i);
     const length = this.length(i);
     const key = i < this.#knownEnd ? this.#known(i) : undefined;
-    const found = sharesLocks && key !== undefined ? this.ahead.foundEntry(key, bytes, offset, length) : 0;
+    const found = this.sharesLocks && key !== undefined ? this.ahead.foundEntry(key, bytes, offset, length) : 0;
     const root = found === 0 ? keyspace.rootOf(this.db, slot) : 0;
     if (root === 0) return found;
     const hash = key === undefined ? keyspace.hashOf(bytes, offset, length) : key.hash;
-    this.foundArgument = i;
-    return (this.#entryOfArgument = keyspace.table.find(root, hash, bytes, offset, length));
+    return keyspace.table.find(root, hash, bytes, offset, length);
   }
 
   #live(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): number {

@@ -35,7 +35,7 @@ export const measuredBlocks = 64;
 export function elementsToRead(call: Call, extent: number): number {
   if (extent >= Extent.script) return Infinity;
   const keyspace = call.keyspaceOf(1);
-  const entry = call.findStored(keyspace, call.slotOf(1), 1);
+  const entry = call.findToWeigh(1);
   if (entry !== 0 && isCold(keyspace.arena, entry)) return extent === Extent.count ? Infinity : elementsOfCold(keyspace, entry);
   if (extent === Extent.bytes) return entry === 0 ? 0 : elementsOfBytes(keyspace, entry);
   if (entry === 0 || typeOf(keyspace.arena, entry) === ValueType.string) return 0;
@@ -54,7 +54,7 @@ function elementsOfCold({ arena, compressed }: Keyspace, entry: number): number 
 /** Returns the entry of key argument `i` if it has a value of this type, expired or not; else 0 or `onDisk`. Nothing changes. */
 export function peekValue(call: Call, i: number, type: number): number {
   const keyspace = call.keyspaceOf(i);
-  const entry = call.findStored(keyspace, call.slotOf(i), i);
+  const entry = call.findToWeigh(i);
   if (entry !== 0 && isCold(keyspace.arena, entry)) return onDisk;
   return entry !== 0 && typeOf(keyspace.arena, entry) === type ? entry : 0;
 }

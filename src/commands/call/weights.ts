@@ -35,7 +35,7 @@ export function elementsOfNames(call: Call, count: number): number {
 /** Bounds the work on `count` elements of the value of key argument `i`; with Infinity on all. A value of one block is always read whole. */
 export function elementsOfValue(call: Call, i: number, count: number): number {
   const keyspace = call.keyspaceOf(i);
-  const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
+  const entry = call.findToWeigh(i);
   if (entry === 0) return 0;
   if (isCold(keyspace.arena, entry)) return Infinity;
   const type = typeOf(keyspace.arena, entry);

@@ -30,7 +30,7 @@ function weighLookUp(call: Call): number {
 
 function lengthOf(call: Call): number {
   const keyspace = call.keyspaceOf(1);
-  const entry = call.findStored(keyspace, call.slotOf(1), 1);
+  const entry = call.findToWeigh(1);
   if (entry === 0 || typeOf(keyspace.arena, entry) === ValueType.string) return 0;
   return isCold(keyspace.arena, entry) ? Infinity : keyspace.kindOf(entry).length(entry);
 }

@@ -17,7 +17,7 @@ function elementsOf(bench: CommandBench, extent: Extent, ...words: readonly stri
     db: 0, bytes, argc: args.length, offset, length: (i: number) => args[i]!.length,
     int: (i: number) => Number(words[i]), is: (i: number, word: Uint8Array) => words[i]!.toLowerCase() === Buffer.from(word).toString(),
     slotOf: () => keySlot(args[1]!, 0, args[1]!.length), keyspaceOf: () => bench.keyspaces[0],
-    findStored: (_: unknown, slot: number) => bench.keyspaces[0]!.find(0, slot, args[1]!, 0, args[1]!.length),
+    findToWeigh: () => bench.keyspaces[0]!.find(0, keySlot(args[1]!, 0, args[1]!.length), args[1]!, 0, args[1]!.length),
   };
   return elementsToRead(call as unknown as Call, extent);
 }
