@@ -4,10 +4,11 @@ import { wordBytes } from '../../protocol/ascii.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import type { Call } from '../call/call.ts';
 import { copiedBytesPerElement, onDisk, peekValue, removedElement } from '../call/extent.ts';
+import { elementsOfValue } from '../call/weights.ts';
 import { isCharacter, parseId } from './stream-ids.ts';
 
 const [maxlenWord, minidWord, countWord] = [wordBytes('maxlen'), wordBytes('minid'), wordBytes('count')];
-const [delrefWord, ackedWord] = [wordBytes('delref'), wordBytes('acked')];
+const [delrefWord, ackedWord, idleWord] = [wordBytes('delref'), wordBytes('acked'), wordBytes('idle')];
 const [claimWord, groupWord, streamsWord] = [wordBytes('claim'), wordBytes('group'), wordBytes('streams')];
 const [star, tilde, equals, dollar, greater] = [0x2a, 0x7e, 0x3d, 0x24, 0x3e];
 /** What an entry counts as that is returned, and may become pending. */
@@ -65,6 +66,56 @@ export function weighRead(call: Call): number {
 /** Bounds XRANGE and XREVRANGE. */
 export function weighRange(call: Call): number {
   return elementsOfEntries(call, 1, call.argc === 6 && call.int(5) >= 0 ? call.int(5) : Infinity);
+}
+
+/** Bounds XPENDING. The summary goes through the group's consumers, and IDLE may go through all pending entries. */
+export function weighPending(call: Call): number {
+  const group = peekGroup(call, 1);
+  if (group === 0 || group === onDisk) return group === 0 ? 0 : Infinity;
+  const { groups } = call.keyspaceOf(1).streams;
+  if (call.argc < 6) return elementsOfRecords(call, 1, groups.consumerCount(group));
+  const pendingCount = groups.pendingCount(group);
+  const hasIdle = call.argc >= 8 && call.is(3, idleWord);
+  const count = Math.max(0, call.int(hasIdle ? 7 : 5) || 0);
+  return (hasIdle ? pendingCount : 0) + elementsOfRecords(call, 1, Math.min(count, pendingCount));
+}
+
+/** Bounds XINFO CONSUMERS. */
+export function weighConsumers(call: Call): number {
+  const group = peekGroup(call, 2);
+  if (group === 0 || group === onDisk) return group === 0 ? 0 : Infinity;
+  return elementsOfRecords(call, 2, call.keyspaceOf(2).streams.groups.consumerCount(group));
+}
+
+/** Bounds XINFO GROUPS. */
+export function weighGroups(call: Call): number {
+  const entry = peekValue(call, 2, ValueType.stream);
+  if (entry === 0 || entry === onDisk) return entry === 0 ? 0 : Infinity;
+  const { streams } = call.keyspaceOf(2);
+  return elementsOfRecords(call, 2, streams.groups.count(streams.headOf(entry)));
+}
+
+/** Bounds XINFO STREAM. It returns two entries, unless it is FULL or has to go through the stream's producers. */
+export function weighStream(call: Call): number {
+  const entry = peekValue(call, 2, ValueType.stream);
+  if (entry === 0 || entry === onDisk) return entry === 0 ? 0 : Infinity;
+  const { streams } = call.keyspaceOf(2);
+  const isShort = call.argc === 3 && streams.producers.stateOf(streams.headOf(entry)) === 0;
+  return elementsOfRecords(call, 2, 2) + (isShort ? 0 : elementsOfValue(call, 2, Infinity));
+}
+
+/** Returns the group that is named behind key argument `key`; else 0 or `onDisk`. */
+function peekGroup(call: Call, key: number): number {
+  const entry = peekValue(call, key, ValueType.stream);
+  if (entry === 0 || entry === onDisk) return entry;
+  const { streams } = call.keyspaceOf(key);
+  return streams.groups.find(streams.headOf(entry), call.bytes, call.offset(key + 1), call.length(key + 1));
+}
+
+/** Returns what it takes to tell of `count` groups, consumers or pending entries, each with a name of any length. */
+function elementsOfRecords(call: Call, key: number, count: number): number {
+  const { largestElementBytes, largestFlatBytes } = call.keyspaceOf(key).arena;
+  return count * (elementsOfEntry + Math.max(largestElementBytes, largestFlatBytes) / copiedBytesPerElement);
 }
 
 function elementsOfEntries(call: Call, key: number, count: number): number {

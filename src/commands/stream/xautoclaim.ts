@@ -3,15 +3,15 @@ import { consumerSeen, markActive } from '../../keyspace/streams/consumer-times.
 import { incrementDeliveries, PendingWord, readLong } from '../../keyspace/streams/group-records.ts';
 import type { Streams } from '../../keyspace/streams/streams.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
+import { AddressList } from '../../structures/address-list.ts';
 import { StreamId } from '../../structures/stream-id.ts';
-import { TreeCursor } from '../../structures/tree-cursor.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { logAcknowledged, logClaimed, noteAsked } from './group-effects.ts';
 import { createConsumer, findConsumer, findGroupForWrite, FoundGroup } from './group-lookup.ts';
 import { readStart } from './stream-ids.ts';
 import { replyId } from './stream-replies.ts';
-import { replyClaimed } from './xclaim.ts';
+import { claimed, replyClaimed } from './xclaim.ts';
 import { weighClaim } from './weights.ts';
 import { shardRow } from './family.ts';
 
@@ -29,26 +29,23 @@ const start = new StreamId();
 const id = new StreamId();
 
 interface Claim {
-  readonly minIdleMs: number;
+  minIdleMs: number;
   count: number;
   isJustId: boolean;
 }
 
 const options = new CommandOptions<Claim>()
   .on('count', 1, (claim, call, i) => {
-    const count = call.int64(i);
-    if (count === undefined || count < 1n || count > COUNT_MAX) call.fail(streamErrors.claimCountNotPositive);
+    const count = Number.isFinite(call.int(i)) ? call.int(i) : call.int64(i);
+    if (count === undefined || count < 1 || count > COUNT_MAX) call.fail(streamErrors.claimCountNotPositive);
     claim.count = Number(count);
   })
   .on('justid', 0, (claim) => { claim.isJustId = true; });
 
-/** What a step finds among the pending entries. */
-interface Found {
-  readonly claimed: number[];
-  readonly gone: number[];
-  readonly next: StreamId;
-}
-
+const asked: Claim = { minIdleMs: 0, count: 0, isJustId: false };
+/** What a step finds besides: the pending entries that are no longer in the stream, and where the next step begins. */
+const gone = new AddressList();
+const next = new StreamId();
 const inHand = new FoundGroup();
 
 export const xautoclaim = shardRow('xautoclaim', {
@@ -61,15 +58,14 @@ export const xautoclaim = shardRow('xautoclaim', {
     if (claim === undefined || !findGroupForWrite(call, inHand, 1, 2)) return;
     if (inHand.group === 0) return call.fail(streamErrors.noKeyOrGroup(call.latin1(1), call.latin1(2)));
     const { streams } = call.keyspaceOf(1);
-    const step = look(streams, inHand, claim, call.nowMs);
-    if (step.claimed.length > 0) take(call, inHand, streams, step.claimed, claim);
+    look(call, streams, inHand, claim);
+    if (claimed.length > 0) take(call, inHand, streams, claim);
     else noteAsked(call, names, inHand.group);
-    const gone = step.gone.map((pending) => forget(call, inHand, streams, pending));
     call.reply.array(3);
-    replyId(call.reply, step.next);
-    replyClaimed(call, inHand, streams, step.claimed, claim.isJustId);
+    replyId(call.reply, next);
+    replyClaimed(call, inHand, streams, claim.isJustId);
     call.reply.array(gone.length);
-    for (const goneId of gone) replyId(call.reply, goneId);
+    for (let i = 0; i < gone.length; i++) forget(call, inHand, streams, gone.at(i));
   },
 });
 
@@ -77,32 +73,37 @@ function readClaim(call: Call): Claim | undefined {
   const minIdleMs = call.int(4);
   if (Number.isNaN(minIdleMs)) return refuse(call, streamErrors.invalidClaimArgument('min-idle-time', 'XAUTOCLAIM'));
   if (!readStart(call, 5, start)) return undefined;
-  const claim: Claim = { minIdleMs: Math.max(minIdleMs, 0), count: COUNT_DEFAULT, isJustId: false };
-  return options.read(call, FIRST_OPTION, claim) ? claim : undefined;
+  asked.minIdleMs = Math.max(minIdleMs, 0);
+  asked.count = COUNT_DEFAULT;
+  asked.isJustId = false;
+  return options.read(call, FIRST_OPTION, asked) ? asked : undefined;
 }
 
 /** Walks the group's pending entries from `start` on, without changing anything. */
-function look(streams: Streams, found: FoundGroup, { minIdleMs, count }: Claim, nowMs: number): Found {
-  const step: Found = { claimed: [], gone: [], next: new StreamId() };
-  const cursor = new TreeCursor(streams.arena);
+function look({ nowMs }: Call, streams: Streams, found: FoundGroup, { minIdleMs, count }: Claim): void {
+  const cursor = streams.pendingWalk;
+  claimed.release();
+  gone.release();
   let on = streams.groups.seekPending(found.group, start, cursor);
   for (let attempts = count * ATTEMPTS_PER_ENTRY; on && attempts > 0; attempts--, on = cursor.next()) {
-    if (step.claimed.length + step.gone.length >= count) break;
+    if (claimed.length + gone.length >= count) break;
     const { i32 } = streams.arena;
     id.load(i32, cursor.ref * 2);
-    if (!streams.has(found.head, id)) step.gone.push(cursor.ref);
-    else if (minIdleMs === 0 || nowMs - readLong(i32, cursor.ref * 2 + PendingWord.deliveredAt) >= minIdleMs) step.claimed.push(cursor.ref);
+    const idleMs = nowMs - readLong(i32, cursor.ref * 2 + PendingWord.deliveredAt);
+    if (!streams.has(found.head, id)) gone.push(cursor.ref);
+    else if (minIdleMs === 0 || idleMs >= minIdleMs) claimed.push(cursor.ref);
   }
-  if (on) step.next.load(streams.arena.i32, cursor.ref * 2);
-  return step;
+  if (on) next.load(streams.arena.i32, cursor.ref * 2);
+  else next.setZero();
 }
 
-function take(call: Call, found: FoundGroup, { groups, arena }: Streams, claimed: readonly number[], { isJustId }: Claim): void {
+function take(call: Call, found: FoundGroup, { groups, arena }: Streams, { isJustId }: Claim): void {
   call.keyspaceOf(1).assureRoom(claimed.length * ENTRY_ROOM_BYTES + OVERHEAD_BYTES);
   const consumer = findConsumer(call, 1, found.group, names.consumerAt) || createConsumer(call, 1, found.group, names.consumerAt);
   consumerSeen(arena, consumer, call.nowMs);
   markActive(arena, consumer, call.nowMs);
-  for (const pending of claimed) {
+  for (let i = 0; i < claimed.length; i++) {
+    const pending = claimed.at(i);
     groups.assign(found.group, pending, consumer);
     groups.idle.setDeliveredAt(found.group, pending, call.nowMs);
     if (!isJustId) incrementDeliveries(arena.i32, pending);
@@ -111,14 +112,13 @@ function take(call: Call, found: FoundGroup, { groups, arena }: Streams, claimed
   }
 }
 
-/** Removes what is pending though it is no longer in the stream, and returns its id. */
-function forget(call: Call, found: FoundGroup, { groups, arena }: Streams, pending: number): StreamId {
-  const goneId = new StreamId();
-  goneId.load(arena.i32, pending * 2);
+/** Removes what is pending though it is no longer in the stream, and answers with its id. */
+function forget(call: Call, found: FoundGroup, { groups, arena }: Streams, pending: number): void {
+  id.load(arena.i32, pending * 2);
   groups.removePending(found.group, pending);
-  logAcknowledged(call, 1, 2, goneId);
+  logAcknowledged(call, 1, 2, id);
   call.changes++;
-  return goneId;
+  replyId(call.reply, id);
 }
 
 function refuse(call: Call, error: string): undefined {

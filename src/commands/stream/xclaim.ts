@@ -6,6 +6,7 @@ import { consumerSeen, markActive } from '../../keyspace/streams/consumer-times.
 import { consumerOf, GroupWord, incrementDeliveries, PendingWord, readLong, writeLong64 } from '../../keyspace/streams/group-records.ts';
 import type { Streams } from '../../keyspace/streams/streams.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
+import { AddressList } from '../../structures/address-list.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
@@ -21,7 +22,7 @@ const id = new StreamId();
 
 /** What an XCLAIM asks for, besides the ids. */
 interface Claim {
-  readonly minIdleMs: number;
+  minIdleMs: number;
   /** Index behind the last id. */
   idsEnd: number;
   /** The time of delivery that the entries get, in milliseconds since 1970; undefined for now. */
@@ -34,6 +35,12 @@ interface Claim {
   readonly lastId: StreamId;
 }
 
+const asked: Claim = {
+  minIdleMs: 0, idsEnd: 0, deliveredAt: undefined, deliveries: undefined, isForced: false, isJustId: false,
+  lastId: new StreamId(),
+};
+/** The pending entries that XCLAIM or XAUTOCLAIM has claimed. */
+export const claimed: AddressList = new AddressList();
 const inHand = new FoundGroup();
 const options = new CommandOptions<Claim>({ unknown: (call, i) => streamErrors.unknownClaimOption(call.latin1(i)) })
   .on('force', 0, (claim) => { claim.isForced = true; })
@@ -58,9 +65,9 @@ export const xclaim = shardRow('xclaim', {
     const nowMs = call.nowMs === 0 ? claim.deliveredAt ?? 0 : call.nowMs;
     const movesGroup = claim.lastId.compareAt(arena.i32, inHand.group * 2 + GroupWord.lastId) > 0;
     if (movesGroup) claim.lastId.store(arena.i32, inHand.group * 2 + GroupWord.lastId);
-    const claimed = claimAll(call, inHand, claim, nowMs);
+    claimAll(call, inHand, claim, nowMs);
     if (claimed.length === 0) noteUnclaimed(call, inHand, movesGroup, nowMs);
-    replyClaimed(call, inHand, streams, claimed, claim.isJustId);
+    replyClaimed(call, inHand, streams, claim.isJustId);
   },
 });
 
@@ -81,12 +88,13 @@ function noteUnclaimed(call: Call, found: FoundGroup, movesGroup: boolean, nowMs
 function readClaim(call: Call): Claim | undefined {
   const minIdleMs = call.int(4);
   if (Number.isNaN(minIdleMs)) return refuse(call, streamErrors.invalidClaimArgument('min-idle-time', 'XCLAIM'));
-  const claim: Claim = {
-    minIdleMs: Math.max(minIdleMs, 0), idsEnd: FIRST_ID, deliveredAt: undefined, deliveries: undefined, isForced: false, isJustId: false,
-    lastId: new StreamId(),
-  };
-  while (claim.idsEnd < call.argc && parseId(call, claim.idsEnd, id)) claim.idsEnd++;
-  return options.read(call, claim.idsEnd, claim) ? claim : undefined;
+  asked.minIdleMs = Math.max(minIdleMs, 0);
+  asked.idsEnd = FIRST_ID;
+  asked.deliveredAt = asked.deliveries = undefined;
+  asked.isForced = asked.isJustId = false;
+  asked.lastId.setZero();
+  while (asked.idsEnd < call.argc && parseId(call, asked.idsEnd, id)) asked.idsEnd++;
+  return options.read(call, asked.idsEnd, asked) ? asked : undefined;
 }
 
 function takeTime(claim: Claim, call: Call, i: number, option: 'IDLE' | 'TIME'): void {
@@ -103,15 +111,14 @@ function takeDeliveries(claim: Claim, call: Call, i: number): void {
   claim.deliveries = count >= 0n ? count : undefined;
 }
 
-/** Claims what can be claimed. Returns the pending entries in the order of the arguments. */
-function claimAll(call: Call, found: FoundGroup, claim: Claim, nowMs: number): number[] {
-  const claimed: number[] = [];
+/** Claims what can be claimed, in the order of the arguments. */
+function claimAll(call: Call, found: FoundGroup, claim: Claim, nowMs: number): void {
+  claimed.release();
   for (let i = FIRST_ID; i < claim.idsEnd; i++) {
     parseId(call, i, id);
     const pending = claimOne(call, found, claim, nowMs, claimed.length === 0);
     if (pending !== 0) claimed.push(pending);
   }
-  return claimed;
 }
 
 function claimOne(call: Call, found: FoundGroup, claim: Claim, nowMs: number, isFirst: boolean): number {
@@ -159,10 +166,10 @@ function forget(call: Call, found: FoundGroup, { groups }: Streams, pending: num
 }
 
 /** Answers with the claimed entries, or their ids only. */
-export function replyClaimed(call: Call, found: FoundGroup, streams: Streams, claimed: readonly number[], isJustId: boolean): void {
+export function replyClaimed(call: Call, found: FoundGroup, streams: Streams, isJustId: boolean): void {
   call.reply.array(claimed.length);
-  for (const pending of claimed) {
-    id.load(streams.arena.i32, pending * 2);
+  for (let i = 0; i < claimed.length; i++) {
+    id.load(streams.arena.i32, claimed.at(i) * 2);
     if (isJustId) {
       replyId(call.reply, id);
     } else {

@@ -27,16 +27,16 @@ export const xdelex = shardRow('xdelex', {
     if (entry === wrongTypeEntry) return;
     if (!options.read(call, 2)) return;
     const { ids, references } = options;
-    if (entry === 0) return replyFates(call, ids, () => -1);
+    if (entry === 0) return replyAbsent(call, ids);
     if (!ids.areIds(call)) return;
     const { streams } = call.keyspaceOf(1);
     const head = streams.headOf(entry);
     const before = lengthOf(streams.arena, head);
-    const fates = fatesOf(call, ids, () => removeEntry(streams, head, id, references));
+    found.head = head;
+    removeEach(call, ids, references, remove);
     const isShorter = lengthOf(streams.arena, head) < before;
     // References may have been dropped of entries that are long gone.
     if (isShorter || references === 'drop') note(call, 'XDELEX', isShorter);
-    replyFates(call, ids, (i) => fates[i]!);
   },
 });
 
@@ -49,15 +49,18 @@ export const xackdel = shardRow('xackdel', {
     if (!findGroup(call, found, 1, 2)) return;
     if (!options.read(call, 3)) return;
     const { ids, references } = options;
-    if (found.group === 0) return replyFates(call, ids, () => -1);
+    if (found.group === 0) return replyAbsent(call, ids);
     if (!ids.areIds(call)) return;
     const { arena } = call.keyspaceOf(1);
     const before = lengthOf(arena, found.head);
-    const fates = fatesOf(call, ids, () => acknowledgeAndRemove(call, found, references));
-    if (fates.some((fate) => fate > 0)) note(call, 'XACKDEL', lengthOf(arena, found.head) < before);
-    replyFates(call, ids, (i) => fates[i]!);
+    const hasFound = removeEach(call, ids, references, acknowledgeAndRemove);
+    if (hasFound) note(call, 'XACKDEL', lengthOf(arena, found.head) < before);
   },
 });
+
+function remove(call: Call, { head }: FoundGroup, references: References): Fate {
+  return removeEntry(call.keyspaceOf(1).streams, head, id, references);
+}
 
 /** Acknowledges an entry and removes it. One that was pending counts as removed, even if it had been removed before. */
 function acknowledgeAndRemove(call: Call, { head, group }: FoundGroup, references: References): Fate {
@@ -68,13 +71,17 @@ function acknowledgeAndRemove(call: Call, { head, group }: FoundGroup, reference
   return removeEntry(streams, head, id, references) === 2 ? 2 : 1;
 }
 
-function fatesOf(call: Call, { idsAt, idsEnd }: IdBlock, remove: () => Fate): Fate[] {
-  const fates: Fate[] = [];
+/** Answers with the fate of each id. Returns whether any was found. */
+function removeEach(call: Call, { idsAt, idsEnd }: IdBlock, references: References, removeOne: typeof remove): boolean {
+  let hasFound = false;
+  call.reply.array(idsEnd - idsAt);
   for (let i = idsAt; i < idsEnd; i++) {
     parseId(call, i, id);
-    fates.push(remove());
+    const fate = removeOne(call, found, references);
+    hasFound ||= fate > 0;
+    call.reply.integer(fate);
   }
-  return fates;
+  return hasFound;
 }
 
 /** Leaves the command as its effect. That entries are gone is told only if some are. */
@@ -83,7 +90,7 @@ function note(call: Call, name: string, isShorter: boolean): void {
   logVerbatim(call, name, isShorter ? KeyEvent.xdel : KeyEvent.unnamed);
 }
 
-function replyFates({ reply }: Call, { idsAt, idsEnd }: IdBlock, fateOf: (i: number) => Fate): void {
+function replyAbsent({ reply }: Call, { idsAt, idsEnd }: IdBlock): void {
   reply.array(idsEnd - idsAt);
-  for (let i = 0; i < idsEnd - idsAt; i++) reply.integer(fateOf(i));
+  for (let i = 0; i < idsEnd - idsAt; i++) reply.integer(-1);
 }

@@ -6,7 +6,6 @@ import type { Streams } from '../../keyspace/streams/streams.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import { StreamId } from '../../structures/stream-id.ts';
-import { TreeCursor } from '../../structures/tree-cursor.ts';
 import type { Call } from '../call/call.ts';
 import { replyProgress } from './group-progress.ts';
 import { replyDeliveries, replyEntries, replyEntry, replyIdAt, replyLong } from './stream-replies.ts';
@@ -116,7 +115,7 @@ function replyFull(call: Call, streams: Streams, head: number, limit: number): v
   replyEntries(reply, streams.arena, streams.readCursor, count);
   reply.bulkLatin1('groups');
   reply.array(streams.groups.count(head));
-  const cursor = new TreeCursor(streams.arena);
+  const cursor = streams.groupWalk;
   for (let on = streams.groups.first(head, cursor); on; on = cursor.next()) replyGroup(call, streams, head, cursor.ref, limit);
 }
 
@@ -133,17 +132,17 @@ function replyGroup({ reply }: Call, streams: Streams, head: number, group: numb
   replyPending(reply, streams, group, limit);
   reply.bulkLatin1('consumers');
   reply.array(groups.consumerCount(group));
-  const cursor = new TreeCursor(arena);
+  const cursor = streams.consumerWalk;
   for (let on = groups.firstConsumer(group, cursor); on; on = cursor.next()) replyConsumer(reply, streams, cursor.ref, limit);
   if (unowned === 0) return;
   reply.bulkLatin1('nacked-count');
   reply.integer(unowned);
 }
 
-function replyPending(reply: Call['reply'], { groups, arena }: Streams, group: number, limit: number): void {
+function replyPending(reply: Call['reply'], streams: Streams, group: number, limit: number): void {
+  const { groups, arena, pendingWalk: cursor } = streams;
   const count = Math.min(limit, groups.pendingCount(group));
   reply.array(count);
-  const cursor = new TreeCursor(arena);
   first.setZero();
   groups.seekPending(group, first, cursor);
   for (let left = count; left > 0; left--, cursor.next()) {
@@ -157,7 +156,8 @@ function replyPending(reply: Call['reply'], { groups, arena }: Streams, group: n
   }
 }
 
-function replyConsumer(reply: Call['reply'], { groups, arena }: Streams, consumer: number, limit: number): void {
+function replyConsumer(reply: Call['reply'], streams: Streams, consumer: number, limit: number): void {
+  const { groups, arena, pendingWalk: cursor } = streams;
   const { i32, u8 } = arena;
   reply.map(5);
   reply.bulkLatin1('name');
@@ -171,7 +171,6 @@ function replyConsumer(reply: Call['reply'], { groups, arena }: Streams, consume
   reply.bulkLatin1('pending');
   const count = Math.min(limit, groups.pendingCountOf(consumer));
   reply.array(count);
-  const cursor = new TreeCursor(arena);
   first.setZero();
   groups.seekPendingOf(consumer, first, cursor);
   for (let left = count; left > 0; left--, cursor.next()) {

@@ -4,14 +4,13 @@ import { CONSUMER_BYTES, ConsumerWord, GROUP_BYTES, readLong } from '../../keysp
 import type { Streams } from '../../keyspace/streams/streams.ts';
 import * as errors from '../../protocol/errors.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
-import { TreeCursor } from '../../structures/tree-cursor.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import type { ShardCommand } from '../table/command.ts';
 import { oneKey } from '../table/key-specs.ts';
-import { Extent } from '../call/extent-kinds.ts';
 import { replyProgress } from './group-progress.ts';
 import { xinfoHelp } from './stream-help.ts';
+import { weighConsumers, weighGroups, weighStream } from './weights.ts';
 import { replyStream } from './xinfo-stream.ts';
 import { containerRow, helpRow, shardRow } from './family.ts';
 
@@ -21,18 +20,22 @@ const GROUP_AT = 3;
 export const xinfo = containerRow('xinfo', {
   since: '5.0.0', summary: 'Holds the commands that tell about streams.', syntax: 'XINFO', complexity: 'As of the subcommand',
   subcommands: [
-    { ...row('consumers', 4, 'Tells about the consumers of a group.', 'key group', replyConsumers), tips: ['nondeterministic_output'] },
-    row('groups', 3, 'Tells about the groups of a stream.', 'key', replyGroups),
+    {
+      ...row('consumers', 4, 'Tells about the consumers of a group.', 'key group', replyConsumers, weighConsumers),
+      tips: ['nondeterministic_output'],
+    },
+    row('groups', 3, 'Tells about the groups of a stream.', 'key', replyGroups, weighGroups),
     helpRow('XINFO', '5.0.0', xinfoHelp),
-    row('stream', -3, 'Tells about a stream.', 'key [FULL [COUNT count]]', replyStream),
+    row('stream', -3, 'Tells about a stream.', 'key [FULL [COUNT count]]', replyStream, weighStream),
   ],
 });
 
 function row(
   name: string, arity: number, summary: string, syntax: string, answer: (call: Call, streams: Streams, head: number) => void,
+  weigh: (call: Call) => number,
 ): ShardCommand {
   return shardRow(name, {
-    arity, flags: ['readonly'], keys: oneKey('RO access', KEY_AT), extent: Extent.all,
+    arity, flags: ['readonly'], keys: oneKey('RO access', KEY_AT), weigh,
     since: '5.0.0', summary, syntax: `XINFO ${name.toUpperCase()} ${syntax}`, complexity: 'O(N) with N nodes, groups or consumers',
     execute(call) {
       const entry = findCollection(call, KEY_AT, ValueType.stream);
@@ -44,12 +47,11 @@ function row(
   });
 }
 
-function replyConsumers(call: Call, { groups, arena }: Streams, head: number): void {
+function replyConsumers(call: Call, { groups, arena, consumerWalk: cursor }: Streams, head: number): void {
   const { reply, nowMs } = call;
   const group = groups.find(head, call.bytes, call.offset(GROUP_AT), call.length(GROUP_AT));
   if (group === 0) return call.fail(streamErrors.noGroup(call.latin1(GROUP_AT), call.latin1(KEY_AT)));
   reply.array(groups.consumerCount(group));
-  const cursor = new TreeCursor(arena);
   for (let on = groups.firstConsumer(group, cursor); on; on = cursor.next()) {
     const consumer = cursor.ref;
     const { i32, u8 } = arena;
@@ -66,9 +68,8 @@ function replyConsumers(call: Call, { groups, arena }: Streams, head: number): v
   }
 }
 
-function replyGroups({ reply }: Call, { groups, arena }: Streams, head: number): void {
+function replyGroups({ reply }: Call, { groups, arena, groupWalk: cursor }: Streams, head: number): void {
   reply.array(groups.count(head));
-  const cursor = new TreeCursor(arena);
   for (let on = groups.first(head, cursor); on; on = cursor.next()) {
     const group = cursor.ref;
     reply.map(6);

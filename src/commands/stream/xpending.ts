@@ -4,13 +4,13 @@ import type { Streams } from '../../keyspace/streams/streams.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
+import { AddressList } from '../../structures/address-list.ts';
 import { StreamId } from '../../structures/stream-id.ts';
-import { TreeCursor } from '../../structures/tree-cursor.ts';
 import type { Call } from '../call/call.ts';
-import { Extent } from '../call/extent-kinds.ts';
 import { findConsumer, findGroup, FoundGroup } from './group-lookup.ts';
 import { readEnd, readStart } from './stream-ids.ts';
 import { replyDeliveries, replyIdAt } from './stream-replies.ts';
+import { weighPending } from './weights.ts';
 import { shardRow } from './family.ts';
 
 const idleWord = wordBytes('idle');
@@ -24,16 +24,19 @@ const first = new StreamId();
 interface Range {
   readonly start: StreamId;
   readonly end: StreamId;
-  readonly minIdleMs: number;
-  readonly count: number;
+  minIdleMs: number;
+  count: number;
   /** Index of the consumer's name, or 0. */
-  readonly consumerAt: number;
+  consumerAt: number;
 }
 
+const asked: Range = { start: new StreamId(), end: new StreamId(), minIdleMs: 0, count: 0, consumerAt: 0 };
+/** The consumers or pending entries of a reply. */
+const listed = new AddressList();
 const inHand = new FoundGroup({ isReadOnly: true });
 
 export const xpending = shardRow('xpending', {
-  arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
+  arity: -3, flags: ['readonly'], keys: 'RO access', weigh: weighPending,
   since: '5.0.0', summary: 'Tells what is pending for a group of consumers.',
   syntax: 'XPENDING key group [[IDLE min-idle-time] start end count [consumer]]',
   complexity: 'O(N) with N entries returned, or looked at with IDLE; O(1) for the summary of a group with few consumers',
@@ -61,12 +64,15 @@ function readRange(call: Call): Range | undefined {
   }
   const count = call.int(at + 2);
   if (Number.isNaN(count)) return refuse(call, errors.notInteger);
-  const [start, end] = [new StreamId(), new StreamId()];
-  if (!readStart(call, at, start) || !readEnd(call, at + 1, end)) return undefined;
-  return { start, end, minIdleMs, count: Math.max(count, 0), consumerAt: at + 3 < call.argc ? at + 3 : 0 };
+  if (!readStart(call, at, asked.start) || !readEnd(call, at + 1, asked.end)) return undefined;
+  asked.minIdleMs = minIdleMs;
+  asked.count = Math.max(count, 0);
+  asked.consumerAt = at + 3 < call.argc ? at + 3 : 0;
+  return asked;
 }
 
-function replySummary(call: Call, found: FoundGroup, { groups, arena }: Streams): void {
+function replySummary(call: Call, found: FoundGroup, streams: Streams): void {
+  const { groups, arena, pendingWalk: cursor } = streams;
   const { reply } = call;
   const { group } = found;
   const count = groups.pendingCount(group);
@@ -78,23 +84,22 @@ function replySummary(call: Call, found: FoundGroup, { groups, arena }: Streams)
     reply.nilArray();
     return;
   }
-  const cursor = new TreeCursor(arena);
   first.setZero();
   groups.seekPending(group, first, cursor);
   replyIdAt(reply, arena, cursor.ref * 2);
   groups.lastPending(group, cursor);
   replyIdAt(reply, arena, cursor.ref * 2);
-  replyConsumers(call, found, { groups, arena });
+  replyConsumers(call, found, streams);
 }
 
-function replyConsumers({ reply }: Call, found: FoundGroup, { groups, arena }: Pick<Streams, 'groups' | 'arena'>): void {
-  const cursor = new TreeCursor(arena);
-  const busy: number[] = [];
+function replyConsumers({ reply }: Call, found: FoundGroup, { groups, arena, consumerWalk: cursor }: Streams): void {
+  listed.release();
   for (let on = groups.firstConsumer(found.group, cursor); on; on = cursor.next()) {
-    if (groups.pendingCountOf(cursor.ref) > 0) busy.push(cursor.ref);
+    if (groups.pendingCountOf(cursor.ref) > 0) listed.push(cursor.ref);
   }
-  reply.array(busy.length);
-  for (const consumer of busy) {
+  reply.array(listed.length);
+  for (let i = 0; i < listed.length; i++) {
+    const consumer = listed.at(i);
     reply.array(2);
     reply.bulk(arena.u8, consumer * 8 + CONSUMER_BYTES, arena.i32[consumer * 2]!);
     reply.bulkInteger(groups.pendingCountOf(consumer));
@@ -102,23 +107,22 @@ function replyConsumers({ reply }: Call, found: FoundGroup, { groups, arena }: P
 }
 
 function replyRange(call: Call, found: FoundGroup, streams: Streams, range: Range): void {
-  const { groups } = streams;
+  const { groups, pendingWalk: cursor } = streams;
   const consumer = range.consumerAt === 0 ? 0 : findConsumer(call, 1, found.group, range.consumerAt);
   if (range.consumerAt !== 0 && consumer === 0) return call.reply.array(0);
-  const cursor = new TreeCursor(streams.arena);
   const on = consumer === 0 ? groups.seekPending(found.group, range.start, cursor) : groups.seekPendingOf(consumer, range.start, cursor);
-  const listed = on ? gather(streams, cursor, range, call.nowMs) : [];
+  listed.release();
+  if (on) gather(call, streams, range);
   call.reply.array(listed.length);
-  for (const pending of listed) replyPending(call, streams, pending);
+  for (let i = 0; i < listed.length; i++) replyPending(call, streams, listed.at(i));
 }
 
-function gather({ arena: { i32 } }: Streams, cursor: TreeCursor, { end, count, minIdleMs }: Range, nowMs: number): number[] {
-  const listed: number[] = [];
+function gather({ nowMs }: Call, { arena: { i32 }, pendingWalk: cursor }: Streams, range: Range): void {
+  const { end, count, minIdleMs } = range;
   for (let on = true; on && listed.length < count && end.compareAt(i32, cursor.ref * 2) >= 0; on = cursor.next()) {
     const idleMs = nowMs - readLong(i32, cursor.ref * 2 + PendingWord.deliveredAt);
     if (minIdleMs === 0 || idleMs >= minIdleMs) listed.push(cursor.ref);
   }
-  return listed;
 }
 
 function replyPending({ reply, nowMs }: Call, { arena }: Streams, pending: number): void {

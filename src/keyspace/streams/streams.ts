@@ -39,6 +39,10 @@ export class Streams implements ValueKind {
   readonly #radixNodes: RadixNodes;
   /** The cursor of commands that read entries; no method uses it. */
   readonly readCursor: StreamCursor;
+  /** The cursors of commands that go through groups, consumers and pending entries; no method uses them. */
+  readonly groupWalk: TreeCursor;
+  readonly consumerWalk: TreeCursor;
+  readonly pendingWalk: TreeCursor;
   readonly #cursor: StreamCursor;
   readonly #nodeCursor: TreeCursor;
   readonly #entry: StreamEntry;
@@ -53,6 +57,9 @@ export class Streams implements ValueKind {
     this.#radixNodes = new RadixNodes(arena, this.#tree, this.#order);
     this.readCursor = this.#newCursor();
     this.#cursor = this.#newCursor();
+    this.groupWalk = new TreeCursor(arena);
+    this.consumerWalk = new TreeCursor(arena);
+    this.pendingWalk = new TreeCursor(arena);
     this.#nodeCursor = new TreeCursor(arena);
     this.#entry = new StreamEntry(arena);
     this.groups = new StreamGroups(arena, this.#order, this.#tree);
