@@ -31,6 +31,8 @@ const elementsPerUs = 32;
 const never = 0xffff;
 
 const mayReadOtherKeysOf = Uint8Array.from(rows, (row) => Number('readsOtherKeys' in row));
+/** The bytes of a string that count as an element for each command. Bits are combined in wide steps. */
+const stringBytesOf = Uint8Array.from(rows, ({ acl }) => (acl.includes('bitmap') ? 64 : bytesPerElement));
 export const weighOf: readonly ShardCommand['weigh'][] = rows.map((row) => ('weigh' in row ? row.weigh : undefined));
 /** The number of arguments from which on each command may copy or compare what is stored. */
 const copiesFromArgcOf = Uint16Array.from(rows, copiesFromArgc);
@@ -166,7 +168,10 @@ export class WorkBound {
     call.showRequest(this.#request);
     if (!findKeys(this.#request, this.#keys)) return Infinity;
     let elements = count === Infinity ? 0 : count * handledElement;
-    for (let i = 0; i < this.#keys.length && elements <= shortElements; i++) elements += elementsOfValue(call, this.#keys.at(i), count);
+    const stringBytes = stringBytesOf[call.id]!;
+    for (let i = 0; i < this.#keys.length && elements <= shortElements; i++) {
+      elements += elementsOfValue(call, this.#keys.at(i), count, stringBytes);
+    }
     if (count === Infinity) {
       const writes = (flagsOf[call.id]! & CommandFlag.write) !== 0;
       // One key of a write is its destination.
@@ -225,12 +230,15 @@ export class WorkBound {
   }
 }
 
-function ofKey(call: Call, i: number, copies: number): number {
+function ofKey(call: Call, i: number, count: number): number {
   const keyspace = call.keyspaceOf(i);
   const { arena } = keyspace;
   const entry = call.findToWeigh(i);
   if (entry === 0 || isCold(arena, entry)) return 0;
   const due = (arena.i32[entry * 2]! & fieldExpiryFlag) === 0 ? 0 : keyspace.expiringKindOf(entry).dueCount(entry, call.nowMs + soonMs);
+  // A command on whole values copies a string once.
+  const isWholeString = extentOf[call.id] === Extent.all && typeOf(arena, entry) === ValueType.string;
+  const copies = isWholeString ? Math.min(count, 1) : count;
   return due * removedElement + (copies === 0 ? 0 : (copies * elementBytesMax(keyspace, entry)) / copiedBytesPerElement);
 }
 

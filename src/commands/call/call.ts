@@ -355,13 +355,12 @@ export class Call {
 
   /** The keyspaces this command may use, its own first. */
   heldKeyspaces(): readonly Keyspace[] {
-    const { participants } = this;
     if (this.#hasOneShard) {
       this.#ownKeyspaces[0] = this.#ownKeyspace;
       return this.#ownKeyspaces;
     }
     const held = this.#heldKeyspaces;
-    for (let i = held.length; i < participants.length; i++) held[i] = this.keyspaces[participants[i]!]!;
+    for (let i = held.length; i < this.participants.length; i++) held[i] = this.keyspaces[this.participants[i]!]!;
     return held;
   }
 

@@ -32,14 +32,17 @@ export function elementsOfNames(call: Call, count: number): number {
   return count * (handledElement + Math.ceil(largestBytes / copiedBytesPerElement));
 }
 
-/** Bounds the work on `count` elements of the value of key argument `i`; with Infinity on all. A value of one block is always read whole. */
-export function elementsOfValue(call: Call, i: number, count: number): number {
+/**
+ * Bounds the work on `count` elements of the value of key argument `i`; with Infinity on all. A value of one block is
+ * always read whole. In a string, `stringBytes` count as an element.
+ */
+export function elementsOfValue(call: Call, i: number, count: number, stringBytes: number = bytesPerElement): number {
   const keyspace = call.keyspaceOf(i);
   const entry = call.findToWeigh(i);
   if (entry === 0) return 0;
   if (isCold(keyspace.arena, entry)) return Infinity;
   const type = typeOf(keyspace.arena, entry);
-  if (type === ValueType.string) return Math.ceil(keyspace.entryBytes(entry) / bytesPerElement);
+  if (type === ValueType.string) return Math.ceil(keyspace.entryBytes(entry) / stringBytes);
   const kind = keyspace.kindOf(entry);
   const blockCount = kind.blockCount(entry);
   if (count !== Infinity && blockCount > 1) return 0;
