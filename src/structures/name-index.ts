@@ -20,10 +20,10 @@ export class NameIndex {
   #hashes = new Int32Array(leastRows);
   #shift = 0;
 
-  /** Empties the index, for about `count` rows. */
-  begin(count: number): void {
+  /** Empties the index, for about `count` rows but no more than `countMax`. */
+  begin(count: number, countMax: number = expectedRowsMax): void {
     this.length = 0;
-    this.#shift = Math.clz32(Math.min(Math.max(count, leastRows >> 2), expectedRowsMax));
+    this.#shift = Math.clz32(Math.min(Math.max(count, leastRows >> 2), countMax));
     const chains = 1 << (32 - this.#shift);
     this.#heads = withRoom(this.#heads, chains);
     this.#heads.fill(-1, 0, chains);

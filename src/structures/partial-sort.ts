@@ -11,10 +11,13 @@ const insertionMax = 7;
 /** The number of items from which on the pivot is the median of nine items and not of three. */
 const ninesMin = 41;
 
+type Items<Item> = Record<number, Item> & { readonly length: number };
 type Compare<Item> = (a: Item, b: Item) => number;
 
-/** Puts those items that belong to the indexes `first` to `last` (inclusive) there, in order. */
-export function sortPart<Item>(items: Item[], compare: Compare<Item>, first: number, last: number): void {
+/** Puts those of the first `count` items that belong to the indexes `first` to `last` (inclusive) there, in order. */
+export function sortPart<Item>(
+  items: Items<Item>, compare: Compare<Item>, first: number, last: number, count: number = items.length,
+): void {
   const sortRange = (start: number, end: number): void => {
     let begin = start;
     while (end - begin >= insertionMax) {
@@ -26,20 +29,20 @@ export function sortPart<Item>(items: Item[], compare: Compare<Item>, first: num
     }
     insert(items, compare, begin, end);
   };
-  sortRange(0, items.length);
+  sortRange(0, count);
 }
 
 function overlaps(begin: number, end: number, first: number, last: number): boolean {
   return first < end && last >= begin;
 }
 
-function insert<Item>(items: Item[], compare: Compare<Item>, begin: number, end: number): void {
+function insert<Item>(items: Items<Item>, compare: Compare<Item>, begin: number, end: number): void {
   for (let i = begin + 1; i < end; i++) {
     for (let at = i; at > begin && compare(items[at - 1]!, items[at]!) > 0; at--) swap(items, at, at - 1);
   }
 }
 
-function pivotOf<Item>(items: Item[], compare: Compare<Item>, begin: number, end: number): number {
+function pivotOf<Item>(items: Items<Item>, compare: Compare<Item>, begin: number, end: number): number {
   const count = end - begin;
   const middle = begin + Math.floor(count / 2);
   if (count === insertionMax) return middle;
@@ -52,7 +55,7 @@ function pivotOf<Item>(items: Item[], compare: Compare<Item>, begin: number, end
     median(items, compare, last - 2 * gap, last - gap, last));
 }
 
-function median<Item>(items: Item[], compare: Compare<Item>, a: number, b: number, c: number): number {
+function median<Item>(items: Items<Item>, compare: Compare<Item>, a: number, b: number, c: number): number {
   const isBelow = (i: number, j: number): boolean => compare(items[i]!, items[j]!) < 0;
   if (isBelow(a, b)) return isBelow(b, c) ? b : isBelow(a, c) ? c : a;
   return compare(items[b]!, items[c]!) > 0 ? b : isBelow(a, c) ? a : c;
@@ -62,7 +65,9 @@ function median<Item>(items: Item[], compare: Compare<Item>, a: number, b: numbe
  * Arranges items around the pivot, which is at `begin`: first smaller, then equal, then greater ones. Equal items are collected
  * at both ends, and then swapped into the middle.
  */
-function partition<Item>(items: Item[], compare: Compare<Item>, begin: number, end: number): { smaller: number; greater: number } {
+function partition<Item>(
+  items: Items<Item>, compare: Compare<Item>, begin: number, end: number,
+): { smaller: number; greater: number } {
   let left = begin + 1;
   let right = end - 1;
   let equalLeft = left;
@@ -85,11 +90,11 @@ function partition<Item>(items: Item[], compare: Compare<Item>, begin: number, e
 }
 
 /** Swaps the `count` items from `a` on with those that end before `bEnd`. */
-function swapRanges<Item>(items: Item[], a: number, bEnd: number, count: number): void {
+function swapRanges<Item>(items: Items<Item>, a: number, bEnd: number, count: number): void {
   for (let i = 0; i < count; i++) swap(items, a + i, bEnd - count + i);
 }
 
-function swap<Item>(items: Item[], i: number, j: number): void {
+function swap<Item>(items: Items<Item>, i: number, j: number): void {
   const item = items[i]!;
   items[i] = items[j]!;
   items[j] = item;

@@ -5,16 +5,20 @@
 import type { SortedSetCursor } from '../../keyspace/sorted-sets/cursor.ts';
 import { ByteStrings } from '../../structures/byte-strings.ts';
 import type { GeoPosition } from '../../structures/geo/geohash.ts';
+import { KeyedItems, type TieOrder } from '../../structures/keyed-items.ts';
 import { sortPart } from '../../structures/partial-sort.ts';
+import type { SearchQuery } from './search-query.ts';
 
 const roomCount = 256;
 /** The number of points for which memory is kept. More than that is given back. */
 const keptCount = 65_536;
 const fieldCount = 4;
 const [scoreField, longitudeField, latitudeField, metersField] = [0, 1, 2, 3];
+const asFound: TieOrder = { compare: (i, j) => i - j };
 
 export class FoundPoints {
   readonly members = new ByteStrings();
+  readonly #chosen = new KeyedItems();
   #fields = new Float64Array(roomCount * fieldCount);
 
   get length(): number {
@@ -49,23 +53,30 @@ export class FoundPoints {
     return this.#fields[i * fieldCount + metersField]!;
   }
 
-  /** The numbers of the points in order of their distances, the first `wanted` of them at least. */
-  byDistance(isAscending: boolean, wanted: number): number[] {
-    const compare = isAscending ? this.#nearFirst : this.#farFirst;
-    const order = this.asFound();
-    if (wanted === order.length) return order.toSorted(compare);
-    sortPart(order, compare, 0, wanted - 1);
-    return order;
+  /** Chooses the first `count` points in an order. */
+  choose(order: SearchQuery['order'], count: number): void {
+    const chosen = this.#chosen;
+    const sign = order === 'descending' ? -1 : 1;
+    const compare = order === 'descending' ? this.#farFirst : this.#nearFirst;
+    // The point opposite on the globe has no distance, and is the farthest.
+    for (let i = 0; i < this.length; i++) chosen.push(sign * (this.meters(i) >= 0 ? this.meters(i) : Infinity), i);
+    if (order !== 'none' && count === this.length) chosen.sort(asFound);
+    else if (order !== 'none') sortPart(chosen.items, compare, 0, count - 1, this.length);
+    chosen.length = count;
   }
 
-  asFound(): number[] {
-    const order: number[] = [];
-    for (let i = 0; i < this.length; i++) order.push(i);
-    return order;
+  get chosenCount(): number {
+    return this.#chosen.length;
+  }
+
+  /** Returns the number of a chosen point. */
+  chosenAt(rank: number): number {
+    return this.#chosen.items[rank]!;
   }
 
   clear(): void {
     this.members.clear();
+    this.#chosen.clear();
     if (this.#fields.length > keptCount * fieldCount) this.#fields = new Float64Array(roomCount * fieldCount);
   }
 

@@ -26,10 +26,9 @@ export function search(call: Call, style: SearchStyle): void {
   points.clear();
   if (query.shape !== undefined) collect(keyspace, entry, query.shape, query.isAnyEnough ? query.count : Infinity);
   const wanted = query.count === 0 ? points.length : Math.min(query.count, points.length);
-  const order = query.order === 'none' ? points.asFound() : points.byDistance(query.order === 'ascending', wanted);
-  order.length = wanted;
-  if (query.destination === 0) reply(call, query, order);
-  else storePoints(call, query, points, order);
+  points.choose(query.order, wanted);
+  if (query.destination === 0) reply(call, query);
+  else storePoints(call, query, points);
   points.clear();
 }
 
@@ -56,11 +55,12 @@ function collect({ sortedSets }: Keyspace, entry: number, shape: GeoShape, limit
   }
 }
 
-function reply(call: Call, { withDistance, withHash, withPosition, unitMeters }: SearchQuery, order: readonly number[]): void {
+function reply(call: Call, { withDistance, withHash, withPosition, unitMeters }: SearchQuery): void {
   const { members } = points;
   const partCount = 1 + Number(withDistance) + Number(withHash) + Number(withPosition);
-  call.reply.array(order.length);
-  for (const i of order) {
+  call.reply.array(points.chosenCount);
+  for (let rank = 0; rank < points.chosenCount; rank++) {
+    const i = points.chosenAt(rank);
     if (partCount > 1) call.reply.array(partCount);
     call.reply.bulk(members.bytes, members.offsetOf(i), members.lengthOf(i));
     if (withDistance) replyDistance(call, points.meters(i) / unitMeters);

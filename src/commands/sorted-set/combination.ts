@@ -2,40 +2,36 @@
  * Unions, intersections and differences of sorted sets and sets, and how scores come together in them. Sums are
  * rounded in the order in which Redis adds: from the smallest input to the largest.
  */
-import { NewMember } from '../../keyspace/sorted-sets/new-member.ts';
-import { PutFlag, PutResult, type SortedSets } from '../../keyspace/sorted-sets/sorted-sets.ts';
-import type { Operand } from './operand.ts';
-
-const combined = new NewMember();
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { MadeMembers } from './made-members.ts';
+import type { Operand, ScoredMember } from './operand.ts';
 
 export type Aggregate = 'sum' | 'min' | 'max' | 'count';
 
-/** Puts the union into a draft that is being filled. */
-export function unite(operands: readonly Operand[], aggregate: Aggregate, sortedSets: SortedSets, draft: number): void {
-  for (const operand of bySize(operands)) {
+export function unite(operands: readonly Operand[], aggregate: Aggregate, keyspace: Keyspace, made: MadeMembers): void {
+  const sorted = bySize(operands);
+  made.beginIndex(sorted.reduce((sum, { size }) => sum + size, 0));
+  for (const operand of sorted) {
     operand.each((member) => {
-      const { bytes, offset, length } = member;
       const score = orZero(weighted(operand, member.score, aggregate));
-      if (sortedSets.put(draft, combined.of(score, bytes, offset, length), PutFlag.ifAbsent) === PutResult.skipped) {
-        combined.score = aggregated(aggregate, combined.score, score);
-        sortedSets.setScore(draft, combined);
-      }
+      const known = made.findOrAdd(keyspace, member, score);
+      if (known >= 0) made.scored.keys[known] = aggregated(aggregate, made.scored.keys[known]!, score);
       return true;
     });
   }
 }
 
-/** Puts the intersection into a draft that is being filled. */
-export function intersect(operands: readonly Operand[], aggregate: Aggregate, sortedSets: SortedSets, draft: number): void {
-  const [smallest, ...others] = bySize(operands);
-  smallest!.each((member) => {
-    let score = orZero(weighted(smallest!, member.score, aggregate));
-    for (const other of others) {
-      const further = other.scoreOf(member);
+export function intersect(operands: readonly Operand[], aggregate: Aggregate, made: MadeMembers): void {
+  const sorted = bySize(operands);
+  const smallest = sorted[0]!;
+  smallest.each((member) => {
+    let score = orZero(weighted(smallest, member.score, aggregate));
+    for (let i = 1; i < sorted.length; i++) {
+      const further = sorted[i]!.scoreOf(member);
       if (Number.isNaN(further)) return true;
-      score = aggregated(aggregate, score, weighted(other, further, aggregate));
+      score = aggregated(aggregate, score, weighted(sorted[i]!, further, aggregate));
     }
-    sortedSets.put(draft, combined.of(score, member.bytes, member.offset, member.length));
+    made.add(member, score);
     return true;
   });
 }
@@ -43,18 +39,23 @@ export function intersect(operands: readonly Operand[], aggregate: Aggregate, so
 /** The number of members that all operands have, counted up to `limit`; 0 is no limit. */
 export function countCommon(operands: readonly Operand[], limit: number): number {
   let count = 0;
-  const [smallest, ...others] = bySize(operands);
-  smallest!.each((member) => others.some((other) => Number.isNaN(other.scoreOf(member))) || ++count !== limit);
+  const sorted = bySize(operands);
+  sorted[0]!.each((member) => !othersAgree(sorted, member, true) || ++count !== limit);
   return count;
 }
 
-/** Puts what only the first operand has into a draft that is being filled. */
-export function subtract([first, ...others]: readonly Operand[], sortedSets: SortedSets, draft: number): void {
-  first!.each((member) => {
-    const isElsewhere = others.some((other) => !Number.isNaN(other.scoreOf(member)));
-    if (!isElsewhere) sortedSets.put(draft, combined.of(member.score, member.bytes, member.offset, member.length));
+/** Makes what only the first operand has. */
+export function subtract(operands: readonly Operand[], made: MadeMembers): void {
+  operands[0]!.each((member) => {
+    if (othersAgree(operands, member, false)) made.add(member, member.score);
     return true;
   });
+}
+
+/** Whether all operands but the first have the member, or else all lack it. */
+function othersAgree(operands: readonly Operand[], member: ScoredMember, isThere: boolean): boolean {
+  for (let i = 1; i < operands.length; i++) if (Number.isNaN(operands[i]!.scoreOf(member)) === isThere) return false;
+  return true;
 }
 
 function bySize(operands: readonly Operand[]): Operand[] {

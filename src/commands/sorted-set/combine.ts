@@ -1,7 +1,6 @@
 /** ZUNION, ZINTER, ZDIFF, their STOREs, and ZINTERCARD. */
 import { parseDouble } from '../../base/parse-double.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
-import { changeMark } from '../../keyspace/change-mark.ts';
 import type { SortedSets } from '../../keyspace/sorted-sets/sorted-sets.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
@@ -11,12 +10,14 @@ import type { ShardCommand } from '../table/command.ts';
 import { countedKeys, oneKey } from '../table/key-specs.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { type Aggregate, countCommon, intersect, subtract, unite } from './combination.ts';
+import { MadeMembers } from './made-members.ts';
 import { findOperands, type Operand } from './operand.ts';
 import { beginMembers, replyMember } from './reply-members.ts';
-import { makeDraft, storeDraft } from './store.ts';
+import { fillDraft, makeDraft, storeDraft } from './store.ts';
 import { shardRow } from './family.ts';
 
 const aggregates = new WordChoice('sum', 'min', 'max', 'count');
+const made = new MadeMembers();
 
 type Operation = 'union' | 'inter' | 'diff';
 
@@ -95,40 +96,23 @@ function combine(call: Call, countAt: number, name: string, combining: Combining
   const request = readRequest(call, countAt, name, combining);
   if (request === undefined) return;
   const { operation, form } = combining;
-  if (form === 'count') {
-    call.reply.integer(countCommon(request.operands, request.limit));
-  } else if (form === 'store') {
-    storeDraft(call, events[operation], makeDraft(call, 1, (sortedSets, draft) => {
-      fill(sortedSets, draft, operation, request);
-      sortedSets.settle(draft);
-    }));
-  } else {
-    const draft = makeDraft(call, countAt + 1, (sortedSets, fresh) => fill(sortedSets, fresh, operation, request));
-    replyDraft(call, countAt + 1, draft, request.hasScores);
-  }
-}
-
-function fill(sortedSets: SortedSets, draft: number, operation: Operation, { operands, aggregate }: Request): void {
-  sortedSets.createLarge(draft, operation === 'union' ? Math.max(...operands.map(({ size }) => size)) : 0);
-  sortedSets.beginFilling(draft);
+  const { operands, aggregate, hasScores, limit } = request;
+  if (form === 'count') return call.reply.integer(countCommon(operands, limit));
   try {
-    if (operation === 'union') unite(operands, aggregate, sortedSets, draft);
-    else if (operation === 'inter') intersect(operands, aggregate, sortedSets, draft);
-    else subtract(operands, sortedSets, draft);
+    if (operation === 'union') unite(operands, aggregate, call.keyspaceOf(countAt + 1), made);
+    else if (operation === 'inter') intersect(operands, aggregate, made);
+    else subtract(operands, made);
+    made.sort();
+    if (form === 'store') return storeDraft(call, events[operation], makeDraft(call, 1, fill));
+    beginMembers(call, made.count, hasScores);
+    for (let rank = 0; rank < made.count; rank++) replyMember(call, made.at(rank), hasScores);
   } finally {
-    sortedSets.endBatch();
+    made.clear();
   }
 }
 
-/** Answers with a draft's members, and frees it. */
-function replyDraft(call: Call, i: number, draft: number, hasScores: boolean): void {
-  const keyspace = call.keyspaceOf(i);
-  const { cursor } = keyspace.sortedSets;
-  beginMembers(call, keyspace.sortedSets.length(draft), hasScores);
-  for (let on = cursor.moveTo(draft, 0); on; on = cursor.next()) replyMember(call, cursor, hasScores);
-  keyspace.discard(draft);
-  // The draft was no key.
-  changeMark.isSet = false;
+function fill(sortedSets: SortedSets, draft: number): void {
+  fillDraft(sortedSets, draft, made);
 }
 
 /** Reads the arguments. Returns undefined after an error reply. */

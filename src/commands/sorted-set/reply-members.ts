@@ -5,7 +5,6 @@
 import { isPrintedDecimal } from '../../base/format-double.ts';
 import { valueAddress } from '../../keyspace/entry.ts';
 import { scoreOfElement } from '../../keyspace/sorted-sets/compact-form.ts';
-import type { SortedSetCursor } from '../../keyspace/sorted-sets/cursor.ts';
 import { recordScore } from '../../keyspace/sorted-sets/member-record.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { AddressList } from '../../structures/address-list.ts';
@@ -14,6 +13,7 @@ import { elementBytesAt, readElement } from '../../structures/listpack-encoding.
 import { prevOf, seekIn } from '../../structures/listpack-reader.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
+import type { ScoredMember } from './operand.ts';
 import { replyElement } from '../call/element.ts';
 
 /** The number of records that are fetched together. */
@@ -27,7 +27,7 @@ export function beginMembers(call: Call, count: number, hasScores: boolean): voi
   call.reply.array(hasScores && call.reply.resp === 2 ? count * 2 : count);
 }
 
-export function replyMember(call: Call, cursor: SortedSetCursor, hasScore: boolean): void {
+export function replyMember(call: Call, cursor: ScoredMember, hasScore: boolean): void {
   const { reply } = call;
   if (hasScore && reply.resp === 3) reply.array(2);
   reply.bulk(cursor.bytes, cursor.offset, cursor.length);

@@ -5,10 +5,14 @@
  */
 import type { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
+import { NewMember } from '../../keyspace/sorted-sets/new-member.ts';
 import type { SortedSets } from '../../keyspace/sorted-sets/sorted-sets.ts';
 import type { Call } from '../call/call.ts';
 import { emitValueAtomically } from '../emit-entry.ts';
 import { noteChange, removeTarget } from '../log-change.ts';
+import type { ScoredMember } from './operand.ts';
+
+const added = new NewMember();
 
 /** A draft in the keyspace of key argument `i`, to which `fill` gives its value; when that throws the draft is freed. */
 export function makeDraft(call: Call, i: number, fill: (sortedSets: SortedSets, draft: number) => void): number {
@@ -21,6 +25,28 @@ export function makeDraft(call: Call, i: number, fill: (sortedSets: SortedSets, 
     throw error;
   }
   return draft;
+}
+
+/** Distinct members. What `at` returns is good until the next one is asked for. */
+export interface MemberList {
+  readonly count: number;
+  at(index: number): ScoredMember;
+}
+
+/** Gives a draft its members at once, in the form that they fit. */
+export function fillDraft(sortedSets: SortedSets, draft: number, members: MemberList): void {
+  let longestBytes = 0;
+  for (let i = 0; i < members.count; i++) longestBytes = Math.max(longestBytes, members.at(i).length);
+  sortedSets.create(draft, longestBytes, members.count);
+  sortedSets.beginBatch(draft, members.count);
+  try {
+    for (let i = 0; i < members.count; i++) {
+      const { score, bytes, offset, length } = members.at(i);
+      sortedSets.put(draft, added.of(score, bytes, offset, length));
+    }
+  } finally {
+    sortedSets.endBatch();
+  }
 }
 
 /** Stores a draft of key argument 1, which is the event, or removes the key if it is empty; answers with the number of its members. */

@@ -178,7 +178,7 @@ export class LargeForm {
     this.#take(addr, hash, newMemberRecord(this.#arena, score, bytes, offset, length));
   }
 
-  /** Gives a record another score. Unless the sorted set is being filled, that is not equal to the old one as a number. */
+  /** Gives a record another score, which is not equal to the old one as a number. */
   setScore(addr: number, record: number, score: number): void {
     if (addr !== this.#filling) this.#tree.changeKey(addr * 2 + TREE, this.scoreOf(record), score, record);
     setRecordScore(this.#arena.i32, record, score);

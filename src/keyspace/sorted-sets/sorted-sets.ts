@@ -223,12 +223,6 @@ export class SortedSets implements ValueKind {
     return PutResult.updated;
   }
 
-  /** Gives a member of a large form that is being filled a score, also 0 for -0. */
-  setScore(entry: number, member: NewMember): void {
-    const record = this.#find(entry, member.bytes, member.offset, member.length);
-    this.#large.setScore(valueAddress(this.#arena, entry), record, member.score);
-  }
-
   /** Removes a member. Returns false when it is none. */
   remove(entry: number, bytes: Uint8Array, offset: number, length: number): boolean {
     beginChange(this.#arena, entry);
