@@ -6,6 +6,7 @@ import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import type { Lists } from '../../keyspace/lists.ts';
 import type { ByteStrings } from '../../structures/byte-strings.ts';
+import type { ElementSource } from '../../structures/element-run.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
 import { beginEffect, logBlessedValue, noteChange, removeTarget } from '../log-change.ts';
@@ -38,9 +39,15 @@ function replaceOld(call: Call, destination: number, elements: ByteStrings): voi
 
 function fill(lists: Lists, entry: number, elements: ByteStrings): void {
   lists.begin(entry);
-  for (let i = 0; i < elements.length; i++) {
-    element.setBytes(elements.bytes, elements.offsetOf(i), elements.lengthOf(i));
+  const source: ElementSource = {
+    count: elements.length,
+    bytes: elements.offsetOf(elements.length),
+    read: (i, into) => into.setBytes(elements.bytes, elements.offsetOf(i), elements.lengthOf(i)),
+  };
+  for (let pushed = 0; pushed < source.count;) {
+    source.read(pushed++, element);
     lists.push(entry, false, element);
+    pushed += lists.pushRun(entry, false, source, pushed);
   }
   lists.settle(entry, false);
 }
