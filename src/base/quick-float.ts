@@ -37,12 +37,21 @@ export class QuickFloat {
     this.#high = whole;
     this.#low = 0;
     if (at < end && !(bytes[at] === point && this.#addDecimals(bytes, at + 1, end))) return false;
-    if (first > offset) this.#negate();
+    if (first > offset) this.negate();
     return true;
   }
 
   toLongDouble(): LongDouble {
     return addLongDoubles(longDoubleOf(this.#high), longDoubleOf(this.#low));
+  }
+
+  isBelow(other: QuickFloat): boolean {
+    return this.#high - other.#high < other.#low - this.#low;
+  }
+
+  negate(): void {
+    this.#high = -this.#high;
+    this.#low = -this.#low;
   }
 
   /** Nothing has changed if this returns false. */
@@ -120,11 +129,6 @@ export class QuickFloat {
     const large = unit * (1.5 * 2 ** 52);
     this.#low = low + large - large;
     return Math.abs(low - this.#low) <= unit * nearHalf;
-  }
-
-  #negate(): void {
-    this.#high = -this.#high;
-    this.#low = -this.#low;
   }
 }
 

@@ -4,11 +4,14 @@ import {
   addLongDoubles, compareLongDoubles, formatLongDouble, type LongDouble, LONG_DOUBLE_MAX, LONG_DOUBLE_ZERO, negateLongDouble,
   parseLongDouble,
 } from '../../base/long-double.ts';
-import { StringEncoding } from '../../keyspace/entry.ts';
-import { parseInteger, parseInteger64 } from '../../protocol/ascii.ts';
+import { parseInteger, parseInteger64, writeInteger } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
-import { encodingOfLength } from '../../keyspace/string-encoding.ts';
+
+/** More than the 4,933 digits of the largest long double. */
+export const textBytesMax = 5120;
+const doubleMark = Uint8Array.of(0x2c);
+const lineEnd = Uint8Array.of(0x0d, 0x0a);
 
 export interface NumberKind<T> {
   readonly zero: T;
@@ -23,8 +26,8 @@ export interface NumberKind<T> {
   compare(a: T, b: T): number;
   /** Whether a sum or difference can be a value, an increment or a reply. */
   isInRange(n: T): boolean;
-  format(n: T): string;
-  encodingOf(text: string): number;
+  /** Prints a number at the beginning of `text`, and returns its length. */
+  write(text: Uint8Array, n: T): number;
   reply(writer: ReplyWriter, n: T): void;
   readonly errors: {
     readonly value: string;
@@ -48,8 +51,7 @@ export const int64Kind: NumberKind<Int64> = {
   subtract: (a, b) => exactly(a, b, Number(a) - Number(b), -1n),
   compare: (a, b) => (a < b ? -1 : a > b ? 1 : 0),
   isInRange: (n) => typeof n === 'number' || (n >= INT64_MIN && n <= INT64_MAX),
-  format: String,
-  encodingOf: () => StringEncoding.int,
+  write: (text, n) => (typeof n === 'number' ? writeInteger(text, 0, n) : writeLatin1(text, String(n))),
   reply: (writer, n) => (typeof n === 'number' ? writer.integer(n) : writer.integer64(n)),
   errors: {
     value: errors.notInteger,
@@ -70,8 +72,7 @@ export const longDoubleKind: NumberKind<LongDouble> = {
   subtract: (a, b) => addLongDoubles(a, negateLongDouble(b)),
   compare: compareLongDoubles,
   isInRange: ({ exponent }) => Number.isFinite(exponent),
-  format: formatLongDouble,
-  encodingOf: ({ length }) => encodingOfLength(length),
+  write: (text, n) => writeLatin1(text, formatLongDouble(n)),
   reply: replyLongDouble,
   errors: {
     value: errors.notFloat,
@@ -93,13 +94,20 @@ function exactly(a: Int64, b: Int64, rounded: number, sign: bigint): Int64 {
   return isExact ? rounded : BigInt(a) + sign * BigInt(b);
 }
 
-/** Answers with a long double. RESP3 has doubles: all digits are sent, also those that a JavaScript number would not hold. */
+function writeLatin1(text: Uint8Array, printed: string): number {
+  for (let i = 0; i < printed.length; i++) text[i] = printed.charCodeAt(i);
+  return printed.length;
+}
+
 function replyLongDouble(writer: ReplyWriter, n: LongDouble): void {
-  const text = formatLongDouble(n);
-  if (writer.resp === 2) {
-    writer.bulkLatin1(text);
-    return;
-  }
-  const line = Buffer.from(`,${text}\r\n`, 'latin1');
-  writer.raw(line, 0, line.length);
+  const text = Buffer.from(formatLongDouble(n), 'latin1');
+  replyDecimal(writer, text, 0, text.length);
+}
+
+/** Answers with a printed number. RESP3 has doubles: all digits are sent, also those that a double would not hold. */
+export function replyDecimal(writer: ReplyWriter, text: Uint8Array, offset: number, length: number): void {
+  if (writer.resp === 2) return writer.bulk(text, offset, length);
+  writer.raw(doubleMark, 0, doubleMark.length);
+  writer.raw(text, offset, length);
+  writer.raw(lineEnd, 0, lineEnd.length);
 }

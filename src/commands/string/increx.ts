@@ -4,14 +4,18 @@
  * applied. The effect is the SET of the result, or the DEL of a key whose new time has passed.
  */
 import type { Int64 } from '../../base/int64.ts';
+import { QuickFloat } from '../../base/quick-float.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
-import { type NextExpiry, expiryFlag, ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
+import {
+  type NextExpiry, expiryFlag, isCold, StringEncoding, typeOf, ValueType, valueLength, valueOffset,
+} from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { encodingOfLength } from '../../keyspace/string-encoding.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { logDelete } from '../log-change.ts';
 import { type CommandOption, CommandOptions } from '../call/options.ts';
-import { int64Kind, longDoubleKind, type NumberKind } from './bounded-number.ts';
+import { int64Kind, longDoubleKind, type NumberKind, replyDecimal, textBytesMax } from './bounded-number.ts';
 import { ExpiryOptions } from './expiry-options.ts';
 import { stringUnder, writeString } from './write-string.ts';
 import { shardRow } from './family.ts';
@@ -27,6 +31,9 @@ const lifetime = options.group();
 const expiry = new ExpiryOptions(options, lifetime);
 const persist = options.flag('persist', lifetime);
 const onlyWithoutExpiry = options.flag('enx');
+const text = new Uint8Array(textBytesMax);
+const zeroText = Uint8Array.of(0x30);
+const [total, other] = [new QuickFloat(), new QuickFloat()];
 
 /** What is asked for, once its arguments make sense. */
 interface Request<T> {
@@ -46,8 +53,8 @@ export const increx = shardRow('increx', {
     if (!options.read(call, 2)) return;
     if (onlyWithoutExpiry.at !== 0 && persist.at !== 0) call.fail(errors.syntax);
     else if (onlyWithoutExpiry.at !== 0 && !expiry.isGiven) call.fail(errors.enxNeedsExpiry);
-    else if (byFloat.at !== 0) count(call, longDoubleKind, byFloat);
-    else count(call, int64Kind, byInt);
+    else if (byFloat.at === 0) count(call, int64Kind, byInt);
+    else if (!countsQuickly(call)) count(call, longDoubleKind, byFloat);
   },
 });
 
@@ -65,8 +72,45 @@ function count<T>(call: Call, kind: NumberKind<T>, by: CommandOption): void {
   if (result === undefined) return replyPair(call, kind, value, kind.zero);
   const applied = kind.subtract(result, value);
   if (!kind.isInRange(applied)) return call.fail(kind.errors.appliedRange);
-  apply(call, keyspace, entry, request, kind.format(result));
+  const length = kind.write(text, result);
+  apply(call, keyspace, entry, request.atMs, length);
   replyPair(call, kind, result, applied);
+}
+
+/**
+ * Does the same for plain decimals and a result within the bounds, without bigints. Returns false, with no reply and no
+ * change, for all others.
+ */
+function countsQuickly(call: Call): boolean {
+  const keyspace = call.keyspaceOf(1);
+  if (!readsQuickly(call, byFloat, total) || !readsValue(call, keyspace, other) || !total.add(other)) return false;
+  other.negate();
+  if (!other.add(total)) return false;
+  const length = total.write(text, 0);
+  const end = length < 0 ? -1 : other.write(text, length);
+  if (end < 0) return false;
+  if (lowerBound.at !== 0 && (!readsQuickly(call, lowerBound, other) || total.isBelow(other))) return false;
+  if (upperBound.at !== 0 && (!readsQuickly(call, upperBound, other) || other.isBelow(total))) return false;
+  const atMs = expiry.isGiven ? expiry.read(call, 'increx') : undefined;
+  if (call.failed) return true;
+  apply(call, keyspace, call.findForWrite(1), atMs, length);
+  call.reply.array(2);
+  replyDecimal(call.reply, text, 0, length);
+  replyDecimal(call.reply, text, length, end - length);
+  return true;
+}
+
+function readsValue(call: Call, keyspace: Keyspace, into: QuickFloat): boolean {
+  const { arena } = keyspace;
+  const entry = call.findToWeigh(1);
+  if (entry === 0) return into.read(zeroText, 0, zeroText.length);
+  if (isCold(arena, entry) || typeOf(arena, entry) !== ValueType.string) return false;
+  if (call.isExpired(keyspace, entry)) return false;
+  return into.read(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
+}
+
+function readsQuickly(call: Call, { at }: CommandOption, into: QuickFloat): boolean {
+  return into.read(call.bytes, call.offset(at), call.length(at));
 }
 
 /** Reads the increment, the bounds and the expiry; undefined after an error reply. */
@@ -102,8 +146,8 @@ function resultOf<T>({ kind, increment, lower, upper }: Request<T>, value: T): T
   return kind.compare(sum, upper) >= 0 ? upper : lower;
 }
 
-/** Stores the result, or removes the key if its new time has passed. */
-function apply<T>(call: Call, keyspace: Keyspace, entry: number, { kind, atMs }: Request<T>, text: string): void {
+/** Stores the first `length` bytes of `text`, or removes the key if its new time has passed. */
+function apply(call: Call, keyspace: Keyspace, entry: number, atMs: Int64 | undefined, length: number): void {
   const next = nextExpiry(keyspace, entry, atMs);
   if (typeof next !== 'string' && next <= call.nowMs) {
     if (entry === 0) return;
@@ -111,8 +155,8 @@ function apply<T>(call: Call, keyspace: Keyspace, entry: number, { kind, atMs }:
     logDelete(call, 1);
     return;
   }
-  const bytes = Buffer.from(text, 'latin1');
-  const string = stringUnder(call, 1, entry).of(bytes, 0, bytes.length, kind.encodingOf(text), next);
+  const encoding = byFloat.at === 0 ? StringEncoding.int : encodingOfLength(length);
+  const string = stringUnder(call, 1, entry).of(text, 0, length, encoding, next);
   writeString(call, 1, string, byFloat.at === 0 ? KeyEvent.incrby : KeyEvent.incrbyfloat);
 }
 

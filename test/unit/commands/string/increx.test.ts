@@ -1,6 +1,8 @@
 /** Tests INCREX by its documentation (Redis 8.8) and by the cases of Redis's own tests, since no server here has the command. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { Random } from '../../../../src/base/random.ts';
 import { StringEncoding, ValueType } from '../../../../src/keyspace/entry.ts';
+import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
 
@@ -217,4 +219,22 @@ describe('what is refused', () => {
       INCREX n EXAT 1               -> -WRONGTYPE Operation against a key holding the wrong kind of value   => nothing
     `)).toEqual([]);
   });
+});
+
+test(`plain decimals count as the same numbers with an exponent do, which take the general way (seed ${seed})`, () => {
+  const random = new Random(seed);
+  const digits = (most: number): string =>
+    Array.from({ length: 1 + random.below(most) }, () => random.below(10)).join('');
+  const decimal = (): string =>
+    `${['', '-'][random.below(2)]}${digits(1 + random.below(15))}.${digits(1 + random.below(17))}`;
+  for (let round = 0; round < 2000; round++) {
+    const [value, increment] = [decimal(), decimal()];
+    bench.reply.resp = round % 2 === 0 ? 2 : 3;
+    bench.run(round % 10 === 0 ? 'DEL plain general' : `MSET plain ${value} general ${value} sum ${value}`);
+    const sum = bench.read(`INCRBYFLOAT sum ${increment}`) as string;
+    const options = `${['LBOUND', 'UBOUND'][random.below(2)]} ${random.below(2) === 0 ? sum : decimal()}`;
+    const reply = bench.run(`INCREX plain BYFLOAT ${increment} ${options}`);
+    expect(reply).toBe(bench.run(`INCREX general BYFLOAT ${increment}e0 ${options}`));
+    expect(bench.read('GET plain')).toBe(bench.read('GET general'));
+  }
 });
