@@ -13,6 +13,7 @@ import { requestViews, viewOf } from '../base/byte-views.ts';
 import { areSameBytes, compareBytes } from '../base/compare-bytes.ts';
 import { copyUnshared } from '../base/copy-bytes.ts';
 import { moveBytes, type ViewedBytes } from '../base/move-bytes.ts';
+import type { Random } from '../base/random.ts';
 import { withRoom } from '../base/with-room.ts';
 import { copyWords, WORDS_MOST_BYTES } from '../base/word-copier.ts';
 import { type Arena, ArenaFullError } from '../memory/arena.ts';
@@ -61,6 +62,7 @@ export class ListpackRows implements TieOrder {
   #addr = 0;
   #width = 0;
   #order: RowOrder | undefined;
+  #openedCount = 0;
   #expectedCount = 0;
   #copy = viewed(new Uint8Array(LEAST_BYTES));
   /** The arena's bytes or the copy's, and the offset there from which positions count. */
@@ -104,7 +106,7 @@ export class ListpackRows implements TieOrder {
     this.#view = arena.view;
     this.#isCopied = false;
     this.#base = addr * 8;
-    this.count = (countOf(arena.u8, addr * 8) / width) | 0;
+    this.count = this.#openedCount = (countOf(arena.u8, addr * 8) / width) | 0;
     this.#expectedCount = this.count + nameCount;
     this.#walkAt = LISTPACK_HEADER_BYTES;
     this.#totalBytes = arena.i32[addr * 2]!;
@@ -125,6 +127,15 @@ export class ListpackRows implements TieOrder {
     const row = this.#comparisonsLeft > 0 ? this.#search(name, view) : this.#lookUp(name, view);
     if (row >= 0) this.#lastFound = row;
     return row;
+  }
+
+  /** Returns one of the rows that are left of those that were opened, each as likely as any other. */
+  draw(random: Random): number {
+    for (;;) {
+      const row = random.below(this.#openedCount);
+      while (row >= this.#known) this.#walk();
+      if (this.#states[row] !== REMOVED) return row;
+    }
   }
 
   read(row: number, column: number, value: ListpackValue): void {

@@ -13,7 +13,7 @@ import { readFieldTime } from '../hash/field-time.ts';
 import { beginEffect, noteChange } from '../log-change.ts';
 import { assureRoomForExpiries, logExpiryChanges, tellMembers } from './expire.ts';
 import { shardRow } from './family.ts';
-import { readMember } from './members.ts';
+import { inBatch, readMember } from './members.ts';
 
 /** What a call asks for. */
 class Request {
@@ -63,7 +63,7 @@ export const saddex = shardRow('saddex', {
     if (!read(call, inHand)) return;
     const entry = findCollectionForWrite(call, 1, ValueType.set);
     if (entry === wrongTypeEntry) return;
-    if (!isMet(call, entry, inHand)) return call.reply.integer(0);
+    if (!inBatch(call, entry, isMet, inHand.block.count)) return call.reply.integer(0);
     if (inHand.atMs !== -1 && inHand.atMs <= call.nowMs) removeAll(call, entry, inHand);
     else addAll(call, entry, inHand);
     call.reply.integer(1);
@@ -80,7 +80,8 @@ function read(call: Call, request: Request): boolean {
   return !call.failed;
 }
 
-function isMet(call: Call, entry: number, { block, wantsMembers }: Request): boolean {
+function isMet(call: Call, entry: number): boolean {
+  const { block, wantsMembers } = inHand;
   if (wantsMembers === undefined) return true;
   const { sets } = call.keyspaceOf(1);
   for (let i = block.first; i < block.end; i++) {
@@ -91,26 +92,36 @@ function isMet(call: Call, entry: number, { block, wantsMembers }: Request): boo
 
 /** Members whose time has come when they are added are only removed. */
 function removeAll(call: Call, entry: number, { block, atMs }: Request): void {
-  const { sets } = call.keyspaceOf(1);
   members.clear();
-  for (let i = block.first; i < block.end; i++) if (entry !== 0 && sets.remove(entry, readMember(call, i, member))) members.push(i);
+  if (entry !== 0) inBatch(call, entry, removeEach, block.count);
   if (members.length > 0) logExpiryChanges(call, entry, members, atMs);
 }
 
-function addAll(call: Call, found: number, { block, atMs, keepsExpiries }: Request): void {
+function removeEach(call: Call, entry: number): void {
+  const { sets } = call.keyspaceOf(1);
+  const { first, end } = inHand.block;
+  for (let i = first; i < end; i++) if (sets.remove(entry, readMember(call, i, member))) members.push(i);
+}
+
+function addAll(call: Call, found: number, { block }: Request): void {
   const keyspace = call.keyspaceOf(1);
-  const { sets } = keyspace;
   if (found !== 0) assureRoomForExpiries(call, found, block.count);
   const entry = found === 0 ? createCollection(call, 1, ValueType.set) : found;
-  members.clear();
-  for (let i = block.first; i < block.end; i++) {
-    sets.add(entry, readMember(call, i, member));
-    if (!keepsExpiries) sets.setExpiry(entry, member, Math.max(atMs, 0));
-    members.push(i);
-  }
+  inBatch(call, entry, addEach, block.count);
   keyspace.settleExpiries(call.db, call.slotOf(1), entry);
   log(call, inHand);
   call.changes += block.count;
+}
+
+function addEach(call: Call, entry: number): void {
+  const { sets } = call.keyspaceOf(1);
+  const { block, atMs, keepsExpiries } = inHand;
+  members.clear();
+  for (let i = block.first; i < block.end; i++) {
+    const isNew = sets.add(entry, readMember(call, i, member));
+    if (atMs !== -1 || !(isNew || keepsExpiries)) sets.setExpiry(entry, member, Math.max(atMs, 0));
+    members.push(i);
+  }
 }
 
 /** Leaves the command as the effect, with the time at which the members expire. */

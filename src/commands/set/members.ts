@@ -17,10 +17,12 @@ export function findForRemoval(call: Call, i: number): number {
   return wrongTypeEntry;
 }
 
-/** Returns what `act` does in a batch of the set of key argument 1, which names the other arguments (Sets.beginBatch). */
-export function inBatch<Result>(call: Call, entry: number, act: (call: Call, entry: number) => Result): Result {
+/** Returns what `act` does in a batch of the set of key argument 1, which names `count` members (Sets.beginBatch). */
+export function inBatch<Result>(
+  call: Call, entry: number, act: (call: Call, entry: number) => Result, count: number = call.argc - 2,
+): Result {
   const { sets } = call.keyspaceOf(1);
-  sets.beginBatch(entry, call.argc - 2);
+  sets.beginBatch(entry, count);
   try {
     return act(call, entry);
   } finally {

@@ -11,7 +11,7 @@ import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { readDrawCount, refusesDraws } from '../call/draw-count.ts';
 import { liveLength, liveRecordDrawer, overdueCount } from '../call/overdue-fields.ts';
-import { findForRemoval, logMember, replyMember } from './members.ts';
+import { findForRemoval, inBatch, logMember, replyMember } from './members.ts';
 import { replyAll } from './read.ts';
 import { shardRow } from './family.ts';
 
@@ -70,7 +70,11 @@ function popSeveral(call: Call, count: number): void {
   if (count >= size) return popAll(call, entry, size);
   call.reply.set(count);
   logRemoval(call, count);
-  for (let left = count; left > 0; left--) popDrawn(call, entry);
+  inBatch(call, entry, popCounted, count);
+}
+
+function popCounted(call: Call, entry: number): void {
+  for (let left = call.int(2); left > 0; left--) popDrawn(call, entry);
 }
 
 function popAll(call: Call, entry: number, size: number): void {

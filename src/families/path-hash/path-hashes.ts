@@ -87,6 +87,13 @@ export class PathHashes implements ValueKind {
     return node;
   }
 
+  /** Ends a batch of the hash of a path (Hashes.beginBatch). Throws ArenaFullError only if the hash has grown. */
+  endBatch(entry: number): void {
+    const before = this.#arena.usedBytes;
+    this.#hashes.endBatch();
+    this.#settle(entry, before, 0);
+  }
+
   /** Sets a field of a path; true when it is new. Throws ArenaFullError. */
   set(entry: number, node: number, field: NewField): boolean {
     const before = this.#arena.usedBytes;

@@ -15,7 +15,7 @@ export function phget(call: Call): void {
   if (entry === wrongTypeEntry) return;
   const node = findPath(call, entry, 2);
   call.reply.array(call.argc - 3);
-  for (let i = 3; i < call.argc; i++) replyValueOf(call, node, i);
+  replyValues(call, node, 3, call.argc);
 }
 
 export function phmget(call: Call): void {
@@ -27,7 +27,19 @@ export function phmget(call: Call): void {
   for (let i = 2; i < call.argc;) {
     const node = findPath(call, entry, i);
     const end = endOfGroup(call, i, 1);
-    for (i += 3; i < end; i++) replyValueOf(call, node, i);
+    replyValues(call, node, i + 3, end);
+    i = end;
+  }
+}
+
+/** Answers with the values of the fields in the arguments from `first` to before `end`. */
+function replyValues(call: Call, node: number, first: number, end: number): void {
+  const { hashes } = call.keyspaceOf(1);
+  hashes.beginBatch(node, end - first);
+  try {
+    for (let i = first; i < end; i++) replyValueOf(call, node, i);
+  } finally {
+    hashes.endBatch();
   }
 }
 

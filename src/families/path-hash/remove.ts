@@ -18,7 +18,14 @@ export function phdel(call: Call): void {
   const { hashes } = keyspace;
   const pathHashes = pathHashesOf(keyspace);
   let count = call.argc === 3 ? 1 : 0;
-  for (let i = 3; i < call.argc; i++) if (pathHashes.removeField(entry, node, call.bytes, call.offset(i), call.length(i))) count++;
+  hashes.beginBatch(node, call.argc - 3);
+  try {
+    for (let i = 3; i < call.argc; i++) {
+      if (pathHashes.removeField(entry, node, call.bytes, call.offset(i), call.length(i))) count++;
+    }
+  } finally {
+    pathHashes.endBatch(entry);
+  }
   const isPathOver = call.argc === 3 || hashes.length(node) === 0;
   const isKeyOver = isPathOver && pathHashes.length(entry) === 1;
   if (isPathOver && !isKeyOver) pathHashes.remove(entry, node);

@@ -4,13 +4,15 @@ import { wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../../commands/call/call.ts';
 import { createCollection, findCollectionForWrite, wrongTypeEntry } from '../../commands/call/collection.ts';
-import { hasField } from '../../commands/hash/field.ts';
+import { hasField, inBatch } from '../../commands/hash/field.ts';
 import { bytesOfFields, bytesToGrow } from '../../commands/hash/key.ts';
 import { beginEffect, logVerbatim, noteChange } from '../../commands/log-change.ts';
 import { countInGroups, endOfGroup, findPath } from './paths.ts';
 import { pathHashType, pathHashesOf, events } from './type.ts';
 
 const [fnxWord, fxxWord] = [wordBytes('fnx'), wordBytes('fxx')];
+/** The first field of a PHSET with a condition. */
+const firstConditional = 6;
 const given = new NewField();
 
 export function phset(call: Call): void {
@@ -23,13 +25,16 @@ export function phset(call: Call): void {
   const found = findCollectionForWrite(call, 1, pathHashType);
   if (found === wrongTypeEntry) return;
   const node = findPath(call, found, 2);
-  if (isConditional) {
-    for (let i = group + 3; i < end; i += 2) if ((node !== 0 && hasField(call, node, i)) !== wantsFields) return call.reply.nil();
-  }
+  if (isConditional && !inBatch(call, node, (end - firstConditional) / 2, isMet, wantsFields)) return call.reply.nil();
   setFields(call, openPathHash(call, found, bytesToGrow(call, node)), 2, group + 3, end);
   logSet(call, group + 1);
   call.changes += (end - group - 3) / 2;
   call.reply.ok();
+}
+
+function isMet(call: Call, node: number, wantsFields: boolean): boolean {
+  for (let i = firstConditional; i < call.argc; i += 2) if (hasField(call, node, i) !== wantsFields) return false;
+  return true;
 }
 
 export function phmset(call: Call): void {
@@ -65,9 +70,14 @@ function setFields(call: Call, entry: number, path: number, first: number, end: 
   const { bytes } = call;
   const pathHashes = pathHashesOf(call.keyspaceOf(1));
   const node = pathHashes.open(entry, bytes, call.offset(path), call.length(path));
-  for (let i = first; i < end; i += 2) {
-    given.named(bytes, call.offset(i), call.length(i)).of(bytes, call.offset(i + 1), call.length(i + 1));
-    pathHashes.set(entry, node, given);
+  call.keyspaceOf(1).hashes.beginBatch(node, (end - first) / 2);
+  try {
+    for (let i = first; i < end; i += 2) {
+      given.named(bytes, call.offset(i), call.length(i)).of(bytes, call.offset(i + 1), call.length(i + 1));
+      pathHashes.set(entry, node, given);
+    }
+  } finally {
+    pathHashes.endBatch(entry);
   }
 }
 

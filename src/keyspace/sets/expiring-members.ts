@@ -103,9 +103,10 @@ export class ExpiringMembers {
 
   /** Lets a member, which there is, expire at a time; never for 0. Throws ArenaFullError. */
   setExpiry(addr: number, { bytes, offset, length }: { bytes: Uint8Array; offset: number; length: number }, atMs: number): void {
-    const record = this.#find(addr, bytes, offset, length);
+    const hash = this.#fields.hashOf(bytes, offset, length);
+    const record = this.#fields.find(addr, hash, bytes, offset, length);
     if (atMs === 0) this.#fields.clearExpiry(addr, record);
-    else this.#fields.setExpiry(addr, this.#fields.hashOf(bytes, offset, length), record, atMs);
+    else this.#fields.setExpiry(addr, hash, record, atMs);
   }
 
   earliest(addr: number): number {

@@ -1,4 +1,5 @@
 /** The members of a set that is a listpack, each searched by itself or, in a batch, as rows (listpack-rows.ts). */
+import type { Random } from '../../base/random.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { ListpackRows, ROWS_LEAST_NAMES } from '../../structures/listpack-rows.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
@@ -62,6 +63,24 @@ export class MemberListpack {
     const p = this.#find(entry, member);
     if (p !== 0) setValueAddress(this.#arena, entry, this.listpack.delete(valueAddress(this.#arena, entry), p));
     return p !== 0;
+  }
+
+  /** Reads a random member, and returns its place: its row or its position. */
+  draw(entry: number, random: Random, member: ListpackValue): number {
+    if (this.#usesRows(entry)) {
+      const row = rows.draw(random);
+      rows.read(row, 0, member);
+      return row;
+    }
+    const addr = valueAddress(this.#arena, entry);
+    const p = this.listpack.seek(addr, random.below(this.listpack.count(addr)));
+    this.listpack.read(addr, p, member);
+    return p;
+  }
+
+  removeAt(entry: number, place: number): void {
+    if (this.#usesRows(entry)) rows.remove(place);
+    else setValueAddress(this.#arena, entry, this.listpack.delete(valueAddress(this.#arena, entry), place));
   }
 
   #usesRows(entry: number): boolean {

@@ -9,7 +9,7 @@
  * An entry without a value is an empty set; it gets its value with the first member. After an
  * ArenaFullError a set has the members it had, perhaps in another form.
  *
- * Whoever finds, adds or removes many members does so in a batch, in which the set can otherwise only be counted.
+ * Whoever finds, draws, adds or removes many members does so in a batch, in which the set is otherwise only counted.
  */
 import type { Random } from '../../base/random.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -210,11 +210,8 @@ export class Sets implements ExpiringKind {
         this.#intset.at(addr, index, member);
         return index;
       }
-      case SetEncoding.listpack: {
-        const p = this.#listpack.seek(addr, random.below(this.#listpack.count(addr)));
-        this.#listpack.read(addr, p, member);
-        return p;
-      }
+      case SetEncoding.listpack:
+        return this.#compact.draw(entry, random, member);
       default: {
         const record = this.#tableOf(entry).random(addr, random);
         this.readRecord(record, member);
@@ -232,7 +229,7 @@ export class Sets implements ExpiringKind {
         setValueAddress(this.#arena, entry, this.#intset.removeAt(addr, place));
         break;
       case SetEncoding.listpack:
-        setValueAddress(this.#arena, entry, this.#listpack.delete(addr, place));
+        this.#compact.removeAt(entry, place);
         break;
       default:
         this.#tableOf(entry).removeRecord(addr, place);
@@ -450,6 +447,7 @@ export class Sets implements ExpiringKind {
 
   /** Gives the members of a set room for expiries. */
   #toExpiring(entry: number): void {
+    this.endBatch();
     const table = this.#expiring.create(this.length(entry));
     let isCompact = !this.isTable(entry) && this.length(entry) <= this.#limits.setMaxListpackEntries;
     try {

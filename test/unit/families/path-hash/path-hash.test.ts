@@ -198,16 +198,19 @@ it('random changes agree with a plain model, also under another key, in a payloa
   const differences: number[] = [];
   for (let step = 0; step < sized(300, 3000); step++) {
     const path = anyPath(random);
-    const field = `f${random.below(3)}`;
+    const fields = Array.from({ length: random.below(2) * random.below(6) + 1 }, () => `f${random.below(5)}`);
     const kind = random.below(20);
     if (kind < 12) {
-      bench.run(['PHSET', 'p', word(path), 'FIELDS', '1', field, `v${step}`]);
+      bench.run(['PHSET', 'p', word(path), 'FIELDS', `${fields.length}`, ...fields.flatMap((f) => [f, `v${step}`])]);
       if (!model.has(path)) model.set(path, new Map());
-      model.get(path)!.set(field, `v${step}`);
+      for (const field of fields) model.get(path)!.set(field, `v${step}`);
+      const asked = ['f4', 'f0', 'none', 'f2'];
+      const values = asked.map((field) => model.get(path)!.get(field) ?? null);
+      expect(bench.read(['PHGET', 'p', word(path), ...asked])).toEqual(values);
     } else if (kind < 19) {
       const isWhole = kind > 15;
-      bench.run(['PHDEL', 'p', word(path), ...(isWhole ? [] : [field])]);
-      model.get(path)?.delete(field);
+      bench.run(['PHDEL', 'p', word(path), ...(isWhole ? [] : fields)]);
+      for (const field of fields) model.get(path)?.delete(field);
       if (isWhole || model.get(path)?.size === 0) model.delete(path);
     } else if (path.length > 2) {
       const gone = [...model.keys()].filter((each) => each.startsWith(path));
