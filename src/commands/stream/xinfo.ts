@@ -21,21 +21,20 @@ export const xinfo = containerRow('xinfo', {
   since: '5.0.0', summary: 'Holds the commands that tell about streams.', syntax: 'XINFO', complexity: 'As of the subcommand',
   subcommands: [
     {
-      ...row('consumers', 4, 'Tells about the consumers of a group.', 'key group', replyConsumers, weighConsumers),
-      tips: ['nondeterministic_output'],
+      ...row('consumers', 4, 'Tells about the consumers of a group.', 'key group', replyConsumers),
+      tips: ['nondeterministic_output'], weigh: weighConsumers,
     },
-    row('groups', 3, 'Tells about the groups of a stream.', 'key', replyGroups, weighGroups),
+    { ...row('groups', 3, 'Tells about the groups of a stream.', 'key', replyGroups), weigh: weighGroups },
     helpRow('XINFO', '5.0.0', xinfoHelp),
-    row('stream', -3, 'Tells about a stream.', 'key [FULL [COUNT count]]', replyStream, weighStream),
+    { ...row('stream', -3, 'Tells about a stream.', 'key [FULL [COUNT count]]', replyStream), weigh: weighStream },
   ],
 });
 
 function row(
   name: string, arity: number, summary: string, syntax: string, answer: (call: Call, streams: Streams, head: number) => void,
-  weigh: (call: Call) => number,
 ): ShardCommand {
   return shardRow(name, {
-    arity, flags: ['readonly'], keys: oneKey('RO access', KEY_AT), weigh,
+    arity, flags: ['readonly'], keys: oneKey('RO access', KEY_AT),
     since: '5.0.0', summary, syntax: `XINFO ${name.toUpperCase()} ${syntax}`, complexity: 'O(N) with N nodes, groups or consumers',
     execute(call) {
       const entry = findCollection(call, KEY_AT, ValueType.stream);

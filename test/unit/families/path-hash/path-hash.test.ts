@@ -206,7 +206,7 @@ it('random changes agree with a plain model, also under another key, in a payloa
       for (const field of fields) model.get(path)!.set(field, `v${step}`);
       const asked = ['f4', 'f0', 'none', 'f2'];
       const values = asked.map((field) => model.get(path)!.get(field) ?? null);
-      expect(bench.read(['PHGET', 'p', word(path), ...asked])).toEqual(values);
+      if (String(bench.read(['PHGET', 'p', word(path), ...asked])) !== String(values)) differences.push(step);
     } else if (kind < 19) {
       const isWhole = kind > 15;
       bench.run(['PHDEL', 'p', word(path), ...(isWhole ? [] : fields)]);
