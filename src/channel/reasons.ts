@@ -7,7 +7,7 @@ export const Reason = {
   client: 1,
   /** It runs in steps, has a part for the main thread, or is for a slot that moves. */
   command: 2,
-  /** No command has this reason. INFO keeps its count for the programs that read it. */
+  /** It begins a pipeline with writes for the AOF, in a turn that has many such (door/pipelines.ts). */
   pipeline: 3,
   /** It would overtake commands that are queued, or in an open batch. */
   earlierCommands: 4,

@@ -5,7 +5,7 @@
  * answers, counts and logs nothing, and the client's parser keeps nothing of a run. So a run may stop anywhere, and the
  * dispatcher then takes the next command up as if it had never been seen.
  */
-import { maxRingCommandBytes } from '../base/capacities.ts';
+import { maxRingCommandBytes, pipelineCommandsMin } from '../base/capacities.ts';
 import { Reason } from '../channel/reasons.ts';
 import type { DirectRun, RunCommand } from '../shard/direct-run.ts';
 import type { Checks } from './checks.ts';
@@ -17,6 +17,7 @@ import { Outcome } from './judge/outcome.ts';
 import type { MemoryGate } from './memory-gate.ts';
 import type { Router } from './route.ts';
 import type { Batches } from './shards/batches.ts';
+import type { ShardLinks } from './shards/shard-links.ts';
 
 export interface PipelineParts extends Pick<CommonParts, 'links'> {
   readonly checks: Checks;
@@ -35,6 +36,7 @@ export class Pipelines {
   readonly #checks: Checks;
   readonly #judge: Judge;
   readonly #router: Router;
+  readonly #links: ShardLinks;
   readonly #batches: Batches;
   /** Absent where workers execute everything. */
   readonly #run: DirectRun | undefined;
@@ -43,6 +45,7 @@ export class Pipelines {
     this.#checks = checks;
     this.#judge = judge;
     this.#router = router;
+    this.#links = links;
     this.#batches = links.batches;
     this.#run = links.direct?.run;
   }
@@ -59,7 +62,9 @@ export class Pipelines {
     for (let isFull = true; isFull && at < end && mayGoOn(session); run.clear()) {
       at = this.#gather(session, bytes, at, end);
       isFull = run.isFull;
-      if (this.#executeRun(session, run)) continue;
+      // A command of several shards, or of none, would have to wait for the queued ones before it.
+      if ((isFull || at === end) && this.#isBetterQueued(session, run, end - at)) this.reason = Reason.pipeline;
+      else if (this.#executeRun(session, run)) continue;
       at = run.commands[run.next]!.request.at;
       isFull = this.isParsed = false;
     }
@@ -107,6 +112,16 @@ export class Pipelines {
       run.addForShards(command, verdict.homes.shards);
     }
     return true;
+  }
+
+  /**
+   * With an AOF, a run's hold locks the shards of all its writes, and keeps the other doors out. Once a turn has enough
+   * such pipelines to fill a part for each shard, it queues them, and each part takes only its own shard's lock.
+   */
+  #isBetterQueued({ who }: Session, run: DirectRun, bytesBehind: number): boolean {
+    const links = this.#links;
+    if (run.count < pipelineCommandsMin || links.count === 1 || !links.hasAof || who.isInternal) return false;
+    return run.writesShardByShard && links.turnDepth.queues(run.count, (bytesBehind * run.count) / run.byteCount);
   }
 
   /** Returns whether all commands of the run have been executed. */

@@ -34,11 +34,12 @@ type Plan = typeof queue | typeof avoid | typeof retry;
 const Kind = { oneShard: 0, shortScript: 1, severalShards: 2, slowOverSeveral: 3 } as const;
 type Kind = (typeof Kind)[keyof typeof Kind];
 
-type Planned = Exclude<Reason, (typeof Reason)['none' | 'pipeline' | 'longScript']>;
+type Planned = Exclude<Reason, (typeof Reason)['none' | 'longScript']>;
 
 const plans: Record<Planned, readonly Plan[]> = {
   [Reason.client]: [queue, avoid, avoid, avoid],
   [Reason.command]: [queue, avoid, avoid, avoid],
+  [Reason.pipeline]: [queue, avoid, avoid, avoid],
   [Reason.earlierCommands]: [queue, retry, retry, avoid],
   [Reason.longWork]: [queue, retry, avoid, avoid],
   [Reason.slowShard]: [queue, retry, retry, avoid],

@@ -5,6 +5,8 @@
 import { directRunCommandsMax, maxRingCommandBytes } from '../base/capacities.ts';
 import { empty } from '../base/empty.ts';
 import type { Call } from '../commands/call/call.ts';
+import { CommandFlag } from '../commands/table/command.ts';
+import { flagsOf } from '../commands/table/table.ts';
 import { knownArgumentsMax } from '../keyspace/keys-ahead.ts';
 import { Request } from '../protocol/request.ts';
 import { addKeysAhead } from './look-ahead.ts';
@@ -44,6 +46,17 @@ export class DirectRun implements Commands {
 
   get isFull(): boolean {
     return this.count === directRunCommandsMax || this.byteCount > maxRingCommandBytes;
+  }
+
+  /** Whether some command writes, and each has a single shard. */
+  get writesShardByShard(): boolean {
+    let writes = false;
+    for (let i = 0; i < this.count; i++) {
+      const { shard, request } = this.commands[i]!;
+      if (shard < 0) return false;
+      writes ||= (flagsOf[request.id]! & CommandFlag.write) !== 0;
+    }
+    return writes;
   }
 
   /** The place of a further command, which `add` makes a part of the run. */

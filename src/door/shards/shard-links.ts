@@ -12,6 +12,7 @@ import { claimOf, type Control, Setting } from '../../channel/control.ts';
 import { type BigRequest, Trait } from '../../channel/records.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
 import { type EffectLog, LogWord } from '../../effects/effect-log.ts';
+import type { EffectWriter } from '../../effects/effect-writer.ts';
 import type { LogControl } from '../../effects/log-control.ts';
 import { End } from '../../eviction/freeing.ts';
 import type { MemoryGuard } from '../../eviction/memory-guard.ts';
@@ -30,6 +31,7 @@ import { ReplyGate } from './reply-gate.ts';
 import { ReplyRings } from './reply-rings.ts';
 import type { ShardLink } from './shard-link.ts';
 import { isShortPart } from './short-work.ts';
+import { TurnDepth } from './turn-depth.ts';
 
 /** A shard counts as busy when it has been at one part for so long. */
 const busyAfterMs = 10;
@@ -62,12 +64,14 @@ export class ShardLinks {
   /** The Load of each shard when the first open batch was begun, and whether some had one. */
   readonly loads: Uint8Array;
   hasLoads = false;
+  readonly turnDepth: TurnDepth;
   /** The execution time of direct commands, since the timer of requests last set it to 0. */
   directUs = 0;
 
   readonly #links: readonly ShardLink[];
   readonly #runner: Runner | undefined;
   readonly #logs: readonly EffectLog[] = [];
+  readonly #effectWriter: EffectWriter | undefined;
   readonly #deferred: DeferredCalls;
   /** The door's own counters. */
   readonly #stats: ShardStats | undefined;
@@ -89,6 +93,7 @@ export class ShardLinks {
     this.batches = new Batches(door, control, links.map(({ requests }) => requests));
     this.replies = new ReplyRings(door, control, links.map(({ replies }) => replies), this.batches);
     this.gate = new ReplyGate(door, links, control, logControl, clock);
+    this.turnDepth = new TurnDepth(links.length);
     this.loads = new Uint8Array(links.length);
     const deferred = this.#deferred = new DeferredCalls(control, door);
     this.gate.wakeMain = () => deferred.wakeNow(0);
@@ -112,6 +117,7 @@ export class ShardLinks {
     const aloneAt = (index: number): Shard => moving.moveTo(parts[index]!);
     this.#runner = new Runner({ control, deferred, shardAt, aloneAt, isShort: isShortPart });
     this.#upkeep = new DoorUpkeep(parts, aloneAt, this.#runner, effectBytesMin);
+    this.#effectWriter = parts[0]!.effectWriters[0];
     this.#logs = parts[0]!.effectWriters.map(({ log }) => log);
     this.replies.onWorkerRecord = (shard) => deferred.write(this.#logs[shard]!);
     this.#stats = parts[0]!.callStats ?? parts[0]!.stats;
@@ -141,6 +147,11 @@ export class ShardLinks {
 
   get count(): number {
     return this.#links.length;
+  }
+
+  /** With no lock held that is a guess. */
+  get hasAof(): boolean {
+    return this.#effectWriter?.enabled === true;
   }
 
   linkOf(shard: number): ShardLink {
@@ -239,12 +250,14 @@ export class ShardLinks {
   }
 
   noteQueued(): void {
+    this.turnDepth.noteQueued();
     this.#stats?.add(Counter.queuedCommands, 1);
   }
 
   /** Gives the open batches their places, so that whatever is sent next comes behind them. */
   enqueue(): void {
     this.#knowsBusy = false;
+    this.turnDepth.startOver();
     this.gate.openPlace = Infinity;
     empty(this.#newest);
     for (let i = 0; i < this.#shared.length; i++) this.batches.enqueue(this.#shared[i]!);
@@ -255,10 +268,10 @@ export class ShardLinks {
 
   /**
    * Executes the open batches ahead of the turn's end, so that a direct command can follow them. They stay open if they
-   * have to wait for slow work.
+   * have to wait for slow work, or if they have pipelines, which a command for one shard joins at little cost.
    */
   clearTheWay(shards: readonly number[]): void {
-    if (this.#private.some(isSlow)) return;
+    if (this.#private.some(isSlow) || (this.turnDepth.hasQueued && shards.length === 1)) return;
     for (let i = 0; i < shards.length; i++) if (this.control.locks.isSlow(shards[i]!)) return;
     this.publish();
   }

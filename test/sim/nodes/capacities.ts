@@ -50,6 +50,8 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   directRunCommandsMax: [1, 3],
   directReplyBytesMax: [0, 40],
   writesPerHoldMax: [1, 3],
+  pipelineCommandsMin: [1, 3],
+  queuedPerShardMin: [1, 2],
   partKeptBytes: [512, 4 * kb],
   sharedCommandsMax: [2, 16],
   sharedBytesMax: [100, 4 * kb],

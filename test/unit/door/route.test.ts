@@ -7,8 +7,8 @@ import { takeSortAsLong } from '../shard/spy-on-handler.ts';
 
 takeSortAsLong();
 
-function open() {
-  const rig = new DoorRig(3, { doorsExecute: true });
+function open(logged = false) {
+  const rig = new DoorRig(3, { doorsExecute: true, logged });
   const send = async (...lines: string[]) => {
     const client = rig.connect();
     client.send(...lines);
@@ -34,6 +34,30 @@ it('short commands of idle shards have no reason not to be direct', async () => 
 it('the commands of a deep pipeline have none either', async () => {
   const { send, routes, a } = open();
   await send(...Array<string>(400).fill(`GET ${a}`));
+  expect(routes()).toEqual({ queued: {}, waited: {} });
+});
+
+it('with an AOF a turn queues pipelines that write, once they fill a part for each shard', async () => {
+  const { rig, routes, a, b } = open(true);
+  const clients = Array.from({ length: 5 }, () => rig.connect());
+  for (const client of clients) client.send(...Array.from({ length: 10 }, (_, i) => `INCR ${i % 2 === 0 ? a : b}`));
+  await rig.settle();
+  expect(routes()).toEqual({ queued: { pipeline: 1, earlierCommands: 29 }, waited: {} });
+});
+
+it('a deep pipeline is queued from its first command, and short ones are direct again after a turn', async () => {
+  const { send, routes, a, b } = open(true);
+  await send(...Array<string>(60).fill(`INCR ${a}`));
+  expect(routes().queued).toEqual({ pipeline: 1, earlierCommands: 59 });
+  for (let turn = 0; turn < 3; turn++) await send(...Array<string>(10).fill(`INCR ${b}`));
+  expect(routes().queued).toEqual({ pipeline: 2, earlierCommands: 68 });
+});
+
+it.each(['reads', 'MSET', 'MULTI'])('with an AOF a pipeline stays direct if it has %s', async (kind) => {
+  const { send, routes, a, b } = open(true);
+  const incrs = Array<string>(40).fill(`INCR ${a}`);
+  if (kind === 'reads') await send(...Array<string>(200).fill(`GET ${a}`));
+  else await send(...incrs, ...(kind === 'MSET' ? [`MSET ${a} 1 ${b} 1`] : ['MULTI', `INCR ${b}`, 'EXEC']));
   expect(routes()).toEqual({ queued: {}, waited: {} });
 });
 
