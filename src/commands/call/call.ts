@@ -176,8 +176,7 @@ export class Call {
     this.slot = slot & 0xffff;
     this.presencePolicy = slot >>> 16;
     this.#first = first;
-    this.failed = false;
-    this.isMade = false;
+    this.failed = this.isMade = false;
     this.changes = 0;
     this.foundArgument = this.#knownEnd = 0;
     return first + argc * 2;
@@ -397,6 +396,7 @@ export class Call {
   peek(i: number, db: number = this.db): number {
     const keyspace = this.keyspaceOf(i);
     const slot = this.slotOf(i);
+    if (db === this.db) return this.#live(keyspace, slot, this.findStored(keyspace, slot, i));
     return this.#live(keyspace, slot, keyspace.find(db, slot, this.bytes, this.offset(i), this.length(i)), db);
   }
 

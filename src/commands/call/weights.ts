@@ -42,7 +42,7 @@ export function elementsOfValue(call: Call, i: number, count: number, stringByte
   if (entry === 0) return 0;
   if (isCold(keyspace.arena, entry)) return Infinity;
   const type = typeOf(keyspace.arena, entry);
-  if (type === ValueType.string) return Math.ceil(keyspace.entryBytes(entry) / stringBytes);
+  if (type === ValueType.string) return Math.ceil(valueLength(keyspace.arena, entry) / stringBytes);
   const kind = keyspace.kindOf(entry);
   const blockCount = kind.blockCount(entry);
   if (count !== Infinity && blockCount > 1) return 0;
