@@ -44,6 +44,8 @@ import type { Step } from './transactions/transaction.ts';
 
 /** Holds 1 for each command that subscribes to channels. */
 const subscribes = Uint8Array.from(rows, (row) => Number('listening' in row && 'channels' in row));
+/** Holds 1 for each command that any door answers at once, and after which a plain client is still plain. */
+const onlyAnswers = Uint8Array.from(rows, (row, id) => Number('changesNothing' in row && needsMainThread[id] === 0));
 const multiId = fullNames.indexOf('multi');
 
 export interface DispatcherParts extends CommonParts {
@@ -192,6 +194,10 @@ export class Dispatcher {
   #carryOutForClient(session: Session, request: Request, outcome: Outcome): void {
     const checks = this.#checks;
     if (outcome !== Outcome.door && checks.arePlain) return this.#act(session, request, outcome);
+    if (checks.arePlain && onlyAnswers[request.id] === 1) {
+      this.#send.closeRun();
+      if (session.replies.isSettled) return this.#parts.local.execute(session, request);
+    }
     checks.dropClient(session);
     this.#act(session, request, outcome);
     return checks.beginClient(session);

@@ -87,13 +87,13 @@ export function renameForClients(newNames: ReadonlyMap<string, string>): void {
   }
 }
 
+/** Has the subcommands of each container that has been called. */
+const subcommandIds = rows.map((): readonly number[] | undefined => undefined);
+
 /** The id of a container's subcommand, or -1. */
 export function lookupSubcommand(container: number, bytes: Uint8Array, offset: number, length: number): number {
-  const row = rows[container] as ContainerCommand;
-  for (const sub of row.subcommands) {
-    const id = idByRow.get(sub)!;
-    if (names.isNamed(id, bytes, offset, length)) return id;
-  }
+  const ids = (subcommandIds[container] ??= (rows[container] as ContainerCommand).subcommands.map(idOf));
+  for (let i = 0; i < ids.length; i++) if (names.isNamed(ids[i]!, bytes, offset, length)) return ids[i]!;
   return -1;
 }
 
