@@ -9,6 +9,7 @@ import { type ThreadTime, threadTimes } from '../../src/benchmark/processor-time
 import { ReplyCounter } from '../../src/benchmark/reply-counter.ts';
 import { median } from '../../src/benchmark/statistics.ts';
 import { fullNames, rows } from '../../src/commands/table/table.ts';
+import { isScript } from '../../src/shard/work-bound.ts';
 import { commandsOf, dependsOnSize, type Example, examples, keyOf } from '../../test/examples/example-calls.ts';
 import { commandsToMake, large, type Size, small } from '../../test/examples/values.ts';
 import type { RespClient, Word } from '../../test/support/resp-client.ts';
@@ -82,7 +83,8 @@ function compare(load: Load, servers: readonly Server[], rounds: number): Result
   // Early calls take many times as long as later ones.
   const likelyUs = Math.max(1, coldUs! / 30 || 0, theirUs || 0);
   const usual = prepareRound(load, depth * Math.ceil(Math.min(callsMax, roundUs / likelyUs) / depth));
-  const isRead = load.example.ids.every((id) => rows[id]!.flags.includes('readonly'));
+  // The scripts use no value up, and their library would be compiled anew after each preparation.
+  const isRead = load.example.ids.every((id) => rows[id]!.flags.includes('readonly') || isScript(id));
   for (let turn = 0, spentUs = 0; turn < rounds * 0.75 && spentUs < rounds * roundUs * 2; turn++) {
     spentUs += subjects[0]!.measure(usual, turn === 0 || !isRead) * usual.callCount;
     subjects[0]!.awaitCompiler();
