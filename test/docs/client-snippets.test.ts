@@ -1,4 +1,4 @@
-/** The snippets of docs/group-clients.md write to a group before and after its primary is killed. */
+/** The snippets of docs/group-clients.md write to a group before and after its primary is killed or hangs. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
@@ -46,13 +46,16 @@ const redisPy: Library = {
   name: 'redis-py',
   command: [process.env['TEST_PYTHON'] ?? '/usr/bin/python3', '-c'],
   probe: 'import redis',
-  program: (snippet, key) => `import time\nfrom redis import ConnectionError\npassword = 'PASSWORD'\n${snippet}
+  program: (
+    snippet,
+    key,
+  ) => `import time\nfrom redis import ConnectionError, TimeoutError\npassword = 'PASSWORD'\n${snippet}
 while True:
     try:
         phase = redis.get('phase')
         redis.set('${key}', phase)
         if phase == b'after': break
-    except ConnectionError: pass
+    except (ConnectionError, TimeoutError): pass
     time.sleep(0.1)`,
 };
 
@@ -88,9 +91,10 @@ const isInstalled = ({ command: [interpreter, option], probe }: Library): boolea
 const javaScript = [inNode('ioredis', 'ioredis', 'Redis'), inNode('node-redis', '@redis/client', 'createSentinel')];
 
 describe.runIf(hasRedis()).each([
-  { presents: 'no', libraries: [...javaScript, redisPy, redisRb, phpredis] },
-  { presents: 'yes', libraries: [inNode('valkey-glide', '@valkey/valkey-glide', 'GlideClient')] },
-])('with group-present-as-primary $presents', ({ presents, libraries }) => {
+  { presents: 'no', fault: 'dies', libraries: [...javaScript, redisPy, redisRb, phpredis] },
+  { presents: 'no', fault: 'hangs', libraries: [...javaScript, redisPy] },
+  { presents: 'yes', fault: 'dies', libraries: [inNode('valkey-glide', '@valkey/valkey-glide', 'GlideClient')] },
+])('with group-present-as-primary $presents, and a primary that $fault', ({ presents, fault, libraries }) => {
   const endings = new AsyncDisposableStack();
   const witness = 'redis-cli -h 10.0.0.3 -a PASSWORD --no-auth-warning';
   const installed = libraries.filter(isInstalled);
@@ -115,6 +119,13 @@ describe.runIf(hasRedis()).each([
     endings.defer(() => void child.kill('SIGKILL'));
   }
 
+  async function freeze(host: string): Promise<void> {
+    const info = await reader.run(`redis-cli -h ${host} -a PASSWORD --no-auth-warning INFO server`);
+    const pid = Number(/process_id:(\d+)/.exec(info)![1]);
+    process.kill(pid, 'SIGSTOP');
+    endings.defer(() => void process.kill(pid, 'SIGKILL'));
+  }
+
   beforeAll(async () => {
     if (installed.length === 0) return;
     reader = endings.use(await Reader.withPorts());
@@ -128,7 +139,8 @@ describe.runIf(hasRedis()).each([
     for (const { name } of installed) await reader.waitFor(`${witness} GET ${name}`, 'before');
     await reader.waitFor('tessera group status c:6379 --pass PASSWORD', '2 of 2 copies in sync');
     const primary = await reader.run(`${witness} SENTINEL GET-MASTER-ADDR-BY-NAME mymaster`);
-    await reader.stopOn(/127[\d.]+/.exec(primary)![0]);
+    const host = /127[\d.]+/.exec(primary)![0];
+    await (fault === 'dies' ? reader.stopOn(host) : freeze(host));
     await reader.waitFor(`${witness} SET phase after`, 'OK');
   });
 
