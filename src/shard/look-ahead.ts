@@ -1,17 +1,32 @@
-/** Tells which keys of a command are fetched ahead (keyspace/keys-ahead.ts): the only one, or all of MGET and its like. */
+/** Tells which keys of a command are fetched ahead (keyspace/keys-ahead.ts): the only one, or all in a range. */
 import { assert, assertsAll } from '../base/assert.ts';
 import { keySlot } from '../base/crc16.ts';
 import type { Call } from '../commands/call/call.ts';
-import { leavesValues } from '../commands/table/command.ts';
-import { flagsOf, keyStepOf, singleKeyOf } from '../commands/table/table.ts';
+import { type CommandRow, leavesValues } from '../commands/table/command.ts';
+import { firstKeyOf, flagsOf, keyStepOf, rows, singleKeyOf } from '../commands/table/table.ts';
 import { type KeysAhead, knownArgumentsMax } from '../keyspace/keys-ahead.ts';
 import type { Request } from '../protocol/request.ts';
 
-/** The distance between the keys from argument 1 on; `onlyFirst` if no other is fetched, and 0 if none is. */
-const onlyFirst = 3;
-const stepOf = keyStepOf.map((step, id) =>
-  step !== 0 ? Math.min(step, onlyFirst) : singleKeyOf[id] === 1 ? onlyFirst : 0,
-);
+/** By command: the range of arguments whose keys are fetched. It begins at 1 or 2. The step is 0 if there is none. */
+const ranges = rows.map(rangeOf);
+const firstOf = Uint8Array.from(ranges, (range) => range?.first ?? 0);
+const endOf = Uint16Array.from(ranges, (range) => range?.end ?? 0);
+const stepOf = Uint8Array.from(ranges, (range) => range?.step ?? 0);
+
+function rangeOf(row: CommandRow, id: number): { first: number; end: number; step: number } | undefined {
+  const step = keyStepOf[id]!;
+  if (step === 1 || step === 2) return { first: 1, end: knownArgumentsMax, step };
+  if (step !== 0 || singleKeyOf[id] === 1) return { first: 1, end: 2, step: 1 };
+  if (row.keys.length < 2 || row.locateKeys !== undefined || 'sessionArgument' in row) return undefined;
+  // The keys of RENAME, SUNIONSTORE, BITOP and their like have several specifications, but lie side by side.
+  let end = firstKeyOf[id]!;
+  for (const { begin, find } of row.keys) {
+    if (!('index' in begin) || begin.index !== end || !('lastKey' in find)) return undefined;
+    if (find.step !== 1 || find.limit > 1 || find.lastKey < -1) return undefined;
+    end = find.lastKey < 0 ? knownArgumentsMax : end + find.lastKey + 1;
+  }
+  return firstKeyOf[id]! <= 2 ? { first: firstKeyOf[id]!, end, step: 1 } : undefined;
+}
 
 /** Adds a command to `ahead`, whose database is set. `slots` are those of its keys by argument, if a door has found them. */
 export function addKeysAhead(ahead: KeysAhead, command: Call | Request, slots?: Int32Array): void {
@@ -19,8 +34,9 @@ export function addKeysAhead(ahead: KeysAhead, command: Call | Request, slots?: 
   const step = stepOf[id]!;
   if (step === 0 || argc === 1) return void ahead.addNone();
   const needsValue = (flagsOf[id]! & leavesValues) === 0;
-  const first = ahead.add(command.slot, bytes, command.offset(1), command.length(1));
-  const end = step === onlyFirst ? 2 : Math.min(argc, knownArgumentsMax);
+  const first =
+    firstOf[id] === 1 ? ahead.add(command.slot, bytes, command.offset(1), command.length(1)) : ahead.addNone();
+  const end = Math.min(argc, endOf[id]!);
   first.needsValue = needsValue;
   first.endArgument = end;
   first.shift = step - 1;
