@@ -289,8 +289,11 @@ export const ampleCandidateCount = 16_384;
 
 // Reserved address space, of which memory is taken as needed.
 
-/** The most data of one shard. */
-export const arenaBytesMax = 16 * 1024 * 1024 * 1024;
+/**
+ * The most data of one shard. The system lays the shards' memories side by side. At a distance of a power of two, their
+ * headers and tables would compete for the same few places in the processor's cache and TLB.
+ */
+export const arenaBytesMax = 16 * 1024 * 1024 * 1024 - 17 * 64 * 1024;
 /** What a further thread reserves with base/thread-limits.ts, its heap and its rings included. */
 export const threadReservedBytes = 420 * 1024 * 1024;
 /** The most clients. A process may have so many files open where nobody has changed Linux's limit. */
