@@ -55,6 +55,7 @@ const simulatedProcess = {
   cpuUsage: (before?: NodeJS.CpuUsage) => usageOf(running().process, before),
   threadCpuUsage: (before?: NodeJS.CpuUsage) => usageOf(running(), before),
   memoryUsage: { rss: () => usedBytes },
+  resourceUsage: () => ({ maxRSS: usedBytes / 1024, majorPageFault: 0 }),
 };
 
 /** Hands the log's lines to the process. */
