@@ -133,8 +133,7 @@ export class Victims {
     for (const keyspace of keyspaces) count += this.#countIn(keyspace);
     const perVictim = Math.min(samplesPerVictimMax, control.settings[Setting.evictionSamples]! || 1);
     const wanted = Math.ceil(Math.min(most, count * victimShare, sampledMax / perVictim));
-    const isRandom = this.#takesAnyKey();
-    const share = Math.min(1, Math.max(sampledMin, isRandom ? wanted : wanted * perVictim) / count);
+    const share = Math.min(1, Math.max(sampledMin, wanted * perVictim) / count);
     const first = random.below(keyspaces.length);
     let missedCount = 0;
     let reachedCount = 0;
@@ -154,16 +153,8 @@ export class Victims {
       access.unlock(keyspace.shard);
     }
     if (missedCount > reachedCount && (reachedCount === 0 || !insists)) return false;
-    const keepsAll = isRandom && !hasLeavingKeys();
-    this.#keepLowest(Math.min(wanted || 1, keepsAll ? sampled.length : Math.ceil(sampled.length / perVictim)));
+    this.#keepLowest(Math.min(wanted || 1, Math.ceil(sampled.length / perVictim)));
     return true;
-  }
-
-  /** Whether one key is as good a victim as another, so that a sample needs no more keys than are to go. */
-  #takesAnyKey(): boolean {
-    const { control } = this.#parts;
-    if (this.#list !== List.evict || control.databaseLimits.end !== 0) return false;
-    return control.policyOf(0).name === 'allkeys-random';
   }
 
   /**
@@ -259,11 +250,6 @@ export class Victims {
   #fraction(): number {
     return (this.#parts.random.uint32() >>> (32 - fractionBits)) / 2 ** fractionBits;
   }
-}
-
-function hasLeavingKeys(): boolean {
-  for (let i = 0; i < sampled.length; i++) if (sampled.ranks[i]! >= leavingRank) return true;
-  return false;
 }
 
 function slotOf({ arena }: Keyspace, entry: number): number {

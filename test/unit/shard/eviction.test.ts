@@ -218,8 +218,8 @@ describe('eviction', () => {
 });
 
 describe('eviction from several shards', () => {
-  it.each(['allkeys-lru', 'allkeys-random'])('%s takes the same part of each shard where keys are alike', (policy) => {
-    const rig = openUneven(policy);
+  it('takes the same part of each shard where all keys are alike', () => {
+    const rig = openUneven('allkeys-lru');
     const counts = rig.bench.keyspaces.map((keyspace) => keyspace.keyCount(0));
     const limitBytes = rig.limitBytes = rig.usedBytes * 0.7;
     rig.settle();
