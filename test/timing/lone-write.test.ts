@@ -1,4 +1,7 @@
-/** The group that production.md recommends, on the wire: what a lone write costs its members. */
+/**
+ * The group that production.md recommends, on the wire: what a lone write costs its members. On a busy host a write
+ * takes so long that timers would add to its counts.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
@@ -6,7 +9,7 @@ import { certificates } from '../support/certificates.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
-import { ask, claimPorts, listOf, never } from './members.ts';
+import { ask, claimPorts, listOf, never } from '../group/members.ts';
 
 const started: Server[] = [];
 afterEach(async () => {
