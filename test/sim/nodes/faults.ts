@@ -185,10 +185,10 @@ function* startFull({ world, node }: Scene): Task {
   const connection = (yield* Connection.open(world, node.machine.ip))!;
   yield* world.sleep(100);
   disk.roomBytes = healthy.roomBytes;
-  yield* world.until('answered', function* () {
-    const [reply] = yield* connection.call([['SET', 'room', 'yes']]);
-    return reply instanceof ReplyError ? `${node.name} has room, and answers ${reply.text}` : undefined;
-  });
+  // The node tries again each second. A refused write would wake its door, so the first one has to be taken.
+  yield* world.sleep(5000);
+  const [reply] = yield* connection.call([['SET', 'room', 'yes']]);
+  if (reply instanceof ReplyError) fail('answered', `${node.name} has room, and answers ${reply.text}`);
   connection.close();
   world.isHalted = false;
 }

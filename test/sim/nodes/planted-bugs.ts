@@ -3,6 +3,7 @@
  * `git grep 'Bug switch'` shows their places.
  */
 import { features, type Mode, type Plan } from './plan.ts';
+import { movesMuch } from './slowness.ts';
 
 export interface PlantedBug {
   readonly topology: Mode;
@@ -79,7 +80,7 @@ export const plantedBugs: Record<string, PlantedBug> = {
   'migration-window-suits-no-distance': {
     topology: 'cluster',
     faults: ['distant migration'],
-    needs: ({ capacities }) => capacities.migrationWindowBytes > 1e6 && capacities.tapBytes > 1e6,
+    needs: movesMuch,
   },
 
   // Order.

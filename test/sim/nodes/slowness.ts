@@ -11,6 +11,7 @@ import { measureDistances } from './distances.ts';
 import type { Fault, Scene } from './faults.ts';
 import type { Node } from './node.ts';
 import { ownerOf, slotOf } from './operator.ts';
+import type { Plan } from './plan.ts';
 import { resynchronize } from './progress.ts';
 import type { Task, World } from './world.ts';
 
@@ -133,6 +134,13 @@ function* handOver({ world, pairs }: Scene): Task {
 }
 
 /** Clients write more in a round trip than the source may lag by at the pause, and less than its window. */
+/** Whether a distant migration has megabytes to move. It has if no small buffer or memory limit is in their way. */
+export function movesMuch({ capacities, features, episodePolicy }: Plan): boolean {
+  const { migrationWindowBytes, tapBytes, importWaitingBytesMax, importBatchCommands } = capacities;
+  if (episodePolicy !== undefined || features.includes('database-limits') || importBatchCommands < 100) return false;
+  return Math.min(migrationWindowBytes, tapBytes, importWaitingBytesMax) > 1e6;
+}
+
 function* migrate({ world, pairs }: Scene): Task {
   if (pairs.length === 1) return;
   const { scheduler, plan, network } = world;
@@ -140,16 +148,22 @@ function* migrate({ world, pairs }: Scene): Task {
   const source = ownerOf(pairs, group);
   const target = scheduler.pick(pairs.filter((pair) => pair !== source));
   const [slot, key, tripMs] = [slotOf(group), `${group}moving`, scheduler.pick([40, 160])];
-  const value = 'x'.repeat(Math.min(48 * 1024, plan.capacities.migrationWindowBytes / 16));
+  const { migrationWindowBytes, migrationPieceBytes } = plan.capacities;
+  const value = 'x'.repeat(Math.min(48 * 1024, migrationWindowBytes / 16, 16 * migrationPieceBytes));
   const walkMs =
     (Number((yield* source.primary.info('memory'))['used_memory']) / plan.capacities.migrationWindowBytes) * 2 * tripMs;
+  // A destination that has room for less than one write waits some 60 ms for its disk and its replica after each. It is
+  // then slower than the writer, whose lead of a sixteenth of the window shrinks at half that speed.
+  const leadCount = 10 + migrationWindowBytes / 16 / value.length;
+  const intakeMs = plan.capacities.importWaitingBytesMax < value.length ? 2 * 60 * leadCount : 0;
   yield* source.primary.insist(['CONFIG', 'SET', 'cluster-slot-migration-handoff-max-lag-bytes', 65_536]);
-  const keys = Array.from({ length: 10 }, (_, i) => key + i);
+  // Only a window that suits the distance moves a hundred such keys in time. Disks and replicas take 15 ms for each.
+  const keys = Array.from({ length: movesMuch(plan) && tripMs > 100 ? 100 : 10 }, (_, i) => key + i);
   for (const each of keys) yield* source.primary.insist(['SET', each, value]);
   network.slowDown(source.primary.machine.ip, target.primary.machine.ip, { delayMs: tripMs / 2 });
   target.primary.machine.disk.syncMsMin = scheduler.pick([0, 20]);
   yield* source.primary.insist(['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', target.id]);
-  yield* within(world, 1500 + 20 * tripMs + walkMs, 'the migration', function* () {
+  yield* within(world, 1500 + 20 * tripMs + walkMs + intakeMs + 15 * (keys.length - 10), 'the migration', function* () {
     world.spawn(source.primary.ask(['SET', key + 0, value]));
     yield* world.sleep(tripMs / 5);
     return typeof (yield* target.primary.ask(['EXISTS', key])) === 'number';
