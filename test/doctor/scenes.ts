@@ -100,8 +100,8 @@ export const incidents: Readonly<Record<string, Incident>> = {
   ],
   'slow-sort': [
     /^slow-command SORT .*ids.*culprit/,
-    fill(50_000, "'SADD', 'ids', i"),
-    every(30, 1, () => ['SORT', 'ids', 'LIMIT', 0, 1]),
+    fill(250_000, "'SADD', 'ids', i"),
+    every(100, 1, () => ['SORT', 'ids', 'LIMIT', 0, 1]),
   ],
   'long-script': [/^long-script .*EVAL local.*culprit/, every(500, 1, () => ['EVAL', longScript, 0, 600])],
   'keys-in-a-loop': [/^keys-command .*culprit/, every(100, 1, () => ['KEYS', 'a*'])],
