@@ -48,7 +48,7 @@ export function arop(call: Call): void {
 /** Counts the elements that are equal to argument `i`, or all for 0. */
 function countMatching(call: Call, entry: number, i: number): number {
   let count = 0;
-  for (let word = beginWalk(call, entry, start, end); word !== 0; word = nextOfWalk(call, entry)) {
+  for (let word = beginWalk(call, entry, start, end); word !== 0; word = nextOfWalk()) {
     if (i === 0 || isEqual(call, word, i)) count++;
   }
   return count;
@@ -69,7 +69,7 @@ function replyBits(call: Call, entry: number, combine: (a: bigint, b: bigint) =>
   const { arena: { u8 } } = call.keyspaceOf(1);
   const arrays = arraysOf(call.keyspaceOf(1));
   let result: bigint | undefined;
-  for (let word = beginWalk(call, entry, start, end); word !== 0; word = nextOfWalk(call, entry)) {
+  for (let word = beginWalk(call, entry, start, end); word !== 0; word = nextOfWalk()) {
     const [offset, length] = [arrays.elementOffset(word), arrays.elementLength(word)];
     const n = parseInteger64(u8, offset, length) ?? truncated(numberOf(u8, offset, length));
     if (n !== undefined) result = result === undefined ? n : combine(result, n);
@@ -96,7 +96,7 @@ function replyNumber(call: Call, entry: number, combine: (a: LongDouble, b: Long
   const { arena: { u8 } } = call.keyspaceOf(1);
   const arrays = arraysOf(call.keyspaceOf(1));
   let result: LongDouble | undefined;
-  for (let word = beginWalk(call, entry, start, end); word !== 0; word = nextOfWalk(call, entry)) {
+  for (let word = beginWalk(call, entry, start, end); word !== 0; word = nextOfWalk()) {
     const number = numberOf(u8, arrays.elementOffset(word), arrays.elementLength(word));
     if (number !== undefined) result = result === undefined ? number : combine(result, number);
   }

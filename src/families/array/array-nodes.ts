@@ -30,6 +30,10 @@ export class ArrayNodes {
   readonly #path = new Uint8Array(levelsMax);
   /** The places of the element that was found last. */
   readonly #found = new Uint8Array(levelsMax);
+  /** The leaf of that element. */
+  #foundLeaf = 0;
+  /** The places of the last index of the range in hand. */
+  readonly #lastPath = new Uint8Array(levelsMax);
   /** How many blocks may still be freed. */
   #budget = 0;
 
@@ -90,10 +94,16 @@ export class ArrayNodes {
   /** The word of the place that `#place` has made. */
   #placed = 0;
 
-  /** Removes an element, which there is. Returns the root, or 0 with the last element. */
-  remove(root: number, levels: number, index: WideIndex): number {
-    this.aim(index, levels);
-    return this.#removeFrom(root, levels - 1);
+  /** How many elements the last `remove` has removed. */
+  removedCount = 0;
+
+  /** Removes the elements from `first` to `last`. Returns the root, or 0 with the last element. */
+  remove(root: number, levels: number, first: WideIndex, last: WideIndex): number {
+    this.removedCount = 0;
+    if (ArrayNodes.levelsFor(first) > levels) return root;
+    this.aim(last, levels, this.#lastPath);
+    this.aim(first, levels);
+    return this.#removeFrom(root, levels - 1, true, ArrayNodes.levelsFor(last) <= levels);
   }
 
   /**
@@ -117,6 +127,14 @@ export class ArrayNodes {
     }
     index.set(high, low);
     return word;
+  }
+
+  /** For an element in the leaf of the last `seek`, returns the one at the next index if it is there too; else 0. */
+  beside(word: number, step: 1 | -1): number {
+    const { i32 } = this.#arena;
+    const next = word + step * 2;
+    const at = next - (this.#foundLeaf * 2 + headWords);
+    return at >= 0 && at < ((i32[this.#foundLeaf * 2]! >>> 8) & 0xff) * 2 && i32[next] !== 0 ? next : 0;
   }
 
   elementLength(word: number): number {
@@ -164,10 +182,11 @@ export class ArrayNodes {
   }
 
   /** Takes the index in hand apart. */
-  aim({ high, low }: WideIndex, levels: number): void {
+  aim({ high, low }: WideIndex, levels: number, path: Uint8Array = this.#path): void {
     for (let level = 0; level < levels; level++) {
       const bit = level * 6;
-      this.#path[level] = (bit >= 32 ? high >>> (bit - 32) : bit > 26 ? (low >>> bit) | (high << (32 - bit)) : low >>> bit) & 63;
+      const bits = bit >= 32 ? high >>> (bit - 32) : bit > 26 ? (low >>> bit) | (high << (32 - bit)) : low >>> bit;
+      path[level] = bits & 63;
     }
   }
 
@@ -219,19 +238,31 @@ export class ArrayNodes {
     if (outside === 0) storeBytes(u8, word * 4 + 1, bytes, offset, length);
   }
 
-  #removeFrom(node: number, level: number): number {
+  /** `hasFirst`, `hasLast`: whether the range in hand begins below this node, and whether it ends there. */
+  #removeFrom(node: number, level: number, hasFirst: boolean, hasLast: boolean): number {
     const { i32 } = this.#arena;
-    const word = this.#wordOf(node, this.#path[level]!, level === 0 ? 2 : 1);
-    if (level === 0) {
-      if ((i32[word]! & 0xff) === outsideMark) this.#free(i32[word + 1]!);
-      i32[word] = 0;
-      i32[word + 1] = 0;
-    } else {
-      i32[word] = this.#removeFrom(i32[word]!, level - 1);
+    const width = level === 0 ? 2 : 1;
+    const from = hasFirst ? this.#path[level]! : -1;
+    const to = hasLast ? this.#lastPath[level]! : places;
+    const first = i32[node * 2]! & 0xff;
+    const last = Math.min(to, first + ((i32[node * 2]! >>> 8) & 0xff) - 1);
+    for (let place = Math.max(from, first); place <= last; place++) {
+      const word = node * 2 + headWords + (place - first) * width;
+      if (i32[word] === 0) continue;
+      if (level === 0) this.#removeElement(word);
+      else i32[word] = this.#removeFrom(i32[word]!, level - 1, place === from, place === to);
     }
-    if (i32[word] !== 0 || !this.#isEmpty(node, level === 0 ? 2 : 1)) return node;
+    if (!this.#isEmpty(node, width)) return node;
     this.#free(node);
     return 0;
+  }
+
+  #removeElement(word: number): void {
+    const { i32 } = this.#arena;
+    if ((i32[word]! & 0xff) === outsideMark) this.#free(i32[word + 1]!);
+    i32[word] = 0;
+    i32[word + 1] = 0;
+    this.removedCount++;
   }
 
   #isEmpty(node: number, width: number): boolean {
@@ -257,6 +288,7 @@ export class ArrayNodes {
       const found = level === 0 ? word : this.#seekIn(i32[word]!, level - 1, step, isPast || place !== aimed);
       if (found === 0) continue;
       this.#found[level] = place;
+      if (level === 0) this.#foundLeaf = node;
       return found;
     }
     return 0;

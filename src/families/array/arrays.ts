@@ -22,7 +22,6 @@ const greatest = new WideIndex().set(0xffff_ffff, 0xffff_fffe);
 export class Arrays implements ValueKind {
   readonly arena: Arena;
   readonly #nodes: ArrayNodes;
-  readonly #at = new WideIndex();
 
   constructor(arena: Arena) {
     this.arena = arena;
@@ -110,24 +109,19 @@ export class Arrays implements ValueKind {
 
   /** Removes an element; false if there is none. */
   remove(entry: number, index: WideIndex): boolean {
-    if (this.find(entry, index) === 0) return false;
-    changeMark.isSet = true;
-    const at = valueAddress(this.arena, entry) * 2;
-    const { i32 } = this.arena;
-    i32[at] = this.#nodes.remove(i32[at]!, i32[at + levelsWord]!, index);
-    i32[at + countWord]! -= 1;
-    this.#settle(at);
-    return true;
+    return this.removeRange(entry, index, index) > 0;
   }
 
   /** Removes the elements from `first` to `last`, and returns how many there were. */
   removeRange(entry: number, first: WideIndex, last: WideIndex): number {
-    const at = this.#at.copy(first);
-    let count = 0;
-    while (this.seek(entry, at, 1) !== 0 && !last.isBefore(at)) {
-      this.remove(entry, at);
-      count++;
-    }
+    const at = valueAddress(this.arena, entry) * 2;
+    const { i32 } = this.arena;
+    if (i32[at] === 0) return 0;
+    i32[at] = this.#nodes.remove(i32[at]!, i32[at + levelsWord]!, first, last);
+    const count = this.#nodes.removedCount;
+    if (count > 0) changeMark.isSet = true;
+    i32[at + countWord]! -= count;
+    this.#settle(at);
     return count;
   }
 
@@ -139,6 +133,15 @@ export class Arrays implements ValueKind {
     const at = valueAddress(this.arena, entry) * 2;
     const { i32 } = this.arena;
     return i32[at] === 0 ? 0 : this.#nodes.seek(i32[at]!, i32[at + levelsWord]!, index, step);
+  }
+
+  /**
+   * Goes on from the element at `word` and `index`, which the last `seek` or `next` has found, to the next one or the
+   * one before. The index is not the outermost. Returns as `seek` does.
+   */
+  next(entry: number, word: number, index: WideIndex, step: 1 | -1): number {
+    index.step(step);
+    return this.#nodes.beside(word, step) || this.seek(entry, index, step);
   }
 
   /** Puts the index of the last element, which there is, into `index`. */

@@ -55,8 +55,9 @@ export class StoredArrays extends Arrays implements FamilyKind {
 
   /** Visits the elements in order, with their index in `index`. */
   #each(entry: number, visit: (word: number) => void): void {
-    index.setNumber(0);
-    for (let left = this.length(entry); left > 0; left--, index.step(1)) visit(this.seek(entry, index, 1));
+    for (let word = this.seek(entry, index.setNumber(0), 1); word !== 0; word = this.next(entry, word, index, 1)) {
+      visit(word);
+    }
   }
 }
 

@@ -35,7 +35,7 @@ const rows: Record<string, FamilyRow> = {
     complexity: 'O(N) with N elements in the range',
   },
   arinfo: {
-    arity: -2, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
+    arity: -2, flags: ['readonly'], keys: 'RO access', quickArgc: 3,
     since: '8.8.0', summary: 'Tells how an array is stored.', syntax: 'ARINFO key [FULL]', complexity: 'O(1)',
   },
   arinsert: {

@@ -21,8 +21,8 @@ const expressionBytesMax = 2048;
 const [leastSteps, stepsPerElement, stepsPerByte] = [2 ** 25, 32, 8];
 /** The bytes of a glob that count as a step for each byte of an element. */
 const [globBytesPerStep, globStepsMax] = [128, 8];
-/** A text up to this length is compared at each place of an element. */
-const shortTextBytes = 8;
+/** A text is compared at each place of a short element. Without regard to case, a short text is so in any element. */
+const [shortElementBytes, shortTextBytes] = [32, 8];
 const stepsPerSearch = 8;
 const [start, end] = [new WideIndex(), new WideIndex()];
 const [minus, plus] = [wordBytes('-'), wordBytes('+')];
@@ -101,11 +101,12 @@ function answer(call: Call, entry: number, { wantsAll, withValues, limit }: Sear
   const handle = call.reply.arrayDeferred();
   const budget = { stepsLeft: leastSteps };
   let count = 0;
-  for (let word = beginWalk(call, entry, start, end); word !== 0 && count < limit; word = nextOfWalk(call, entry)) {
-    const [offset, length] = [arrays.elementOffset(word), arrays.elementLength(word)];
-    const fits = (test: Test): boolean => test(u8, offset, length, budget);
+  for (let word = beginWalk(call, entry, start, end); word !== 0 && count < limit; word = nextOfWalk()) {
+    const offset = arrays.elementOffset(word);
+    const length = arrays.elementLength(word);
     budget.stepsLeft += stepsPerElement + length * stepsPerByte;
-    const isMatch = wantsAll ? tests.every(fits) : tests.some(fits);
+    let isMatch = wantsAll;
+    for (let i = 0; i < tests.length && isMatch === wantsAll; i++) isMatch = tests[i]!(u8, offset, length, budget);
     if (budget.stepsLeft < 0) {
       call.reply.dropDeferred(handle);
       return call.fail(searchTooCostly);
@@ -141,16 +142,20 @@ function equals(text: Uint8Array, ignoresCase: boolean): Test {
 function contains(text: Uint8Array, ignoresCase: boolean): Test {
   return (bytes, offset, length, budget) => {
     if ((budget.stepsLeft -= stepsPerSearch + (ignoresCase ? length : length >> 3)) < 0) return false;
-    if (!ignoresCase) return Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).includes(text);
-    if (text.length > shortTextBytes) return findBytes(text, { bytes, from: offset, to: offset + length }, lowerCase) >= 0;
-    for (let at = 0; at <= length - text.length; at++) if (isAt(text, bytes, offset + at, true)) return true;
+    if (length > shortElementBytes) {
+      if (!ignoresCase) return Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).includes(text);
+      const element = { bytes, from: offset, to: offset + length };
+      if (text.length > shortTextBytes) return findBytes(text, element, lowerCase) >= 0;
+    }
+    for (let at = 0; at <= length - text.length; at++) if (isAt(text, bytes, offset + at, ignoresCase)) return true;
     return false;
   };
 }
 
 function isAt(text: Uint8Array, bytes: Uint8Array, offset: number, ignoresCase: boolean): boolean {
   for (let i = 0; i < text.length; i++) {
-    const [a, b] = [text[i]!, bytes[offset + i]!];
+    const a = text[i]!;
+    const b = bytes[offset + i]!;
     if (a !== b && !(ignoresCase && lowerCase(a) === lowerCase(b))) return false;
   }
   return true;

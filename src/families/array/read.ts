@@ -5,6 +5,7 @@ import { wordBytes } from '../../protocol/ascii.ts';
 import { WideIndex } from './wide-index.ts';
 import type { Call } from '../../commands/call/call.ts';
 import { findCollection, wrongTypeEntry } from '../../commands/call/collection.ts';
+import type { Arrays } from './arrays.ts';
 import { areIndexes, readIndex, replyElement, replyIndex, replyItemsMax } from './elements.ts';
 import { arrayType, arraysOf } from './type.ts';
 
@@ -57,7 +58,7 @@ export function arscan(call: Call): void {
   if (entry === wrongTypeEntry) return;
   const handle = call.reply.arrayDeferred();
   let count = 0;
-  for (let word = beginWalk(call, entry, start, end); word !== 0 && count < left; word = nextOfWalk(call, entry)) {
+  for (let word = beginWalk(call, entry, start, end); word !== 0 && count < left; word = nextOfWalk()) {
     replyPair(call, word);
     count++;
   }
@@ -94,27 +95,28 @@ export function arinfo(call: Call): void {
   call.reply.integer(arrays.usedBytes(entry));
 }
 
-/** The end of the walk in hand, and whether it goes back. */
-const walk = { last: new WideIndex(), step: 1 as 1 | -1 };
+/** The walk in hand: its array, its element, its end, and whether it goes back. */
+const walk = { arrays: undefined as Arrays | undefined, entry: 0, word: 0, last: new WideIndex(), step: 1 as 1 | -1 };
 const walkedAt = new WideIndex();
 
 /** Begins a walk through the elements between two indexes, from the first to the second. Returns the first element's word, or 0. */
 export function beginWalk(call: Call, entry: number, from: WideIndex, to: WideIndex): number {
+  walk.arrays = arraysOf(call.keyspaceOf(1));
+  walk.entry = entry;
   walk.last.copy(to);
   walk.step = to.isBefore(from) ? -1 : 1;
   walkedAt.copy(from);
-  return entry === 0 ? 0 : seekOn(call, entry);
+  return entry === 0 ? 0 : arriveAt(walk.arrays.seek(entry, walkedAt, walk.step));
 }
 
 /** Returns the word of the walk's next element, or 0. */
-export function nextOfWalk(call: Call, entry: number): number {
+export function nextOfWalk(): number {
   if (walkedAt.high === walk.last.high && walkedAt.low === walk.last.low) return 0;
-  walkedAt.step(walk.step);
-  return seekOn(call, entry);
+  return arriveAt(walk.arrays!.next(walk.entry, walk.word, walkedAt, walk.step));
 }
 
-function seekOn(call: Call, entry: number): number {
-  const word = arraysOf(call.keyspaceOf(1)).seek(entry, walkedAt, walk.step);
+function arriveAt(word: number): number {
+  walk.word = word;
   const isPast = walk.step === 1 ? walk.last.isBefore(walkedAt) : walkedAt.isBefore(walk.last);
   return isPast ? 0 : word;
 }

@@ -20,12 +20,12 @@ export const weights: Record<string, Weigh> = {
   ardelrange(call) {
     let count = 0;
     for (let i = 2; i + 1 < call.argc; i += 2) count += spanOf(call, i);
-    return Math.min(count, lengthOf(call)) * removedElement;
+    return elementsOf(call, Math.min(count, lengthOf(call)));
   },
-  // Each predicate reads all bytes again. Patterns have no such bound.
+  // Each further predicate reads all bytes again. Patterns have no such bound.
   argrep(call) {
     for (let i = 4; i < call.argc; i++) if (call.is(i, globWord) || call.is(i, expressionWord)) return Infinity;
-    return elementsOfValue(call, 1, Infinity) * ((call.argc - 4) >> 1);
+    return call.argc < 8 ? 0 : elementsOfValue(call, 1, Infinity) * ((call.argc - 6) >> 1);
   },
   arring(call) {
     const entry = peekValue(call, 1, arrayType);

@@ -178,3 +178,39 @@ it('random changes agree with a plain model', () => {
   }
   expect(differences).toEqual([]);
 });
+
+it('ranges of dense arrays with gaps are walked and removed as in a plain model', () => {
+  const random = new Random(29);
+  for (const base of [0, 4000, 2 ** 32 - 100, 2 ** 36 - 100]) {
+    const model = new Map<number, string>();
+    const anyIndex = (): number => Math.max(0, base - 20 + random.below(300));
+    for (let step = 0; step < 60; step++) {
+      const start = anyIndex();
+      const texts = Array.from({ length: 1 + random.below(90) }, () => 'v'.repeat(random.below(12)));
+      bench.run(['ARSET', 'a', String(start), ...texts]);
+      for (const [i, text] of texts.entries()) model.set(start + i, text);
+      const [from, to] = [anyIndex(), random.below(8) === 0 ? 2 ** 40 : anyIndex()];
+      const inside = [...model].filter(([index]) => index >= Math.min(from, to) && index <= Math.max(from, to));
+      expect(bench.read(`ARSCAN a ${from} ${to}`)).toEqual(inside.toSorted(([a], [b]) => (from < to ? a - b : b - a)));
+      if (random.below(2) === 0) continue;
+      expect(bench.read(`ARDELRANGE a ${from} ${to}`)).toBe(inside.length);
+      for (const [index] of inside) model.delete(index);
+      expect(bench.read('ARCOUNT a')).toBe(model.size);
+    }
+    bench.run('DEL a');
+  }
+});
+
+it('texts are found in short and in long elements, with and without regard to case', () => {
+  const random = new Random(30);
+  const textOf = (length: number): string => Array.from({ length }, () => 'abAB'[random.below(4)]).join('');
+  const elements = Array.from({ length: 80 }, (_, length) => textOf(length));
+  bench.run(['ARSET', 'a', '0', ...elements]);
+  for (let length = 0; length < 12; length++) {
+    const text = elements[20 + random.below(60)]!.slice(5, 5 + length);
+    const found = (fold: (each: string) => string): number[] =>
+      [...elements.keys()].filter((i) => fold(elements[i]!).includes(fold(text)));
+    expect(bench.read(['ARGREP', 'a', '-', '+', 'MATCH', text])).toEqual(found(String));
+    expect(bench.read(['ARGREP', 'a', '-', '+', 'MATCH', text, 'NOCASE'])).toEqual(found((each) => each.toLowerCase()));
+  }
+});
