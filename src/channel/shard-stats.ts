@@ -354,7 +354,15 @@ export class ShardStats {
   /** Sets back what is counted, but not what is measured, as CONFIG RESETSTAT asks for. A shard that counts meanwhile may keep a few. */
   reset(): void {
     const measured = gauges.map((gauge) => this.get(gauge));
-    this.f64.fill(0, 0, this.#databases);
+    this.f64.fill(0, 0, this.#commands);
+    // Most of the memory is in the histograms, whose pages stay untouched for commands that nobody sends.
+    for (let word = 0; word < this.#used.length; word++) {
+      for (let bits = this.#used[word]!; bits !== 0; bits &= bits - 1) {
+        const command = word * 32 + 31 - Math.clz32(bits & -bits);
+        this.f64.fill(0, this.#commands + command * perCommand, this.#commands + (command + 1) * perCommand);
+        this.f64.fill(0, this.#histogram(command), this.#histogram(command + 1));
+      }
+    }
     this.f64.fill(0, this.#slots);
     gauges.forEach((gauge, i) => this.set(gauge, measured[i]!));
   }

@@ -55,10 +55,12 @@ export class CommandStatistics {
     return [...byName.values()];
   }
 
-  /** Returns the histograms of all wanted commands that have latencies. */
-  histograms(isWanted: (name: string) => boolean = () => true): Histogram[] {
-    const wanted = this.counts().filter(({ name }) => isWanted(name));
-    return wanted.map(({ name }) => this.histogramOf(name)).filter(({ total }) => total > 0);
+  /** Returns the histograms of the commands that have latencies, or of the wanted ones among them. */
+  histograms(wanted?: ReadonlySet<string>): Histogram[] {
+    const idOf = (name: string): number => this.#idsByName.get(name)?.[0] ?? -1;
+    const names = wanted === undefined ? this.counts().map(({ name }) => name) :
+      [...wanted].filter((name) => idOf(name) >= 0).toSorted((a, b) => idOf(a) - idOf(b));
+    return names.map((name) => this.histogramOf(name)).filter(({ total }) => total > 0);
   }
 
   histogramOf(name: string): Histogram {

@@ -108,6 +108,7 @@ export interface Clients {
   loading: boolean;
   readonly sessions: {
     byName(name: ClientName): Client | undefined;
+    byId(id: number): Client | undefined;
     /** Returns those of the door's clients that pass a test. */
     clients(test: (client: Client) => boolean): Client[];
   };

@@ -89,6 +89,8 @@ export function unblock(call: AnyDoorCall): Promise<void> | void {
   if (reason !== 'timeout' && reason !== 'error') return call.fail(errors.clientUnblockReason);
   const id = call.int(2);
   if (Number.isNaN(id)) return call.fail(errors.notInteger);
+  const isOnlyHere = call.server.doors.count === 1 && !isGroupId(id);
+  if (isOnlyHere && call.server.door.sessions.byId(id) === undefined) return call.reply.integer(0);
   return call.server.doors.ask('unblock', id, reason === 'error' ? errors.unblocked : undefined).then(async (waited) =>
     call.reply.integer(waited.includes(true) ? 1 : isGroupId(id) ? sumOfReplies(await askOtherMembers(call)) : 0));
 }

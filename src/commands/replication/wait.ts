@@ -29,14 +29,14 @@ export const waitaof = doorRow('waitaof', {
   group: 'generic', since: '7.2.0', summary: 'Waits until what the client has written is in the synced files of this node and of replicas.',
   syntax: 'WAITAOF numlocal numreplicas timeout',
   tips: ['request_policy:all_shards', 'response_policy:agg_min'], isNotForScripts: true,
-  async execute(call) {
+  execute(call) {
     const { replication, persistence } = call.server;
     const wantedHere = call.int(1);
     if (wantedHere !== 0 && wantedHere !== 1) return call.fail(Number.isNaN(wantedHere) ? errors.notInteger : errors.outOfRangeBetween(0, 1));
     const wanted = call.int(2);
     if (!(wanted >= 0)) return call.fail(errors.notPositive);
     const timeoutMs = readTimeout(call, 3);
-    if (timeoutMs === undefined) return;
+    if (timeoutMs === undefined) return undefined;
     if (replication.isReplica) return call.fail(replicationErrors.waitAofOnReplica);
     const isHopeless = (): boolean => wantedHere === 1 && !persistence.isLogging;
     if (isHopeless()) return call.fail(replicationErrors.waitAofWithoutAof);
@@ -51,11 +51,15 @@ export const waitaof = doorRow('waitaof', {
     // A sync that fails is not told to the client, which waits until its time is over.
     if (persistence.isLogging) sync().catch(() => undefined);
     const isMet = (): boolean => isHopeless() || (synced >= wantedHere && replication.synced(end.offset) >= wanted);
-    if (!await comesAbout(call, timeoutMs, end, isMet, (changed) => { look = changed; })) return;
-    if (isHopeless()) return call.fail(replicationErrors.waitAofWithoutAof);
-    call.reply.array(2);
-    call.reply.integer(synced);
-    call.reply.integer(replication.synced(end.offset));
+    const answer = (isDue: boolean): void => {
+      if (!isDue) return;
+      if (isHopeless()) return call.fail(replicationErrors.waitAofWithoutAof);
+      call.reply.array(2);
+      call.reply.integer(synced);
+      call.reply.integer(replication.synced(end.offset));
+    };
+    if (isMet()) return answer(true);
+    return comesAbout(call, timeoutMs, end, isMet, (changed) => { look = changed; }).then(answer);
   },
 });
 

@@ -4,7 +4,7 @@ import type { DoorCall } from '../call/door-call.ts';
 
 export function replyHistograms(call: DoorCall): void {
   const { commands } = call.server.observer;
-  const histograms = [...commands.histograms(nameFilter(call)), ...requestHistograms(call)];
+  const histograms = [...commands.histograms(askedNames(call)), ...requestHistograms(call)];
   call.reply.map(histograms.length);
   for (const histogram of histograms) {
     const steps = commands.cumulativeCounts(histogram);
@@ -29,12 +29,12 @@ function requestHistograms(call: DoorCall): Histogram[] {
 }
 
 /**
- * Makes the filter for the commands that are asked for. A container stands for all its subcommands; without arguments every command
- * is meant.
+ * Returns the names of the commands that are asked for. A container stands for all its subcommands; without arguments
+ * every command is meant.
  */
-function nameFilter(call: DoorCall): (name: string) => boolean {
-  if (call.argc === 2) return () => true;
+function askedNames(call: DoorCall): Set<string> | undefined {
+  if (call.argc === 2) return undefined;
   const asked = Array.from({ length: call.argc - 2 }, (_, i) => call.server.commandIndex.find(call.latin1(i + 2)));
-  const names = new Set(asked.flatMap((command) => (command === undefined ? [] : [command, ...command.subcommands])).map(({ name }) => name));
-  return (name) => names.has(name);
+  const commands = asked.flatMap((command) => (command === undefined ? [] : [command, ...command.subcommands]));
+  return new Set(commands.map(({ name }) => name));
 }

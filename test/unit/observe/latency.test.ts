@@ -16,7 +16,7 @@ describe('histograms', () => {
 
   it('leave out commands without calls, and those not asked for', () => {
     expect(statistics.histograms().map(({ name }) => name)).toEqual(['get']);
-    expect(statistics.histograms((name) => name === 'set')).toEqual([]);
+    expect(statistics.histograms(new Set(['set', 'unknown']))).toEqual([]);
   });
 
   it('count how many calls stayed below powers of two', () => {
