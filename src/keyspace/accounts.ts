@@ -50,14 +50,16 @@ export class Accounts {
     candidates.noteGrowth(db, entry, granules);
   }
 
-  /** Notes that the value of an entry, which is no string, has gone from one database to another. */
-  moveValue(entry: number, from: number, to: number): void {
-    if (from !== to) this.#move(this.valueBytes(entry), from, to);
+  /** Notes that memory has gone from one database to another. */
+  move(bytes: number, from: number, to: number): void {
+    if (from === to) return;
+    this.#roots.countBytes(from, -bytes);
+    this.#roots.countBytes(to, bytes);
   }
 
   /** Notes that two databases have exchanged the keys of a slot. */
   swapSlot(a: number, b: number, slot: number): void {
-    this.#move(this.#slotBytes(b, slot) - this.#slotBytes(a, slot), a, b);
+    this.move(this.#slotBytes(b, slot) - this.#slotBytes(a, slot), a, b);
   }
 
   /** Asserts that each account is the sum of what its database holds. It leaves out those with values that wait to be freed. */
@@ -77,11 +79,6 @@ export class Accounts {
     const keyspace = this.#keyspace;
     if (!isCollection(keyspace.arena, entry) || valueAddress(keyspace.arena, entry) === 0) return;
     assert(keyspace.kindOf(entry).usedBytes(entry) === this.valueBytes(entry), 'a collection knows its size');
-  }
-
-  #move(bytes: number, from: number, to: number): void {
-    this.#roots.countBytes(from, -bytes);
-    this.#roots.countBytes(to, bytes);
   }
 
   #slotBytes(db: number, slot: number, visit?: (entry: number) => void): number {

@@ -166,6 +166,11 @@ export function granulesIndex(arena: Arena, entry: number): number {
   return entry * 2 + ((arena.i32[entry * 2]! >>> 16) & 7) + ((keyLength(arena, entry) + 3) >>> 2);
 }
 
+/** Whether a value that is not cold has blocks of its own, as all but short strings have. */
+export function isOutside(arena: Arena, entry: number): boolean {
+  return (arena.i32[entry * 2]! & outsideFlag) !== 0;
+}
+
 export function isCold(arena: Arena, entry: number): boolean {
   return (arena.i32[entry * 2]! & coldFlag) !== 0;
 }

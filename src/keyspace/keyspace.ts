@@ -23,9 +23,9 @@ import { DatabaseView } from './database-view.ts';
 import { DueTimes } from './due-times.ts';
 import { CompressedValues } from './compressed-values.ts';
 import {
-  copyWithExpiryRoom, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCollection, keyLength, keyOffset,
-  newCollectionEntry, type NextExpiry, outsideFlag, ownExpiryFlag, rejectedFlags, typeOf, typeOfKey, ValueType,
-  writeExpiry, writeKey,
+  copyWithExpiryRoom, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCollection, isOutside, keyLength,
+  keyOffset, newCollectionEntry, type NextExpiry, outsideFlag, ownExpiryFlag, rejectedFlags, typeOf, typeOfKey,
+  ValueType, writeExpiry, writeKey,
 } from './entry.ts';
 import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
@@ -240,17 +240,23 @@ export class Keyspace {
   }
 
   /**
-   * Hands the value of an entry, which is removed after that, to `target` in `db` and `slot`. The target has no value yet, and both
-   * are of one type, which is not string.
+   * Hands the value of an entry of `sourceDb`, which is removed after that, to `target` in `db` and `slot`. The value
+   * lives outside. The target is of its type, and has no value yet or is an empty string.
    */
-  handOver(entry: number, db: number, slot: number, target: number): void {
+  handOver(sourceDb: number, entry: number, db: number, slot: number, target: number): void {
     changeMark.isSet = true;
-    const { i32 } = this.arena;
-    assert(typeOf(this.arena, entry) !== ValueType.string && i32[target * 2 + 1] === 0, 'a value is handed to an entry without one');
+    const { arena } = this;
+    const { i32 } = arena;
+    assert(isOutside(arena, entry) && i32[target * 2 + 1] === 0, 'a value is handed to an entry without one');
     const [head, before] = [i32[entry * 2]!, i32[target * 2]!];
-    const moved = (15 << 24) | fieldExpiryFlag;
+    const moved = (15 << 24) | fieldExpiryFlag | outsideFlag;
+    const valueBytes = this.entryBytes(entry) - arena.capacityBytes(entry);
+    // The lists count the bytes that an entry has when it leaves them.
+    this.candidates.remove(sourceDb, entry);
     i32[target * 2 + 1] = i32[entry * 2 + 1]!;
-    this.accounts.grow(db, target, this.accounts.valueBytes(entry) / 8);
+    if (isCollection(arena, target)) this.accounts.grow(db, target, valueBytes / 8);
+    else this.candidates.noteGrowth(db, target, valueBytes / 8);
+    this.accounts.move(valueBytes, sourceDb, db);
     this.#setHead(db, slot, target, (before & ~moved) | (head & moved));
     this.dueTimes.note(db, slot, target);
     i32[entry * 2 + 1] = 0;

@@ -7,8 +7,9 @@ import { storeArgument } from '../base/store-bytes.ts';
 import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
 import {
-  expiryFlag, expiryOf, hasExpiryRoom, keyLength, keyOffset, maxInlineValueBytes, newEntry, type NextExpiry, outsideFlag, ownExpiryFlag,
-  setEncoding, typeShift, ValueType, valueHeaderBytes, valueLength, valueOffset, writeKey,
+  expiryFlag, expiryOf, hasExpiryRoom, isOutside, keyLength, keyOffset, maxInlineValueBytes, newEntry, type NextExpiry,
+  outsideFlag, ownExpiryFlag, setEncoding, typeShift, valueAddress, ValueType, valueHeaderBytes, valueLength,
+  valueOffset, writeKey,
 } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
 import { NewString } from './new-string.ts';
@@ -66,6 +67,13 @@ export class Strings {
     const start = valueOffset(this.#arena, target);
     zeroBytes(this.#arena.u8, start + oldBytes, start + valueBytes);
     return target;
+  }
+
+  /** Returns by how much a string that lives outside can grow without moving; 0 for any other. */
+  spareBytes(entry: number): number {
+    if (!isOutside(this.#arena, entry)) return 0;
+    const capacity = this.#arena.capacityBytes(valueAddress(this.#arena, entry));
+    return capacity - valueHeaderBytes - valueLength(this.#arena, entry);
   }
 
   /**

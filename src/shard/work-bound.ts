@@ -34,6 +34,7 @@ const mayReadOtherKeysOf = Uint8Array.from(rows, (row) => Number('readsOtherKeys
 /** The bytes of a string that count as an element for each command. Bits are combined in wide steps. */
 const stringBytesOf = Uint8Array.from(rows, ({ acl }) => (acl.includes('bitmap') ? 64 : bytesPerElement));
 export const weighOf: readonly ShardCommand['weigh'][] = rows.map((row) => ('weigh' in row ? row.weigh : undefined));
+const isQuickNowOf: readonly ShardCommand['isQuickNow'][] = rows.map((row) => (row as ShardCommand).isQuickNow);
 /** The number of arguments from which on each command may copy or compare what is stored. */
 const copiesFromArgcOf = Uint16Array.from(rows, copiesFromArgc);
 /** The number of arguments up to which each command takes a few steps on a plain shard. */
@@ -72,6 +73,8 @@ export class WorkBound {
   #storedElements = 0;
   /** The ShardFlags of the command in hand. All are set if they are not known. */
   #flags = -1;
+  /** Whether the command in hand is executed before any other is weighed, and after all earlier ones. */
+  #isAlone = false;
 
   /** Begins commands that are executed together. */
   begin(): void {
@@ -85,6 +88,7 @@ export class WorkBound {
    */
   admits(call: Call, further = 0, flags = -1): boolean {
     this.#flags = flags;
+    this.#isAlone = flags >= 0 && call.id !== execId;
     // A direct command's predecessors have been executed, so their results are measured with its keys.
     if (flags >= 0) this.#storedElements = 0;
     try {
@@ -152,6 +156,7 @@ export class WorkBound {
     const { id } = call;
     const extent = extentOf[id]!;
     const weigh = weighOf[id];
+    if (this.#isAlone && isQuickNowOf[id]?.(call) === true) return this.#ofKeys(call, 0);
     if (extent === Extent.all) return this.#ofEachValue(call, Infinity) + (weigh === undefined ? 0 : weigh(call));
     if (weigh !== undefined) return weigh(call);
     if (extent === Extent.unknown || isQuick) return this.#ofKeys(call, Math.max(1, call.argc - 2));

@@ -34,7 +34,7 @@ export function elementsOfNames(call: Call, count: number): number {
 
 /**
  * Bounds the work on `count` elements of the value of key argument `i`; with Infinity on all. A value of one block is
- * always read whole. In a string, `stringBytes` count as an element.
+ * read whole, unless it is a list. In a string, `stringBytes` count as an element.
  */
 export function elementsOfValue(call: Call, i: number, count: number, stringBytes: number = bytesPerElement): number {
   const keyspace = call.keyspaceOf(i);
@@ -45,7 +45,7 @@ export function elementsOfValue(call: Call, i: number, count: number, stringByte
   if (type === ValueType.string) return Math.ceil(valueLength(keyspace.arena, entry) / stringBytes);
   const kind = keyspace.kindOf(entry);
   const blockCount = kind.blockCount(entry);
-  if (count !== Infinity && blockCount > 1) return 0;
+  if (count !== Infinity && (blockCount > 1 || type === ValueType.list)) return 0;
   const ofElements = Math.max(kind.length(entry), blockCount) * handledElement;
   // The length of these types says little about their size.
   if (blockCount > measuredBlocks) return type === ValueType.module || type === ValueType.stream ? Infinity : ofElements;

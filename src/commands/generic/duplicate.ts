@@ -4,7 +4,9 @@
  */
 import { KeyEvent } from '../../effects/key-events.ts';
 import { chargeTo } from '../../keyspace/accounts.ts';
-import { encodingOf, expiryOf, isBlessed, typeOf, valueLength, valueOffset, ValueType } from '../../keyspace/entry.ts';
+import {
+  encodingOf, expiryOf, isBlessed, isOutside, typeOf, valueLength, valueOffset, ValueType,
+} from '../../keyspace/entry.ts';
 import { activeTimesOf, setActiveTimes } from '../../persistence/rdb/active-times.ts';
 import { dumpValue, restorePayload } from '../../persistence/rdb/value-codec.ts';
 import type { Call } from '../call/call.ts';
@@ -36,20 +38,17 @@ export function needsTransaction(call: Call, source: number, target: number, db:
   return hasSeveralEffects(from, source) || isBlessed(from.arena, source) !== wasBlessed;
 }
 
-/** Does what `duplicate` does and removes `source`. A value that is no string moves without being touched if it stays on its shard. */
+/** Does what `duplicate` does and removes `source`. Within a shard, only a short string is copied. */
 export function relocateValue(call: Call, source: number, transfer: Transfer): number {
   const { name, target, db } = transfer;
   const effects = effectsOf(call, source, transfer);
   const from = call.keyspaceOf(1);
   const to = call.keyspaceOf(target);
-  const isNear = from === to && !isString(call, source);
+  const isNear = from === to && isOutside(from.arena, source);
   const isToBeBlessed = isBlessed(from.arena, source);
   const placed = place(call, source, target, db, isNear ? placeHusk : isString(call, source) ? placeString : placeCopy);
   to.noteRenewed(db, placed);
-  if (isNear) {
-    from.handOver(source, db, call.slotOf(target), placed);
-    from.accounts.moveValue(placed, call.db, db);
-  }
+  if (isNear) from.handOver(call.db, source, db, call.slotOf(target), placed);
   from.remove(call.db, call.slotOf(1), source);
   const isRename = name === 'RENAME';
   noteChange(call, 1, isRename ? KeyEvent.renameFrom : KeyEvent.moveFrom);
@@ -86,11 +85,13 @@ function settle(call: Call, placed: number, { target, db }: Transfer, effects: T
   return placed;
 }
 
-function placeString(call: Call, source: number, target: number, db: number): number {
+/** Places a string with the first `bytes` bytes of `source`, or with all. */
+function placeString(call: Call, source: number, target: number, db: number, bytes?: number): number {
   const { arena } = call.keyspaceOf(1);
+  const length = bytes ?? valueLength(arena, source);
   const string = stringUnder(call, target, occupant(call, target, db), db);
   return call.keyspaceOf(target).strings.put(
-    string.of(arena.u8, valueOffset(arena, source), valueLength(arena, source), encodingOf(arena, source), expiryOf(arena, source)));
+    string.of(arena.u8, valueOffset(arena, source), length, encodingOf(arena, source), expiryOf(arena, source)));
 }
 
 function placeCopy(call: Call, source: number, target: number, db: number): number {
@@ -123,6 +124,7 @@ function placeCollection(call: Call, source: number, target: number, db: number)
 
 /** Places an entry with the type and expiry of `source` and no value yet. */
 function placeHusk(call: Call, source: number, target: number, db: number): number {
+  if (isString(call, source)) return placeString(call, source, target, db, 0);
   const keyspace = call.keyspaceOf(1);
   const { arena } = keyspace;
   const entry = keyspace.prepare(call.bytes, call.offset(target), call.length(target), typeOf(arena, source), expiryOf(arena, source));

@@ -16,16 +16,16 @@ import { shardRow } from './family.ts';
 export const rename = shardRow('rename', {
   arity: 3, flags: ['write'], keys: [...oneKey('RW access delete'), ...oneKey('OW update', 2)], extent: Extent.all,
   since: '1.0.0', summary: 'Gives a value another key, in place of what was there.', syntax: 'RENAME key newkey',
-  complexity: 'O(N) with N bytes of the value',
-  linkedKeys: 'renames',
+  complexity: 'O(1) within a shard, else O(N) with N bytes of the value',
+  linkedKeys: 'renames', isQuickNow: staysInShard,
   execute: (call) => renameKey(call, false),
 });
 
 export const renamenx = shardRow('renamenx', {
   arity: 3, flags: ['write', 'fast'], keys: [...oneKey('RW access delete'), ...oneKey('OW insert', 2)], extent: Extent.all,
   since: '1.0.0', summary: 'Gives a value another key unless that is taken.', syntax: 'RENAMENX key newkey',
-  complexity: 'O(N) with N bytes of the value',
-  quickArgc: 0, linkedKeys: 'renames',
+  complexity: 'O(1) within a shard, else O(N) with N bytes of the value',
+  quickArgc: 0, linkedKeys: 'renames', isQuickNow: staysInShard,
   execute: (call) => renameKey(call, true),
 });
 
@@ -40,8 +40,8 @@ export const copy = shardRow('copy', {
 
 export const move = shardRow('move', {
   arity: 3, flags: ['write', 'fast'], keys: 'RW access update', databases: [2], extent: Extent.all,
-  since: '1.0.0', summary: 'Moves a key to another database.', syntax: 'MOVE key db', complexity: 'O(N) with N bytes of the value',
-  quickArgc: 0, changesOtherDatabases: true,
+  since: '1.0.0', summary: 'Moves a key to another database.', syntax: 'MOVE key db', complexity: 'O(1)',
+  quickArgc: 0, changesOtherDatabases: true, isQuickNow: () => true,
   execute: moveKey,
 });
 
@@ -137,6 +137,10 @@ function relocate(call: Call, source: number, target: number, db: number, finish
     call.effects.endTransaction();
   }
   call.changes++;
+}
+
+function staysInShard(call: Call): boolean {
+  return call.keyspaceOf(1) === call.keyspaceOf(2);
 }
 
 function sameKey(call: Call): boolean {

@@ -2,7 +2,6 @@
 import * as errors from '../../protocol/errors.ts';
 import { CommandOptions } from '../call/options.ts';
 import { oneKey } from '../table/key-specs.ts';
-import { Extent } from '../call/extent-kinds.ts';
 import { shardRow } from './family.ts';
 
 const key = 2;
@@ -14,7 +13,7 @@ const options = new CommandOptions().on('samples', 1, (_, call, i) => {
 });
 
 export const memoryUsage = shardRow('usage', {
-  arity: -3, flags: ['readonly'], keys: oneKey('RO', key), extent: Extent.all,
+  arity: -3, flags: ['readonly'], keys: oneKey('RO', key), quickArgc: 5,
   since: '4.0.0', summary: 'Tells how much memory a key takes.', syntax: 'MEMORY USAGE key [SAMPLES count]',
   complexity: 'O(N) where N is the number of samples.',
   execute(call) {

@@ -104,6 +104,14 @@ export function weighStream(call: Call): number {
   return elementsOfRecords(call, 2, 2) + (isShort ? 0 : elementsOfValue(call, 2, Infinity));
 }
 
+/** Bounds XCFGSET, which forgets all that the stream's producers have sent. */
+export function weighSettings(call: Call): number {
+  const entry = peekValue(call, 1, ValueType.stream);
+  if (entry === 0 || entry === onDisk) return entry === 0 ? 0 : Infinity;
+  const { streams } = call.keyspaceOf(1);
+  return streams.producers.blockCount(streams.headOf(entry)) === 0 ? 0 : Infinity;
+}
+
 /** Returns the group that is named behind key argument `key`; else 0 or `onDisk`. */
 function peekGroup(call: Call, key: number): number {
   const entry = peekValue(call, key, ValueType.stream);

@@ -12,6 +12,7 @@ import { findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
 import { logProducerSettings } from './producer-effects.ts';
 import { ArgumentName } from './producer-options.ts';
 import { readId } from './stream-ids.ts';
+import { weighSettings } from './weights.ts';
 import { shardRow } from './family.ts';
 
 const DURATION_MAX_SECONDS = 86_400;
@@ -37,7 +38,7 @@ const options = new CommandOptions<Config>()
   });
 
 export const xcfgset = shardRow('xcfgset', {
-  arity: -2, flags: ['write', 'fast'], keys: 'RW update', quickArgc: 0,
+  arity: -2, flags: ['write', 'fast'], keys: 'RW update', weigh: weighSettings,
   since: '8.6.0', summary: 'Sets for how long, and how many, ids of its producers a stream remembers.',
   syntax: 'XCFGSET key [IDMP-DURATION idmp-duration] [IDMP-MAXSIZE idmp-maxsize]',
   execute(call) {

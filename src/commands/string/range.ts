@@ -5,6 +5,7 @@ import { ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
+import { peekValue } from '../call/extent.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { logVerbatim } from '../log-change.ts';
 import { elementsOfGrowth, elementsOfPart, unitsOfRange } from '../call/weights.ts';
@@ -52,7 +53,7 @@ export const append = shardRow('append', {
   arity: 3, flags: ['write', 'denyoom', 'fast'], keys: 'RW insert', extent: Extent.bytes,
   since: '2.0.0', summary: 'Appends to a string value; creates the key if it does not exist.', syntax: 'APPEND key value',
   complexity: 'O(1) for a small appended value: a value that has to move gets room to grow.',
-  movesValue: true,
+  movesValue: true, isQuickNow: appendsInPlace,
   execute(call) {
     const entry = call.findForWrite(1);
     if (entry === 0) {
@@ -68,6 +69,11 @@ export const append = shardRow('append', {
     call.reply.integer(bytes);
   },
 });
+
+function appendsInPlace(call: Call): boolean {
+  const entry = peekValue(call, 1, ValueType.string);
+  return entry > 0 && call.keyspaceOf(1).strings.spareBytes(entry) >= call.length(2);
+}
 
 function weighRange(call: Call): number {
   return elementsOfPart(call, unitsOfRange(call, 2));

@@ -78,6 +78,8 @@ export interface ShardCommand extends RowBase {
   readonly whenRedirected?: (call: Call) => void;
   /** Whether the command does without the values of its keys, so that those on disk stay there. */
   readonly leavesValues?: true;
+  /** Whether the size of the values does not matter to this call, with the keys as they are. Nothing changes. */
+  readonly isQuickNow?: (call: Call) => boolean;
   /** Whether the client watches the keys from then on. */
   readonly leavesWatches?: true;
   /** Whether the command moves a large value now and then, although Redis counts its time as constant. */

@@ -3,6 +3,7 @@
  * turn, and each time it must answer with OOM and have changed nothing.
  */
 import { describe, expect, test } from 'vitest';
+import { slotOfKey } from '../../../../src/base/slot-of-key.ts';
 import { halfOf, longOnly } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
@@ -70,7 +71,7 @@ test('a full arena refuses copies and stays whole', () => {
   const full = bench.keyspaces.map((_, shard) => Array.from({ length: 50 }, (_unused, i) => `to:${i}:${shard}`)).flat();
   const refused = full.filter((key) => bench.run(['COPY', 'source', key]) === oom);
   expect(refused.length).toBeGreaterThan(0);
-  const [key] = refused;
+  const key = refused.find((each) => slotOfKey(each) % 3 !== slotOfKey('source') % 3);
   expect(bench.run(['RENAME', 'source', key!])).toBe(oom);
   expect(bench.read(['EXISTS', 'source', key!])).toBe(1);
   expect(bench.dataset()).toEqual(expect.arrayContaining(before));

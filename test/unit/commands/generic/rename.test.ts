@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Setting } from '../../../../src/channel/control.ts';
+import { slotOfKey } from '../../../../src/base/slot-of-key.ts';
+import { valueAddress } from '../../../../src/keyspace/entry.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
 
@@ -190,3 +192,20 @@ test('values of any size go from shard to shard, over smaller and larger ones', 
     }
   }
 });
+
+test.each(['DEL {a}to', 'SET {a}to x', 'SETRANGE {a}to 9000 x', 'SADD {a}to x'])(
+  'a long string keeps its block within a shard, after %s',
+  (before) => {
+    const slot = slotOfKey('a');
+    const keyspace = bench.keyspaces[slot % 3]!;
+    const blockOf = (db: number, key: string): number =>
+      valueAddress(keyspace.arena, keyspace.find(db, slot, Buffer.from(key), 0, key.length));
+    const value = 'long'.repeat(2000);
+    bench.run(`SET {a}from ${value} PXAT ${inAMinute}`);
+    const block = blockOf(0, '{a}from');
+    for (const line of [before, 'RENAME {a}from {a}to', 'MOVE {a}to 1']) bench.run(line);
+    expect([bench.read('EXISTS {a}from {a}to'), blockOf(1, '{a}to')]).toEqual([0, block]);
+    bench.db = 1;
+    expect([bench.read('GET {a}to'), bench.read('PEXPIRETIME {a}to')]).toEqual([value, inAMinute]);
+  },
+);

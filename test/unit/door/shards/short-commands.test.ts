@@ -20,7 +20,7 @@ const queued: Readonly<Record<string, string>> = {
     'function|delete function|flush function|load script|flush script|load',
   'it is queued with the names of its fields, and the door executes it at the end of the turn': 'himport|set',
   'they are rare, and are for operators':
-    'bless|scan flushall json.debug script|show swapdb ts.createrule ts.deleterule xcfgset',
+    'bless|scan flushall json.debug script|show swapdb ts.createrule ts.deleterule',
 };
 
 /** The commands that any user may send and the main thread executes, by the reason. */

@@ -48,7 +48,7 @@ describe('a door', () => {
     const [a, b] = [rig.keyOf(0), rig.keyOf(1)];
     expect(await executes(rig, `SET ${a} 1`, `INCR ${b}`)).toBe(true);
     expect(await executes(rig, `MSET ${a} 1 ${b} 2`)).toBe(true);
-    expect(await executes(rig, `XCFGSET ${a} IDMP-DURATION 1`)).toBe(false);
+    expect(await executes(rig, 'SWAPDB 1 2')).toBe(false);
     expect(await executes(rig, `EVAL "return 1" 2 ${a} ${b}`)).toBe(false);
   });
 
@@ -203,15 +203,21 @@ describe('the bound on work', () => {
     ['pairs of strings', ['SETRANGE a 999 x', 'SETRANGE b 9999 x'], ['LCS a a', 'LCS b none'], ['LCS a b LEN']],
     ['all keys', times(3000, (i) => `SET k${i} 1`), ['DBSIZE'], ['KEYS x']],
     ['arrays', [`ARINSERT k ${fields}`, ...times(3, () => `ARINSERT k ${fields}`)],
-      ['ARGETRANGE k 5 99', 'AROP k 0 999 USED', 'ARRING k 20000 x', 'ARLASTITEMS k 9', 'ARDELRANGE k 1 2 7 9'],
+      ['ARGETRANGE k 5 99', 'AROP k 0 999 USED', 'ARRING k 20000 x', 'ARLASTITEMS k 9', 'ARDELRANGE k 1 2 7 9',
+        'ARINFO k'],
       ['ARGETRANGE none 0 99999', 'ARSCAN k 0 99999', 'ARGREP none - + RE x', 'ARRING k 19000 x']],
+    ['producers', ['XADD k IDMP p 1 * f v', 'XADD plain * f v'], ['XCFGSET plain IDMP-MAXSIZE 5'],
+      ['XCFGSET k IDMP-MAXSIZE 5']],
+    ['a list of one block', [`RPUSH l ${`${ten} `.repeat(300)}`], ['LMPOP 1 l LEFT COUNT 50'], []],
     ['new sketches', [], ['BF.RESERVE a 0.01 1000', 'CMS.INITBYDIM b 2000 5', 'TDIGEST.CREATE c'],
       ['BF.RESERVE d 0.01 1000000', 'CMS.INITBYPROB e 0.000001 0.5', 'TOPK.RESERVE f 50 9000 9 0.9']],
     ['reads of streams', [...stream, 'XGROUP CREATE k g 0'],
       ['XREADGROUP GROUP g count COUNT 20 STREAMS k >', 'XREAD COUNT 9 STREAMS k none 0 0', 'XREAD STREAMS k $', 'XREVRANGE k + - COUNT 1'],
       ['XREAD COUNT 1 COUNT 0 STREAMS k 0', 'XRANGE k - +', 'XREADGROUP GROUP g c STREAMS k 0', 'XREADGROUP GROUP g c STREAMS k >']],
     ['counts and sizes', [`SADD s ${fields}`, `RPUSH l ${ten}`, 'SETRANGE k 2000000 x'],
-      ['SPOP s 100', 'LINDEX l 3', 'LPOP l 5', 'APPEND small x', 'BITCOUNT small'], ['SRANDMEMBER s -100000', 'APPEND k x']],
+      ['SPOP s 100', 'LINDEX l 3', 'LPOP l 5', 'APPEND small x', 'BITCOUNT small', 'MEMORY USAGE s',
+        `APPEND small ${large}${large}`],
+      ['SRANDMEMBER s -100000', `APPEND k ${large}${large}`]],
     ['long lists', times(8, () => `RPUSH l ${fields}`),
       ['LINDEX l 20000', 'LSET l 20000 x', 'LTRIM l 1 -2'], ['LTRIM l 0 0']],
     ['a list with a large element', [`RPUSH l a ${'v'.repeat(500_000)}`], ['LLEN l'], ['LINDEX l 1']],
@@ -266,6 +272,20 @@ describe('the bound on work', () => {
     }
   });
 
+  it('does not count a value that stays where it is, unless later commands are weighed with it', async () => {
+    const rig = await rigWith([`SADD s ${fields}`, 'SETRANGE k 2000000 x', 'APPEND k x']);
+    for (const line of ['RENAME s t', 'RENAMENX t s', 'APPEND k x', 'MOVE k 1']) {
+      expect([line, await executes(rig, line)]).toEqual([line, true]);
+    }
+    expect(await executes(rig, 'MULTI', 'RENAME s t', 'SORT t ALPHA', 'EXEC')).toBe(false);
+  });
+
+  it('counts a value that goes to another shard', async () => {
+    const rig = new DoorRig(2, { doorsExecute: true });
+    await executes(rig, `SETRANGE ${rig.keyOf(0)} 2000000 x`);
+    expect(await executes(rig, `RENAME ${rig.keyOf(0)} ${rig.keyOf(1)}`)).toBe(false);
+  });
+
   it('counts the entries that a transaction of XADD may trim', async () => {
     const rig = await rigWith(stream);
     expect(await executes(rig, 'MULTI', ...times(30, () => 'XADD k MAXLEN 6000 * f v'), 'EXEC')).toBe(true);
@@ -313,11 +333,12 @@ describe('the bound on work', () => {
   // A command belongs here only if neither an option nor the number of elements in its value can make it long. Else its row needs `weigh`.
   it('takes these commands for a few steps without looking at them', () => {
     expect(fullNames.filter((_, id) => plainArgcOf[id]! > 0).map((name) => name.toLowerCase()).toSorted()).toEqual(`
-      arcount ardel arget arinsert arlen armget armset arnext arseek arset bf.card bitfield_ro bless|clear bless|get bless|set blpop brpop
+      arcount ardel arget arinfo
+      arinsert arlen armget armset arnext arseek arset bf.card bitfield_ro bless|clear bless|get bless|set blpop brpop
       bzpopmax bzpopmin cf.debug cms.info decr decrby del delex delifeq digest exists expire expireat expiretime ft.suglen geoadd geodist geohash geopos
       get getbit getdel getex getset hdel hexists hexpire hexpireat hexpiretime hget hgetdel hgetex hincrby hincrbyfloat hlen hmget hmset
-      hpersist hpexpire hpexpireat hpexpiretime hpttl hset hsetex hsetnx hstrlen httl incr incrby incrbyfloat increx llen lpop lpush lpushx mget
-      mset msetex msetnx object|encoding object|freq object|idletime object|refcount
+      hpersist hpexpire hpexpireat hpexpiretime hpttl hset hsetex hsetnx hstrlen httl incr incrby incrbyfloat increx
+      llen lpop lpush lpushx memory|usage mget mset msetex msetnx object|encoding object|freq object|idletime object|refcount
       persist pexpire pexpireat pexpiretime pfadd phget phmget phmset phpathexists phset psetex pttl publish rpop rpush rpushx
       sadd saddex scard script|exists set setex setnx sexpire sexpireat sexpiretime sismember smismember smove spersist spexpire spexpireat spexpiretime spop
       spttl spublish srandmember srem strlen sttl tdigest.info tdigest.max tdigest.min topk.info touch ts.get ttl type unlink vcard vdim vgetattr
