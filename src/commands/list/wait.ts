@@ -32,11 +32,10 @@ export const blmpop = shardRow('blmpop', {
     if (count === undefined) return;
     const timeoutMs = readTimeout(call, 1);
     if (timeoutMs === undefined) return;
-    const options = Array.from({ length: call.argc - sideAt }, (_, i) => sideAt + i);
     popOrWait(call, timeoutMs, {
       first: 3, end: sideAt, type: ValueType.list, find: findList,
       pop: (i, entry) => popWithKey(call, i, entry, isLeft, count),
-      about: (i) => [0, 1, oneWord, i, ...options],
+      about: (i) => [0, 1, oneWord, i, ...Array.from({ length: call.argc - sideAt }, (_, n) => sideAt + n)],
     });
   },
 });
