@@ -83,11 +83,12 @@ export class Pipelines {
   #gather(session: Session, bytes: Uint8Array, start: number, end: number): number {
     const { parser } = session;
     const run = this.#run!;
+    const { arePlain } = this.#checks;
     let at = start;
     while (at < end && !run.isFull) {
       const command = run.free;
       if (!parser.parseWhole(command.request, bytes, at, end)) break;
-      if (!this.#add(session, run, command)) {
+      if (!this.#add(session, run, command, arePlain)) {
         parser.adopt(command.request);
         this.isParsed = true;
         break;
@@ -98,11 +99,11 @@ export class Pipelines {
   }
 
   /** Adds a parsed command to the run, if it needs nothing but its shards and overtakes no open batch. */
-  #add(session: Session, run: DirectRun, command: RunCommand): boolean {
+  #add(session: Session, run: DirectRun, command: RunCommand, isPlain: boolean): boolean {
     const { request } = command;
     const { verdict } = this.#judge;
     if (request.next - request.at > maxRingCommandBytes) return false;
-    const outcome = this.#judge.forRun(session, request, this.#checks.arePlain);
+    const outcome = this.#judge.forRun(session, request, isPlain);
     if (outcome === Outcome.none || this.audit?.logs(session, request) === true) return false;
     if (outcome === Outcome.shard) {
       if (this.#batches.hasOpenRunsIn(verdict.shard)) return false;

@@ -7,7 +7,7 @@
  * up again, whatever earlier commands have done to it or to its table.
  */
 import { hasKey } from '../structures/keyed-record.ts';
-import { homeBucketOf, likelyRecordOf } from '../structures/prefetch.ts';
+import { findHomeBucket, likelyRecordOf } from '../structures/prefetch.ts';
 import { coldFlag, outsideFlag } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
 
@@ -42,8 +42,8 @@ export class KeyAhead {
   count = 0;
   db = 0;
   needsValue = false;
-  /** The root of the key's table or 0, and the word that was fetched last. */
-  root = 0;
+  /** The key's tag in its table or 0 if it has no table, and the word that was fetched last. */
+  tag = 0;
   word = 0;
   /** The entry that probably had the key at this version of its shard, or 0. */
   entry = 0;
@@ -126,8 +126,8 @@ export class KeysAhead {
   }
 
   /**
-   * Fetches the tables' roots, the buckets, the entries and then the values. A processor starts only the reads that come
-   * within the next few hundred instructions. So each step finds its words in one loop, and reads them in a shorter one.
+   * Fetches the buckets, the entries and then the values. A processor starts only the reads that come within the
+   * next few hundred instructions. So each step finds its words in one loop, and reads them in a shorter one.
    */
   fetch(): void {
     const { keys, length } = this;
@@ -139,19 +139,19 @@ export class KeysAhead {
       const { keyspace } = key;
       keyspace.arena.refresh();
       key.memory = keyspace.arena.i32;
-      key.root = key.word = key.db < 0 ? 0 : keyspace.rootOf(key.db, key.slot);
-    }
-    this.#touch();
-    for (let at = 0; at < length; at++) {
-      const key = keys[at]!;
-      if (key.root !== 0) key.word = homeBucketOf(key.memory, key.root, key.hash);
-    }
-    this.#touch();
-    for (let at = 0; at < length; at++) {
-      const key = keys[at]!;
-      if (key.root !== 0) key.word = (key.entry = likelyRecordOf(key.memory, key.root, key.hash, key.word) | 0) * 2;
+      const root = key.db < 0 ? 0 : keyspace.rootOf(key.db, key.slot);
+      if (root === 0) key.tag = key.word = 0;
+      else findHomeBucket(key, root);
     }
     let read = 0;
+    for (let at = 0; at < length; at++) {
+      const { memory, word } = keys[at]!;
+      read ^= memory[word]!;
+    }
+    for (let at = 0; at < length; at++) {
+      const key = keys[at]!;
+      if (key.tag !== 0) key.word = (key.entry = likelyRecordOf(key) | 0) * 2;
+    }
     for (let at = 0; at < length; at++) {
       const { memory, word } = keys[at]!;
       read ^= memory[word]! ^ memory[word + headWords]!;
@@ -168,16 +168,6 @@ export class KeysAhead {
     const { entry, keyspace } = key;
     const isCurrent = entry !== 0 && key.version === this.#versions.versionOf(keyspace.shard);
     return isCurrent && hasKey(keyspace.arena, entry, bytes, offset, length) ? entry : 0;
-  }
-
-  #touch(): void {
-    const { keys, length } = this;
-    let read = 0;
-    for (let at = 0; at < length; at++) {
-      const { memory, word } = keys[at]!;
-      read ^= memory[word]!;
-    }
-    this.read ^= read;
   }
 }
 

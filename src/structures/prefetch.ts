@@ -5,15 +5,24 @@
 import { BUCKET_WORDS, firstOf, homeOf, placesWithTag, REFERENCES, tagOf } from './bucket-array.ts';
 import { BUCKETS, depthOf, N_MASK, SHAPE, segmentOf } from './segments.ts';
 
-/** Returns the index of the bucket in which the search for a hash begins, in the table at `root`. */
-export function homeBucketOf(i32: Int32Array, root: number, hash: number): number {
-  const segment = segmentOf(i32, root, hash);
-  const shape = i32[segment + SHAPE]!;
-  return i32[segment + BUCKETS]! * 2 + homeOf(tagOf(hash, depthOf(shape)), shape & N_MASK) * BUCKET_WORDS;
+export interface LookUp {
+  readonly memory: Int32Array;
+  readonly hash: number;
+  /** The first step sets the hash's tag, and the index of the bucket in which the search begins. */
+  tag: number;
+  word: number;
+}
+
+export function findHomeBucket(lookUp: LookUp, root: number): void {
+  const { memory, hash } = lookUp;
+  const segment = segmentOf(memory, root, hash);
+  const shape = memory[segment + SHAPE]!;
+  lookUp.tag = tagOf(hash, depthOf(shape));
+  lookUp.word = memory[segment + BUCKETS]! * 2 + homeOf(lookUp.tag, shape & N_MASK) * BUCKET_WORDS;
 }
 
 /** Returns the first record of that bucket with the hash's tag, or 0. */
-export function likelyRecordOf(i32: Int32Array, root: number, hash: number, bucket: number): number {
-  const places = placesWithTag(i32, bucket, tagOf(hash, depthOf(i32[segmentOf(i32, root, hash) + SHAPE]!)));
-  return places === 0 ? 0 : i32[bucket + REFERENCES + firstOf(places)]!;
+export function likelyRecordOf({ memory, word, tag }: LookUp): number {
+  const places = placesWithTag(memory, word, tag);
+  return places === 0 ? 0 : memory[word + REFERENCES + firstOf(places)]!;
 }
