@@ -326,6 +326,7 @@ export class Call {
   /** Returns the keyspace that key argument `i` belongs to. Throws UndeclaredKeyError, as everything does that looks for a key. */
   keyspaceOf(i: number): Keyspace {
     if (i === 1 && this.#hasOneShard) return this.#ownKeyspace;
+    if (i === 1 && this.#knownEnd <= 1) return this.keyspaceOfSlot(this.slot);
     if (i >= this.#knownEnd) return this.#heldKeyspace(this.#keyArguments.of(this, i).shard);
     // The shards of a command are those of these keys.
     const { keyspace } = this.#known(i);
