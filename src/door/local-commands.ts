@@ -3,6 +3,7 @@
  * those of the shards, and leaves when the caller settles the session.
  */
 import { assert } from '../base/assert.ts';
+import { directRunCommandsMax } from '../base/capacities.ts';
 import { copyOf } from '../base/copy-bytes.ts';
 import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
@@ -21,7 +22,8 @@ import type { CommonParts } from './common-parts.ts';
 
 /** The number of replies' writers that are kept for the next commands. Asynchronous commands hold one each. */
 const pooledReplies = 8;
-const queuedReply = Buffer.from('+QUEUED\r\n');
+const queuedReply = '+QUEUED\r\n';
+const queuedReplies = Buffer.from(queuedReply.repeat(directRunCommandsMax));
 
 /** Holds 1 for each command of the door whose reply waits until replicas have what it has seen or changed. */
 export const passesReplyGate = Uint8Array.from(rows, (row, id) =>
@@ -30,7 +32,8 @@ export const passesReplyGate = Uint8Array.from(rows, (row, id) =>
 /** Rows have so many shapes that it is slow to read this from them. */
 const isForAnyDoorOf = rows.map(isForAnyDoor);
 
-/** Of the commands that only answer, one in so many is timed: two readings of the clock take longer than the command. */
+/** Of the commands that only answer, and of MULTI, one in so many is timed: reading the clock twice takes longer. */
+const isSeldomTimed = Uint8Array.from(rows, (row, id) => Number('changesNothing' in row || fullNames[id] === 'multi'));
 const timedOneIn = 16;
 const notTimed = -1;
 /** Such a command has at most so many bytes. A time above this is not assumed for the next ones. */
@@ -106,9 +109,14 @@ export class LocalCommands {
 
   /** Answers a command that a transaction takes up, or with an error. */
   answerQueued(session: Session, id: number, error: string | undefined, isCalled = false): void {
-    if (error === undefined) this.#deliver(session, queuedReply, queuedReply.length);
+    if (error === undefined) this.answerAllQueued(session, 1);
     else this.refuse(session, id, error, isCalled);
     session.endCommand();
+  }
+
+  /** Answers so many commands of a run, which a transaction has taken up. */
+  answerAllQueued(session: Session, count: number): void {
+    this.#deliver(session, queuedReplies, count * queuedReply.length);
   }
 
   /** Counts a call that another node executes. Its time is counted there, and a replicated call when it comes back. */
@@ -208,7 +216,7 @@ export class LocalCommands {
     const { id, reply } = call;
     if (fromMs !== notTimed) {
       const us = (this.#lastUs[id] = Math.max(0, this.#parts.clock.now() - fromMs) * 1000);
-      this.#untimedCounts[id] = factsOf[id]!.changesNothing === true && us <= untimedUsMax ? timedOneIn - 1 : 0;
+      this.#untimedCounts[id] = isSeldomTimed[id] === 1 && us <= untimedUsMax ? timedOneIn - 1 : 0;
     }
     this.#parts.services.onDoorCommand(call.session as Session, call, this.#lastUs[id]!);
     take(call);

@@ -4,9 +4,12 @@
  * No command of a run changes its client or the door, so a later one is judged as if its turn had come. Judging
  * answers, counts and logs nothing, and the client's parser keeps nothing of a run. So a run may stop anywhere, and the
  * dispatcher then takes the next command up as if it had never been seen.
+ *
+ * Between MULTI and EXEC a run is added to the client's transaction instead.
  */
 import { maxRingCommandBytes, pipelineCommandsMin } from '../base/capacities.ts';
 import { Reason } from '../channel/reasons.ts';
+import { flagsOf } from '../commands/table/table.ts';
 import type { DirectRun, RunCommand } from '../shard/direct-run.ts';
 import type { Checks } from './checks.ts';
 import type { Session } from './clients/session.ts';
@@ -14,14 +17,17 @@ import type { CommonParts } from './common-parts.ts';
 import type { DoorAudit } from './door-audit.ts';
 import type { Judge } from './judge/judge.ts';
 import { Outcome } from './judge/outcome.ts';
+import type { LocalCommands } from './local-commands.ts';
 import type { MemoryGate } from './memory-gate.ts';
 import type { Router } from './route.ts';
 import type { Batches } from './shards/batches.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
+import { Home, type Transaction } from './transactions/transaction.ts';
 
-export interface PipelineParts extends Pick<CommonParts, 'links'> {
+export interface PipelineParts extends Pick<CommonParts, 'links' | 'services'> {
   readonly checks: Checks;
   readonly judge: Judge;
+  readonly local: LocalCommands;
   readonly router: Router;
 }
 
@@ -35,16 +41,20 @@ export class Pipelines {
   memoryGate: MemoryGate | undefined;
   readonly #checks: Checks;
   readonly #judge: Judge;
+  readonly #local: LocalCommands;
   readonly #router: Router;
+  readonly #services: CommonParts['services'];
   readonly #links: ShardLinks;
   readonly #batches: Batches;
   /** Absent where workers execute everything. */
   readonly #run: DirectRun | undefined;
 
-  constructor({ checks, judge, router, links }: PipelineParts) {
+  constructor({ checks, judge, local, router, links, services }: PipelineParts) {
     this.#checks = checks;
     this.#judge = judge;
+    this.#local = local;
     this.#router = router;
+    this.#services = services;
     this.#links = links;
     this.#batches = links.batches;
     this.#run = links.direct?.run;
@@ -56,12 +66,16 @@ export class Pipelines {
     let at = start;
     this.isParsed = false;
     this.reason = Reason.none;
-    if (run === undefined || !session.parser.isIdle || !this.#takesRuns(session)) return at;
+    if (run === undefined || !session.parser.isIdle || !this.#takesRuns(session, end - start)) return at;
     // A defect may have left commands behind.
     if (run.count > 0) run.clear();
     for (let isFull = true; isFull && at < end && mayGoOn(session); run.clear()) {
       at = this.#gather(session, bytes, at, end);
       isFull = run.isFull;
+      if (session.transaction !== undefined) {
+        this.#addToTransaction(session, session.transaction, run);
+        continue;
+      }
       // A command of several shards, or of none, would have to wait for the queued ones before it.
       if ((isFull || at === end) && this.#isBetterQueued(session, run, end - at)) this.reason = Reason.pipeline;
       else if (this.#executeRun(session, run)) continue;
@@ -72,11 +86,19 @@ export class Pipelines {
   }
 
   /** Whether all commands of the client are executed and answered alike, and may be direct. */
-  #takesRuns(session: Session): boolean {
-    const { modes } = session;
-    if (session.transaction !== undefined || !this.#router.mayBeDirect(session)) return false;
+  #takesRuns(session: Session, byteCount: number): boolean {
+    const { modes, transaction } = session;
+    if (transaction !== undefined) return this.#checks.arePlain && this.#hasRoom(session, transaction, byteCount);
+    if (!this.#router.mayBeDirect(session)) return false;
     if (this.#checks.arePlain) return true;
     return session.isOrdinary && !session.listens && !modes.hasPassingMode && !modes.asking && !modes.isShown;
+  }
+
+  /** Whether a transaction takes up any commands of a run, with so many bytes. */
+  #hasRoom({ connection }: Session, { isBroken, byteLength }: Transaction, byteCount: number): boolean {
+    const services = this.#services;
+    const isWithinLimit = byteLength + byteCount + connection.input.length <= services.queryBufferLimitBytes();
+    return isWithinLimit && !isBroken && !services.isOutOfMemory();
   }
 
   /** Fills the run, and returns where its commands end. */
@@ -123,6 +145,15 @@ export class Pipelines {
     const links = this.#links;
     if (run.count < pipelineCommandsMin || links.count === 1 || !links.hasAof || who.isInternal) return false;
     return run.writesShardByShard && links.turnDepth.queues(run.count, (bytesBehind * run.count) / run.byteCount);
+  }
+
+  #addToTransaction(session: Session, transaction: Transaction, { commands, count }: DirectRun): void {
+    for (let i = 0; i < count && !transaction.isBroken; i++) {
+      const { request, shard } = commands[i]!;
+      const home = shard < 0 ? Home.severalOrUnknown : shard;
+      transaction.add(request, flagsOf[request.id]!, home, session.modes.db, this.#links.count);
+    }
+    if (count > 0) this.#local.answerAllQueued(session, count);
   }
 
   /** Returns whether all commands of the run have been executed. */

@@ -8,10 +8,10 @@ import { type KeysAhead, knownArgumentsMax } from '../keyspace/keys-ahead.ts';
 import type { Request } from '../protocol/request.ts';
 
 /** By command: the range of arguments whose keys are fetched. It begins at 1 or 2. The step is 0 if there is none. */
-const ranges = rows.map((row, id) => {
-  const { first, end, step } = rangeOf(row, id) ?? { first: 0, end: 0, step: 0 };
-  return { first, end, step, needsValue: (flagsOf[id]! & leavesValues) === 0 };
-});
+const ranges = rows.map(rangeOf);
+const firstOf = Uint8Array.from(ranges, (range) => range?.first ?? 0);
+const endOf = Uint16Array.from(ranges, (range) => range?.end ?? 0);
+const stepOf = Uint8Array.from(ranges, (range) => range?.step ?? 0);
 
 function rangeOf(row: CommandRow, id: number): { first: number; end: number; step: number } | undefined {
   const step = keyStepOf[id]!;
@@ -31,12 +31,12 @@ function rangeOf(row: CommandRow, id: number): { first: number; end: number; ste
 /** Adds a command to `ahead`, whose database is set. `slots` are those of its keys by argument, if a door has found them. */
 export function addKeysAhead(ahead: KeysAhead, command: Call | Request, slots?: Int32Array): void {
   const { id, argc, bytes } = command;
-  const range = ranges[id]!;
-  const { step, needsValue } = range;
+  const step = stepOf[id]!;
   if (step === 0 || argc === 1) return void ahead.addNone();
+  const needsValue = (flagsOf[id]! & leavesValues) === 0;
   const first =
-    range.first === 1 ? ahead.add(command.slot, bytes, command.offset(1), command.length(1)) : ahead.addNone();
-  const end = Math.min(argc, range.end);
+    firstOf[id] === 1 ? ahead.add(command.slot, bytes, command.offset(1), command.length(1)) : ahead.addNone();
+  const end = Math.min(argc, endOf[id]!);
   first.needsValue = needsValue;
   first.endArgument = end;
   first.shift = step - 1;
@@ -71,6 +71,6 @@ export function fetchCarriedKeys(exec: Call): void {
 
 function addPart(call: Call): number {
   call.ahead.db = call.db;
-  if (!call.ahead.isFull) addKeysAhead(call.ahead, call);
+  if (call.ahead.length < knownArgumentsMax) addKeysAhead(call.ahead, call);
   return 0;
 }

@@ -110,16 +110,19 @@ export class KeyJudge {
   }
 
   /** Judges the EXEC of a whole transaction. Mostly all is known that matters since its commands were queued. */
-  ofTransaction(session: Session, { home, slot, isCrossed }: Transaction, exec: ExecRequest): Outcome {
+  ofTransaction(session: Session, transaction: Transaction, exec: ExecRequest): Outcome {
+    const { shards, lacksShards, hasKeys, slot, isCrossed } = transaction;
     const { situations } = this;
-    if (home === Home.any && this.#refusesAsReplica(session, exec.flags)) {
+    const { homes } = this.#verdict;
+    if (!hasKeys && this.#refusesAsReplica(session, exec.flags)) {
       return this.#verdict.refuseForNow(execId, execRejected(readOnlyReplica));
     }
-    const isKnown = home !== Home.severalOrUnknown && exec.shards.length === 0 && session.watchedShards.size === 0 && this.#locks.held === 0 &&
-      !this.followsLinks(exec.flags) && (situations === undefined || home === Home.any || (!isCrossed && situations[slot] === 0));
+    const isKnown = !lacksShards && exec.shards.length === 0 && session.watchedShards.size === 0 && this.#locks.held === 0 &&
+      !this.followsLinks(exec.flags) && (situations === undefined || !hasKeys || (!isCrossed && situations[slot] === 0));
     if (!isKnown) return this.ofKeys(session, exec.request, exec);
     exec.request.slot = slot;
-    this.#verdict.homes.takeOne(Math.max(0, home));
+    homes.takeOne(hasKeys ? shards[0]! : 0);
+    for (let i = 1; i < shards.length; i++) homes.add(shards[i]!);
     return this.#ofMoment(session, exec.request, Outcome.shards);
   }
 

@@ -1,8 +1,8 @@
 /** Who has a part in each command: its door, the main thread, or only shards. */
 import { assert } from '../../base/assert.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
-import { isForAnyDoor } from '../../commands/table/command.ts';
-import { execId, extentOf, fullNames, Place, placeOf, rows } from '../../commands/table/table.ts';
+import { CommandFlag, isForAnyDoor } from '../../commands/table/command.ts';
+import { execId, extentOf, flagsOf, fullNames, Place, placeOf, rows } from '../../commands/table/table.ts';
 
 /** Holds 1 for each command of the door that a shard executes unless data is being loaded: PUBLISH and SPUBLISH. */
 export const goesToShard = Uint8Array.from(rows, (row) => ('isCarried' in row ? 1 : 0));
@@ -28,3 +28,9 @@ export const mayJoinRun = needsOnlyShards.map((isPlain, id) => {
   const hasKeys = placeOf[id] === Place.shard && rows[id]!.keys.length > 0 && !('route' in rows[id]!);
   return hasKeys && id !== execId && extentOf[id]! < Extent.script ? isPlain : 0;
 });
+
+for (const [id, row] of rows.entries()) {
+  const hasOwnRule = 'inTransaction' in row || 'refusal' in row || 'flagsOfCall' in row;
+  const isQueued = !hasOwnRule && (flagsOf[id]! & CommandFlag.no_multi) === 0;
+  assert(mayJoinRun[id] === 0 || isQueued, 'a transaction takes up whatever may join a run');
+}

@@ -2,9 +2,11 @@
  * An EXEC in the making, as it will be sent (commands/transactions/plan.ts): each command that it carries is copied
  * once, behind the others, and what there is to know of all of them is gathered on the way.
  */
+import { requestViews } from '../../base/byte-views.ts';
 import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
 import { withRoom } from '../../base/with-room.ts';
+import { copyWords, WORDS_MOST_BYTES } from '../../base/word-copier.ts';
 import { followsLinks, type ShardCommand } from '../../commands/table/command.ts';
 import { execId, flagsOf, rows } from '../../commands/table/table.ts';
 import { partWord, type PlanMode, planWord, replyId } from '../../commands/transactions/plan.ts';
@@ -25,11 +27,12 @@ export class ExecRequest {
   count = 0;
   /** The shards that are needed besides those of the keys. */
   readonly shards: number[] = [];
+  #view = new DataView(new ArrayBuffer(initialBytes));
 
   constructor() {
     const { request } = this;
     request.id = execId;
-    request.bytes = new Uint8Array(initialBytes);
+    request.bytes = new Uint8Array(this.#view.buffer);
     request.bytes.set(execName);
     request.args[1] = execName.length;
     this.clear();
@@ -93,7 +96,8 @@ export class ExecRequest {
       args[first + i] = from[i]! + start;
       args[first + i + 1] = from[i + 1]!;
     }
-    copyBytes(request.bytes, start, bytes, at, next - at);
+    if (next - at < 8 || next - at > WORDS_MOST_BYTES) copyBytes(request.bytes, start, bytes, at, next - at);
+    else copyWords(this.#view, start, requestViews.of(bytes), at, next - at);
     request.next = start + next - at;
     request.argc = first / 2 + argc;
     this.count++;
@@ -105,6 +109,7 @@ export class ExecRequest {
       const bytes = new Uint8Array((request.next + addedBytes) * 2);
       copyBytes(bytes, 0, request.bytes, 0, request.next);
       request.bytes = bytes;
+      this.#view = new DataView(bytes.buffer);
     }
     if (words > request.args.length) request.args = withRoom(request.args, words);
   }

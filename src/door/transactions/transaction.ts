@@ -47,8 +47,9 @@ export class Transaction {
   needsDoor = false;
   /** The version of the user's rules by which the commands were queued. */
   rulesVersion = 0;
-  /** The shard on which all keys live, or one of Home. */
-  home: number = Home.any;
+  /** The shards of the keys, that of the first key first. Some may be repeated, and some missing if `lacksShards`. */
+  readonly shards: number[] = [];
+  lacksShards = false;
   /** The first key's slot. */
   slot = 0;
   /** Whether there are keys of other slots. */
@@ -68,8 +69,8 @@ export class Transaction {
   /** Takes back a transaction that nobody needs any more. */
   end(): void {
     if (pool.length === pooledTransactions || this.#exec.capacityBytes > transactionKeptBytes) return;
-    this.isBroken = this.needsDoor = this.isCrossed = false;
-    this.home = Home.any;
+    this.isBroken = this.needsDoor = this.isCrossed = this.lacksShards = false;
+    empty(this.shards);
     this.slot = 0;
     this.#exec.clear();
     empty(this.#starts);
@@ -84,6 +85,10 @@ export class Transaction {
 
   get count(): number {
     return this.#starts.length;
+  }
+
+  get hasKeys(): boolean {
+    return this.shards.length > 0 || this.lacksShards;
   }
 
   /** Bytes of all commands. */
@@ -140,13 +145,11 @@ export class Transaction {
   }
 
   #settle(slot: number, home: number): void {
-    if (this.home === Home.any) {
-      this.home = home;
-      this.slot = slot;
-      return;
-    }
-    if (slot !== this.slot) this.isCrossed = true;
-    if (home !== this.home) this.home = Home.severalOrUnknown;
+    const { shards } = this;
+    if (!this.hasKeys) this.slot = slot;
+    else if (slot !== this.slot) this.isCrossed = true;
+    if (home === Home.severalOrUnknown) this.lacksShards = true;
+    else if (shards.length === 0 || shards[shards.length - 1] !== home) shards.push(home);
   }
 
   #apart(): Request[] {

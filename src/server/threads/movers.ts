@@ -180,7 +180,12 @@ function stateOf(session: Session) {
     keyWait: keys && { request: keys.request, shards: keys.shards, run: keys.run, isSilent: keys.isSilent, untilMs: keys.untilMs },
     transaction: transaction && {
       commands: transaction.commands.map((command) => command.copy()),
-      state: { isBroken: transaction.isBroken, home: transaction.home, slot: transaction.slot, isCrossed: transaction.isCrossed },
+      state: {
+        isBroken: transaction.isBroken,
+        lacksShards: transaction.hasKeys,
+        slot: transaction.slot,
+        isCrossed: transaction.isCrossed,
+      },
     },
   };
 }

@@ -69,6 +69,53 @@ test('a long pipeline of door, shard and refused commands is answered in order, 
   expect(received === `${expected}+OK\r\n`, `with seed ${seed}`).toBe(true);
 });
 
+test('pipelined transactions are answered as their commands are one by one', async () => {
+  const random = new Random(seed);
+  const key = (): string => `key${random.below(30)}`;
+  const usual: (() => Word[])[] = [
+    () => ['SET', key(), '7'.repeat(1 + random.below(200))], () => ['INCR', key()], () => ['GET', key()],
+    () => ['DEL', key()], () => ['RPUSH', key(), 'a', 'b'],
+  ];
+  const rare: (() => Word[])[] = [
+    () => ['MGET', key(), key(), key()], () => ['RENAME', key(), key()], () => ['ZUNION', 0, key()], () => ['PING'],
+    () => ['DBSIZE'], () => ['SELECT', random.below(2)], () => ['WATCH', key()], () => ['GET'],
+  ];
+  const commands: Word[][] = [];
+  for (let i = 0; i < 40; i++) {
+    if (random.below(4) === 0) commands.push(['WATCH', key()], usual[0]!());
+    commands.push(['MULTI']);
+    for (let left = random.below(random.below(8) === 0 ? 300 : 6); left > 0; left--) {
+      const kinds = i % 2 === 0 && random.below(8) === 0 ? rare : usual;
+      commands.push(kinds[random.below(kinds.length)]!());
+    }
+    commands.push([random.below(10) === 0 ? 'DISCARD' : 'EXEC']);
+  }
+  const singly: string[] = [];
+  // An inline command joins no run.
+  for (const command of commands) {
+    client.write(`${command.join(' ')}\r\n`);
+    singly.push(String(await client.readReply()));
+  }
+  await client.pipeline([['FLUSHALL'], ['SELECT', 0]]);
+  expect((await client.pipelineRaw(commands)).map(String), `with seed ${seed}`).toEqual(singly);
+});
+
+test('a pipelined transaction is refused at the command that lacks memory or a permission', async () => {
+  const commands = [['MULTI'], ['GET', 'a'], ['SET', 'b', 1], ['GET', 'a'], ['EXEC'], ['GET', 'a']];
+  const firstWords = async (): Promise<string> =>
+    (await client.pipelineRaw(commands)).map((reply) => String(reply).split(/\s/)[0]).join(' ');
+  const admin = await connect(server);
+  onTestFinished(async () => {
+    await admin.pipeline([['CONFIG', 'SET', 'maxmemory', 0], ['ACL', 'DELUSER', 'only-a']]);
+    admin.close();
+  });
+  await admin.call('CONFIG', 'SET', 'maxmemory', 1);
+  expect(await firstWords()).toMatch(/^\+OK \S+ -OOM \S+ -EXECABORT \$-1$/);
+  await admin.pipeline([['CONFIG', 'SET', 'maxmemory', 0], ['ACL', 'SETUSER', 'only-a', 'on', 'nopass', '~a', '+@all']]);
+  await client.call('AUTH', 'only-a', 'any');
+  expect(await firstWords()).toBe('+OK +QUEUED -NOPERM +QUEUED -EXECABORT $-1');
+});
+
 test('large values of many clients do not mix, whatever memory they share on their way', async () => {
   const random = new Random(seed);
   const sizes = [20_000, 200_000, maxRingCommandBytes - 88, maxRingCommandBytes + 5000, 1_500_000];

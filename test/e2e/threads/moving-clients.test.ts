@@ -56,7 +56,7 @@ test.each(['auto', ...longOnly('node', 'epoll')])('clients keep all that they ha
   expect([await next(blocked!), await next(blocked!)]).toEqual(['*2 $1 b $3 job ', '$6 behind ']);
   expect([await next(subscriber!), await next(subscriber!)]).toEqual(['*3 $7 message $4 news $2 hi ', '*4 $8 pmessage $2 n* $4 news $2 hi ']);
   expect(await next(cache!)).toBe('>2 $10 invalidate *1 $6 cached ');
-  expect(await queuer!.call('EXEC')).toEqual(['OK', 1]);
+  expect(await queuer!.pipeline([['GET', 'x'], ['EXEC']])).toEqual(['QUEUED', ['OK', 1, '1']]);
   expect(await watcher!.pipeline([['MULTI'], ['PING'], ['EXEC']])).toEqual(['OK', 'QUEUED', null]);
   halfway!.write('ole\r\n');
   expect(await next(halfway!)).toBe('$5 whole ');
