@@ -32,8 +32,7 @@ export const passesReplyGate = Uint8Array.from(rows, (row, id) =>
 /** Rows have so many shapes that it is slow to read this from them. */
 const isForAnyDoorOf = rows.map(isForAnyDoor);
 
-/** Of the commands that only answer, and of MULTI, one in so many is timed: reading the clock twice takes longer. */
-const isSeldomTimed = Uint8Array.from(rows, (row, id) => Number('changesNothing' in row || fullNames[id] === 'multi'));
+/** Of the commands that only answer, one in so many is timed: two readings of the clock take longer than the command. */
 const timedOneIn = 16;
 const notTimed = -1;
 /** Such a command has at most so many bytes. A time above this is not assumed for the next ones. */
@@ -216,7 +215,7 @@ export class LocalCommands {
     const { id, reply } = call;
     if (fromMs !== notTimed) {
       const us = (this.#lastUs[id] = Math.max(0, this.#parts.clock.now() - fromMs) * 1000);
-      this.#untimedCounts[id] = isSeldomTimed[id] === 1 && us <= untimedUsMax ? timedOneIn - 1 : 0;
+      this.#untimedCounts[id] = factsOf[id]!.changesNothing === true && us <= untimedUsMax ? timedOneIn - 1 : 0;
     }
     this.#parts.services.onDoorCommand(call.session as Session, call, this.#lastUs[id]!);
     take(call);

@@ -326,8 +326,7 @@ export class Call {
   /** Returns the keyspace that key argument `i` belongs to. Throws UndeclaredKeyError, as everything does that looks for a key. */
   keyspaceOf(i: number): Keyspace {
     if (i === 1 && this.#hasOneShard) return this.#ownKeyspace;
-    if (i === 1 && this.#knownEnd <= 1) return this.keyspaceOfSlot(this.slot);
-    if (i >= this.#knownEnd) return this.#heldKeyspace(this.#keyArguments.of(this, i).shard);
+    if (i >= this.#knownEnd) return this.keyspaceOfSlot(this.slotOf(i));
     // The shards of a command are those of these keys.
     const { keyspace } = this.#known(i);
     if (assertsAll) assert(this.#holds(keyspace.shard), 'a command holds the shards of the keys that it names');
@@ -335,10 +334,7 @@ export class Call {
   }
 
   keyspaceOfSlot(slot: number): Keyspace {
-    return this.#heldKeyspace(slot % this.keyspaces.length);
-  }
-
-  #heldKeyspace(shard: number): Keyspace {
+    const shard = slot % this.keyspaces.length;
     if (!this.#holds(shard)) throw new UndeclaredKeyError();
     return this.keyspaces[shard]!;
   }

@@ -7,7 +7,6 @@ import type { Arguments } from './asked-elements.ts';
 
 interface KeyCall extends Arguments {
   readonly db: number;
-  readonly shardCount: number;
   foundArgument: number;
   lookUp(keyspace: Keyspace, slot: number, i: number): number;
 }
@@ -16,7 +15,6 @@ class KeyArgument {
   /** 0 while nothing is known. */
   argument = 0;
   slot = 0;
-  shard = 0;
   /** The key's entry in this database, or 0, as long as its shard's tables have this version. */
   entry = 0;
   db = 0;
@@ -36,7 +34,6 @@ export class KeyArguments {
     if (key.argument === i) return key;
     key.argument = i;
     key.slot = slot >= 0 ? slot : keySlot(call.bytes, call.offset(i), call.length(i));
-    key.shard = key.slot % call.shardCount;
     key.tableVersion = -1;
     return key;
   }
