@@ -46,7 +46,7 @@ export class ThreadKeeper {
     this.#host = host;
     this.#doors = doors;
     this.#workers = workers;
-    this.#rule = new ThreadRule(doors.count - 1, host.pool.control.shardCount);
+    this.#rule = new ThreadRule(doors.count - 1, host.pool.control.shardCount, host.config.values.cores);
     this.#sample = this.#second = this.#times();
   }
 

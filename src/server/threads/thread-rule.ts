@@ -75,10 +75,12 @@ export class ThreadRule {
   readonly #doors: Demand;
   readonly #workers: Demand;
   readonly #indexers: Demand;
+  readonly #cores: number;
   /** The moving average of the time with all shards held, less the most that lets a further door gain. */
   #serialExcess = 0;
 
-  constructor(doorsMax: number, shardCount: number) {
+  constructor(doorsMax: number, shardCount: number, cores: number) {
+    this.#cores = cores;
     this.#doors = new Demand(doorsMax, calmSamples, doorShares);
     // An idle worker sleeps, so it is parked as it is.
     this.#workers = new Demand(shardCount, restMs / samplePeriodMs, workerShares);
@@ -94,8 +96,10 @@ export class ThreadRule {
     const { doors, workers, allShardsHeld = 0, stuckCount, usedBytes, indexes, freeCores } = load;
     const indexers = indexes === undefined ? 1
       : this.#indexers.next(workers.slice(0, indexes.workerCount), Math.ceil(indexes.usedBytes / bytesPerIndexer) || 1, freeCores);
+    // Background work gains nothing from more workers than cores.
+    const forData = Math.min(this.#cores, Math.ceil(usedBytes / bytesPerWorker));
     // Slow commands and background work grow with the load of the doors, so there are as many workers.
-    const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, indexers, Math.ceil(usedBytes / bytesPerWorker));
+    const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, indexers, forData);
     const excess = allShardsHeld - serialShareMax * doors.reduce((sum, share) => sum + share, 0);
     this.#serialExcess += (excess - this.#serialExcess) * newestWeight;
     const wanted = this.#doors.next(doors, 1, freeCores, this.#serialExcess > 0);

@@ -6,7 +6,7 @@ import recorded from './recorded-loads.json' with { type: 'json' };
 
 /** Plays a load, in cores for each tenth of a second, on doors that share it evenly. Returns their number after each sample. */
 function play(loads: readonly number[], cores = 16, serialShareAt: (i: number) => number = () => 0): number[] {
-  const rule = new ThreadRule(16, 16);
+  const rule = new ThreadRule(16, 16, 16);
   let count = 1;
   return loads.map((load, i) => {
     const doors = Array<number>(count).fill(Math.min(1, load / count));
@@ -18,7 +18,7 @@ function play(loads: readonly number[], cores = 16, serialShareAt: (i: number) =
 
 const seconds = (count: number, load: number): number[] => Array<number>(count * 10).fill(load);
 const changes = (counts: readonly number[]): number[] => counts.filter((count, i) => count !== (counts[i - 1] ?? 1));
-const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16)) =>
+const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16, 16)) =>
   rule.decide({ doors: [0], workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => 8, ...load });
 
 test('doors double while they are busy, and give their clients up 15 seconds after the load', () => {
@@ -49,13 +49,13 @@ test.each([0.45, 0.6, 0.75, 1, 1.5, 3])('a noisy load of about %d cores does not
 
 test('no door starts for a core that is free only now and then, or by half', () => {
   for (const freeOf of [(i: number) => (i % 3 === 0 ? 0.1 : 1), () => 0.55]) {
-    const rule = new ThreadRule(16, 16);
+    const rule = new ThreadRule(16, 16, 16);
     expect(changes(seconds(5, 1).map((share, i) => decide({ doors: [share], freeCores: () => freeOf(i) }, rule).doors))).toEqual([]);
   }
 });
 
 function doorsWith(shareAt: (i: number) => number): number {
-  const rule = new ThreadRule(16, 16);
+  const rule = new ThreadRule(16, 16, 16);
   return Math.max(...seconds(10, 0).map((_, i) => decide({ doors: [shareAt(i)] }, rule).doors));
 }
 
@@ -73,7 +73,7 @@ test.each([
 });
 
 function lastSecondWithFive(stuckCount: number): number {
-  const rule = new ThreadRule(16, 16);
+  const rule = new ThreadRule(16, 16, 16);
   const workers = [0, 0, 0, 0, 0];
   let samples = 0;
   while (decide({ workers, stuckCount: samples++ === 0 ? stuckCount : 0 }, rule).workers === 5);
@@ -98,7 +98,7 @@ test.each([
 });
 
 test('clients move from the busiest door to the least busy, and not again at once', () => {
-  const rule = new ThreadRule(16, 16);
+  const rule = new ThreadRule(16, 16, 16);
   const moves = seconds(1, 0).map(() => decide({ doors: [0.6, 1, 0] }, rule).moves);
   expect(moves.slice(0, 7).flat()).toEqual([{ from: 1, to: 2, share: 0.5 }]);
 });
@@ -106,5 +106,11 @@ test('clients move from the busiest door to the least busy, and not again at onc
 test('workers start for those that are stuck, for doors and for data', () => {
   expect([{}, { stuckCount: 1 }, { stuckCount: 2 }, { doors: [0, 0, 0, 0] }, { usedBytes: 2 ** 30 }, { usedBytes: 2 ** 40 }].map((load) => decide(load).workers))
     .toEqual([2, 3, 5, 4, 4, 16]);
-  expect(decide({ workers: [1], stuckCount: 1 }, new ThreadRule(1, 1)).workers).toBe(1);
+  expect(decide({ workers: [1], stuckCount: 1 }, new ThreadRule(1, 1, 16)).workers).toBe(1);
+});
+
+test('data alone calls for no more workers than there are cores', () => {
+  const load = { workers: [0, 0], usedBytes: 2 ** 31 };
+  expect([1, 4, 16].map((cores) => decide(load, new ThreadRule(16, 16, cores)).workers)).toEqual([2, 4, 8]);
+  expect(decide({ ...load, stuckCount: 2 }, new ThreadRule(16, 16, 2)).workers).toBe(5);
 });
