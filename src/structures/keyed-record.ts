@@ -9,9 +9,12 @@
  * The key's bytes follow the header. The length of a long key is in the header's last word.
  */
 import { requestViews } from '../base/byte-views.ts';
+import { compareBytes } from '../base/compare-bytes.ts';
 import type { Arena } from '../memory/arena.ts';
 
 export const LONG_KEY = 0xffff;
+/** Longer keys are compared by native code. */
+const loopedBytesMax = 512;
 
 /** The length of the record's key in bytes; `head` is its first word. */
 export function keyLengthOf(i32: Int32Array, addr: number, head = i32[addr * 2]!): number {
@@ -25,7 +28,8 @@ export function keyOffsetOf(i32: Int32Array, addr: number, head = i32[addr * 2]!
 }
 
 /** Whether the record's key is the `length` bytes of `key` from `offset`. */
-export function hasKey({ view }: Arena, addr: number, key: Uint8Array, offset: number, length: number): boolean {
+export function hasKey(arena: Arena, addr: number, key: Uint8Array, offset: number, length: number): boolean {
+  const { view } = arena;
   const head = view.getInt32(addr * 8, true);
   const start = addr * 8 + ((head >>> 16) & 7) * 4;
   const short = head & LONG_KEY;
@@ -39,6 +43,7 @@ export function hasKey({ view }: Arena, addr: number, key: Uint8Array, offset: n
     const isAlike = view.getInt32(start, true) === keyView.getInt32(offset, true);
     return isAlike && view.getInt32(start + length - 4, true) === keyView.getInt32(offset + length - 4, true);
   }
+  if (length > loopedBytesMax) return compareBytes(arena.u8, start, length, key, offset, length) === 0;
   const last = (length - 8) | 0;
   for (let at = 8; at < last; at = (at + 8) | 0) {
     if (view.getBigInt64(start + at, true) !== keyView.getBigInt64(offset + at, true)) return false;

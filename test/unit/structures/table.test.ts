@@ -196,3 +196,13 @@ function withMethods(fixture: TableFixture) {
     hash: (key: Uint8Array) => fixture.hash(key),
   };
 }
+
+test.each([511, 512, 513, 4099])('keys of %i bytes with one hash are told apart by any byte', (length) => {
+  const fixture = new TableFixture(new ChosenHash());
+  const keyWith = (at: number): Buffer => Buffer.alloc(length, 1).fill(2, at, at + 1);
+  const stored = Buffer.alloc(length, 1);
+  fixture.insert(stored);
+  expect(fixture.find(Buffer.from(stored))).not.toBe(0);
+  const places = Array.from({ length }, (_, at) => at);
+  expect(places.filter((at) => fixture.find(keyWith(at)) !== 0)).toEqual([]);
+});
