@@ -6,19 +6,20 @@ import { parseDouble } from '../../base/parse-double.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import { formatFixed } from '../../protocol/format-fixed.ts';
-import { latitudeMax, longitudeMax } from '../../structures/geo/geohash.ts';
-import type { GeoPoint } from '../../structures/geo/geo-shape.ts';
+import { type GeoPosition, latitudeMax, longitudeMax } from '../../structures/geo/geohash.ts';
 import type { Call } from '../call/call.ts';
 
 const units = [['m', 1], ['km', 1000], ['ft', 0.3048], ['mi', 1609.34]] as const;
 const unitWords = units.map(([word, meters]) => ({ word: wordBytes(word), meters }));
 
-/** Longitude and latitude in the arguments `i` and `i + 1`. */
-export function readPosition(call: Call, i: number): GeoPoint | undefined {
-  const longitude = readDouble(call, i, errors.notFloat);
-  const latitude = longitude === undefined ? undefined : readDouble(call, i + 1, errors.notFloat);
-  if (longitude === undefined || latitude === undefined) return undefined;
-  if (Math.abs(longitude) <= longitudeMax && Math.abs(latitude) <= latitudeMax) return { longitude, latitude };
+/** Reads longitude and latitude from the arguments `i` and `i + 1` into `position`, and returns that. */
+export function readPosition(call: Call, i: number, position: GeoPosition): GeoPosition | undefined {
+  const longitude = parseDouble(call.bytes, call.offset(i), call.length(i));
+  const latitude = parseDouble(call.bytes, call.offset(i + 1), call.length(i + 1));
+  if (Number.isNaN(longitude) || Number.isNaN(latitude)) return refuse(call, errors.notFloat);
+  position.longitude = longitude;
+  position.latitude = latitude;
+  if (Math.abs(longitude) <= longitudeMax && Math.abs(latitude) <= latitudeMax) return position;
   return refuse(call, errors.invalidPosition(formatFixed(longitude, 6), formatFixed(latitude, 6)));
 }
 

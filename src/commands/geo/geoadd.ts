@@ -4,7 +4,7 @@ import { ValueType } from '../../keyspace/entry.ts';
 import { NewMember } from '../../keyspace/sorted-sets/new-member.ts';
 import { PutFlag, PutResult } from '../../keyspace/sorted-sets/sorted-sets.ts';
 import * as errors from '../../protocol/errors.ts';
-import { scoreOf } from '../../structures/geo/geohash.ts';
+import { GeoPosition, scoreOf } from '../../structures/geo/geohash.ts';
 import type { Call } from '../call/call.ts';
 import { createCollection, findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
 import { beginEffect, noteChange } from '../log-change.ts';
@@ -15,6 +15,7 @@ import { readPosition } from './geo-arguments.ts';
 import { shardRow } from './family.ts';
 
 const given = new NewMember();
+const position = new GeoPosition();
 const firstOption = 2;
 /** The number of arguments of an item: longitude, latitude, member. */
 const itemArguments = 3;
@@ -75,8 +76,7 @@ function readScores(call: Call, addition: GeoAddition): void {
     addition.changed = new Uint8Array(itemCount * 2);
   }
   for (let i = 0; i < itemCount; i++) {
-    const position = readPosition(call, first + i * itemArguments);
-    if (position === undefined) return;
+    if (readPosition(call, first + i * itemArguments, position) === undefined) return;
     addition.scores[i] = scoreOf(position.longitude, position.latitude);
   }
 }

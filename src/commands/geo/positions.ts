@@ -40,7 +40,7 @@ export const geodist = shardRow('geodist', {
     if (unitMeters === undefined) return;
     const entry = findCollection(call, 1, ValueType.zset);
     if (entry === wrongTypeEntry) return;
-    if (entry === 0 || !locate(call, entry, 2, from) || !locate(call, entry, 3, to)) return call.reply.nil();
+    if (entry === 0 || !locate(call, 1, entry, 2, from) || !locate(call, 1, entry, 3, to)) return call.reply.nil();
     const meters = distanceMeters(from.longitude, from.latitude, to.longitude, to.latitude);
     replyDistance(call, meters / unitMeters);
   },
@@ -74,11 +74,12 @@ function eachMember(call: Call, reply: (call: Call, isMember: boolean) => void):
   const entry = findCollection(call, 1, ValueType.zset);
   if (entry === wrongTypeEntry) return;
   call.reply.array(call.argc - firstMember);
-  for (let i = firstMember; i < call.argc; i++) reply(call, entry !== 0 && locate(call, entry, i, from));
+  for (let i = firstMember; i < call.argc; i++) reply(call, entry !== 0 && locate(call, 1, entry, i, from));
 }
 
-function locate(call: Call, entry: number, i: number, position: GeoPosition): boolean {
-  const score = call.keyspaceOf(1).sortedSets.scoreOf(entry, call.bytes, call.offset(i), call.length(i));
+/** Finds the position of the member that argument `i` names, in the `entry` of key argument `key`. */
+export function locate(call: Call, key: number, entry: number, i: number, position: GeoPosition): boolean {
+  const score = call.keyspaceOf(key).sortedSets.scoreOf(entry, call.bytes, call.offset(i), call.length(i));
   if (Number.isNaN(score)) return false;
   position.setScore(score);
   return true;

@@ -4,7 +4,7 @@ import { oneKey } from '../table/key-specs.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { geoadd } from './geoadd.ts';
 import { geodist, geohash, geopos } from './positions.ts';
-import { search } from './search.ts';
+import { searchIn } from './search.ts';
 import { shardRow } from './family.ts';
 
 const complexity = 'O(N+log(M)) where N is the number of members in the cells around the shape and M that of all members.';
@@ -19,14 +19,14 @@ const geosearch = shardRow('geosearch', {
   arity: -7, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
   since: '6.2.0', summary: 'Finds the members of a geospatial index within a circle, a box or a polygon.',
   syntax: `GEOSEARCH key ${around} ${shapes} [ASC | DESC] [COUNT count [ANY]] ${details}`, complexity,
-  execute: (call) => search(call, { center: 'options', source: 1, store: 'never' }),
+  execute: searchIn({ center: 'options', source: 1, store: 'never' }),
 });
 
 const geosearchstore = shardRow('geosearchstore', {
   arity: -8, flags: ['write', 'denyoom'], keys: [...oneKey('OW update'), ...oneKey('RO access', 2)], extent: Extent.all,
   since: '6.2.0', summary: 'Stores the members of a geospatial index within a circle, a box or a polygon under another key.',
   syntax: `GEOSEARCHSTORE destination source ${around} ${shapes} [ASC | DESC] [COUNT count [ANY]] [STOREDIST]`, complexity,
-  execute: (call) => search(call, { center: 'options', source: 2, store: 'always' }),
+  execute: searchIn({ center: 'options', source: 2, store: 'always' }),
 });
 
 const georadius = shardRow('georadius', {
@@ -34,14 +34,14 @@ const georadius = shardRow('georadius', {
   extent: Extent.all,
   since: '3.2.0', summary: 'Finds the members of a geospatial index within a circle around a position, and may store them.',
   syntax: `GEORADIUS key longitude latitude radius ${units} ${details} ${limited} ${stored}`, complexity,
-  execute: (call) => search(call, { center: 'coordinates', source: 1, store: 'option' }),
+  execute: searchIn({ center: 'coordinates', source: 1, store: 'option' }),
 });
 
 const georadiusRo = shardRow('georadius_ro', {
   arity: -6, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
   since: '3.2.10', summary: 'Finds the members of a geospatial index within a circle around a position.',
   syntax: `GEORADIUS_RO key longitude latitude radius ${units} ${details} ${limited}`, complexity,
-  execute: (call) => search(call, { center: 'coordinates', source: 1, store: 'never' }),
+  execute: searchIn({ center: 'coordinates', source: 1, store: 'never' }),
 });
 
 const georadiusbymember = shardRow('georadiusbymember', {
@@ -49,14 +49,14 @@ const georadiusbymember = shardRow('georadiusbymember', {
   extent: Extent.all,
   since: '3.2.0', summary: 'Finds the members of a geospatial index within a circle around one of them, and may store them.',
   syntax: `GEORADIUSBYMEMBER key member radius ${units} ${details} ${limited} ${stored}`, complexity,
-  execute: (call) => search(call, { center: 'member', source: 1, store: 'option' }),
+  execute: searchIn({ center: 'member', source: 1, store: 'option' }),
 });
 
 const georadiusbymemberRo = shardRow('georadiusbymember_ro', {
   arity: -5, flags: ['readonly'], keys: 'RO access', extent: Extent.all,
   since: '3.2.10', summary: 'Finds the members of a geospatial index within a circle around one of them.',
   syntax: `GEORADIUSBYMEMBER_RO key member radius ${units} ${details} ${limited}`, complexity,
-  execute: (call) => search(call, { center: 'member', source: 1, store: 'never' }),
+  execute: searchIn({ center: 'member', source: 1, store: 'never' }),
 });
 
 export const geoCommands: readonly CommandRow[] = [

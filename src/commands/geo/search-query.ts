@@ -3,11 +3,14 @@
  * by options, and GEORADIUS and GEORADIUSBYMEMBER, which have them in fixed places. They are judged
  * in Redis's order; an absent source is found out last.
  */
+import type { Float } from '../../base/float.ts';
 import * as errors from '../../protocol/errors.ts';
 import { GeoBox, GeoCircle, type GeoPoint, GeoPolygon, type GeoShape } from '../../structures/geo/geo-shape.ts';
+import { GeoPosition } from '../../structures/geo/geohash.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { readDouble, readPosition, readUnit } from './geo-arguments.ts';
+import { locate } from './positions.ts';
 
 export interface SearchStyle {
   /** The form in which the command gives the center. */
@@ -35,41 +38,48 @@ export interface SearchQuery {
   readonly storesDistance: boolean;
 }
 
-/** The position of the member that argument `i` names, or undefined. */
-export type Locate = (i: number) => GeoPoint | undefined;
-
-type SizedShape = (center: GeoPoint) => GeoShape;
-
 const verticesMin = 3;
 const int32Max = 2 ** 31 - 1;
 
 /** A query while its arguments are read. */
 class SearchRequest implements SearchQuery {
-  readonly style: SearchStyle;
-  readonly locate: Locate | undefined;
-  center: GeoPoint | undefined;
+  style: SearchStyle = { center: 'options', source: 1, store: 'never' };
+  /** The source's entry, or 0. */
+  entry = 0;
+  readonly center = new GeoPosition();
   /** The option that gave the center, even if there is no source to find a member in. */
   centerOption: 'member' | 'position' | undefined;
   shapeOption: 'radius' | 'box' | 'polygon' | undefined;
-  sized: SizedShape | undefined;
+  /** The radius of a circle, and the sides of a box, in the query's unit. */
+  radius: Float = 0;
+  width: Float = 0;
+  height: Float = 0;
   shape: GeoShape | undefined;
-  unitMeters = 1;
+  unitMeters: Float = 1;
   order: SearchQuery['order'] = 'none';
   count = 0;
   isAnyEnough = false;
   withDistance = false;
   withHash = false;
   withPosition = false;
-  destination: number;
+  destination = 0;
   storesDistance = false;
 
-  constructor(style: SearchStyle, locate: Locate | undefined) {
+  begin(style: SearchStyle, entry: number): this {
     this.style = style;
-    this.locate = locate;
+    this.entry = entry;
+    this.centerOption = this.shapeOption = this.shape = undefined;
+    this.order = 'none';
+    this.count = 0;
+    this.isAnyEnough = this.withDistance = this.withHash = this.withPosition = this.storesDistance = false;
     this.destination = style.store === 'always' ? 1 : 0;
+    return this;
   }
 }
 
+const inHand = new SearchRequest();
+const circle = new GeoCircle();
+const box = new GeoBox();
 const radius = commonOptions();
 const radiusWithStore = commonOptions()
   .on('store', 1, (request, _call, i) => { request.destination = i; request.storesDistance = false; })
@@ -77,15 +87,25 @@ const radiusWithStore = commonOptions()
 const search = shapeOptions();
 const searchAndStore = shapeOptions().on('storedist', 0, (request) => { request.storesDistance = true; });
 
-/** Reads the arguments of a search. `locate` is undefined if there is no source. Returns undefined after an error reply. */
-export function readSearch(call: Call, style: SearchStyle, locate: Locate | undefined): SearchQuery | undefined {
-  const request = new SearchRequest(style, locate);
+/**
+ * Reads the arguments of a search in `entry`, which is 0 if there is no source. Returns a query that is good until the
+ * next one is read, or undefined after an error reply.
+ */
+export function readSearch(call: Call, style: SearchStyle, entry: number): SearchQuery | undefined {
+  const request = inHand.begin(style, entry);
   const firstOption = takeFixed(request, call);
   if (call.failed || !optionsOf(style).read(call, firstOption, request) || !judge(request, call)) return undefined;
   // A few results without an order would be arbitrary ones, so the nearest are meant.
   if (request.order === 'none' && request.count > 0 && !request.isAnyEnough) request.order = 'ascending';
-  if (locate !== undefined) request.shape = request.sized!(request.center ?? { longitude: 0, latitude: 0 });
+  request.shape = entry === 0 ? undefined : shapeOf(request);
   return request;
+}
+
+/** Returns the shape, once its center and its size are known, which may come in any order. */
+function shapeOf(request: SearchRequest): GeoShape | undefined {
+  const { shapeOption, center, unitMeters } = request;
+  if (shapeOption === 'radius') return circle.around(center, request.radius * unitMeters);
+  return shapeOption === 'box' ? box.around(center, request.width, request.height, unitMeters) : request.shape;
 }
 
 /** Takes the center and radius of the older commands, which stand in fixed places. Returns the index of the first option. */
@@ -94,11 +114,11 @@ function takeFixed(request: SearchRequest, call: Call): number {
   const first = source + 1;
   if (center === 'options') return first;
   if (center === 'coordinates') {
-    request.center = readPosition(call, first);
+    readPosition(call, first, request.center);
     if (!call.failed) takeRadius(request, call, first + 2);
     return first + 4;
   }
-  if (request.locate !== undefined) {
+  if (request.entry !== 0) {
     takeMember(request, call, first);
     if (!call.failed) takeRadius(request, call, first + 1);
   }
@@ -125,11 +145,11 @@ function shapeOptions(): CommandOptions<SearchRequest> {
   return commonOptions()
     .on('frommember', 1, (request, call, i) => {
       if (!beginCenter(request, 'member')) return call.fail(errors.syntax);
-      if (request.locate !== undefined) takeMember(request, call, i);
+      if (request.entry !== 0) takeMember(request, call, i);
     })
     .on('fromlonlat', 2, (request, call, i) => {
       if (!beginCenter(request, 'position')) return call.fail(errors.syntax);
-      request.center = readPosition(call, i);
+      readPosition(call, i, request.center);
     })
     .on('byradius', 2, (request, call, i) => mayBeBy(request, 'radius') ? takeRadius(request, call, i) : call.fail(errors.syntax))
     .on('bybox', 3, (request, call, i) => mayBeBy(request, 'box') ? takeBox(request, call, i) : call.fail(errors.syntax))
@@ -155,16 +175,15 @@ function takeCount(request: SearchRequest, call: Call, i: number): void {
 }
 
 function takeMember(request: SearchRequest, call: Call, i: number): void {
-  request.center = request.locate!(i);
-  if (request.center === undefined) call.fail(errors.memberNotDecoded);
+  if (!locate(call, request.style.source, request.entry, i, request.center)) call.fail(errors.memberNotDecoded);
 }
 
 function takeRadius(request: SearchRequest, call: Call, i: number): void {
   const length = readDouble(call, i, errors.radiusNotNumeric);
   if (length === undefined) return;
   if (length < 0) return call.fail(errors.radiusNegative);
-  const unitMeters = readUnit(call, i + 1);
-  if (unitMeters !== undefined) setShape(request, 'radius', unitMeters, (center) => new GeoCircle(center, length * unitMeters));
+  request.radius = length;
+  setShape(request, 'radius', readUnit(call, i + 1));
 }
 
 function takeBox(request: SearchRequest, call: Call, i: number): void {
@@ -172,8 +191,9 @@ function takeBox(request: SearchRequest, call: Call, i: number): void {
   const height = width === undefined ? undefined : readDouble(call, i + 1, errors.heightNotNumeric);
   if (width === undefined || height === undefined) return;
   if (width < 0 || height < 0) return call.fail(errors.boxNegative);
-  const unitMeters = readUnit(call, i + 2);
-  if (unitMeters !== undefined) setShape(request, 'box', unitMeters, (center) => new GeoBox(center, width, height, unitMeters));
+  request.width = width;
+  request.height = height;
+  setShape(request, 'box', readUnit(call, i + 2));
 }
 
 /** Takes the number of vertices and their positions. Returns the index of the last argument. */
@@ -183,18 +203,19 @@ function takePolygon(request: SearchRequest, call: Call, i: number): number | vo
   if (count < verticesMin || i + 2 * count >= call.argc) return call.fail(errors.tooFewVertices);
   const vertices: GeoPoint[] = [];
   for (let at = i + 1; at <= i + 2 * count; at += 2) {
-    const vertex = readPosition(call, at);
+    const vertex = readPosition(call, at, new GeoPosition());
     if (vertex === undefined) return undefined;
     vertices.push(vertex);
   }
-  setShape(request, 'polygon', 1, () => new GeoPolygon(vertices));
+  request.shape = new GeoPolygon(vertices);
+  setShape(request, 'polygon', 1);
   return i + 2 * count;
 }
 
-function setShape(request: SearchRequest, option: 'radius' | 'box' | 'polygon', unitMeters: number, sized: SizedShape): void {
+function setShape(request: SearchRequest, option: 'radius' | 'box' | 'polygon', unitMeters: number | undefined): void {
+  if (unitMeters === undefined) return;
   request.shapeOption = option;
   request.unitMeters = unitMeters;
-  request.sized = sized;
 }
 
 /** Refuses options that do not go together; false after an error reply. */

@@ -5,8 +5,8 @@
 import { ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { GeoPosition } from '../../structures/geo/geohash.ts';
-import { scoreRangesOf } from '../../structures/geo/geo-search.ts';
-import { type GeoPoint, type GeoShape, outside } from '../../structures/geo/geo-shape.ts';
+import { ScoreRanges } from '../../structures/geo/geo-search.ts';
+import { type GeoShape, outside } from '../../structures/geo/geo-shape.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { FoundPoints } from './found-points.ts';
@@ -16,12 +16,18 @@ import { storePoints } from './search-store.ts';
 
 const points = new FoundPoints();
 const position = new GeoPosition();
+const ranges = new ScoreRanges();
 
-export function search(call: Call, style: SearchStyle): void {
+/** Returns the handler of a command that searches in this style. */
+export function searchIn(style: SearchStyle): (call: Call) => void {
+  return (call) => search(call, style);
+}
+
+function search(call: Call, style: SearchStyle): void {
   const entry = findCollection(call, style.source, ValueType.zset);
   if (entry === wrongTypeEntry) return;
   const keyspace = call.keyspaceOf(style.source);
-  const query = readSearch(call, style, entry === 0 ? undefined : (i) => positionOf(call, keyspace, entry, i));
+  const query = readSearch(call, style, entry);
   if (query === undefined) return;
   points.clear();
   if (query.shape !== undefined) collect(keyspace, entry, query.shape, query.isAnyEnough ? query.count : Infinity);
@@ -32,21 +38,15 @@ export function search(call: Call, style: SearchStyle): void {
   points.clear();
 }
 
-function positionOf(call: Call, { sortedSets }: Keyspace, entry: number, i: number): GeoPoint | undefined {
-  const score = sortedSets.scoreOf(entry, call.bytes, call.offset(i), call.length(i));
-  if (Number.isNaN(score)) return undefined;
-  position.setScore(score);
-  return { longitude: position.longitude, latitude: position.latitude };
-}
-
 /** Collects the members within a shape, and ends as soon as `limit` points are found. */
 function collect({ sortedSets }: Keyspace, entry: number, shape: GeoShape, limit: number): void {
   const { cursor } = sortedSets;
-  for (const { from, to } of scoreRangesOf(shape)) {
-    const rank = sortedSets.rankOfScore(entry, from, false);
+  const { count, from, to } = ranges.cover(shape);
+  for (let i = 0; i < count; i++) {
+    const rank = sortedSets.rankOfScore(entry, from[i]!, false);
     for (let on = cursor.moveTo(entry, rank); on; on = cursor.next()) {
       const { score } = cursor;
-      if (score >= to) break;
+      if (score >= to[i]!) break;
       position.setScore(score);
       const meters = shape.distanceTo(position.longitude, position.latitude);
       if (meters !== outside) points.add(cursor, score, position, meters);

@@ -1,8 +1,9 @@
 /**
  * The shapes in which geo searches look: circles, boxes and polygons. A shape tells whether a position is in it, and how far that
  * is from its center. Its size is given by `bounds` in degrees and by `reachMeters` from the center, from which the search
- * derives the cells to look at (geo-search.ts).
+ * derives the cells to look at (geo-search.ts). One circle or box serves many searches, each of which sets it anew.
  */
+import type { Float } from '../../base/float.ts';
 import { distanceMeters, earthRadiusMeters, meridianMeters, toDegrees, toRadians } from './geo-distance.ts';
 
 /** The edges of an area, in degrees. */
@@ -31,19 +32,36 @@ export interface GeoShape {
 
 export const outside = -1;
 
-export class GeoCircle implements GeoShape {
-  readonly center: GeoPoint;
-  readonly bounds: GeoBounds;
-  readonly reachMeters: number;
+/** A shape that reaches equally far to both sides of its center. */
+abstract class CenteredShape {
+  readonly center = { longitude: 0, latitude: 0 };
+  readonly bounds = { west: 0, south: 0, east: 0, north: 0 };
+  reachMeters: Float = 0;
 
+  /** The same distance spans more degrees of longitude near a pole, so the side that is nearer to one decides. */
+  protected place({ longitude, latitude }: GeoPoint, eastMeters: number, northMeters: number): this {
+    const { center, bounds } = this;
+    const latitudeDelta = toDegrees(northMeters / earthRadiusMeters);
+    const poleward = latitude < 0 ? latitude - latitudeDelta : latitude + latitudeDelta;
+    const longitudeDelta = toDegrees(eastMeters / earthRadiusMeters / Math.cos(toRadians(poleward)));
+    center.longitude = longitude;
+    center.latitude = latitude;
+    bounds.west = longitude - longitudeDelta;
+    bounds.south = latitude - latitudeDelta;
+    bounds.east = longitude + longitudeDelta;
+    bounds.north = latitude + latitudeDelta;
+    return this;
+  }
+}
+
+export class GeoCircle extends CenteredShape implements GeoShape {
   /** The radius with a small addition, so that rounding errors do not matter. */
-  readonly #reachForSure: number;
+  #reachForSure: Float = 0;
 
-  constructor(center: GeoPoint, radiusMeters: number) {
-    this.center = center;
+  around(center: GeoPoint, radiusMeters: number): this {
     this.reachMeters = radiusMeters;
     this.#reachForSure = radiusMeters * 1.000001 + 1;
-    this.bounds = boundsAround(center, radiusMeters, radiusMeters);
+    return this.place(center, radiusMeters, radiusMeters);
   }
 
   distanceTo(longitude: number, latitude: number): number {
@@ -54,20 +72,16 @@ export class GeoCircle implements GeoShape {
   }
 }
 
-/** A box. `width` and `height` are in a unit of `unitMeters`. */
-export class GeoBox implements GeoShape {
-  readonly center: GeoPoint;
-  readonly bounds: GeoBounds;
-  readonly reachMeters: number;
-  readonly #halfWidthMeters: number;
-  readonly #halfHeightMeters: number;
+export class GeoBox extends CenteredShape implements GeoShape {
+  #halfWidthMeters: Float = 0;
+  #halfHeightMeters: Float = 0;
 
-  constructor(center: GeoPoint, width: number, height: number, unitMeters: number) {
-    this.center = center;
+  /** `width` and `height` are in a unit of `unitMeters`. */
+  around(center: GeoPoint, width: number, height: number, unitMeters: number): this {
     this.#halfWidthMeters = (width * unitMeters) / 2;
     this.#halfHeightMeters = (height * unitMeters) / 2;
     this.reachMeters = Math.sqrt((width / 2) * (width / 2) + (height / 2) * (height / 2)) * unitMeters;
-    this.bounds = boundsAround(center, this.#halfWidthMeters, this.#halfHeightMeters);
+    return this.place(center, this.#halfWidthMeters, this.#halfHeightMeters);
   }
 
   distanceTo(longitude: number, latitude: number): number {
@@ -116,19 +130,6 @@ function isCrossed(from: GeoPoint, to: GeoPoint, longitude: number, latitude: nu
   if ((from.latitude > latitude) === (to.latitude > latitude)) return false;
   const slope = ((to.longitude - from.longitude) * (latitude - from.latitude)) / (to.latitude - from.latitude);
   return longitude < slope + from.longitude;
-}
-
-/**
- * Returns the bounds of a shape. The same distance spans more degrees of longitude near a pole, so the side of the shape that is
- * nearer to one decides.
- */
-function boundsAround({ longitude, latitude }: GeoPoint, eastMeters: number, northMeters: number): GeoBounds {
-  const latitudeDelta = toDegrees(northMeters / earthRadiusMeters);
-  const poleward = latitude < 0 ? latitude - latitudeDelta : latitude + latitudeDelta;
-  const longitudeDelta = toDegrees(eastMeters / earthRadiusMeters / Math.cos(toRadians(poleward)));
-  return {
-    west: longitude - longitudeDelta, south: latitude - latitudeDelta, east: longitude + longitudeDelta, north: latitude + latitudeDelta,
-  };
 }
 
 function boundsOf(vertices: readonly GeoPoint[]): GeoBounds {

@@ -9,6 +9,7 @@
  * Mercator). `x` counts cells from the west, `y` from the south. A position exactly on the east or north edge of the map is in
  * the cell 2^s, one beyond all others, as in Redis.
  */
+import type { Float } from '../../base/float.ts';
 import { uint32Range } from '../../base/uint32-range.ts';
 
 export const longitudeMax = 180;
@@ -44,10 +45,10 @@ export function cellScore(x: number, y: number, step: number, further: number): 
   return (high * uint32Range + (low + further)) * side * side;
 }
 
-/** A position that is read from a score. */
+/** A position that is read from a score or from arguments. */
 export class GeoPosition {
-  longitude = 0;
-  latitude = 0;
+  longitude: Float = 0;
+  latitude: Float = 0;
 
   /** Takes the position of a score. Every double has one, since clients may ask for any member; it is truncated as C does it. */
   setScore(score: number): void {

@@ -3,14 +3,13 @@ import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { cellOf, cellScore, edgeOf, geohashText, GeoPosition, latitudeMax, longitudeMax, scoreOf, stepMax } from '../../../../src/structures/geo/geohash.ts';
 import { distanceMeters } from '../../../../src/structures/geo/geo-distance.ts';
-import { scoreRangesOf } from '../../../../src/structures/geo/geo-search.ts';
 import { GeoBox, GeoCircle, GeoPolygon, type GeoShape, outside } from '../../../../src/structures/geo/geo-shape.ts';
 import { hasRedis } from '../../../support/redis-binary.ts';
 import type { RespClient } from '../../../support/resp-client.ts';
 import type { Server } from '../../../support/server.ts';
 import { connect, startRedis } from '../../../support/start-server.ts';
 import { seed } from '../../../unit/base/seed.ts';
-import { geoCase, ourAnswers, redisAnswers } from '../../../unit/structures/geo/geo-cases.ts';
+import { geoCase, ourAnswers, redisAnswers, scoreRangesOf } from '../../../unit/structures/geo/geo-cases.ts';
 
 type RecordedCase = [caseSeed: number, memberCountMax: number, searchCount: number, scores: number[], found: number[][]];
 
@@ -88,8 +87,8 @@ describe('searches', () => {
     const center = { longitude: 0, latitude: 0 };
     const shapeAt = (x: number, y: number, meters: number, kind: number): GeoShape => {
       const around = { ...center, longitude: x, latitude: y };
-      if (kind === 0) return new GeoCircle(around, meters);
-      if (kind === 1) return new GeoBox(around, meters, meters / 3, 1);
+      if (kind === 0) return new GeoCircle().around(around, meters);
+      if (kind === 1) return new GeoBox().around(around, meters, meters / 3, 1);
       const reach = meters / 111_000;
       return new GeoPolygon([[0, 1], [1, -1], [0, -0.5], [-1, -1]].map(([east, north]) => ({ longitude: x + east! * reach, latitude: y + north! * reach })));
     };
@@ -108,7 +107,7 @@ describe('searches', () => {
   });
 
   test('of an endless radius are searches of the whole map', () => {
-    const ranges = scoreRangesOf(new GeoCircle({ longitude: 10, latitude: 10 }, Infinity));
+    const ranges = scoreRangesOf(new GeoCircle().around({ longitude: 10, latitude: 10 }, Infinity));
     for (const [x, y] of [[-179, -80], [179, 80], [-179, 80], [179, -80], [0, 0]] as const) {
       expect(ranges.some(({ from, to }) => scoreOf(x, y) >= from && scoreOf(x, y) < to)).toBe(true);
     }

@@ -4,7 +4,7 @@
  */
 import { Random } from '../../../../src/base/random.ts';
 import { GeoPosition, latitudeMax, longitudeMax, scoreOf } from '../../../../src/structures/geo/geohash.ts';
-import { scoreRangesOf } from '../../../../src/structures/geo/geo-search.ts';
+import { ScoreRanges } from '../../../../src/structures/geo/geo-search.ts';
 import { GeoBox, GeoCircle, type GeoShape, outside } from '../../../../src/structures/geo/geo-shape.ts';
 import { sortPart } from '../../../../src/structures/partial-sort.ts';
 import type { RespClient } from '../../../support/resp-client.ts';
@@ -74,6 +74,11 @@ export function ourAnswers({ members, searches }: GeoCase): { scores: number[]; 
   return { scores, found: searches.map((search) => find(sorted, search)) };
 }
 
+export function scoreRangesOf(shape: GeoShape): { from: number; to: number }[] {
+  const { count, from, to } = new ScoreRanges().cover(shape);
+  return Array.from({ length: count }, (_, i) => ({ from: from[i]!, to: to[i]! }));
+}
+
 function find(members: readonly { name: string; score: number }[], { shape, count, isAnyEnough, order }: Search): string[] {
   const found: Found[] = [];
   const position = new GeoPosition();
@@ -111,7 +116,9 @@ function randomSearch(random: Random, center: { longitude: number; latitude: num
     ...(isCircle ? ['BYRADIUS', String(width)] : ['BYBOX', String(width), String(height)]), unit,
     ...(count > 0 ? ['COUNT', String(count)] : []), ...(isAnyEnough ? ['ANY'] : []), ...(order === 'none' ? [] : [order]),
   ];
-  const shape = isCircle ? new GeoCircle(center, width * unitMeters) : new GeoBox(center, width, height, unitMeters);
+  const shape = isCircle
+    ? new GeoCircle().around(center, width * unitMeters)
+    : new GeoBox().around(center, width, height, unitMeters);
   return { shape, words, count, isAnyEnough, order };
 }
 
