@@ -16,5 +16,6 @@ export function replyProgress(reply: ReplyWriter, arena: Arena, head: number, gr
   reply.bulkLatin1('lag');
   const lag = lagOf(arena, head, group);
   if (lag === undefined) reply.nil();
+  else if (typeof lag === 'number') reply.integer(lag);
   else reply.integer64(lag);
 }

@@ -4,25 +4,30 @@
  */
 import type { Arena } from '../../memory/arena.ts';
 import { compareIdsAt, StreamId } from '../../structures/stream-id.ts';
-import { GroupWord, incrementLong, readLong64, writeLong64 } from './group-records.ts';
+import { GroupWord, incrementLong, readLong, readLong64, writeLong64 } from './group-records.ts';
 import { HeadWord } from './stream-head.ts';
 
 /** The counter of a group of which it is not known how many entries it has read. */
 export const UNKNOWN_READ = -1n;
 
 /** Returns how many entries had been added when the one with this id was, or UNKNOWN_READ. */
-export function estimateEntriesRead({ i32 }: Arena, head: number, id: StreamId): bigint {
+export function estimateEntriesRead(arena: Arena, head: number, id: StreamId): bigint {
+  const later = countLater(arena, head, id);
+  return later === undefined ? UNKNOWN_READ : readLong64(arena.i32, head * 2 + HeadWord.entriesAdded) - BigInt(later);
+}
+
+/** Returns how many entries were added after the one with this id, or undefined when that is not known. */
+function countLater({ i32 }: Arena, head: number, id: StreamId): number | undefined {
   const at = head * 2;
-  const added = readLong64(i32, at + HeadWord.entriesAdded);
-  const length = BigInt(i32[at + HeadWord.length]!);
-  if (added === 0n) return 0n;
+  const length = i32[at + HeadWord.length]!;
+  if (readLong(i32, at + HeadWord.entriesAdded) === 0) return 0;
   const toLast = id.compareAt(i32, at + HeadWord.lastId);
-  if (toLast > 0) return UNKNOWN_READ;
-  if (length === 0n || toLast === 0) return added;
-  if (isDeleted(i32, at) && compareIdsAt(i32, at + HeadWord.maxDeletedId, at + HeadWord.firstId) >= 0) return UNKNOWN_READ;
+  if (toLast > 0) return undefined;
+  if (length === 0 || toLast === 0) return 0;
+  if (isDeleted(i32, at) && compareIdsAt(i32, at + HeadWord.maxDeletedId, at + HeadWord.firstId) >= 0) return undefined;
   const toFirst = id.compareAt(i32, at + HeadWord.firstId);
-  if (toFirst < 0) return added - length;
-  return toFirst === 0 ? added - length + 1n : UNKNOWN_READ;
+  if (toFirst < 0) return length;
+  return toFirst === 0 ? length - 1 : undefined;
 }
 
 /** The last id that the group in question has been given. */
@@ -39,16 +44,21 @@ export function countRead(arena: Arena, head: number, group: number, id: StreamI
   else if ((i32[added]! | i32[added + 1]!) !== 0) writeLong64(i32, at, estimateEntriesRead(arena, head, id));
 }
 
-/** Returns how many entries the group has not been given yet, or undefined when that is not known. */
-export function lagOf(arena: Arena, head: number, group: number): bigint | undefined {
+/**
+ * Returns how many entries the group has not been given yet, or undefined when that is not known. It is a bigint only
+ * for counters near 2^53 or beyond.
+ */
+export function lagOf(arena: Arena, head: number, group: number): number | bigint | undefined {
   const { i32 } = arena;
-  const added = readLong64(i32, head * 2 + HeadWord.entriesAdded);
-  if (added === 0n || i32[head * 2 + HeadWord.length] === 0) return 0n;
+  const addedAt = head * 2 + HeadWord.entriesAdded;
+  const readAt = group * 2 + GroupWord.entriesRead;
+  const added = readLong(i32, addedAt);
+  if (added === 0 || i32[head * 2 + HeadWord.length] === 0) return 0;
   lastId.load(i32, group * 2 + GroupWord.lastId);
-  const read = readLong64(i32, group * 2 + GroupWord.entriesRead);
-  if (read !== UNKNOWN_READ && isWithoutGap(arena, head, lastId)) return BigInt.asIntN(64, added - read);
-  const estimate = estimateEntriesRead(arena, head, lastId);
-  return estimate === UNKNOWN_READ ? undefined : BigInt.asIntN(64, added - estimate);
+  const read = readLong(i32, readAt);
+  if (read === -1 || !isWithoutGap(arena, head, lastId)) return countLater(arena, head, lastId);
+  if (Number.isSafeInteger(Math.abs(added) + Math.abs(read))) return added - read;
+  return BigInt.asIntN(64, readLong64(i32, addedAt) - readLong64(i32, readAt));
 }
 
 /** Whether all entries behind that of `id` are still there, and it has not been left behind by the first one. */

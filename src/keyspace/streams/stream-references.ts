@@ -4,15 +4,13 @@
  * read and acknowledged (`acked`).
  */
 import { StreamId } from '../../structures/stream-id.ts';
-import { TreeCursor } from '../../structures/tree-cursor.ts';
 import { GroupWord } from './group-records.ts';
 import type { Streams } from './streams.ts';
 
 export type References = 'keep' | 'drop' | 'acked';
 
 /** Whether some group has not read the entry, or has it pending. */
-export function isReferenced({ groups, arena }: Streams, head: number, id: StreamId): boolean {
-  const cursor = new TreeCursor(arena);
+export function isReferenced({ groups, arena, groupWalk: cursor }: Streams, head: number, id: StreamId): boolean {
   for (let on = groups.first(head, cursor); on; on = cursor.next()) {
     if (id.compareAt(arena.i32, cursor.ref * 2 + GroupWord.lastId) > 0) return true;
     if (groups.findPending(cursor.ref, id) !== 0) return true;
@@ -21,8 +19,7 @@ export function isReferenced({ groups, arena }: Streams, head: number, id: Strea
 }
 
 /** Lets the entry be pending for no group. Returns whether it was for any. */
-export function dropReferences({ groups, arena }: Streams, head: number, id: StreamId): boolean {
-  const cursor = new TreeCursor(arena);
+export function dropReferences({ groups, groupWalk: cursor }: Streams, head: number, id: StreamId): boolean {
   let isChanged = false;
   for (let on = groups.first(head, cursor); on; on = cursor.next()) {
     const pending = groups.findPending(cursor.ref, id);

@@ -2,7 +2,6 @@
  * Trimming a stream from its beginning, as Redis does it: whole nodes first, then, if the trimming is to
  * be exact, entries of the first node that stays. Entries that groups still need may have to stay behind.
  */
-import { StreamEntry } from '../../structures/stream-entry.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import { HeadWord, lengthOf } from './stream-head.ts';
 import { dropReferences, isReferenced, type References } from './stream-references.ts';
@@ -59,7 +58,7 @@ function noteKept(streams: Streams, node: number, { firstKept }: Trimming): void
 /** Whether no entry of the node has to stay. Where groups are to forget the entries, they have done so afterwards. */
 function mayGoWhole(streams: Streams, head: number, node: number, { references }: Trimming): boolean {
   if (references === 'keep' || streams.groups.count(head) === 0) return true;
-  const entry = new StreamEntry(streams.arena);
+  const entry = streams.trimmedEntry;
   streams.nodes.open(node, entry);
   for (let position = entry.firstPosition; entry.read(position); position = entry.nextPosition()) {
     if (entry.isDeleted) continue;
@@ -81,7 +80,7 @@ function removeNode(streams: Streams, head: number, node: number, count: number)
  */
 function trimNode(streams: Streams, head: number, node: number, trimming: Trimming): number {
   const { by, maxLength, minId, references } = trimming;
-  const entry = new StreamEntry(streams.arena);
+  const entry = streams.trimmedEntry;
   streams.nodes.open(node, entry);
   const lengthAt = head * 2 + HeadWord.length;
   const asks = references !== 'keep' && streams.groups.count(head) > 0;

@@ -43,6 +43,8 @@ export class Streams implements ValueKind {
   readonly groupWalk: TreeCursor;
   readonly consumerWalk: TreeCursor;
   readonly pendingWalk: TreeCursor;
+  /** The entry that a trimming looks at; no method uses it. */
+  readonly trimmedEntry: StreamEntry;
   readonly #cursor: StreamCursor;
   readonly #nodeCursor: TreeCursor;
   readonly #entry: StreamEntry;
@@ -62,6 +64,7 @@ export class Streams implements ValueKind {
     this.pendingWalk = new TreeCursor(arena);
     this.#nodeCursor = new TreeCursor(arena);
     this.#entry = new StreamEntry(arena);
+    this.trimmedEntry = new StreamEntry(arena);
     this.groups = new StreamGroups(arena, this.#order, this.#tree);
     this.producers = new Producers(arena, this.#order, limits);
   }

@@ -92,3 +92,15 @@ test('a large delivery is told in commands of a thousand ids', () => {
   ]);
   bench.checkAndFlush();
 });
+
+test.each([
+  ['9', '4', '5'],
+  ['9007199254740993', '0', '9007199254740993'],
+  ['9223372036854775807', '9223372036854775804', '3'],
+])('the lag of a stream with %s entries added, of which %s are read, is exact', (added, read, lag) => {
+  const bench = new CommandBench();
+  bench.run('XADD lagging 1-0 f v');
+  bench.run(`XSETID lagging 2-0 ENTRIESADDED ${added}`);
+  bench.run(`XGROUP CREATE lagging g 1-0 ENTRIESREAD ${read}`);
+  expect(bench.run('XINFO GROUPS lagging')).toContain(`lag\r\n:${lag}\r\n`);
+});
