@@ -52,7 +52,7 @@ function replyRecords(call: Call, entry: number, first: number, end: number, has
   const count = Math.abs(end - first);
   const { reply } = call;
   const { arena, sortedSets } = call.keyspaceOf(1);
-  const { i32 } = arena;
+  const { i32, view } = arena;
   for (let done = 0; done < count; done += recordsAtOnce) {
     const length = Math.min(recordsAtOnce, count - done);
     const lowest = isBackward ? first - done - length + 1 : first + done;
@@ -63,7 +63,7 @@ function replyRecords(call: Call, entry: number, first: number, end: number, has
       const head = i32[record * 2]!;
       if (hasScores && reply.resp === 3) reply.array(2);
       reply.bulkIn(arena, keyOffsetOf(i32, record, head), keyLengthOf(i32, record, head));
-      if (hasScores) reply.double(recordScore(i32, record));
+      if (hasScores) reply.double(recordScore(view, record));
     }
   }
 }

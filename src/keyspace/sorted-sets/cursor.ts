@@ -39,7 +39,7 @@ export class SortedSetCursor {
   }
 
   get score(): number {
-    if (this.#listpack === 0) return recordScore(this.#arena.i32, this.#record);
+    if (this.#listpack === 0) return recordScore(this.#arena.view, this.#record);
     const { listpack } = this.#compact;
     const read = this.#read;
     listpack.read(this.#listpack, listpack.next(this.#listpack, this.#place), read);

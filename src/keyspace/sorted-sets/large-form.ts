@@ -170,7 +170,7 @@ export class LargeForm {
   }
 
   scoreOf(record: number): number {
-    return recordScore(this.#arena.i32, record);
+    return recordScore(this.#arena.view, record);
   }
 
   /** Adds a member that is not there. */
@@ -181,7 +181,7 @@ export class LargeForm {
   /** Gives a record another score, which is not equal to the old one as a number. */
   setScore(addr: number, record: number, score: number): void {
     if (addr !== this.#filling) this.#tree.changeKey(addr * 2 + TREE, this.scoreOf(record), score, record);
-    setRecordScore(this.#arena.i32, record, score);
+    setRecordScore(this.#arena.view, record, score);
   }
 
   remove(addr: number, hash: number, record: number): void {

@@ -13,8 +13,7 @@ import { keyLengthOf, keyOffsetOf, LONG_KEY } from '../../structures/keyed-recor
 import { Order } from '../../structures/tree-search.ts';
 
 const HEADER_WORDS = 3;
-const scratch = new Float64Array(1);
-const scratchWords = new Int32Array(scratch.buffer);
+const SCORE_AT = 4;
 
 /** Makes a record and returns its address. Throws ArenaFullError. */
 export function newMemberRecord(arena: Arena, score: number, bytes: Uint8Array, offset: number, length: number): number {
@@ -24,23 +23,19 @@ export function newMemberRecord(arena: Arena, score: number, bytes: Uint8Array, 
   const i32 = arena.i32;
   const at = record * 2;
   i32[at] = (isLong ? LONG_KEY : length) | (headerWords << 16);
-  setRecordScore(i32, record, score);
+  setRecordScore(arena.view, record, score);
   if (isLong) i32[at + HEADER_WORDS] = length;
   storeArgument(arena, record * 8 + headerWords * 4, bytes, offset, length);
   return record;
 }
 
 /** Returns the score to the last bit, the sign of zero included. */
-export function recordScore(i32: Int32Array, record: number): number {
-  scratchWords[0] = i32[record * 2 + 1]!;
-  scratchWords[1] = i32[record * 2 + 2]!;
-  return scratch[0]!;
+export function recordScore(view: DataView, record: number): number {
+  return view.getFloat64(record * 8 + SCORE_AT, true);
 }
 
-export function setRecordScore(i32: Int32Array, record: number, score: number): void {
-  scratch[0] = score;
-  i32[record * 2 + 1] = scratchWords[0]!;
-  i32[record * 2 + 2] = scratchWords[1]!;
+export function setRecordScore(view: DataView, record: number, score: number): void {
+  view.setFloat64(record * 8 + SCORE_AT, score, true);
 }
 
 /** Orders members with the same score by their bytes. The probe is a range of bytes. */
