@@ -25,6 +25,8 @@ export interface ReplySink {
 /** An open array of unknown length. It has to be passed to one of the methods that close it. */
 export type DeferredReply = number & { readonly deferredReply: true };
 
+const lineBreak = /[\r\n]/;
+
 /** The place of a writer while a deferred array collects its elements. */
 interface Suspended {
   readonly bytes: Uint8Array;
@@ -387,7 +389,7 @@ export class ReplyWriter {
 
   /** Writes a line of any length, after making its text safe. */
   #line(typeByte: number, text: string): void {
-    const safe = /[\r\n]/.test(text) ? text.replaceAll(/[\r\n]/g, ' ') : text;
+    const safe = lineBreak.test(text) ? text.replaceAll(/[\r\n]/g, ' ') : text;
     if (safe.length <= SHORT_BYTES && isLatin1(safe)) {
       this.#shortLine(typeByte, safe);
       return;

@@ -32,8 +32,7 @@ export const linsert = shardRow('linsert', {
     const { lists } = call.keyspaceOf(1);
     const index = findFirst(call, lists, entry, 3);
     if (index < 0) return call.reply.integer(-1);
-    value.setBytes(call.bytes, call.offset(4), call.length(4));
-    change(call, entry, 4, () => lists.insert(entry, index, isAfter, value));
+    put(call, entry, 4, index, isAfter ? 'after' : 'before');
     logVerbatim(call, 'LINSERT', KeyEvent.linsert);
     call.reply.integer(lists.length(entry));
   },
@@ -53,8 +52,7 @@ export const lset = shardRow('lset', {
     const length = lists.length(entry);
     const index = given < 0 ? given + length : given;
     if (!(index >= 0 && index < length)) return call.fail(errors.indexOutOfRange);
-    value.setBytes(call.bytes, call.offset(3), call.length(3));
-    change(call, entry, 3, () => lists.replace(entry, index, value));
+    put(call, entry, 3, index, 'instead');
     lists.settle(entry, true);
     logVerbatim(call, 'LSET', KeyEvent.lset);
     call.reply.ok();
@@ -115,13 +113,15 @@ function trim(call: Call, entry: number, start: number, stop: number): void {
   if (finishRemoval(call, 1, entry)) noteChange(call, 1, KeyEvent.del);
 }
 
-/** Makes the list fit for argument `i` and does the work; when memory runs out the encoding is as before, too. */
-function change(call: Call, entry: number, i: number, work: () => void): void {
+/** Makes the list fit for argument `i` and puts that at an index; when memory runs out the encoding is as before. */
+function put(call: Call, entry: number, i: number, index: number, where: 'before' | 'after' | 'instead'): void {
+  value.setBytes(call.bytes, call.offset(i), call.length(i));
   const keyspace = call.keyspaceOf(1);
   const encoding = encodingOf(keyspace.arena, entry);
   try {
     keyspace.lists.makeFit(entry, call.length(i), 1);
-    work();
+    if (where === 'instead') keyspace.lists.replace(entry, index, value);
+    else keyspace.lists.insert(entry, index, where === 'after', value);
   } catch (error) {
     keyspace.lists.takeBack(entry, true, 0, encoding);
     throw error;

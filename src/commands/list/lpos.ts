@@ -1,6 +1,7 @@
 /** LPOS: where in a list a value stands. */
 import { ValueType } from '../../keyspace/entry.ts';
 import * as errors from '../../protocol/errors.ts';
+import { AddressList } from '../../structures/address-list.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
@@ -17,6 +18,10 @@ interface Search {
   count: number | undefined;
   lengthMax: number;
 }
+
+const inHand: Search = { rank: 1, count: undefined, lengthMax: 0 };
+/** The indexes of the matches. */
+const found = new AddressList();
 
 const options = new CommandOptions<Search>()
   .on('rank', 1, (search, call, i) => {
@@ -38,30 +43,32 @@ export const lpos = shardRow('lpos', {
   since: '6.0.6', summary: 'Tells the indexes of elements that equal a value.',
   syntax: 'LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len]', complexity: 'O(N) with N elements compared',
   execute(call) {
-    const search: Search = { rank: 1, count: undefined, lengthMax: 0 };
-    if (!options.read(call, 3, search)) return;
+    inHand.rank = 1;
+    inHand.count = undefined;
+    inHand.lengthMax = 0;
+    if (!options.read(call, 3, inHand)) return;
     const entry = findCollection(call, 1, ValueType.list);
     if (entry === wrongTypeEntry) return;
-    const found = entry === 0 ? [] : find(call, entry, search);
-    if (search.count === undefined) {
+    found.release();
+    if (entry !== 0) find(call, entry, inHand);
+    if (inHand.count === undefined) {
       if (found.length === 0) call.reply.nil();
-      else call.reply.integer(found[0]!);
+      else call.reply.integer(found.at(0));
       return;
     }
     call.reply.array(found.length);
-    for (const index of found) call.reply.integer(index);
+    for (let i = 0; i < found.length; i++) call.reply.integer(found.at(i));
   },
 });
 
-/** The indexes of the matches that are wanted. */
-function find(call: Call, entry: number, { rank, count = 1, lengthMax }: Search): number[] {
+/** Finds the matches that are wanted. */
+function find(call: Call, entry: number, { rank, count = 1, lengthMax }: Search): void {
   const { lists } = call.keyspaceOf(1);
   const { cursor } = lists;
   const length = lists.length(entry);
   const isForward = rank > 0;
   const compared = lengthMax === 0 ? length : Math.min(lengthMax, length);
   const wanted = count === 0 ? Number.POSITIVE_INFINITY : count;
-  const found: number[] = [];
   let skipped = Math.abs(rank) - 1;
   sought.setBytes(call.bytes, call.offset(2), call.length(2));
   lists.seek(entry, isForward ? 0 : length - 1, cursor);
@@ -71,7 +78,6 @@ function find(call: Call, entry: number, { rank, count = 1, lengthMax }: Search)
     else cursor.prev();
   }
   sought.clear();
-  return found;
 }
 
 function rankError(call: Call, i: number, rank: number): string | undefined {

@@ -174,7 +174,7 @@ function fillWithCommon(operands: readonly Operand[], sets: Sets, entry: number)
 }
 
 function fillWithAny(operands: readonly Operand[], sets: Sets, entry: number): void {
-  sets.begin(entry, Math.max(...operands.map(({ size }) => size)));
+  sets.begin(entry, operands.reduce((most, { size }) => Math.max(most, size), 0));
   for (const operand of operands) addAll(operand, sets, entry);
 }
 

@@ -8,6 +8,7 @@ import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import type { ListpackRows } from '../../structures/listpack-rows.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
+import { bySize } from '../call/by-size.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { operandRows } from '../call/operand-rows.ts';
@@ -75,17 +76,14 @@ export function each({ sets, entry, nowMs }: Operand, visit: Visit): boolean {
 }
 
 /** Whether it takes fewer steps to look up the first set's members in the others than to go through all of them, as Redis reckons. */
-export function isFirstSmall([first, ...others]: readonly Operand[]): boolean {
-  const present = others.filter(({ entry }) => entry !== 0);
-  const lookUps = first!.size * (present.length + 1);
-  const steps = present.reduce((sum, { size }) => sum + size, first!.size);
+export function isFirstSmall(operands: readonly Operand[]): boolean {
+  let lookUps = 0;
+  let steps = 0;
+  for (const { entry, size } of operands) {
+    if (entry !== 0) lookUps += operands[0]!.size;
+    steps += size;
+  }
   return Math.floor(lookUps / 2) <= steps;
-}
-
-/** Returns the sets by their sizes, ascending for 1 and descending for -1. */
-function bySize(operands: readonly Operand[], direction: 1 | -1): readonly Operand[] {
-  if (operands.length > 2) return operands.toSorted((a, b) => (a.size - b.size) * direction);
-  return operands.length < 2 || (operands[0]!.size - operands[1]!.size) * direction <= 0 ? operands : [operands[1]!, operands[0]!];
 }
 
 function has({ sets, entry, rows, nowMs }: Operand, member: ListpackValue): boolean {

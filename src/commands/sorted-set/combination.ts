@@ -3,13 +3,14 @@
  * rounded in the order in which Redis adds: from the smallest input to the largest.
  */
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { bySize } from '../call/by-size.ts';
 import type { MadeMembers } from './made-members.ts';
 import type { Operand, ScoredMember } from './operand.ts';
 
 export type Aggregate = 'sum' | 'min' | 'max' | 'count';
 
 export function unite(operands: readonly Operand[], aggregate: Aggregate, keyspace: Keyspace, made: MadeMembers): void {
-  const sorted = bySize(operands);
+  const sorted = bySize(operands, 1);
   made.beginIndex(sorted.reduce((sum, { size }) => sum + size, 0));
   for (const operand of sorted) {
     operand.each((member) => {
@@ -22,7 +23,7 @@ export function unite(operands: readonly Operand[], aggregate: Aggregate, keyspa
 }
 
 export function intersect(operands: readonly Operand[], aggregate: Aggregate, made: MadeMembers): void {
-  const sorted = bySize(operands);
+  const sorted = bySize(operands, 1);
   const smallest = sorted[0]!;
   smallest.each((member) => {
     let score = orZero(weighted(smallest, member.score, aggregate));
@@ -39,7 +40,7 @@ export function intersect(operands: readonly Operand[], aggregate: Aggregate, ma
 /** The number of members that all operands have, counted up to `limit`; 0 is no limit. */
 export function countCommon(operands: readonly Operand[], limit: number): number {
   let count = 0;
-  const sorted = bySize(operands);
+  const sorted = bySize(operands, 1);
   sorted[0]!.each((member) => !othersAgree(sorted, member, true) || ++count !== limit);
   return count;
 }
@@ -56,10 +57,6 @@ export function subtract(operands: readonly Operand[], made: MadeMembers): void 
 function othersAgree(operands: readonly Operand[], member: ScoredMember, isThere: boolean): boolean {
   for (let i = 1; i < operands.length; i++) if (Number.isNaN(operands[i]!.scoreOf(member)) === isThere) return false;
   return true;
-}
-
-function bySize(operands: readonly Operand[]): Operand[] {
-  return operands.toSorted((a, b) => a.size - b.size);
 }
 
 function weighted(operand: Operand, score: number, aggregate: Aggregate): number {

@@ -62,7 +62,7 @@ export const zintercard = shardRow('zintercard', {
   arity: -3, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'), extent: Extent.all,
   since: '7.0.0', summary: 'Counts the members that all of the sorted sets have.', syntax: 'ZINTERCARD numkeys key [key ...] [LIMIT limit]',
   complexity: 'O(N*K) with N members of the smallest of K inputs',
-  execute: (call) => combine(call, 1, 'zintercard', { operation: 'inter', form: 'count', options: countOptions }),
+  execute: handlerOf(1, 'zintercard', { operation: 'inter', form: 'count', options: countOptions }),
 });
 
 function readRow(name: string, summary: string, operation: Operation, optionSyntax: string): ShardCommand {
@@ -71,7 +71,7 @@ function readRow(name: string, summary: string, operation: Operation, optionSynt
     arity: -3, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'), extent: Extent.all,
     since: '6.2.0', summary, syntax: `${name.toUpperCase()} numkeys key [key ...]${optionSyntax} [WITHSCORES]`,
     complexity: complexities[operation],
-    execute: (call) => combine(call, 1, name, { operation, form: 'reply', options }),
+    execute: handlerOf(1, name, { operation, form: 'reply', options }),
   });
 }
 
@@ -81,7 +81,7 @@ function storeRow(name: string, since: string, summary: string, operation: Opera
     arity: -4, flags: ['write', 'denyoom', 'movablekeys'], keys: [...oneKey('OW update'), ...countedKeys('RO access', 2)],
     extent: Extent.all,
     since, summary, syntax: `${name.toUpperCase()} destination numkeys key [key ...]${optionSyntax}`, complexity: complexities[operation],
-    execute: (call) => combine(call, 2, name, { operation, form: 'store', options }),
+    execute: handlerOf(2, name, { operation, form: 'store', options }),
   });
 }
 
@@ -89,6 +89,10 @@ function storeRow(name: string, since: string, summary: string, operation: Opera
 function scoringOptions(operation: Operation): CommandOptions<Request> {
   const options = new CommandOptions<Request>();
   return operation === 'diff' ? options : options.on('weights', 0, takeWeights).on('aggregate', 1, takeAggregate);
+}
+
+function handlerOf(countAt: number, name: string, combining: Combining): (call: Call) => void {
+  return (call) => combine(call, countAt, name, combining);
 }
 
 /** Executes any of the commands. Argument `countAt` is the number of keys. */
