@@ -20,6 +20,8 @@ const DRAWS_MAX = 2 ** 31;
 export function readDrawCount(call: Call, option?: Uint8Array): number {
   const hasMore = call.argc > OPTION_AT;
   const isKnown = !hasMore || (call.argc === OPTION_AT + 1 && option !== undefined && call.is(OPTION_AT, option));
+  const safeCount = call.int(COUNT_AT);
+  if (isKnown && Number.isFinite(safeCount)) return safeCount;
   const count = call.int64(COUNT_AT);
   const error = count === undefined ? errors.notInteger
     : count < -COUNT_MAX ? errors.outOfRangeBetween(-COUNT_MAX, COUNT_MAX)

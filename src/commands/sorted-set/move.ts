@@ -75,7 +75,7 @@ const nx = options.flag('nx');
 const xx = options.flag('xx');
 options.on('members', 1, (request, call, i) => {
   request.first = i + 1;
-  request.count = Number(call.int64(i) ?? 0);
+  request.count = call.int(i) || 0;
   if (request.count < 1) call.fail(memberErrors.countNotPositive);
   else if (request.count > call.argc - request.first) call.fail(numMembersMismatch);
   return i + request.count;
@@ -105,7 +105,7 @@ export const zmovemember = shardRow('zmovemember', {
 function readCount(call: Call, i: number, usual: number): number | undefined {
   if (i === call.argc) return usual;
   const isCount = i + 2 === call.argc && call.is(i, countWord);
-  const count = isCount ? Number(call.int64(i + 1) ?? 0) : 0;
+  const count = isCount ? call.int(i + 1) : 0;
   if (count >= 1) return count;
   call.fail(isCount ? errors.countNotPositive : errors.syntax);
   return undefined;
