@@ -23,7 +23,6 @@ import type { CommonParts } from './common-parts.ts';
 /** The number of replies' writers that are kept for the next commands. Asynchronous commands hold one each. */
 const pooledReplies = 8;
 const queuedReply = '+QUEUED\r\n';
-const queuedReplies = Buffer.from(queuedReply.repeat(directRunCommandsMax));
 
 /** Holds 1 for each command of the door whose reply waits until replicas have what it has seen or changed. */
 export const passesReplyGate = Uint8Array.from(rows, (row, id) =>
@@ -44,6 +43,7 @@ export class LocalCommands {
   readonly #errorSink = new BufferSink();
   readonly #errorReply = new ReplyWriter(this.#errorSink);
   readonly #replies: ReplyWriter[] = [];
+  readonly #queuedReplies = Buffer.from(queuedReply.repeat(directRunCommandsMax));
   /** For each command, the time of its last timed call, and how many further calls count with that. */
   readonly #lastUs = new Float64Array(rows.length);
   readonly #untimedCounts = new Uint8Array(rows.length);
@@ -115,7 +115,7 @@ export class LocalCommands {
 
   /** Answers so many commands of a run, which a transaction has taken up. */
   answerAllQueued(session: Session, count: number): void {
-    this.#deliver(session, queuedReplies, count * queuedReply.length);
+    this.#deliver(session, this.#queuedReplies, count * queuedReply.length);
   }
 
   /** Counts a call that another node executes. Its time is counted there, and a replicated call when it comes back. */
