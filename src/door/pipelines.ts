@@ -131,6 +131,8 @@ export class Pipelines {
       if (this.#batches.hasOpenRunsIn(verdict.shard)) return false;
       run.add(command, verdict.shard);
     } else {
+      // A cluster's replica refuses to queue a write whose arguments name no keys.
+      if (session.transaction !== undefined && verdict.homes.keys.length === 0) return false;
       if (this.#batches.hasOpenRuns(verdict.homes.shards)) return false;
       run.addForShards(command, verdict.homes.shards);
     }
