@@ -1,7 +1,7 @@
 /** RENAME, RENAMENX, COPY, MOVE: a value gets another key or database. The keys may live on two shards. */
 import { Setting } from '../../channel/control.ts';
 import { loadCode } from '../../families/load.ts';
-import { accessClock, setAccessClock, typeOf } from '../../keyspace/entry.ts';
+import { accessClock, isCold, setAccessClock, typeOf } from '../../keyspace/entry.ts';
 import { familyTypeOf } from '../../keyspace/family-types.ts';
 import { areEqual } from '../../protocol/ascii.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
@@ -12,12 +12,13 @@ import { oneKey } from '../table/key-specs.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { duplicate, needsTransaction, relocateValue } from './duplicate.ts';
 import { shardRow } from './family.ts';
+import { isSmall } from './transfer-effects.ts';
 
 export const rename = shardRow('rename', {
   arity: 3, flags: ['write'], keys: [...oneKey('RW access delete'), ...oneKey('OW update', 2)], extent: Extent.all,
   since: '1.0.0', summary: 'Gives a value another key, in place of what was there.', syntax: 'RENAME key newkey',
   complexity: 'O(1) within a shard, else O(N) with N bytes of the value',
-  linkedKeys: 'renames', isQuickNow: staysInShard,
+  linkedKeys: 'renames', isQuickNow: renamesQuickly, weigh: weighLinks,
   execute: (call) => renameKey(call, false),
 });
 
@@ -25,7 +26,7 @@ export const renamenx = shardRow('renamenx', {
   arity: 3, flags: ['write', 'fast'], keys: [...oneKey('RW access delete'), ...oneKey('OW insert', 2)], extent: Extent.all,
   since: '1.0.0', summary: 'Gives a value another key unless that is taken.', syntax: 'RENAMENX key newkey',
   complexity: 'O(1) within a shard, else O(N) with N bytes of the value',
-  quickArgc: 0, linkedKeys: 'renames', isQuickNow: staysInShard,
+  quickArgc: 0, linkedKeys: 'renames', isQuickNow: renamesQuickly, weigh: weighLinks,
   execute: (call) => renameKey(call, true),
 });
 
@@ -41,7 +42,7 @@ export const copy = shardRow('copy', {
 export const move = shardRow('move', {
   arity: 3, flags: ['write', 'fast'], keys: 'RW access update', databases: [2], extent: Extent.all,
   since: '1.0.0', summary: 'Moves a key to another database.', syntax: 'MOVE key db', complexity: 'O(1)',
-  quickArgc: 0, changesOtherDatabases: true, isQuickNow: () => true,
+  quickArgc: 0, changesOtherDatabases: true, isQuickNow: hasNoWaiters,
   execute: moveKey,
 });
 
@@ -78,8 +79,7 @@ function renameKey(call: Call, onlyIfAbsent: boolean): void {
     call.reply.integer(0);
     return;
   }
-  const family = familyTypeOf(typeOf(call.keyspaceOf(1).arena, source))?.family;
-  const finish = family === undefined ? undefined : loadCode<RenameHook>(family).prepareRename?.(call, source);
+  const finish = hookOf(call, source)?.(call, source);
   if (call.failed) return;
   relocate(call, source, 2, call.db, finish);
   if (onlyIfAbsent) call.reply.integer(1);
@@ -139,8 +139,30 @@ function relocate(call: Call, source: number, target: number, db: number, finish
   call.changes++;
 }
 
-function staysInShard(call: Call): boolean {
-  return call.keyspaceOf(1) === call.keyspaceOf(2);
+function hookOf(call: Call, source: number): RenameHook['prepareRename'] {
+  const family = familyTypeOf(typeOf(call.keyspaceOf(1).arena, source))?.family;
+  return family === undefined ? undefined : loadCode<RenameHook>(family).prepareRename;
+}
+
+/** Bounds the work on the values that are linked to the source. The AOF gets each of them whole. */
+function weighLinks(call: Call): number {
+  const source = call.findToWeigh(1);
+  return source === 0 || hookOf(call, source) === undefined ? 0 : Infinity;
+}
+
+function renamesQuickly(call: Call): boolean {
+  const keyspace = call.keyspaceOf(1);
+  if (keyspace !== call.keyspaceOf(2) || !hasNoWaiters(call)) return false;
+  const source = call.findToWeigh(1);
+  if (source === 0) return true;
+  if (isCold(keyspace.arena, source) || hookOf(call, source) !== undefined) return false;
+  // The AOF gets a small value whole if its slot changes.
+  return call.slotOf(1) === call.slotOf(2) || !isSmall(keyspace, source);
+}
+
+/** A client that waits for the new key may be served all of the value. */
+function hasNoWaiters(call: Call): boolean {
+  return call.keyspaceOf(1).waits.count === 0;
 }
 
 function sameKey(call: Call): boolean {

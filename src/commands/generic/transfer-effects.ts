@@ -77,7 +77,7 @@ export class TransferEffects {
   }
 }
 
-function isSmall(keyspace: Keyspace, entry: number): boolean {
+export function isSmall(keyspace: Keyspace, entry: number): boolean {
   const hasFewBlocks = typeOf(keyspace.arena, entry) === ValueType.string || keyspace.kindOf(entry).blockCount(entry) < smallBlocks;
   return hasFewBlocks && keyspace.entryBytes(entry) < smallBytes;
 }

@@ -280,6 +280,26 @@ describe('the bound on work', () => {
     expect(await executes(rig, 'MULTI', 'RENAME s t', 'SORT t ALPHA', 'EXEC')).toBe(false);
   });
 
+  it.each([[0, 't', 'RENAME k t'], [1, 'k', 'MOVE k 1']])(
+    'counts a value that a waiting client of database %d may be served',
+    async (db, key, line) => {
+      const rig = await rigWith(stream);
+      rig.connect().send(`SELECT ${db}`, `XREAD BLOCK 0 STREAMS ${key} 0`);
+      await rig.drain();
+      expect(await executes(rig, line)).toBe(false);
+    },
+  );
+
+  it('counts the values that the AOF gets whole after RENAME', async () => {
+    const rig = await rigWith([
+      ...series, 'TS.CREATE sums', 'TS.CREATERULE k sums AGGREGATION sum 100000',
+      `SADD {0}s ${times(200, (i) => `member${i}`).join(' ')}`,
+    ]);
+    expect(await executes(rig, 'RENAME sums other')).toBe(false);
+    expect(await executes(rig, ...times(40, (i) => `RENAME {0}${'st'[i % 2]} {0}${'ts'[i % 2]}`))).toBe(true);
+    expect(await executes(rig, ...times(40, (i) => `RENAME {${i}}s {${i + 1}}s`))).toBe(false);
+  });
+
   it('counts a value that goes to another shard', async () => {
     const rig = new DoorRig(2, { doorsExecute: true });
     await executes(rig, `SETRANGE ${rig.keyOf(0)} 2000000 x`);
