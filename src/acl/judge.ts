@@ -26,7 +26,7 @@ const usesDatabase = Uint8Array.from(rows, (_, id) => (hasKeys[id] === 1 || plac
 
 /** The permissions that each of a command's `keyUses` needs. */
 const permissionsOfUses = rows.map(({ keyUses = [] }) => Uint8Array.from(keyUses, permissionsOfSpec));
-const patternOptions = rows.map((row) => (row.patternOptions ?? []).map(wordBytes));
+const patternOptionOf = rows.map((row) => row.patternOptionOf);
 const databaseOptions = rows.map(({ databases }) => (typeof databases === 'object' && 'option' in databases ? [wordBytes(databases.option)] : []));
 
 const found = new KeyList();
@@ -45,7 +45,8 @@ function shortcutsOf(selector: Selector): Uint8Array {
 function shortcutOf(selector: Selector, id: number): number {
   const isAllowedAlways = selector.commands[judgedAs[id]!] === 1 || (flagsOf[id]! & CommandFlag.no_auth) !== 0;
   const hasMoreToJudge = selector.databases !== undefined ||
-    (!selector.hasAllChannels && rows[id]!.channels !== undefined) || patternOptions[id]!.length > 0 || rows[id]!.readsAnyKey === true;
+    (!selector.hasAllChannels && rows[id]!.channels !== undefined) ||
+    patternOptionOf[id] !== undefined || rows[id]!.readsAnyKey === true;
   if (!isAllowedAlways || hasMoreToJudge) return 0;
   if (selector.hasAllKeys || hasKeys[id] === 0) return always;
   if (singleKeyOf[id] === 0) return 0;
@@ -89,7 +90,9 @@ export class Judge {
     if (!selector.hasAllKeys && hasKeys[id] === 1 && !this.#hasKeys(selector, request)) return Denial.key;
     if (!selector.hasAllChannels && rows[id]!.channels !== undefined && !this.#hasChannels(selector, request)) return Denial.channel;
     if (rows[id]!.readsAnyKey === true && !readsAllKeys(selector)) return Denial.key;
-    return optionAt(request, patternOptions[id]!) > 0 && !readsAllKeys(selector) ? Denial.sortPattern : Denial.none;
+    const optionOf = patternOptionOf[id];
+    const isDenied = optionOf !== undefined && !readsAllKeys(selector) && optionOf(request) !== undefined;
+    return isDenied ? Denial.sortPattern : Denial.none;
   }
 
   #hasKeys(selector: Selector, request: Request): boolean {

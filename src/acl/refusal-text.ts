@@ -1,4 +1,5 @@
 /** Returns the error for a client whose command was refused. */
+import { rows } from '../commands/table/table.ts';
 import * as errors from '../protocol/acl-errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { Denial } from './judge.ts';
@@ -8,6 +9,5 @@ export function refusalText(denial: Denial, user: string, command: string, reque
   if (denial === Denial.key) return errors.forbiddenKey;
   if (denial === Denial.channel) return errors.forbiddenChannel;
   if (denial === Denial.database) return errors.forbiddenDatabase;
-  const words = Array.from({ length: request.argc }, (_, i) => request.text(i).toUpperCase());
-  return errors.forbiddenPattern(words.find((word, i) => i > 1 && (word === 'BY' || word === 'GET'))!);
+  return errors.forbiddenPattern(rows[request.id]!.patternOptionOf!(request)!);
 }

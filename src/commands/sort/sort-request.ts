@@ -84,6 +84,15 @@ export function readsOtherKeys(request: RequestArguments): boolean {
   return reads;
 }
 
+/** Returns the first option that only a user may give who can read all keys. As in Redis, that is any GET. */
+export function patternOptionOf(request: RequestArguments): string | undefined {
+  let option: string | undefined;
+  eachOption(request, (name, i) => {
+    if (name === 'get' || (name === 'by' && namesKeys(request.text(i + 1)))) option ??= name.toUpperCase();
+  });
+  return option;
+}
+
 function eachOption(request: RequestArguments, visit: (name: string, i: number) => void): void {
   for (let i = firstOption; i < request.argc - 1; i++) {
     const name = request.text(i).toLowerCase();

@@ -14,7 +14,7 @@ import { liveLength } from '../call/overdue-fields.ts';
 import { oneKey } from '../table/key-specs.ts';
 import { byBytes, fillKeysOfStrings, notFound, putInOrder } from './order.ts';
 import { lookUp } from './sort-lookup.ts';
-import { destinationOf, readSortRequest, readsOtherKeys, type SortRequest } from './sort-request.ts';
+import { destinationOf, patternOptionOf, readSortRequest, readsOtherKeys, type SortRequest } from './sort-request.ts';
 import { loadAll, loadIntegers, loadRange } from './sort-source.ts';
 import { storeList } from './sort-store.ts';
 import { weighPatterns } from './sort-weight.ts';
@@ -29,7 +29,7 @@ export const sort = shardRow('sort', {
     ...oneKey('RO access'), otherKeys,
     { begin: { unknown: true, locate: destinationOf }, find: { unknown: true }, flags: ['OW', 'update'] },
   ],
-  patternOptions: ['by', 'get'],
+  patternOptionOf,
   since: '1.0.0', summary: 'Sorts the elements of a list, a set or a sorted set, and may store the result.',
   syntax: 'SORT key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] [STORE destination]', complexity,
   readsOtherKeys, extent: Extent.all, weigh: weighPatterns,
@@ -37,7 +37,7 @@ export const sort = shardRow('sort', {
 });
 
 export const sortRo = shardRow('sort_ro', {
-  arity: -2, flags: ['readonly', 'movablekeys'], keys: [...oneKey('RO access'), otherKeys], patternOptions: ['by', 'get'],
+  arity: -2, flags: ['readonly', 'movablekeys'], keys: [...oneKey('RO access'), otherKeys], patternOptionOf,
   since: '7.0.0', summary: 'Sorts the elements of a list, a set or a sorted set.',
   syntax: 'SORT_RO key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA]', complexity,
   readsOtherKeys, extent: Extent.all, weigh: weighPatterns,

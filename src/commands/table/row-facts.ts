@@ -98,8 +98,8 @@ export interface RowBase {
   readonly locateKeys?: (request: RequestArguments) => KeyLocation;
   /** How calls use keys whose specification says `variable_flags`: the first that fits counts. */
   readonly keyUses?: readonly KeyUse[];
-  /** Options with patterns by which the command reads keys that it does not name, so that a user needs the right to read all. */
-  readonly patternOptions?: readonly string[];
+  /** Returns the first option with a pattern of keys, for which a user needs the right to read all keys. */
+  readonly patternOptionOf?: (request: RequestArguments) => string | undefined;
   /** Whether the command finds the keys that it reads by their values, so that a user needs the right to read all. */
   readonly readsAnyKey?: true;
   /** The databases that the command names: in these arguments, or behind an option; or it concerns all of them. */
