@@ -418,7 +418,7 @@ export class Dispatcher {
       transaction.add(request, flagsOfCall(request, scripts), this.#judge.verdict.home, session.modes.db, shardCount);
     }
     local.answerQueued(session, id, answer, true);
-    if (transaction.byteLength + session.connection.input.length > services.queryBufferLimitBytes()) services.onQueryBufferLimit(session);
+    if (transaction.argumentBytes > services.queryBufferLimitBytes()) services.onQueryBufferLimit(session);
   }
 
   /** Has a command queued or refused once shards have told which of its keys are here. */

@@ -6,6 +6,7 @@ import { completedBytes, maxRingCommandBytes } from '../base/capacities.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { DoorServices } from './door-services.ts';
 import type { Session } from './clients/session.ts';
+import { waitsForOthers } from './clients/wait.ts';
 
 export class Intake {
   readonly #dispatcher: Dispatcher;
@@ -58,6 +59,16 @@ export class Intake {
     const { input } = session.connection;
     if (session.closing) return;
     input.append(bytes, start, end, session.parser.neededBytes, maxRingCommandBytes);
-    if (!session.who.isInternal && input.length > this.#services.queryBufferLimitBytes()) this.#services.onQueryBufferLimit(session);
+    if (this.#isOverLimit(session)) this.#services.onQueryBufferLimit(session);
+  }
+
+  /**
+   * The limit is for an unfinished command, and for a client that waits for others. One that only waits for the server
+   * is not read meanwhile (turn.ts), but what was on its way may be more than the limit.
+   */
+  #isOverLimit({ who, wait, parser, connection }: Session): boolean {
+    const limitBytes = this.#services.queryBufferLimitBytes();
+    if (who.isInternal || connection.input.length <= limitBytes) return false;
+    return parser.openBytes > limitBytes || waitsForOthers(wait);
   }
 }

@@ -88,17 +88,16 @@ export class Pipelines {
   /** Whether all commands of the client are executed and answered alike, and may be direct. */
   #takesRuns(session: Session, byteCount: number): boolean {
     const { modes, transaction } = session;
-    if (transaction !== undefined) return this.#checks.arePlain && this.#hasRoom(session, transaction, byteCount);
+    if (transaction !== undefined) return this.#checks.arePlain && this.#hasRoom(transaction, byteCount);
     if (!this.#router.mayBeDirect(session)) return false;
     if (this.#checks.arePlain) return true;
     return session.isOrdinary && !session.listens && !modes.hasPassingMode && !modes.asking && !modes.isShown;
   }
 
   /** Whether a transaction takes up any commands of a run, with so many bytes. */
-  #hasRoom({ connection }: Session, { isBroken, byteLength }: Transaction, byteCount: number): boolean {
+  #hasRoom({ isBroken, argumentBytes }: Transaction, byteCount: number): boolean {
     const services = this.#services;
-    const isWithinLimit = byteLength + byteCount + connection.input.length <= services.queryBufferLimitBytes();
-    return isWithinLimit && !isBroken && !services.isOutOfMemory();
+    return !isBroken && argumentBytes + byteCount <= services.queryBufferLimitBytes() && !services.isOutOfMemory();
   }
 
   /** Fills the run, and returns where its commands end. */

@@ -17,7 +17,7 @@ import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import { invalidateBeforeClose } from './clients/last-invalidation.ts';
 import type { Session } from './clients/session.ts';
-import { Wait } from './clients/wait.ts';
+import { Wait, waitsForOthers } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
 import type { Deliveries } from './deliveries.ts';
 import type { Dispatcher } from './dispatcher.ts';
@@ -320,7 +320,7 @@ export class Turn {
       return session.isOrphan ? this.#parts.close(session) : connection.closeAfterFlush();
     }
     if (replies.hasHadItsTurn && (connection.input.length > 0 || session.ended)) setImmediate(this.#resume, session);
-    if (session.reader === undefined) connection.reading = this.#dispatcher.mayExecute(session) || waitsForOthers(session) || connection.input.length < maxWaitingInputBytes;
+    if (session.reader === undefined) connection.reading = this.#dispatcher.mayExecute(session) || waitsForOthers(session.wait) || connection.input.length < maxWaitingInputBytes;
     if (isLimited && this.#parts.services.outputLimitReached(session)) this.#parts.close(session);
     // What shards answer in this turn leaves with it.
     else if (replies.batch !== undefined && connection.output.hasNews) this.#parts.agenda.resume(session);
@@ -358,14 +358,6 @@ export class Turn {
 
 function isGone({ connection, isOrphan }: Session): boolean {
   return connection.isClosed && !isOrphan;
-}
-
-/**
- * Whether the client waits for what may depend on what it does itself: the end of a pause, a lock, or a command of the door
- * that takes its time. It can send on meanwhile, up to client-query-buffer-limit.
- */
-function waitsForOthers({ wait: { reason } }: Session): boolean {
-  return reason >= Wait.command;
 }
 
 /** Whether a client that sends no more is closed instead of being kept waiting, as in Redis: for the end of a pause, for keys, or for others. */

@@ -62,6 +62,11 @@ export class RequestParser {
     this.#limits = limits;
   }
 
+  /** The least number of bytes of the command that has begun, whether or not its argument's length is known. */
+  get openBytes(): number {
+    return Math.max(this.neededBytes, this.#position);
+  }
+
   /** Forgets an open command. */
   reset(): void {
     this.request.argc = 0;

@@ -40,3 +40,11 @@ export const Wait = {
   primary: 18,
 } as const;
 export type Wait = (typeof Wait)[keyof typeof Wait];
+
+/**
+ * Whether a client waits for what may depend on what it does itself: the end of a pause, a lock, or a command of the
+ * door that takes its time. It can send on meanwhile, up to client-query-buffer-limit.
+ */
+export function waitsForOthers({ reason }: { readonly reason: Wait }): boolean {
+  return reason >= Wait.command;
+}

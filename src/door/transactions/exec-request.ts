@@ -25,6 +25,8 @@ export class ExecRequest {
   readonly request = new Request(new Int32Array(initialWords));
   /** The number of commands and replies in the plan. */
   count = 0;
+  /** The bytes of their arguments, without those of the protocol. */
+  argumentBytes = 0;
   /** The shards that are needed besides those of the keys. */
   readonly shards: number[] = [];
   #view = new DataView(new ArrayBuffer(initialBytes));
@@ -77,7 +79,7 @@ export class ExecRequest {
     request.next = execName.length;
     request.argc = planWord.firstCommand / 2;
     request.args[planWord.flags] = 0;
-    this.count = 0;
+    this.count = this.argumentBytes = 0;
     empty(this.shards);
   }
 
@@ -94,7 +96,7 @@ export class ExecRequest {
     args[part + partWord.db] = db;
     for (let i = 0; i < argc * 2; i += 2) {
       args[first + i] = from[i]! + start;
-      args[first + i + 1] = from[i + 1]!;
+      this.argumentBytes += args[first + i + 1] = from[i + 1]!;
     }
     if (next - at < 8 || next - at > WORDS_MOST_BYTES) copyBytes(request.bytes, start, bytes, at, next - at);
     else copyWords(this.#view, start, requestViews.of(bytes), at, next - at);

@@ -96,6 +96,11 @@ export class Transaction {
     return this.#exec.carriedBytes;
   }
 
+  /** What client-query-buffer-limit counts, as in Redis. */
+  get argumentBytes(): number {
+    return this.#exec.argumentBytes;
+  }
+
   /** Adds a command with these CommandFlag bits for database `db`, all of whose keys are in `home`. */
   add(request: Request, flags: number, home: number, db: number, shardCount: number): void {
     // All commands have to fit into one EXEC, whatever client-query-buffer-limit allows.

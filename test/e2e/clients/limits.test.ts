@@ -66,6 +66,25 @@ test('client-query-buffer-limit closes a client that goes over it', async () => 
   other.close();
 });
 
+test('client-query-buffer-limit lets long pipelines and transactions of small commands through', async () => {
+  const server = await startSubject({ shards: 16, config: { appendonly: 'yes', 'client-query-buffer-limit': '1mb' } });
+  const client = await connect(server);
+  const sets = (count: number, value: string): string[][] => Array.from({ length: count }, (_, i) => ['SET', `k${i}`, value]);
+  expect(new Set(await client.pipeline(sets(10_000, 'x'.repeat(1000))))).toEqual(new Set(['OK']));
+  expect((await client.pipeline([['MULTI'], ...sets(50_000, 'v'), ['EXEC']])).at(-1)).toHaveLength(50_000);
+  client.close();
+});
+
+test.each([
+  ['is blocked and sends on', `BLPOP never 0\r\n${'PING\r\n'.repeat(500_000)}`],
+  ['sends a command of very many arguments', `*1000000\r\n$3\r\nDEL\r\n${'$4\r\nabcd\r\n'.repeat(900_000)}`],
+])('client-query-buffer-limit closes a client that %s', async (_, sent) => {
+  await limit('client-query-buffer-limit', '1048576');
+  const client = await connect(shared);
+  client.write(sent);
+  expect(String(await client.readToEnd())).toBe('');
+});
+
 test('a command has more than a million arguments where memory allows it', async () => {
   const client = await connect(shared);
   await client.call('SET', 'a', 1);
