@@ -3,7 +3,6 @@
  * each, so that nothing is allocated.
  */
 import type { NextExpiry } from './entry.ts';
-import { encodingUnderKey } from './string-encoding.ts';
 
 const nothing = new Uint8Array(0);
 
@@ -36,12 +35,11 @@ export class NewString {
     return this;
   }
 
-  /** Has to follow `under`, since the key has a say in the encoding. */
   of(value: Uint8Array, offset: number, length: number, encoding: number, expiry: NextExpiry = 'none'): this {
     this.value = value;
     this.valueAt = offset;
     this.valueBytes = length;
-    this.encoding = encodingUnderKey(encoding, this.keyBytes, length);
+    this.encoding = encoding;
     this.expiry = expiry;
     return this;
   }

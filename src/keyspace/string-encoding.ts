@@ -3,8 +3,6 @@ import { INT64_MAX_DIGITS, INT64_MIN_DIGITS } from '../base/int64.ts';
 import { StringEncoding } from './entry.ts';
 
 const maxEmbeddedBytes = 44;
-/** Redis keeps a key and its text in one piece while they have at most so many bytes together. */
-const embeddedBytesMax = 41;
 const maxIntegerDigits = 19;
 const minus = 0x2d;
 const zero = 0x30;
@@ -20,11 +18,6 @@ export function encodingOfBytes(bytes: Uint8Array, offset: number, length: numbe
 /** Returns the encoding of a value that is kept as text though it may spell an integer. */
 export function encodingOfLength(length: number): number {
   return length <= maxEmbeddedBytes ? StringEncoding.embstr : StringEncoding.raw;
-}
-
-/** Returns the encoding that a value gets under a key: a text is raw if both are too long for one piece. */
-export function encodingUnderKey(encoding: number, keyBytes: number, valueBytes: number): number {
-  return encoding === StringEncoding.embstr && keyBytes + valueBytes > embeddedBytesMax ? StringEncoding.raw : encoding;
 }
 
 function isInt64(bytes: Uint8Array, offset: number, length: number): boolean {

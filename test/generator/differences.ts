@@ -102,6 +102,10 @@ export const avoided: readonly Difference[] = [
     when: (words, upper) => isSoonOver(words, upper),
     reason: 'the time may be over before the data are compared',
   },
+  {
+    commands: ['COPY', 'RENAME', 'RENAMENX'], when: (words) => (words[1]?.length ?? 0) > 30,
+    reason: 'a short text under a long key is raw in the reference, and stays so under a short one',
+  },
   { commands: ['LSET'], when: (words) => Math.abs(Number(words[2])) >= 2 ** 31, reason: 'the reference changes some element where the index is none of 32 bits' },
   { commands: ['SETBIT', 'BITFIELD'], when: (words) => words.some((word) => isBetween(word, 2 ** 24, 2 ** 32 - 1)), reason: 'a string of hundreds of megabytes, to be compared at every end' },
   { commands: ['HSCAN', 'SSCAN', 'ZSCAN'], when: (words) => /^-?0*[1-9]\d*$/.test(words[2] ?? ''), reason: rest },

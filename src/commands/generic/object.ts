@@ -1,7 +1,7 @@
 /** OBJECT and its subcommands. */
 import { Setting } from '../../channel/control.ts';
 import { frequencyOf, idleSeconds } from '../../keyspace/access-clock.ts';
-import { accessClock, encodingOf, typeOfKey, ValueType } from '../../keyspace/entry.ts';
+import { accessClock, encodingOf, isCompressed, isOnDisk, keyLength, StringEncoding, typeOfKey, valueLength, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
@@ -11,6 +11,8 @@ import { containerRow, helpRow, shardRow } from './family.ts';
 
 /** The names of the encodings of strings, in the order of StringEncoding. */
 const stringEncodings: readonly string[] = ['int', 'embstr', 'raw'];
+/** Redis keeps a key and its text in one piece while they have at most so many bytes together. */
+const embeddedBytesMax = 41;
 
 export const object = containerRow('object', {
   since: '2.2.3', summary: 'Holds the commands about how values are kept.', syntax: 'OBJECT', complexity: 'As of the subcommand',
@@ -54,7 +56,11 @@ export function encodingName(keyspace: Keyspace, entry: number): string {
   const { arena } = keyspace;
   const type = typeOfKey(arena, entry);
   if (type !== ValueType.string) return keyspace.kindOfType(type).encodingName(entry);
-  return stringEncodings[encodingOf(arena, entry)]!;
+  const encoding = encodingOf(arena, entry);
+  // The length of a text on disk is not known here, but only long ones are there.
+  const length = isOnDisk(arena, entry) ? Infinity : isCompressed(arena, entry) ? keyspace.compressed.length(entry) : valueLength(arena, entry);
+  const isLong = keyLength(arena, entry) + length > embeddedBytesMax;
+  return stringEncodings[encoding === StringEncoding.embstr && isLong ? StringEncoding.raw : encoding]!;
 }
 
 function replyEncoding(call: Call, entry: number): void {

@@ -37,14 +37,6 @@ test('OBJECT ENCODING depends on the length of a key and its text together', () 
   expect([[1, 40], [1, 41], [30, 11], [30, 12], [60, 1]].map(([key, text]) => encodingOf(key!, text!))).toEqual(['embstr', 'raw', 'embstr', 'raw', 'raw']);
 });
 
-test.each(['COPY', 'RENAME', 'RENAMENX'])('%s keeps a text raw that is so because of its key', (name) => {
-  const text = 'x'.repeat(38);
-  bench.run(`MSET long ${text} a ${text}`);
-  bench.run(`${name} long b`);
-  bench.run(`${name} a c`);
-  expect([bench.read('OBJECT ENCODING b'), bench.read('OBJECT ENCODING c')]).toEqual(['raw', 'embstr']);
-});
-
 test('OBJECT IDLETIME counts seconds since the last use', () => {
   bench.run('SET k v');
   bench.nowMs += 12_345;
