@@ -2,6 +2,10 @@
 import { expect, test } from 'vitest';
 import { connect, startSubject } from '../../support/start-server.ts';
 
+function denied(option: string): string {
+  return `-ERR ${option} option of SORT denied due to insufficient ACL permissions.\r\n`;
+}
+
 test('a restricted user is denied any GET, and a BY that names keys', async () => {
   const client = await connect(await startSubject({ shards: 2 }));
   await client.pipeline([
@@ -10,8 +14,6 @@ test('a restricted user is denied any GET, and a BY that names keys', async () =
   ]);
   await client.call('RPUSH', 'l', 2, 1);
   const sort = async (words: string): Promise<string> => String(await client.callRaw(...words.split(' ')));
-  const denied = (option: string): string =>
-    `-ERR ${option} option of SORT denied due to insufficient ACL permissions.\r\n`;
   expect(await sort('SORT l BY nosort')).toBe('*2\r\n$1\r\n2\r\n$1\r\n1\r\n');
   expect(await sort('SORT l STORE by DESC')).toBe(':2\r\n');
   expect(await sort('SORT l BY nosort GET #')).toBe(denied('GET'));

@@ -66,10 +66,13 @@ test('client-query-buffer-limit closes a client that goes over it', async () => 
   other.close();
 });
 
+function sets(count: number, value: string): string[][] {
+  return Array.from({ length: count }, (_, i) => ['SET', `k${i}`, value]);
+}
+
 test('client-query-buffer-limit lets long pipelines and transactions of small commands through', async () => {
   const server = await startSubject({ shards: 16, config: { appendonly: 'yes', 'client-query-buffer-limit': '1mb' } });
   const client = await connect(server);
-  const sets = (count: number, value: string): string[][] => Array.from({ length: count }, (_, i) => ['SET', `k${i}`, value]);
   expect(new Set(await client.pipeline(sets(10_000, 'x'.repeat(1000))))).toEqual(new Set(['OK']));
   expect((await client.pipeline([['MULTI'], ...sets(50_000, 'v'), ['EXEC']])).at(-1)).toHaveLength(50_000);
   client.close();
