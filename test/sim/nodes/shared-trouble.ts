@@ -50,6 +50,7 @@ function* terminateAll({ world, isAlone }: Scene): Task {
   const warningCount = (): number => scheduler.faults.get('election after all in sync have restarted') ?? 0;
   const [formerCount, endCount] = [warningCount(), world.endCount + nodes.length];
   const spreadMs = scheduler.pick([0.1, 10, 100]);
+  const processes = nodes.map(({ process }) => process);
   yield* world.all(
     nodes.map(function* (node) {
       const { process, isReady } = node;
@@ -64,6 +65,7 @@ function* terminateAll({ world, isAlone }: Scene): Task {
   );
   if (!isAlone) return;
   yield* nodes[0]!.insist(['EXISTS', 'probe']);
+  if (processes.some((process) => process?.ending === 'killed by the scheduler')) return;
   if (warningCount() > formerCount && world.endCount === endCount) {
     fail('convergence', 'the group warns of a loss after a graceful shutdown of all members');
   }
