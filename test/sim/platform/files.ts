@@ -1,7 +1,7 @@
 /** The platform's files: the part of node:fs that a node uses, on the disk of the running thread's machine. */
 import { constants } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { promise } from './clock.ts';
+import { dateNow, promise } from './clock.ts';
 import { Directory, type Disk, File, type Inode, systemError, workingDirectory } from './disk.ts';
 import type { Thread } from './process.ts';
 import { running } from './scheduler.ts';
@@ -192,7 +192,9 @@ function statOf(inode: Inode) {
 }
 
 function statSync(path: string, { throwIfNoEntry = true } = {}) {
-  return throwIfNoEntry || find(path) !== undefined ? statOf(existing(path, 'stat')) : undefined;
+  if (!throwIfNoEntry && find(path) === undefined) return undefined;
+  // Only append-only files have a time here, which a start names if it does not load them.
+  return { ...statOf(existing(path, 'stat')), ...(path.includes('/appendonly') && { mtimeMs: dateNow() }) };
 }
 
 function readdirSync(path: string, options: { recursive?: boolean; withFileTypes?: boolean } = {}): unknown[] {
