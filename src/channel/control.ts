@@ -164,6 +164,8 @@ export const SlotMark = {
   hidden: 1,
   /** The slot moves to another node, which is being sent its keys. */
   leaving: 2,
+  /** The slot is hidden since it has gone to another node, and its keys are being deleted. */
+  trimmed: 4,
 } as const;
 
 /** What a script may do with keys of a slot that it was not called with; the door writes it, in a cluster. */

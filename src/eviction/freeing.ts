@@ -69,6 +69,7 @@ export class Freeing {
       if (wantedBytes <= 0) break;
       const way = limit.nextWay();
       if (way === Way.none && keepsKeys(this.#parts)) limit.inherit();
+      if (way === Way.none && limit.awaitsTrimming()) return End.blocked;
       if (way === Way.none || way > lastWay) return End.exhausted;
       if (way === Way.evict && this.#isMidTransaction()) return End.blocked;
       if (steps >= stepsMin && this.#parts.clock.now() >= deadlineMs) return End.timedOut;

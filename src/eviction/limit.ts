@@ -9,7 +9,7 @@
  * A report is a little above the truth, and stands while it stays so. Small writes thus seldom touch the shared line.
  */
 import { ampleCandidateCount } from '../base/capacities.ts';
-import { type Control, Setting } from '../channel/control.ts';
+import { type Control, Setting, SlotMark } from '../channel/control.ts';
 import { allDatabases, List, Rule } from '../keyspace/candidates.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { countedBytes } from '../keyspace/unlinked.ts';
@@ -212,14 +212,23 @@ export class Limit {
     if (!this.isExceeded() || this.nextWay() !== Way.none || keepsKeys(this.#node)) return false;
     let bytes = 0;
     for (const keyspace of this.#node.keyspaces) bytes += this.bytesIn(keyspace);
-    return bytes > this.bytes;
+    return bytes > this.bytes && !this.awaitsTrimming();
   }
 
   /** Whether writes have to wait: memory is above the ceiling and can be freed, or it is not known yet whether it can. */
   delaysWrites(): boolean {
     const way = this.isExceeded() ? this.nextWay() : Way.none;
     if (way === Way.walk) return !this.canAwaitWalk();
-    return way !== Way.none && this.usedBytes > this.ceilingBytes;
+    return this.usedBytes > this.ceilingBytes && (way !== Way.none || this.awaitsTrimming());
+  }
+
+  /** Whether keys that the policy would evict are about to be deleted, since their slot has gone to another node. */
+  awaitsTrimming(): boolean {
+    const { control, keyspaces } = this.#node;
+    for (const { candidates } of keyspaces) {
+      if (candidates.asideSlot >= 0 && (control.slotMarks[candidates.asideSlot]! & SlotMark.trimmed) !== 0) return true;
+    }
+    return false;
   }
 
   /** Whether writes may go on while workers complete the lists: there is room below the ceiling, and a key to evict. */

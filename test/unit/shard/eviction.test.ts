@@ -193,6 +193,8 @@ describe('eviction', () => {
     expect(evicted).toHaveLength(19);
     expect(evicted.slice(-2).toSorted()).toEqual(['key:1', 'key:2']);
     expect(rig.hasRoom).toBe(false);
+    slotMarks[slotOf('key:0')] = SlotMark.hidden | SlotMark.trimmed;
+    expect([rig.hasRoom, rig.limit.awaitsTrimming()], 'its last candidate goes with its slot').toEqual([true, true]);
     slotMarks.fill(0);
     rig.settle();
     expect(rig.takeEvicted()).toEqual(['key:0']);

@@ -430,12 +430,13 @@ export class SlotMigrations implements JobHost {
       for (const { start, end } of ranges) marks.fill(mark, start, end + 1);
     };
     const trimming = this.#exports.filter((job) => job.task.state === 'trimming' && !job.isTrimmed);
-    const hiding = [...this.#imports.filter((job) => job.hides), ...trimming.map(({ task }) => task)];
+    const importing = this.#imports.filter((job) => job.hides);
     for (const job of this.#exports) if (job.hasTap) set(job.task.ranges, SlotMark.leaving);
-    for (const { ranges } of hiding) set(ranges, SlotMark.hidden);
+    for (const { ranges } of importing) set(ranges, SlotMark.hidden);
+    for (const { task } of trimming) set(task.ranges, SlotMark.hidden | SlotMark.trimmed);
     if (Buffer.compare(marks, control.slotMarks) === 0) return;
     control.slotMarks.set(marks);
-    this.server.setting(Setting.hasHiddenSlots, Number(hiding.length > 0));
+    this.server.setting(Setting.hasHiddenSlots, Number(importing.length + trimming.length > 0));
   }
 
   #hold(): void {
