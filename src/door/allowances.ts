@@ -11,7 +11,7 @@ const placeWords = 4;
 /** A name is looked for in so many places. If others use all of them, it shares the allowance of the last. */
 const probeCount = 16;
 /** The most uses that a door takes at a time: those of a millisecond, up to this number. */
-const takenMax = 64;
+export const takenMax = 64;
 
 export class Allowances {
   readonly #words: Int32Array;

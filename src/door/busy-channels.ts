@@ -15,12 +15,22 @@ export class BusyChannels {
 
   /** Counts a PUBLISH of the client at a position, and returns whether that or the channel is busy. */
   note(position: number, request: Request): boolean {
-    const isChannelBusy = this.#count(keySlot(request.bytes, request.offset(1), request.length(1)) % hashCount, channelMessagesMin);
-    return this.#count(hashCount + (position % hashCount), clientMessagesMin) || isChannelBusy;
+    const isChannelBusy = this.#count(hashOfChannel(request), channelMessagesMin);
+    return this.#count(hashOfClient(position), clientMessagesMin) || isChannelBusy;
+  }
+
+  /** Returns the same, and counts nothing. */
+  isBusy(position: number, request: Request): boolean {
+    const isClientBusy = this.#countOf(hashOfClient(position)) === clientMessagesMin;
+    return isClientBusy || this.#countOf(hashOfChannel(request)) === channelMessagesMin;
+  }
+
+  #countOf(hash: number): number {
+    return this.#tick - this.#lastTicks[hash]! > 1 ? 0 : this.#counts[hash]!;
   }
 
   #count(hash: number, messagesMin: number): boolean {
-    const count = this.#tick - this.#lastTicks[hash]! > 1 ? 0 : this.#counts[hash]!;
+    const count = this.#countOf(hash);
     this.#lastTicks[hash] = this.#tick;
     this.#counts[hash] = Math.min(count + 1, messagesMin);
     return count === messagesMin;
@@ -34,4 +44,12 @@ export class BusyChannels {
   clear(): void {
     this.#tick += 2;
   }
+}
+
+function hashOfChannel(request: Request): number {
+  return keySlot(request.bytes, request.offset(1), request.length(1)) % hashCount;
+}
+
+function hashOfClient(position: number): number {
+  return hashCount + (position % hashCount);
 }

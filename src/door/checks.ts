@@ -7,9 +7,13 @@
  * bits are dropped as soon as it does anything but execute commands on keys.
  */
 import { assert, assertsAll } from '../base/assert.ts';
+import { fullNames } from '../commands/table/table.ts';
+import type { Request } from '../protocol/request.ts';
+import { factsOf } from './asked-facts.ts';
 import type { Session } from './clients/session.ts';
 import type { CommonParts } from './common-parts.ts';
 import type { Judge } from './judge/judge.ts';
+import { Outcome } from './judge/outcome.ts';
 import type { Monitors } from './monitors.ts';
 import type { Throttle } from './throttle.ts';
 
@@ -37,6 +41,7 @@ export interface ChecksParts extends Pick<CommonParts, 'clock' | 'control' | 'li
 }
 
 const noRead = -2;
+const multiId = fullNames.indexOf('multi');
 
 export class Checks {
   word: number = Check.all;
@@ -106,4 +111,16 @@ export class Checks {
     const { judge, throttle, services } = this.#parts;
     return judge.hasGuards || throttle.isOn || services.audit !== undefined;
   }
+}
+
+/** Whether a command changes nothing but keys and its own client. */
+export function leavesDoorAlone(
+  { listens, transaction, watchedBytes }: Session,
+  { id }: Request,
+  outcome: Outcome,
+): boolean {
+  // What ends watches leaves work for the end of the turn.
+  if (listens || (watchedBytes > 0 && outcome !== Outcome.queue && id !== multiId)) return false;
+  if (outcome === Outcome.door) return (factsOf[id]!.needsOnlySession ?? factsOf[id]!.changesNothing) === true;
+  return outcome === Outcome.queue || (outcome === Outcome.transaction && !transaction!.needsDoor);
 }

@@ -10,12 +10,12 @@ import { assert, assertsAll } from '../base/assert.ts';
 import { Reason } from '../channel/reasons.ts';
 import { RequestFlag } from '../channel/records.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
-import { execId, fullNames, rows } from '../commands/table/table.ts';
+import { execId, rows } from '../commands/table/table.ts';
 import * as errors from '../protocol/errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { ParseStatus } from '../protocol/request-parser.ts';
 import { factsOf } from './asked-facts.ts';
-import { Check, type Checks } from './checks.ts';
+import { Check, type Checks, leavesDoorAlone } from './checks.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
@@ -46,7 +46,6 @@ import type { Step } from './transactions/transaction.ts';
 const subscribes = Uint8Array.from(rows, (row) => Number('listening' in row && 'channels' in row));
 /** Holds 1 for each command that any door answers at once, and after which a plain client is still plain. */
 const onlyAnswers = Uint8Array.from(rows, (row, id) => Number('changesNothing' in row && needsMainThread[id] === 0));
-const multiId = fullNames.indexOf('multi');
 
 export interface DispatcherParts extends CommonParts {
   readonly checks: Checks;
@@ -100,12 +99,15 @@ export class Dispatcher {
     const hasChecks = (this.#checks.word & Check.door) !== 0;
     const throttle = hasChecks && this.#parts.throttle.concerns(session) ? this.#parts.throttle : undefined;
     const prefetch = hasChecks && this.#parts.prefetch.concerns(session) ? this.#parts.prefetch : undefined;
-    const pipelines = throttle === undefined && prefetch === undefined ? this.#pipelines : undefined;
+    const pipelines = this.#pipelines;
+    pipelines.throttle = throttle;
+    pipelines.isPrefetching = prefetch !== undefined;
     while (at < end && this.mayExecute(session) && throttle?.holds(session) !== true) {
       if (prefetch?.holds(session, bytes, at, end) === true) break;
-      if (pipelines !== undefined) at = pipelines.execute(session, bytes, at, end);
+      at = pipelines.execute(session, bytes, at, end);
       if (at === end || !this.mayExecute(session)) break;
-      const status = pipelines?.isParsed === true ? ParseStatus.Complete : parser.parseNext(bytes, at, end);
+      if (pipelines.hasUsedQuota) continue;
+      const status = pipelines.isParsed ? ParseStatus.Complete : parser.parseNext(bytes, at, end);
       if (status === ParseStatus.Incomplete) break;
       if (status === ParseStatus.Failed) {
         session.failure = parser.failure;
@@ -118,7 +120,7 @@ export class Dispatcher {
       if (session.wait.prefetched > 0) session.wait.prefetched--;
       if (status === ParseStatus.Empty) this.#endOneCommand(session);
       if (status !== ParseStatus.Complete) continue;
-      this.#router.runsReason = pipelines?.reason ?? Reason.none;
+      this.#router.runsReason = pipelines.reason;
       if (throttle?.refuses(session) === true) this.#refuseForRate(session);
       else this.#execute(session, request);
       this.#router.runsReason = Reason.none;
@@ -486,12 +488,4 @@ export class Dispatcher {
     session.endCommand();
     this.#send.begin(session);
   }
-}
-
-/** Whether a command changes nothing but keys and its own client. */
-function leavesDoorAlone({ listens, transaction, watchedBytes }: Session, { id }: Request, outcome: Outcome): boolean {
-  // What ends watches leaves work for the end of the turn.
-  if (listens || (watchedBytes > 0 && outcome !== Outcome.queue && id !== multiId)) return false;
-  if (outcome === Outcome.door) return (factsOf[id]!.needsOnlySession ?? factsOf[id]!.changesNothing) === true;
-  return outcome === Outcome.queue || (outcome === Outcome.transaction && !transaction!.needsDoor);
 }

@@ -7,7 +7,7 @@
  *
  * Between MULTI and EXEC a run is added to the client's transaction instead.
  */
-import { maxRingCommandBytes, pipelineCommandsMin } from '../base/capacities.ts';
+import { directRunCommandsMax, maxRingCommandBytes, pipelineCommandsMin } from '../base/capacities.ts';
 import { Reason } from '../channel/reasons.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { DirectRun, RunCommand } from '../shard/direct-run.ts';
@@ -22,6 +22,7 @@ import type { MemoryGate } from './memory-gate.ts';
 import type { Router } from './route.ts';
 import type { Batches } from './shards/batches.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
+import type { Throttle } from './throttle.ts';
 import { Home, type Transaction } from './transactions/transaction.ts';
 
 export interface PipelineParts extends Pick<CommonParts, 'links' | 'services'> {
@@ -36,9 +37,13 @@ export class Pipelines {
   isParsed = false;
   /** Why that command cannot be direct, if it has been tried. */
   reason: Reason = Reason.none;
+  /** Whether `execute` has spent credit or prefetched values, so that the next command may have to wait for more. */
+  hasUsedQuota = false;
   /** The dispatcher sets these while they concern commands. */
   audit: DoorAudit | undefined;
   memoryGate: MemoryGate | undefined;
+  throttle: Throttle | undefined;
+  isPrefetching = false;
   readonly #checks: Checks;
   readonly #judge: Judge;
   readonly #local: LocalCommands;
@@ -64,12 +69,12 @@ export class Pipelines {
   execute(session: Session, bytes: Uint8Array, start: number, end: number): number {
     const run = this.#run;
     let at = start;
-    this.isParsed = false;
+    this.isParsed = this.hasUsedQuota = false;
     this.reason = Reason.none;
     if (run === undefined || !session.parser.isIdle || !this.#takesRuns(session, end - start)) return at;
     // A defect may have left commands behind.
     if (run.count > 0) run.clear();
-    for (let isFull = true; isFull && at < end && mayGoOn(session); run.clear()) {
+    for (let isFull = true; isFull && at < end && mayGoOn(session); this.#endRun(session, run)) {
       at = this.#gather(session, bytes, at, end);
       isFull = run.isFull;
       if (session.transaction !== undefined) {
@@ -105,8 +110,9 @@ export class Pipelines {
     const { parser } = session;
     const run = this.#run!;
     const { arePlain } = this.#checks;
+    const countMax = arePlain ? directRunCommandsMax : this.#quotaOf(session);
     let at = start;
-    while (at < end && !run.isFull) {
+    while (at < end && run.count < countMax && !run.isFull) {
       const command = run.free;
       if (!parser.parseWhole(command.request, bytes, at, end)) break;
       if (!this.#add(session, run, command, arePlain)) {
@@ -117,6 +123,21 @@ export class Pipelines {
       at = command.request.next;
     }
     return at;
+  }
+
+  /** Returns how many commands a run may have: those that the client's rate allows, and whose values are at hand. */
+  #quotaOf(session: Session): number {
+    const prefetched = this.isPrefetching ? session.wait.prefetched : directRunCommandsMax;
+    return Math.min(directRunCommandsMax, prefetched, this.throttle?.creditOf(session) ?? directRunCommandsMax);
+  }
+
+  #endRun(session: Session, run: DirectRun): void {
+    if (run.next > 0 && (this.throttle !== undefined || this.isPrefetching)) {
+      this.hasUsedQuota = true;
+      this.throttle?.spend(session, run.next);
+      if (this.isPrefetching) session.wait.prefetched -= run.next;
+    }
+    run.clear();
   }
 
   /** Adds a parsed command to the run, if it needs nothing but its shards and overtakes no open batch. */
@@ -148,7 +169,9 @@ export class Pipelines {
     return run.writesShardByShard && links.turnDepth.queues(run.count, (bytesBehind * run.count) / run.byteCount);
   }
 
-  #addToTransaction(session: Session, transaction: Transaction, { commands, count }: DirectRun): void {
+  #addToTransaction(session: Session, transaction: Transaction, run: DirectRun): void {
+    const { commands, count } = run;
+    run.next = count;
     for (let i = 0; i < count && !transaction.isBroken; i++) {
       const { request, shard } = commands[i]!;
       const home = shard < 0 ? Home.severalOrUnknown : shard;

@@ -65,18 +65,16 @@ export class RollCall {
   }
 
   /** Whether a client's PUBLISH has to wait for a call. */
-  holds({ wait, connection, who, index }: Session, request: Request): boolean {
-    if (wait.calledAtBytes === connection.receivedBytes || who.isInternal || wait.isAlone) return false;
-    const { wire, arrivals } = this.#sockets;
-    const mayBeUnread = this.#forwarded.size > 0 || wire?.hasNewSocket === true || this.#others.some(this.#isAwaited);
-    if (!mayBeUnread && arrivals === undefined) return false;
-    const { subscribeCount } = this.#calls;
-    if (subscribeCount !== this.#subscribeCount) this.#busyChannels.clear();
-    this.#subscribeCount = subscribeCount;
-    if (this.#busyChannels.note(index, request)) return false;
-    if (mayBeUnread || this.#call !== undefined || this.#hasArrivals()) return true;
-    wait.calledAtBytes = connection.receivedBytes;
+  holds(session: Session, request: Request): boolean {
+    if (this.#isExempt(session) || this.#currentBusyChannels().note(session.index, request)) return false;
+    if (this.#mayBeUnread() || this.#call !== undefined || this.#hasArrivals()) return true;
+    session.wait.calledAtBytes = session.connection.receivedBytes;
     return false;
+  }
+
+  /** Whether `holds` would let a PUBLISH go on without a look at other doors. This counts no message. */
+  letsPass(session: Session, request: Request): boolean {
+    return this.#isExempt(session) || this.#currentBusyChannels().isBusy(session.index, request);
   }
 
   /** Notes a SUBSCRIBE that is about to wait for another node. */
@@ -114,6 +112,23 @@ export class RollCall {
     const late = ++this.#call.ticks < ticksMax || this.#call.number === undefined ? [] : this.#others.filter(this.#isMissing);
     for (const door of late) this.#stalled.set(door, this.#calls.answeredBy(door));
     this.#parts.control.wakeDoor(this.#door);
+  }
+
+  #isExempt({ wait, connection, who }: Session): boolean {
+    if (wait.calledAtBytes === connection.receivedBytes || who.isInternal || wait.isAlone) return true;
+    return this.#sockets.arrivals === undefined && !this.#mayBeUnread();
+  }
+
+  #mayBeUnread(): boolean {
+    return this.#forwarded.size > 0 || this.#sockets.wire?.hasNewSocket === true || this.#others.some(this.#isAwaited);
+  }
+
+  /** A SUBSCRIBE on the node ends all steady streams. */
+  #currentBusyChannels(): BusyChannels {
+    const { subscribeCount } = this.#calls;
+    if (subscribeCount !== this.#subscribeCount) this.#busyChannels.clear();
+    this.#subscribeCount = subscribeCount;
+    return this.#busyChannels;
   }
 
   #isCallWanted(): boolean {

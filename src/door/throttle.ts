@@ -6,7 +6,7 @@
  */
 import { callAt } from '../base/clock.ts';
 import { Allowance } from './allowance.ts';
-import { Allowances } from './allowances.ts';
+import { Allowances, takenMax } from './allowances.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
@@ -127,8 +127,24 @@ export class Throttle {
   refuses(session: Session): boolean {
     if (this.#called.delete(session)) return false;
     if (this.#rates.refuses && this.#isTooFast(session, true)) return true;
-    this.#use(session);
+    this.spend(session, 1);
     return false;
+  }
+
+  /** Returns how many commands of the client may follow at once, with no look at the shared allowances. */
+  creditOf(session: Session): number {
+    const { commandsPerAddress, commandsPerUser } = this.#rates;
+    const { address, user } = this.#partiesOf(session);
+    if (this.#called.has(session)) return 0;
+    const ofAddress = address === undefined || commandsPerAddress === 0 ? takenMax : address.credit;
+    return Math.min(ofAddress, commandsPerUser === 0 ? takenMax : user.credit);
+  }
+
+  /** Counts so many commands of the client. */
+  spend(session: Session, count: number): void {
+    const { address, user } = this.#partiesOf(session);
+    if (address !== undefined) address.credit = Math.max(0, address.credit - count);
+    user.credit = Math.max(0, user.credit - count);
   }
 
   /** Returns the addresses and users that were too fast, the worst first. */
@@ -150,12 +166,6 @@ export class Throttle {
       if (!remembered.has(party) && party.connections.isFull(nowMs) && party.credit === 0) this.#parties[party.kind].delete(party.name);
       party.credit = 0;
     }
-  }
-
-  #use(session: Session): void {
-    const { address, user } = this.#partiesOf(session);
-    if (address !== undefined && address.credit > 0) address.credit--;
-    if (user.credit > 0) user.credit--;
   }
 
   #isTooFast(session: Session, isNoted: boolean): boolean {
@@ -205,7 +215,7 @@ export class Throttle {
     const clients = this.#parts.waiting.for(Wait.rate);
     for (const session of clients) {
       if (!this.#rates.refuses && this.#isTooFast(session, false)) continue;
-      this.#use(session);
+      this.spend(session, 1);
       this.#called.add(session);
       this.#parts.waiting.end(session);
       this.#parts.resume(session);

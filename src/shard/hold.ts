@@ -7,8 +7,8 @@
  *
  * Common reads share their locks. One that finds something to change, such as an expired key, starts over with
  * exclusive locks. A hold goes on while the next command of a run needs no other shard, and ends otherwise, so that
- * other doors get in. Where the AOF or replicas record each hold, one takes the shards of several writes at once.
- * Where a hold has nothing to do but to lock, plain-hold.ts stands in for it.
+ * other doors get in. Where the AOF, replicas or listeners get each hold's effects, one takes the shards of several
+ * writes at once. Where a hold has nothing to do but to lock, plain-hold.ts stands in for it.
  */
 import { maxRingCommandBytes, writesPerHoldMax } from '../base/capacities.ts';
 import { empty } from '../base/empty.ts';
@@ -99,7 +99,7 @@ export class Hold {
   #hasMoved = false;
   #sharedFlags = 0;
   #effectCount = 0;
-  /** How many commands of a run a recorded hold takes. It falls when other doors are in the way. */
+  /** How many commands of a run such a wide hold takes. It falls when other doors are in the way. */
   #width: number = writesPerHoldMax;
   /** Whether a repeated script need not check each shard. No script can add what `needsNoChecks` rules out. */
   #skipsChecks = false;
@@ -327,7 +327,8 @@ export class Hold {
     command.isRepeat = isEscalated && this.#locks.escalate(this.#door) && shards[0] === this.#shard.index;
     this.#skipsChecks = command.isRepeat && (this.#skipsChecks || this.#parts.every(needsNoChecks));
     if (use !== Use.write) return;
-    if (this.#request === undefined && shards.length === 1 && this.isRecorded(shards[0]!)) this.#needLaterWrites();
+    const isOfRun = this.#request === undefined && shards.length === 1;
+    if (isOfRun && (this.isRecorded(shards[0]!) || this.#core.readers.areSomeForAll)) this.#needLaterWrites();
     // A write must not survive a crash without the client's earlier ones.
     for (let i = 0; i < command.unsaved.length; i++) this.#need(command.unsaved[i]!);
     this.#logCount = this.#needed.length;

@@ -9,7 +9,7 @@ import { type Control, Setting } from '../channel/control.ts';
 import { LockMode, type ShardLocks } from '../channel/shard-locks.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
-import { sharesLock } from '../commands/table/command.ts';
+import { CommandFlag, sharesLock } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
 import type { DirectCommand } from './direct-command.ts';
@@ -74,10 +74,12 @@ export class PlainHold {
     return this.#held !== none;
   }
 
-  /** Returns whether the command that the call points at may be executed now. Else the lock is given back. */
+  /** Returns whether the command that the call points at may be executed now. Else `release` has to follow. */
   admit(shard: number): boolean {
     const call = this.#call;
-    const mayShare = (flagsOf[call.id]! & sharesLock) !== 0;
+    const flags = flagsOf[call.id]!;
+    const mayShare = (flags & sharesLock) !== 0;
+    if (!mayShare && (flags & CommandFlag.pubsub) !== 0) return false;
     if (shard !== this.#held || (this.#isShared && !mayShare)) {
       this.release();
       if (!this.#take(shard, mayShare)) return false;

@@ -7,7 +7,7 @@
  */
 import type { ScriptStore } from '../../channel/script-store.ts';
 import { SlotHold } from '../../cluster/slot-table.ts';
-import { CommandFlag, type ContainerCommand, type DoorCommand } from '../../commands/table/command.ts';
+import { CommandFlag, type ContainerCommand, type DoorCommand, type ShardCommand } from '../../commands/table/command.ts';
 import {
   arityOf, execId, flagsOf, fullNames, lookup, lookupForClient, lookupSubcommand, Place, placeOf, rows, singleKeyOf,
 } from '../../commands/table/table.ts';
@@ -25,7 +25,7 @@ import { decideSlot, SlotAnswer, SlotInput, slotErrorText } from '../slot-decisi
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
 import { KeyJudge, type KeyJudgeParts } from './key-judge.ts';
-import { goesToShard, mayJoinRun } from './main-commands.ts';
+import { goesToShard, joinsRunUnlessWaiting, mayJoinRun } from './main-commands.ts';
 import { Outcome, Verdict } from './outcome.ts';
 
 /** Holds 1 for each command that a client of RESP2 may send while it is subscribed to something. */
@@ -43,7 +43,7 @@ const loginId = fullNames.indexOf('auth');
 export interface JudgeParts extends KeyJudgeParts {
   /** Has the client whose transaction has the node to itself, or may begin to. */
   readonly alone: { readonly session: Session | undefined; readonly granted: Session | undefined };
-  readonly rollCall: { holds(session: Session, request: Request): boolean };
+  readonly rollCall: Record<'holds' | 'letsPass', (session: Session, request: Request) => boolean>;
 }
 
 export interface KeyPresence {
@@ -101,12 +101,20 @@ export class Judge {
    * or else `none`: then `judge` has to be asked when the command's turn has come.
    */
   forRun(session: Session, request: Request, isPlain: boolean): Outcome {
-    if (this.#ofName(session, request) !== Outcome.none || mayJoinRun[request.id] === 0) return Outcome.none;
+    if (this.#ofName(session, request) !== Outcome.none) return Outcome.none;
+    const isUsual = mayJoinRun[request.id] === 1;
+    if (!isUsual && (joinsRunUnlessWaiting[request.id] === 0 || session.transaction !== undefined)) return Outcome.none;
     if (this.#ofArity(session, request) !== Outcome.none) return Outcome.none;
+    if (!isUsual && this.#mayWait(session, request)) return Outcome.none;
     if (session.who.isRestricted && !this.#services.node.access.allows(session, request)) return Outcome.none;
     if (!isPlain && (this.isOverdue || this.#ofDoor(session, request) !== Outcome.none)) return Outcome.none;
-    const outcome = this.#ofKeys(session, request, isPlain);
+    const outcome = isUsual ? this.#ofKeys(session, request, isPlain) : this.#ofPlace(session, request, isPlain);
     return outcome <= Outcome.shards ? outcome : Outcome.none;
+  }
+
+  #mayWait(session: Session, request: Request): boolean {
+    if (goesToShard[request.id] === 1) return !this.#rollCall.letsPass(session, request);
+    return (rows[request.id] as ShardCommand).mayWait!(request);
   }
 
   #ofGuards(session: Session, request: Request): Outcome {

@@ -8,7 +8,7 @@ import type { ScriptStore } from '../../channel/script-store.ts';
 import { CLUSTER_DOWN, HOLDS, SlotHold, SlotOwner } from '../../cluster/slot-table.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
 import { CommandFlag, followsLinks, mayWrite, type ShardCommand } from '../../commands/table/command.ts';
-import { execId, extentOf, flagsOf, Place, placeOf, rows, singleKeyOf } from '../../commands/table/table.ts';
+import { execId, extentOf, flagsOf, fullNames, Place, placeOf, rows, singleKeyOf } from '../../commands/table/table.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import { execRejected } from '../../protocol/errors.ts';
 import { readOnlyReplica, writeRefusals } from '../../protocol/replication-errors.ts';
@@ -26,6 +26,8 @@ import { decideSlot, isHeldBack, SlotAnswer, SlotInput, slotErrorText, slotInput
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
 import { Outcome, type Verdict } from './outcome.ts';
+
+const publishId = fullNames.indexOf('publish');
 
 export interface KeyJudgeParts {
   readonly shardCount: number;
@@ -81,9 +83,10 @@ export class KeyJudge {
     return isPlain ? Outcome.shard : this.#ofMoment(session, request, Outcome.shard);
   }
 
-  /** Judges a PUBLISH. Any shard would do, and that of the channel's name keeps the messages of a pipeline in one run. */
+  /** Judges an SPUBLISH by its slot. Any shard would do for a PUBLISH: one for each client keeps a pipeline together. */
   ofChannel(session: Session, request: Request): Outcome {
-    request.slot = keySlot(request.bytes, request.offset(1), request.length(1));
+    if (request.id === publishId) request.slot = session.index % this.#shardCount;
+    else request.slot = keySlot(request.bytes, request.offset(1), request.length(1));
     this.#verdict.shard = request.slot % this.#shardCount;
     return this.#ofMoment(session, request, Outcome.shard);
   }

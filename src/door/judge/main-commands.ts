@@ -24,10 +24,18 @@ const doorsFacts = ['sessionArgument', 'mayWait', 'mayTakeLong', 'leavesWatches'
 export const needsOnlyShards = Uint8Array.from(rows, (row) => Number(!doorsFacts.some((fact) => fact in row)));
 
 /** Holds 1 for those of them whose keys tell their shards, and that carry no other commands. */
-export const mayJoinRun = needsOnlyShards.map((isPlain, id) => {
-  const hasKeys = placeOf[id] === Place.shard && rows[id]!.keys.length > 0 && !('route' in rows[id]!);
-  return hasKeys && id !== execId && extentOf[id]! < Extent.script ? isPlain : 0;
+export const mayJoinRun = needsOnlyShards.map((isPlain, id) => (isSimpleOnKeys(id) ? isPlain : 0));
+
+/** Holds 1 for each command that may join a run if the call in hand will not wait: for keys, or for a roll call. */
+export const joinsRunUnlessWaiting = Uint8Array.from(rows, (row, id) => {
+  const mayOnlyWait = doorsFacts.filter((fact) => fact in row).join() === 'mayWait';
+  return Number(goesToShard[id] === 1 || (mayOnlyWait && isSimpleOnKeys(id)));
 });
+
+function isSimpleOnKeys(id: number): boolean {
+  const hasKeys = placeOf[id] === Place.shard && rows[id]!.keys.length > 0 && !('route' in rows[id]!);
+  return hasKeys && id !== execId && extentOf[id]! < Extent.script;
+}
 
 for (const [id, row] of rows.entries()) {
   const hasOwnRule = 'inTransaction' in row || 'refusal' in row || 'flagsOfCall' in row;

@@ -6,6 +6,7 @@ import { Setting, SlotMetric } from '../../../src/channel/control.ts';
 import { LockMode } from '../../../src/channel/shard-locks.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { fullNames } from '../../../src/commands/table/table.ts';
+import { KeyEvent } from '../../../src/effects/key-events.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
 import { sized } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
@@ -32,7 +33,12 @@ function open(options: DoorRigOptions = {}) {
       .toString()
       .replace(/[$*]\d+\r\n/g, '')
       .split('\r\n');
-  return { rig, send, sync, logOf, a: rig.keyOf(0), b: rig.keyOf(1), c: rig.keyOf(2) };
+  /** The channels and keys of what shards have had others told. */
+  const told: string[] = [];
+  rig.onNews = (news) => {
+    while (news.next()) told.push(Buffer.from(news.first()).toString());
+  };
+  return { rig, send, sync, logOf, told, a: rig.keyOf(0), b: rig.keyOf(1), c: rig.keyOf(2) };
 }
 
 const times = <Item>(count: number, make: (i: number) => Item): Item[] =>
@@ -59,15 +65,27 @@ function drawCommand(random: Random): string {
     () => `RPUSH ${key()} x`,
     () => `LRANGE ${key()} 0 -1`,
     () => `MOVE ${key()} ${random.below(2)}`,
+    () => `${['PUBLISH', 'SPUBLISH'][random.below(2)]} ${key()} ${value()}`,
+    () => `XADD ${key()} * field 1`,
+    () => `XREAD COUNT 2 STREAMS ${key()} ${key()} 0 0`,
     () => [`SELECT ${random.below(2)}`, 'SWAPDB 0 1', 'DBSIZE', 'GET', 'NOSUCH', 'PING'][random.below(6)]!,
     () => ['MULTI', 'EXEC', 'EXEC', 'DISCARD'][random.below(4)]!,
   ];
   return kinds[random.below(kinds.length)]!();
 }
 
-it.each([false, true])('a pipeline gets the replies of its commands sent one by one; AOF: %s', async (logged) => {
+it.each([
+  { logged: false, events: 0 },
+  { logged: false, events: KeyEvent.set.classes | KeyEvent.del.classes },
+  { logged: true, events: 0 },
+])('a pipeline has the replies and messages of its commands sent one by one: %o', async ({ logged, events }) => {
   const random = new Random(seed);
   const [together, apart] = [open({ logged }), open({ logged })];
+  for (const { rig, send, sync } of [together, apart]) {
+    rig.control.settings[Setting.eventClasses] = events;
+    send('PSUBSCRIBE *');
+    await sync();
+  }
   const [one, other] = [together.send(), apart.send()];
   for (let round = 0; round < sized(6, 60); round++) {
     const lines = times(1 + random.below(150), () => drawCommand(random));
@@ -75,10 +93,11 @@ it.each([false, true])('a pipeline gets the replies of its commands sent one by 
     // Inline commands join no run.
     other.sendBytes(Buffer.from(lines.map((line) => `${line}\r\n`).join('')));
     for (const { sync } of [together, apart]) for (let i = 0; i < 4; i++) await sync();
-    expect(one.received).toBe(other.received);
+    expect([one.received, together.told]).toEqual([other.received, apart.told]);
   }
   expect([one.session.commandCount, together.rig.defects]).toEqual([other.session.commandCount, []]);
   expect(one.received.length).toBeGreaterThan(1000);
+  expect(together.told.length).toBeGreaterThan(events === 0 ? 0 : 40);
 });
 
 it('a pipeline may be cut at any byte', async () => {
@@ -209,6 +228,42 @@ describe('a run', () => {
     await rig.settle();
     expect(writer.received).toBe('+OK\r\n:1\r\n:0\r\n+OK\r\n');
     expect([waiter.received.endsWith('x\r\n'), watcher.received]).toEqual([true, '+OK\r\n+OK\r\n*-1\r\n']);
+  });
+
+  it('publishes to any channels under one lock', async () => {
+    const { rig, send, told } = open();
+    const channels = times(20, (i) => `news${i}`);
+    send('PSUBSCRIBE news*');
+    await rig.settle();
+    using tryLock = vi.spyOn(rig.control.locks, 'tryLock');
+    const publisher = send(...channels.map((channel) => `PUBLISH ${channel} x`));
+    // The first message of a read is taken up by itself, since it looks for new connections.
+    expect(tryLock).toHaveBeenCalledTimes(2);
+    await rig.settle();
+    expect([publisher.received, told]).toEqual([':1\r\n'.repeat(20), channels]);
+  });
+
+  it('sends the events of its writes together, whatever their shards', async () => {
+    const { rig, send, told, a, b, c } = open();
+    rig.control.settings[Setting.eventClasses] = KeyEvent.set.classes;
+    send('PSUBSCRIBE *');
+    await rig.settle();
+    using takeTicket = vi.spyOn(rig.control.sequence, 'takeTicket');
+    send(`SET ${c} 1`, `SET ${a} 1`, `SET ${b} 1`, `SET ${c} 2`);
+    await rig.settle();
+    expect([told, takeTicket.mock.calls.length]).toEqual([[c, a, b, c], 1]);
+  });
+
+  it('takes an XREAD, unless that may block', async () => {
+    const { rig, send, a } = open();
+    using tryLock = vi.spyOn(rig.control.locks, 'tryLock');
+    const reader = send(`DEL ${a}`, ...times(5, () => `XREAD STREAMS ${a} 0`));
+    expect(tryLock).toHaveBeenCalledOnce();
+    reader.send(`DEL ${a}`, `XREAD BLOCK 0 STREAMS ${a} 0`, `XLEN ${a}`);
+    await rig.settle();
+    send(`XADD ${a} 7-1 field 1`);
+    await rig.settle();
+    expect(reader.received).toMatch(/^:0\r\n(\*-1\r\n){5}:0\r\n\*1\r\n.*7-1.*:1\r\n$/s);
   });
 
   it('counts as direct commands', () => {

@@ -1,5 +1,5 @@
 /** Clients whose user may only send so many commands a second, on a clock that the test moves. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { advanceClocks } from '../../../src/base/clock.ts';
 import { DoorRig, type RigClient } from './door-rig.ts';
 
@@ -36,6 +36,25 @@ test('those who wait go on by turns, each as soon as the rate allows, and all at
   rig.door.throttle.rates = noRates;
   await rig.settle();
   expect(clients.map(answered)).toEqual([20, 20, 20]);
+});
+
+test.each([false, true])('each command of a run counts, also in a transaction; refused: %s', async (refuses) => {
+  const rig = new DoorRig(3, { doorsExecute: true });
+  const perSecond = 20_000;
+  rig.door.throttle.rates = { ...noRates, commandsPerUser: perSecond, refuses };
+  const client = rig.connect();
+  const increments = Array<string>(497).fill('INCR a');
+  const served = () => client.received.match(/^[:+]/gm)!.length;
+  using tryLock = vi.spyOn(rig.control.locks, 'tryLock');
+  for (let sent = 0; sent < perSecond + 2000; sent += 1000) {
+    client.send('MULTI', ...increments, 'DISCARD', 'PING', ...increments, 'INCR a', 'INCR a', 'INCR a');
+    await rig.settle();
+  }
+  expect([served(), client.received.match(/^-/gm)?.length]).toEqual([perSecond, refuses ? 2000 : undefined]);
+  expect(tryLock.mock.calls.length).toBeLessThan(perSecond / 10);
+  await pass(rig, 50);
+  await rig.settle();
+  expect(served()).toBe(refuses ? perSecond : perSecond + 1000);
 });
 
 test('whoever is quiet and was never too fast is forgotten', async () => {
