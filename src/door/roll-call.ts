@@ -72,7 +72,7 @@ export class RollCall {
     return false;
   }
 
-  /** Whether `holds` would let a PUBLISH go on without a look at other doors. This counts no message. */
+  /** Whether `holds` would let a PUBLISH go on without a look at other doors. Only `holds` counts messages. */
   letsPass(session: Session, request: Request): boolean {
     return this.#isExempt(session) || this.#currentBusyChannels().isBusy(session.index, request);
   }

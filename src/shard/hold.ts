@@ -327,11 +327,16 @@ export class Hold {
     command.isRepeat = isEscalated && this.#locks.escalate(this.#door) && shards[0] === this.#shard.index;
     this.#skipsChecks = command.isRepeat && (this.#skipsChecks || this.#parts.every(needsNoChecks));
     if (use !== Use.write) return;
-    const isOfRun = this.#request === undefined && shards.length === 1;
-    if (isOfRun && (this.isRecorded(shards[0]!) || this.#core.readers.areSomeForAll)) this.#needLaterWrites();
+    if (this.#request === undefined && shards.length === 1 && this.#hasAudience(shards[0]!)) this.#needLaterWrites();
     // A write must not survive a crash without the client's earlier ones.
     for (let i = 0; i < command.unsaved.length; i++) this.#need(command.unsaved[i]!);
     this.#logCount = this.#needed.length;
+  }
+
+  /** Whether the write in hand goes to the AOF, replicas or listeners, so that its hold has something to commit. */
+  #hasAudience(shard: number): boolean {
+    const isMessage = (flagsOf[this.#call.id]! & CommandFlag.pubsub) !== 0;
+    return isMessage || this.isRecorded(shard) || this.#core.readers.areSomeForAll;
   }
 
   /** Adds the shards of the run's next commands, up to the last write that the hold can take. */

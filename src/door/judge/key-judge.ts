@@ -8,7 +8,7 @@ import type { ScriptStore } from '../../channel/script-store.ts';
 import { CLUSTER_DOWN, HOLDS, SlotHold, SlotOwner } from '../../cluster/slot-table.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
 import { CommandFlag, followsLinks, mayWrite, type ShardCommand } from '../../commands/table/command.ts';
-import { execId, extentOf, flagsOf, fullNames, Place, placeOf, rows, singleKeyOf } from '../../commands/table/table.ts';
+import { execId, extentOf, flagsOf, Place, placeOf, rows, singleKeyOf } from '../../commands/table/table.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import { execRejected } from '../../protocol/errors.ts';
 import { readOnlyReplica, writeRefusals } from '../../protocol/replication-errors.ts';
@@ -26,8 +26,6 @@ import { decideSlot, isHeldBack, SlotAnswer, SlotInput, slotErrorText, slotInput
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
 import { Outcome, type Verdict } from './outcome.ts';
-
-const publishId = fullNames.indexOf('publish');
 
 export interface KeyJudgeParts {
   readonly shardCount: number;
@@ -83,10 +81,12 @@ export class KeyJudge {
     return isPlain ? Outcome.shard : this.#ofMoment(session, request, Outcome.shard);
   }
 
-  /** Judges an SPUBLISH by its slot. Any shard would do for a PUBLISH: one for each client keeps a pipeline together. */
+  /**
+   * Judges a PUBLISH, which locks the shard of its channel's name. Subscribers get messages by rank and replicas by
+   * place, and these orders agree only within a shard.
+   */
   ofChannel(session: Session, request: Request): Outcome {
-    if (request.id === publishId) request.slot = session.index % this.#shardCount;
-    else request.slot = keySlot(request.bytes, request.offset(1), request.length(1));
+    request.slot = keySlot(request.bytes, request.offset(1), request.length(1));
     this.#verdict.shard = request.slot % this.#shardCount;
     return this.#ofMoment(session, request, Outcome.shard);
   }

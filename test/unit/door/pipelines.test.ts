@@ -230,17 +230,24 @@ describe('a run', () => {
     expect([waiter.received.endsWith('x\r\n'), watcher.received]).toEqual([true, '+OK\r\n+OK\r\n*-1\r\n']);
   });
 
-  it('publishes to any channels under one lock', async () => {
+  it('publishes to any channels under one hold', async () => {
     const { rig, send, told } = open();
     const channels = times(20, (i) => `news${i}`);
     send('PSUBSCRIBE news*');
     await rig.settle();
-    using tryLock = vi.spyOn(rig.control.locks, 'tryLock');
+    using takeTicket = vi.spyOn(rig.control.sequence, 'takeTicket');
     const publisher = send(...channels.map((channel) => `PUBLISH ${channel} x`));
     // The first message of a read is taken up by itself, since it looks for new connections.
-    expect(tryLock).toHaveBeenCalledTimes(2);
+    expect(takeTicket).toHaveBeenCalledTimes(2);
     await rig.settle();
     expect([publisher.received, told]).toEqual([':1\r\n'.repeat(20), channels]);
+  });
+
+  it("publishes under the lock of the channel's shard, so that replicas get its messages in the same order", () => {
+    const { rig, send, b } = open();
+    using tryLock = vi.spyOn(rig.control.locks, 'tryLock');
+    for (let client = 0; client < 3; client++) send(...times(5, () => `PUBLISH ${b} x`));
+    expect(new Set(tryLock.mock.calls.map(([shard]) => shard))).toEqual(new Set([1]));
   });
 
   it('sends the events of its writes together, whatever their shards', async () => {
