@@ -100,10 +100,11 @@ export class Dispatcher {
     const throttle = hasChecks && this.#parts.throttle.concerns(session) ? this.#parts.throttle : undefined;
     const prefetch = hasChecks && this.#parts.prefetch.concerns(session) ? this.#parts.prefetch : undefined;
     const pipelines = this.#pipelines;
-    pipelines.throttle = throttle;
-    pipelines.isPrefetching = prefetch !== undefined;
     while (at < end && this.mayExecute(session) && throttle?.holds(session) !== true) {
       if (prefetch?.holds(session, bytes, at, end) === true) break;
+      // The last command may have had one of the node's own clients dispatched, which has no limits.
+      pipelines.throttle = throttle;
+      pipelines.isPrefetching = prefetch !== undefined;
       at = pipelines.execute(session, bytes, at, end);
       if (at === end || !this.mayExecute(session)) break;
       if (pipelines.hasUsedQuota) continue;
