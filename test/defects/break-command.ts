@@ -66,6 +66,11 @@ export async function breakCommand({ server, random, pointsMax }: Breaking, { co
         if (hasEnded) break;
       }
     }
+    // A change that was broken off may still take effect with the node's next tick, in the middle of the next trial.
+    if (problems.length === 0 && former !== latter && await look() === former) {
+      await execute(server, command, never);
+      await untilState(look, [latter]);
+    }
   } catch (error) {
     problems.push(`${command}: ${(error as Error).message}`);
   } finally {
