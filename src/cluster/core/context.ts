@@ -212,7 +212,6 @@ export class CoreContext {
   /** Makes the peers match the members in the state. Links of nodes that are no longer members are closed. */
   syncPeers(): void {
     if (this.#nodesOfPeers === this.state.nodes) return;
-    this.#nodesOfPeers = this.state.nodes;
     for (const node of this.state.nodes.values()) {
       if (node.id !== this.state.myId && !this.peers.has(node.id)) this.peers.set(node.id, newPeer(node, this.nowMs, this.uptimeMs()));
     }
@@ -225,5 +224,7 @@ export class CoreContext {
       this.closeLink(peer.inLink);
       this.peers.delete(id);
     }
+    // This comes last, so that the next call completes what an internal error has broken off.
+    this.#nodesOfPeers = this.state.nodes;
   }
 }

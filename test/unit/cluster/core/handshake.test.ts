@@ -1,5 +1,5 @@
 /** Tests how nodes meet, forget and find each other. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { LIGHT_HEADER_FLAG, MessageFlag } from '../../../../src/cluster/bus/message.ts';
 import type { PingMessage } from '../../../../src/cluster/bus/message.ts';
 import { NodeFlag } from '../../../../src/cluster/node-info.ts';
@@ -34,6 +34,16 @@ describe('a node that is to be met', () => {
     expect(play.state.nodes.get(madeUp)).toMatchObject({ flags: NodeFlag.handshake, configEpoch: 0n });
     expect(play.state.owners.at(1)).toBe('');
     expect(parseNodesConf(printNodesConf(play.state), play.nowMs, '').nodes.size).toBe(2);
+  });
+
+  test('is dropped in time also after an internal error while its peer was made', () => {
+    const play = alone();
+    vi.spyOn(play, 'uptimeMs').mockImplementationOnce(() => { throw new TypeError('a bug'); });
+    const address = { ip: ipOf('b'), port: 7000, tlsPort: 0, busPort: 17000 };
+    expect(() => play.core.meet(play.nowMs, address)).toThrow('a bug');
+    expect(play.state.nodes.size).toBe(2);
+    play.pass(nodeTimeoutMs + 200);
+    expect(play.state.nodes.size).toBe(1);
   });
 
   test('is dropped when it does not answer in time', () => {

@@ -43,8 +43,12 @@ export class Play {
       newId: () => (++this.#ids).toString(16).padStart(40, 'f'),
       keysInSlot: (slot) => this.keysBySlot.get(slot) ?? 0,
       progress: () => this.progress,
-      uptimeMs: () => this.nowMs - this.#setByMs,
+      uptimeMs: () => this.uptimeMs(),
     }, this.nowMs);
+  }
+
+  uptimeMs(): number {
+    return this.nowMs - this.#setByMs;
   }
 
   setClock(byMs: number): void {
