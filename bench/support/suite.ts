@@ -35,24 +35,33 @@ function loadsOf(page: string): Load[] {
 }
 
 function figuresOf(sorted: readonly Load[]): Record<string, string | number> {
+  const commands = commandsByMean(sorted);
+  const mean = (loads: readonly Load[]): string => round(meanOf(loads));
   return {
     loads: sorted.length,
     'loads ahead': sorted.filter(({ ratio }) => ratio < 1).length,
-    mean: meanOf(sorted),
-    'mean without pipelines': meanOf(sorted.filter(({ isPipeline }) => !isPipeline)),
-    'mean of pipelines': meanOf(sorted.filter(({ isPipeline }) => isPipeline)),
-    fastest: firstCommands(sorted),
-    slowest: firstCommands(sorted.toReversed()),
+    mean: mean(sorted),
+    'mean without pipelines': mean(sorted.filter(({ isPipeline }) => !isPipeline)),
+    'mean of pipelines': mean(sorted.filter(({ isPipeline }) => isPipeline)),
+    fastest: firstThree(commands),
+    slowest: firstThree(commands.toReversed()),
   };
 }
 
-function meanOf(loads: readonly Load[]): string {
-  return round(Math.exp(loads.reduce((sum, { ratio }) => sum + Math.log(ratio), 0) / loads.length));
+function meanOf(loads: readonly Load[]): number {
+  return Math.exp(loads.reduce((sum, { ratio }) => sum + Math.log(ratio), 0) / loads.length);
 }
 
-/** Names the commands of the first loads that have only one. */
-function firstCommands(loads: readonly Load[]): string {
-  const [first, second, third] = new Set(loads.flatMap(({ commands }) => (commands.length === 1 ? commands : [])));
+/** Sorts the commands by the mean of the loads that have no other command, the fastest first. */
+function commandsByMean(loads: readonly Load[]): string[] {
+  const byCommand = Map.groupBy(
+    loads.filter(({ commands }) => commands.length === 1),
+    ({ commands }) => commands[0]!,
+  );
+  return [...byCommand].toSorted(([, one], [, other]) => meanOf(one) - meanOf(other)).map(([command]) => command);
+}
+
+function firstThree([first, second, third]: readonly string[]): string {
   return `${first}, ${second} and ${third}`;
 }
 
