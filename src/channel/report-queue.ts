@@ -6,7 +6,7 @@ import { reportQueueBytes } from '../base/capacities.ts';
 import type { Layout } from './layout.ts';
 import { locked } from './shared-lock.ts';
 
-const Word = { lock: 0, length: 1, addedCount: 2 } as const;
+const Word = { lock: 0, length: 1, addedCount: 2, nextRank: 3 } as const;
 /** The most bytes that a character takes in UTF-8. */
 const characterBytesMax = 3;
 
@@ -25,6 +25,11 @@ export class ReportQueue {
   /** The number of lines so far. It wraps around at 32 bits. */
   get addedCount(): number {
     return Atomics.load(this.#words, Word.addedCount);
+  }
+
+  /** Returns a report's rank among those of all threads. It wraps around at 32 bits. */
+  takeRank(): number {
+    return Atomics.add(this.#words, Word.nextRank, 1);
   }
 
   /** Returns false if there is no room. */

@@ -14,6 +14,8 @@ export interface LoggedCall {
   readonly args: readonly Uint8Array[];
   readonly lengths: readonly number[];
   readonly argc: number;
+  /** Its place among the reports of all threads, which wraps around at 32 bits. */
+  readonly rank: number;
 }
 
 export interface CommandLogEntry {
@@ -26,6 +28,7 @@ export interface CommandLogEntry {
   readonly clientName: string;
   readonly user: string;
   readonly commandId: number;
+  readonly rank: number;
 }
 
 /** The options that say from which figure on a command is kept (-1: none is), and how many are. */
@@ -42,6 +45,8 @@ export class CommandLog {
   readonly #values: ConfigValues;
   readonly #entries: CommandLogEntry[] = [];
   #nextId = 0;
+  /** Entries with lower ids may have been read, so they keep their ids. */
+  #firstUnreadId = 0;
   #threshold = Infinity;
 
   constructor(name: CommandLogName, values: ConfigValues) {
@@ -62,8 +67,9 @@ export class CommandLog {
   add(atMs: number, figure: number, call: LoggedCall, client: Readonly<Record<'address' | 'name' | 'user', string>>): void {
     this.#entries.unshift({
       id: this.#nextId++, atSeconds: Math.floor(atMs / 1000), figure: Math.floor(figure), args: this.#trim(call),
-      clientAddress: client.address, clientName: client.name, user: client.user, commandId: call.id,
+      clientAddress: client.address, clientName: client.name, user: client.user, commandId: call.id, rank: call.rank,
     });
+    this.#sortNewest();
     this.#shorten();
   }
 
@@ -76,11 +82,22 @@ export class CommandLog {
 
   /** Returns the newest `count` entries, newest first; all of them for -1. */
   newest(count: number): readonly CommandLogEntry[] {
+    this.#firstUnreadId = this.#nextId;
     return count < 0 ? this.#entries : this.#entries.slice(0, count);
   }
 
   reset(): void {
     this.#entries.length = 0;
+  }
+
+  /** Moves the entry that came last to its rank, since threads' reports can overtake each other. Ids stay in order. */
+  #sortNewest(): void {
+    const entries = this.#entries;
+    for (let i = 1; i < entries.length; i++) {
+      const [late, other] = [entries[i - 1]!, entries[i]!];
+      if (other.id < this.#firstUnreadId || ((late.rank - other.rank) | 0) >= 0) return;
+      [entries[i - 1], entries[i]] = [{ ...other, id: late.id }, { ...late, id: other.id }];
+    }
   }
 
   /** Removes the oldest entries beyond the wanted number. */

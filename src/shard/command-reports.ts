@@ -15,6 +15,8 @@ export interface ReportedCommand {
   readonly connection: number;
   /** The number of queued reports that come before this one (channel/report-queue.ts). */
   readonly queuedCount: number;
+  /** Its place among the reports of all threads. */
+  readonly rank: number;
 }
 
 /** A command slower than the threshold of the slow log or the latency monitor. */
@@ -67,5 +69,6 @@ function reported(call: Call): ReportedCommand {
     lengths.push(call.length(i));
   }
   const { id, argc, connection, control } = call;
-  return { id, atMs: call.countedFromMs, args, lengths, argc, connection, queuedCount: control.reports.addedCount };
+  const [queuedCount, rank] = [control.reports.addedCount, control.reports.takeRank()];
+  return { id, atMs: call.countedFromMs, args, lengths, argc, connection, queuedCount, rank };
 }

@@ -248,7 +248,7 @@ export abstract class DoorDuties {
     const args = Array.from({ length: Math.min(call.argc, argumentsMax) }, (_, i) => call.shownBytes(i));
     return {
       id: call.id, atMs: call.nowMs, argc: call.argc, connection: call.session.index,
-      queuedCount: this.#node.pool.control.reports.addedCount,
+      queuedCount: this.#node.pool.control.reports.addedCount, rank: this.#node.pool.control.reports.takeRank(),
       args: args.map((arg) => copyOf(arg, 0, Math.min(arg.length, bytesMax))), lengths: args.map(({ length }) => length),
     };
   }

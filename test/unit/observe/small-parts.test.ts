@@ -77,12 +77,13 @@ describe('a command log', () => {
     const log = new CommandLog('slow', values);
     const client = { address: '1.2.3.4:5', name: 'me', user: 'default' };
     const words = ['SET', 'key', 'value', 'EX', '10'].map((word) => Buffer.from(word));
-    for (let i = 0; i < 3; i++) log.add(1500 + i * 1000, 12.9, { id: 0, args: words, lengths: words.map(({ length }) => length), argc: words.length }, client);
+    const call = { id: 0, args: words, lengths: words.map(({ length }) => length), argc: words.length, rank: 0 };
+    for (let i = 0; i < 3; i++) log.add(1500 + i * 1000, 12.9, call, client);
     expect(log.newest(-1).map(({ id }) => id)).toEqual([2, 1]);
     const [{ args, figure, atSeconds }] = [log.newest(1)[0]!];
     expect([args.map(String), figure, atSeconds]).toEqual([['SET', 'key', '... (3 more arguments)'], 12, 3]);
     log.reset();
-    log.add(0, 1, { id: 0, args: [Buffer.from('GET'), Buffer.from('abcdef')], lengths: [3, 6], argc: 2 }, client);
+    log.add(0, 1, { ...call, args: [Buffer.from('GET'), Buffer.from('abcdef')], lengths: [3, 6], argc: 2 }, client);
     expect(log.newest(5).map((entry) => [entry.id, entry.args.map(String)])).toEqual([[3, ['GET', 'abcd... (2 more bytes)']]]);
   });
 });
