@@ -46,17 +46,23 @@ it('a lone write wakes a replica once, and has it write twice', async ({ skip })
     await work();
     return members.map((member, i) => countsOf(member).map((count, kind) => count - before[i]![kind]!));
   };
-  const writeCount = 2000;
+  const writeCount = 500;
   const write = async () => {
     for (let i = 0; i < writeCount; i++) await client.call('SET', `key${i % 100}`, i);
   };
   await write();
-  const fromMs = performance.now();
-  const busy = await growthIn(write);
-  const tookMs = performance.now() - fromMs;
-  const idle = await growthIn(() => sleep(tookMs));
-  const [primary, ...replicas] = busy.map((counts, i) =>
-    counts.map((count, kind) => (count - idle[i]![kind]!) / writeCount),
+  const measure = async () => {
+    const fromMs = performance.now();
+    const busy = await growthIn(write);
+    const tookMs = performance.now() - fromMs;
+    const idle = await growthIn(() => sleep(tookMs));
+    return busy.map((counts, i) => counts.map((count, kind) => (count - idle[i]![kind]!) / writeCount));
+  };
+  // A member's threads have bursts of other work, which fall into single rounds. So the figures are medians.
+  const rounds: number[][][] = [];
+  while (rounds.length < 5) rounds.push(await measure());
+  const [primary, ...replicas] = rounds[0]!.map((counts, i) =>
+    counts.map((_, kind) => rounds.map((round) => round[i]![kind]!).toSorted((a, b) => a - b)[2]!),
   );
   // The door sleeps behind the write and the reply. The main thread does behind the stream, the checkpoint and both
   // acknowledgements, and a thread of the kernel behind the checkpoint.

@@ -17,9 +17,9 @@ import { until } from '../support/until.ts';
 
 const host = '127.0.0.1';
 const resumeMsMax = 3000;
-const rows = libraries.flatMap(({ name, modes, find }) => {
+const rows = libraries.flatMap(({ name, modes, lostReplyMs = 0, find }) => {
   const program = find();
-  return modes.map((mode) => ({ title: `${name}, ${mode}`, mode, program, cells: [] as string[] }));
+  return modes.map((mode) => ({ title: `${name}, ${mode}`, mode, lostReplyMs, program, cells: [] as string[] }));
 });
 /** The first is the primary before each event, and the last is a witness. */
 let servers: Server[] = [];
@@ -142,7 +142,8 @@ describe.each<Event>([
     const stored = new Set((await ask(servers[2]!, 'LRANGE', key, 0, -1)) as string[]);
     expect(acknowledged.filter(({ value }) => !stored.has(value))).toEqual([]);
     expect(event.isPlanned ? errors : []).toEqual([]);
-    const gapMsMax = Math.min(resumeMsMax, endedMs - electedMs);
-    expect(writer.gapBetween(electedMs, endedMs)).toBeLessThan(gapMsMax);
+    // A lost reply ends with an error.
+    const fromMs = Math.max(electedMs, errors.length > 0 ? beganMs + row.lostReplyMs : 0);
+    expect(writer.gapBetween(fromMs, endedMs)).toBeLessThan(Math.min(resumeMsMax, endedMs - fromMs));
   });
 });

@@ -14,6 +14,8 @@ export type Mode = 'address' | 'sentinel';
 export interface Library {
   readonly name: string;
   readonly modes: readonly Mode[];
+  /** How long it waits for a reply although the connection has ended. No server can shorten that. */
+  readonly lostReplyMs?: number;
   /** Returns the program with its first arguments; undefined if the library is not installed. */
   readonly find: () => readonly string[] | undefined;
 }
@@ -33,7 +35,7 @@ export const libraries: readonly Library[] = [
   { name: 'phpredis', modes: ['address'], find: script('phpredis.php', ['php'], '--ri', 'redis') },
   { name: 'Lettuce', modes: both, find: replayed('lettuce') },
   { name: 'Jedis', modes: both, find: replayed('jedis') },
-  { name: 'Redisson', modes: ['sentinel'], find: replayed('redisson') },
+  { name: 'Redisson', modes: ['sentinel'], lostReplyMs: 3000, find: replayed('redisson') },
   { name: 'StackExchange.Redis', modes: ['address'], find: replayed('stack-exchange') },
   { name: 'rueidis', modes: ['sentinel'], find: replayed('rueidis') },
 ];
