@@ -23,9 +23,11 @@ describe.runIf(isLong).each([
 
   it('goes on after defects in all commands of the door', async () => {
     const random = new Random(seed);
-    const problems: string[] = [];
-    for (const command of commands) problems.push(...await breakCommand({ server: its.server, random, pointsMax: command.isTriedWhole === true ? Infinity : 1 }, its.fill(command)));
-    expect(problems, `seed ${seed}`).toEqual([]);
+    for (const command of commands) {
+      const pointsMax = command.isTriedWhole === true ? Infinity : 1;
+      // After a problem, each further command might wait in vain.
+      expect(await breakCommand({ server: its.server, random, pointsMax }, its.fill(command)), `seed ${seed}`).toEqual([]);
+    }
   });
 });
 
