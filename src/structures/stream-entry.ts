@@ -117,17 +117,10 @@ export class StreamEntry {
   }
 
   #readId(msAt: number, seqAt: number): void {
-    const { msHi, msLo, seqHi, seqLo } = this.#masterId;
-    const value = this.#value;
-    const { id } = this;
     this.#readDistance(msAt);
-    const ms = (msLo >>> 0) + (value.lo >>> 0);
-    id.msLo = ms | 0;
-    id.msHi = (msHi + value.hi + (ms > 0xffff_ffff ? 1 : 0)) | 0;
+    this.id.setMsFrom(this.#masterId, this.#value);
     this.#readDistance(seqAt);
-    const seq = (seqLo >>> 0) + (value.lo >>> 0);
-    id.seqLo = seq | 0;
-    id.seqHi = (seqHi + value.hi + (seq > 0xffff_ffff ? 1 : 0)) | 0;
+    this.id.setSeqFrom(this.#masterId, this.#value);
   }
 
   #readDistance(position: number): void {

@@ -5,6 +5,7 @@
  * In the arena an id has four words in the same order, and in payloads 16 bytes, most significant first.
  */
 import { writeInteger } from '../base/decimal.ts';
+import type { Int64Words } from '../base/int64-words.ts';
 import { uint32Range } from '../base/uint32-range.ts';
 
 export const ID_WORDS = 4;
@@ -59,6 +60,20 @@ export class StreamId {
       filled(this.msHi, count, word), filled(this.msLo, count - 4, word), filled(this.seqHi, count - 8, word),
       filled(this.seqLo, count - 12, word),
     );
+  }
+
+  /** Takes the milliseconds that lie `distance` behind those of `base`, modulo 2^64. */
+  setMsFrom(base: StreamId, distance: Int64Words): void {
+    const low = (base.msLo >>> 0) + (distance.lo >>> 0);
+    this.msLo = low | 0;
+    this.msHi = (base.msHi + distance.hi + (low > 0xffff_ffff ? 1 : 0)) | 0;
+  }
+
+  /** Does the same with the sequence number. */
+  setSeqFrom(base: StreamId, distance: Int64Words): void {
+    const low = (base.seqLo >>> 0) + (distance.lo >>> 0);
+    this.seqLo = low | 0;
+    this.seqHi = (base.seqHi + distance.hi + (low > 0xffff_ffff ? 1 : 0)) | 0;
   }
 
   copy(other: StreamId): void {

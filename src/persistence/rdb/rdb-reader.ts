@@ -100,6 +100,21 @@ export class RdbReader implements ShapeSource {
     return this.#viewOf().getBigUint64(this.#take(8));
   }
 
+  /** Reads a count that may be any uint64 into two words, the upper one first. */
+  countInto(i32: Int32Array, at: number): void {
+    const isLong = this.pos < this.end && this.bytes[this.pos] === LONG_COUNT;
+    if (isLong) this.pos++;
+    i32[at] = isLong ? this.#viewOf().getInt32(this.#take(4)) : 0;
+    i32[at + 1] = isLong ? this.#viewOf().getInt32(this.#take(4)) : this.count();
+  }
+
+  /** Reads an integer of 8 bytes, little-endian, into two words, the upper one first. */
+  int64Into(i32: Int32Array, at: number): void {
+    const start = this.#take(8);
+    i32[at] = this.#viewOf().getInt32(start + 4, true);
+    i32[at + 1] = this.#viewOf().getInt32(start, true);
+  }
+
   /** Reads a string into `text`, `textAt` and `textBytes`, and allocates nothing unless it is compressed. */
   readText(): void {
     const first = this.byte();
@@ -167,8 +182,9 @@ export class RdbReader implements ShapeSource {
     this.count64();
   }
 
-  skipBytes(count: number): void {
-    this.#take(count);
+  /** Returns the position of the bytes. */
+  skipBytes(count: number): number {
+    return this.#take(count);
   }
 
   skipScore(): void {

@@ -17,7 +17,7 @@ import { expectFormat } from './bad-format.ts';
 import type { RdbReader } from './rdb-reader.ts';
 import { RdbType } from './rdb-types.ts';
 import type { RdbWriter } from './rdb-writer.ts';
-import { ID_BYTES, readId, writeId, writeIdBytes, writeUnsigned } from './stream-id-codec.ts';
+import { ID_BYTES, readId, readIdBytes, writeId, writeIdBytes, writeUnsigned } from './stream-id-codec.ts';
 
 /** The fewest bytes that a pending entry, a consumer and a group take. */
 const PENDING_BYTES_LEAST = 25;
@@ -104,11 +104,11 @@ export function readGroups(reader: RdbReader, rdbType: number, streams: Streams,
 
 function readPending(reader: RdbReader, { groups, arena }: Streams, group: number): void {
   for (let left = reader.countOf(PENDING_BYTES_LEAST); left > 0; left--) {
-    id.loadBytes(reader.raw(ID_BYTES), 0);
+    readIdBytes(reader, id);
     expectFormat(groups.findPending(group, id) === 0, 'an entry is pending once');
     const pending = groups.addPending(group, 0, id);
-    writeLong64(arena.i32, pending * 2 + PendingWord.deliveredAt, reader.int64());
-    writeLong64(arena.i32, pending * 2 + PendingWord.deliveries, reader.count64());
+    reader.int64Into(arena.i32, pending * 2 + PendingWord.deliveredAt);
+    reader.countInto(arena.i32, pending * 2 + PendingWord.deliveries);
   }
 }
 
@@ -121,7 +121,7 @@ function readConsumers(reader: RdbReader, rdbType: number, { groups, arena }: St
     writeLong64(arena.i32, consumer * 2 + ConsumerWord.seenAt, seenAt);
     writeLong64(arena.i32, consumer * 2 + ConsumerWord.activeAt, rdbType >= RdbType.streamListpacks3 ? reader.int64() : seenAt);
     for (let own = reader.countOf(ID_BYTES); own > 0; own--) {
-      id.loadBytes(reader.raw(ID_BYTES), 0);
+      readIdBytes(reader, id);
       const pending = groups.findPending(group, id);
       const owner = pending === 0 ? consumer : consumerOf(arena, pending);
       expectFormat(owner !== consumer, 'an entry that is pending for a consumer is so once, and for its group');
@@ -136,7 +136,7 @@ function readConsumers(reader: RdbReader, rdbType: number, { groups, arena }: St
 function readUnowned(reader: RdbReader, { groups, arena }: Streams, group: number): number {
   const count = reader.countOf(ID_BYTES);
   for (let left = count; left > 0; left--) {
-    id.loadBytes(reader.raw(ID_BYTES), 0);
+    readIdBytes(reader, id);
     const pending = groups.findPending(group, id);
     expectFormat(pending !== 0 && consumerOf(arena, pending) === 0, 'an entry that is said to be pending for no consumer is');
   }

@@ -1,12 +1,13 @@
 /** Reads and writes ids and 64-bit integers of streams as elements of Redis's RDB format. */
 import { readLong64 } from '../../keyspace/streams/group-records.ts';
-import { StreamId } from '../../structures/stream-id.ts';
+import { ID_WORDS, StreamId } from '../../structures/stream-id.ts';
 import type { RdbReader } from './rdb-reader.ts';
 import type { RdbWriter } from './rdb-writer.ts';
 
 export const ID_BYTES = 16;
 const id = new StreamId();
 const idBytes = new Uint8Array(ID_BYTES);
+const idWords = new Int32Array(ID_WORDS);
 
 /** Writes the id at an Int32 index as two counts. */
 export function writeId(writer: RdbWriter, i32: Int32Array, at: number): void {
@@ -29,11 +30,12 @@ export function writeIdBytes(writer: RdbWriter, i32: Int32Array, at: number): vo
 
 /** Reads an id of two counts. */
 export function readId(reader: RdbReader, out: StreamId): void {
-  const ms = reader.count64();
-  const seq = reader.count64();
-  out.set(word(ms >> 32n), word(ms), word(seq >> 32n), word(seq));
+  reader.countInto(idWords, 0);
+  reader.countInto(idWords, 2);
+  out.load(idWords, 0);
 }
 
-function word(n: bigint): number {
-  return Number(BigInt.asIntN(32, n));
+/** Reads an id of 16 bytes. */
+export function readIdBytes(reader: RdbReader, out: StreamId): void {
+  out.loadBytes(reader.bytes, reader.skipBytes(ID_BYTES));
 }

@@ -39,25 +39,20 @@ export class StreamNodeReader {
   }
 
   count(): number {
-    const n = this.#integer();
-    expectFormat(n >= 0n && n < 2n ** 32n, 'a count is within bounds');
-    return Number(n);
+    const { hi, lo } = this.#integer();
+    expectFormat(hi === 0, 'a count is within bounds');
+    return lo >>> 0;
   }
 
   /** Reads an entry's id, which is relative to that of its node. */
   readId(nodeId: StreamId, out: StreamId): void {
-    const ms = (BigInt(nodeId.msHi) << 32n | BigInt(nodeId.msLo >>> 0)) + this.#integer();
-    const seq = (BigInt(nodeId.seqHi) << 32n | BigInt(nodeId.seqLo >>> 0)) + this.#integer();
-    out.set(word(ms >> 32n), word(ms), word(seq >> 32n), word(seq));
+    out.setMsFrom(nodeId, this.#integer());
+    out.setSeqFrom(nodeId, this.#integer());
   }
 
-  #integer(): bigint {
+  #integer(): ListpackValue {
     this.next();
     expectFormat(this.value.isInteger, 'an element of an entry is an integer');
-    return BigInt(this.value.toInt64());
+    return this.value;
   }
-}
-
-function word(n: bigint): number {
-  return Number(BigInt.asIntN(32, n));
 }
