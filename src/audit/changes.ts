@@ -64,7 +64,7 @@ export function isChange(id: number): boolean {
 }
 
 /** Returns the arguments of such a command that may be shown, as text. */
-export function namesOfChange(id: number, request: RequestArguments): string[] {
+export function namesOfChange(id: number, request: Pick<RequestArguments, 'argc' | 'text'>): string[] {
   const words = Array.from({ length: Math.min(request.argc, argumentsMax) }, (_, i) => request.text(i));
   return words.filter((word, i) => i > 0 && shownOf[id]!(i, word)).map(shortText);
 }

@@ -87,7 +87,11 @@ export class Lists implements ValueKind {
 
   /** Returns about how much more the list would take without compression. O(chunks). */
   savedBytes(entry: number): number {
-    if (!this.hasCompressed(entry)) return 0;
+    // V8 allocates the context of a closure when its function begins.
+    return this.hasCompressed(entry) ? this.#sumSavedBytes(entry) : 0;
+  }
+
+  #sumSavedBytes(entry: number): number {
     const arena = this.#arena;
     let bytes = 0;
     this.quicklists.each(valueAddress(arena, entry), (chunk) => {

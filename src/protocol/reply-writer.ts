@@ -29,10 +29,10 @@ const lineBreak = /[\r\n]/;
 
 /** The place of a writer while a deferred array collects its elements. */
 interface Suspended {
-  readonly bytes: Uint8Array;
-  readonly pos: number;
-  readonly end: number;
-  readonly sink: ReplySink;
+  bytes: Uint8Array;
+  pos: number;
+  end: number;
+  sink: ReplySink;
 }
 
 const CR = 0x0d;
@@ -53,6 +53,7 @@ const LOOP_MOST_CHARACTERS = 40;
 
 const SCRATCH_BYTES = 16 * 1024;
 
+const noBytes = new Uint8Array(0);
 const doubleText = new Uint8Array(DOUBLE_TEXT_BYTES_MAX);
 
 /** Gives room for the elements of deferred arrays. */
@@ -83,7 +84,9 @@ export class ReplyWriter {
   sink: ReplySink;
   /** A sink may say that its buffers are never shared memory, for which there is a faster copy. */
   isUnshared = false;
+  /** The first `#deferredCount` are in use. */
   readonly #suspended: Suspended[] = [];
+  #deferredCount = 0;
   #bytes: Uint8Array = new Uint8Array(0);
   /** A view of the bytes, from their first use on. */
   #view: DataView | undefined;
@@ -315,30 +318,37 @@ export class ReplyWriter {
    * `bytes`, `pos`, `end` and `sink` are those of the scratch buffer.
    */
   arrayDeferred(): DeferredReply {
-    this.#suspended.push({ bytes: this.bytes, pos: this.pos, end: this.end, sink: this.sink });
-    this.bytes = this.#suspended.length === 1 ? (this.#scratch ??= new Uint8Array(SCRATCH_BYTES)) : new Uint8Array(0);
+    const suspended = (this.#suspended[this.#deferredCount++] ??= { bytes: noBytes, pos: 0, end: 0, sink: scratchSink });
+    suspended.bytes = this.bytes;
+    suspended.pos = this.pos;
+    suspended.end = this.end;
+    suspended.sink = this.sink;
+    this.bytes = this.#deferredCount === 1 ? (this.#scratch ??= new Uint8Array(SCRATCH_BYTES)) : noBytes;
     this.pos = 0;
     this.end = this.bytes.length;
     this.sink = scratchSink;
-    return this.#suspended.length as DeferredReply;
+    return this.#deferredCount as DeferredReply;
   }
 
   closeArray(handle: DeferredReply, n: number): void {
-    const content = this.#resume(handle);
+    const { bytes, pos } = this;
+    this.#resume(handle);
     this.array(n);
-    this.raw(content, 0, content.length);
+    this.raw(bytes, 0, pos);
   }
 
   closeMap(handle: DeferredReply, n: number): void {
-    const content = this.#resume(handle);
+    const { bytes, pos } = this;
+    this.#resume(handle);
     this.map(n);
-    this.raw(content, 0, content.length);
+    this.raw(bytes, 0, pos);
   }
 
   closeSet(handle: DeferredReply, n: number): void {
-    const content = this.#resume(handle);
+    const { bytes, pos } = this;
+    this.#resume(handle);
     this.set(n);
-    this.raw(content, 0, content.length);
+    this.raw(bytes, 0, pos);
   }
 
   /** Drops the elements, for example to answer with an error instead. */
@@ -348,18 +358,17 @@ export class ReplyWriter {
 
   /** Drops deferred arrays that a command has left open because it was interrupted. */
   endAllDeferred(): void {
-    while (this.#suspended.length > 0) this.#resume(this.#suspended.length as DeferredReply);
+    while (this.#deferredCount > 0) this.#resume(this.#deferredCount as DeferredReply);
   }
 
-  #resume(handle: DeferredReply): Uint8Array {
-    assert(this.#suspended.length === handle, 'deferred arrays close in order');
-    const content = this.bytes.subarray(0, this.pos);
-    const suspended = this.#suspended.pop()!;
+  #resume(handle: DeferredReply): void {
+    assert(this.#deferredCount === handle, 'deferred arrays close in order');
+    const suspended = this.#suspended[--this.#deferredCount]!;
     this.bytes = suspended.bytes;
     this.pos = suspended.pos;
     this.end = suspended.end;
     this.sink = suspended.sink;
-    return content;
+    suspended.bytes = noBytes;
   }
 
   #null(): void {

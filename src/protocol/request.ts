@@ -3,7 +3,7 @@
  * command after the other, so nothing is allocated for them. Whoever needs a command for longer has to copy it.
  */
 import { copyOf } from '../base/copy-bytes.ts';
-import { latin1 } from './ascii.ts';
+import { equalsIgnoreCase, latin1 } from './ascii.ts';
 
 /** V8 keeps an array of up to 64 bytes within its object, which is worth it since there is one for each client. */
 const initialArguments = 8;
@@ -60,6 +60,10 @@ export class Request {
   /** Returns argument `i` as text, with one character for each byte. */
   text(i: number): string {
     return latin1(this.bytes, this.offset(i), this.length(i));
+  }
+
+  is(i: number, lowerCaseWord: Uint8Array): boolean {
+    return equalsIgnoreCase(this.bytes, this.offset(i), this.length(i), lowerCaseWord);
   }
 
   /** Forgets the bytes, so that others can use them again. */

@@ -4,27 +4,40 @@ import { wrongTypeEntry } from './collection.ts';
 import type { KeyWait } from './key-waits.ts';
 
 export interface Popping {
-  /** The keys are the arguments from `first` to before `end`. */
+  /** The argument that is the first key. */
   readonly first: number;
-  readonly end: number;
   readonly type: number;
   /** The entry of a key argument for writing, 0, or wrongTypeEntry after an error reply. */
   readonly find: (call: Call, i: number) => number;
   /** Answers with what it takes from key argument `i`. */
-  readonly pop: (i: number, entry: number) => void;
-  /** The command about key argument `i` alone. */
-  readonly about: (i: number) => KeyWait['words'];
+  readonly pop: (call: Call, i: number, entry: number) => void;
+  /** The command about key argument `i` alone. The keys end before argument `end`. */
+  readonly about: (call: Call, i: number, end: number) => KeyWait['words'];
 }
 
-export function popOrWait(call: Call, timeoutMs: number, { first, end, type, find, pop, about }: Popping): void {
+const oneWord = Buffer.from('1');
+
+/** The keys end before argument `end`. */
+export function popOrWait(call: Call, timeoutMs: number, end: number, popping: Popping): void {
+  const { first, type, find, pop, about } = popping;
   for (let i = first; i < end; i++) {
     const entry = find(call, i);
     if (entry === wrongTypeEntry) return;
     if (entry === 0) continue;
-    if (call.host.waits.claim()) pop(i, entry);
+    if (call.host.waits.claim()) pop(call, i, entry);
     return;
   }
   const waits = [];
-  for (let key = first; key < end; key++) waits.push({ key, type, words: about(key) });
+  for (let key = first; key < end; key++) waits.push({ key, type, words: about(call, key, end) });
   if (!call.host.waits.begin(timeoutMs, waits)) call.reply.nilArray();
+}
+
+/** For the form `BLPOP key [key ...] timeout`. */
+export function aboutKeyBeforeTimeout(_call: Call, i: number, end: number): KeyWait['words'] {
+  return [0, i, end];
+}
+
+/** For the form `BLMPOP timeout numkeys key [key ...] options`. */
+export function aboutCountedKey(call: Call, i: number, end: number): KeyWait['words'] {
+  return [0, 1, oneWord, i, ...Array.from({ length: call.argc - end }, (_, n) => end + n)];
 }

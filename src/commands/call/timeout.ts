@@ -16,6 +16,8 @@ export function readTimeout(call: Call, i: number): number | undefined {
 
 /** Reads an integer of milliseconds, where readTimeout reads seconds. */
 export function readTimeoutMs(call: Call, i: number): number | undefined {
+  const usualMs = call.int(i);
+  if (Number.isFinite(usualMs)) return judge(call, usualMs);
   const timeoutMs = call.int64(i);
   return timeoutMs === undefined ? refuse(call, errors.timeoutNotInteger) : judge(call, Number(timeoutMs));
 }

@@ -1,6 +1,7 @@
 /** BLESS: keys that stay when memory is full, whatever maxmemory-policy says. */
 import { KeyEvent } from '../../effects/key-events.ts';
 import { isBlessed } from '../../keyspace/entry.ts';
+import { wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { readCursor } from '../call/scan-arguments.ts';
@@ -13,6 +14,7 @@ import { walkKeys } from './scan.ts';
 const KEY_AT = 2;
 /** The only mark that there is. */
 const mark = 'NO-EVICT';
+const markWord = wordBytes(mark.toLowerCase());
 const defaultCount = 1024;
 /** A call looks at so many times as many keys as it should find, if few are blessed. */
 const looksPerKeyMax = 10;
@@ -91,5 +93,5 @@ function isAliveAndBlessed(call: Call, slot: number, entry: number): boolean {
 }
 
 function namesMark(call: Call, i: number): boolean {
-  return call.latin1(i).toUpperCase() === mark;
+  return call.is(i, markWord);
 }

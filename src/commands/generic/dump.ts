@@ -9,7 +9,9 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { type PartSink, partsEnd, readPart } from '../../keyspace/value-parts.ts';
 import { BadFormatError } from '../../persistence/rdb/bad-format.ts';
 import { RdbType } from '../../persistence/rdb/rdb-types.ts';
-import { dumpValue, hasValidFooter, measurePayload, restorePayload } from '../../persistence/rdb/value-codec.ts';
+import {
+  hasValidFooter, measurePayload, type PayloadSize, restorePayload, type RestoreTarget, writePayload,
+} from '../../persistence/rdb/value-codec.ts';
 import * as errors from '../../protocol/errors.ts';
 import { emitValueAtomically } from '../emit-entry.ts';
 import { beginEffect, logDelete, noteChange } from '../log-change.ts';
@@ -38,6 +40,42 @@ const newestCommonType = RdbType.streamListpacks3;
 const restoredBytesPerElement = 32;
 /** The types in which each string is one element. In the others a string may be a listpack of many. */
 const plainTypes: readonly number[] = [RdbType.string, RdbType.set, RdbType.hash, RdbType.zset2];
+const noBytes: Uint8Array = new Uint8Array(0);
+
+/** The key that the RESTORE in hand makes. */
+class Target implements RestoreTarget {
+  keyspace!: Keyspace;
+  db = 0;
+  slot = 0;
+  key = noBytes;
+  keyAt = 0;
+  keyBytes = 0;
+  expiry: NextExpiry = 'none';
+  old = 0;
+  isStored = false;
+  isMended = false;
+
+  aim(call: Call, old: number, expiry: NextExpiry): this {
+    this.keyspace = call.keyspaceOf(1);
+    this.db = call.db;
+    this.slot = call.slotOf(1);
+    this.key = call.bytes;
+    this.keyAt = call.offset(1);
+    this.keyBytes = call.length(1);
+    this.expiry = expiry;
+    this.old = old;
+    this.isStored = call.nowMs === 0;
+    this.isMended = false;
+    return this;
+  }
+
+  onMended(): void {
+    this.isMended = true;
+  }
+}
+
+const target = new Target();
+const size: PayloadSize = { rdbType: 0, stringCount: 0, stringBytes: 0 };
 
 export const dump = shardRow('dump', {
   arity: 2, flags: ['readonly'], keys: 'RO access',
@@ -48,8 +86,8 @@ export const dump = shardRow('dump', {
   execute(call) {
     const entry = call.findForRead(1);
     if (entry === 0) return call.reply.nil();
-    const payload = dumpValue(call.keyspaceOf(1), entry);
-    call.reply.bulk(payload, 0, payload.length);
+    const { bytes, length } = writePayload(call.keyspaceOf(1), entry, 'redis');
+    call.reply.bulk(bytes, 0, length);
   },
 });
 
@@ -71,8 +109,7 @@ function weighRestore(call: Call): number {
   const length = call.length(3);
   // To measure a longer collection would take long itself.
   if (length > shortElements && call.bytes[call.offset(3)] !== RdbType.string) return Infinity;
-  const size = measurePayload(call.bytes, call.offset(3), length);
-  if (size === undefined) return Infinity;
+  if (!measurePayload(call.bytes, call.offset(3), length, size)) return Infinity;
   if (!plainTypes.includes(size.rdbType)) return Math.max(length, size.stringBytes);
   return size.stringCount * handledElement + Math.ceil(Math.max(length, size.stringBytes) / restoredBytesPerElement);
 }
@@ -124,13 +161,10 @@ function store(call: Call, old: number, expiry: NextExpiry, payload: Uint8Array 
   if (!hasValidFooter(bytes, offset, length)) return call.fail(errors.badDumpPayload);
   const keyspace = call.keyspaceOf(1);
   const isReplaying = call.nowMs === 0;
-  let isMended = false;
   if (!isReplaying) call.stats.add(Counter.checkedPayloads, 1);
   try {
-    const entry = restorePayload(bytes, offset, length, {
-      keyspace, db: call.db, slot: call.slotOf(1), key: call.bytes, keyAt: call.offset(1), keyBytes: call.length(1), expiry, old,
-      isStored: isReplaying, onMended: () => { isMended = true; },
-    });
+    const entry = restorePayload(bytes, offset, length, target.aim(call, old, expiry));
+    const { isMended } = target;
     // Files of other servers may have values without elements; no key has such a value, and a client may not make one.
     if (entry === 0 && !isReplaying) return call.fail(errors.badDumpFormat);
     if (isMended) call.stats.add(Counter.mendedValues, 1);
@@ -140,6 +174,9 @@ function store(call: Call, old: number, expiry: NextExpiry, payload: Uint8Array 
   } catch (error) {
     if (!(error instanceof BadFormatError)) throw error;
     return call.fail(errors.badDumpFormat);
+  } finally {
+    // The request may be large.
+    target.key = noBytes;
   }
   call.reply.ok();
 }

@@ -14,7 +14,7 @@ import { stringUnder } from '../string/write-string.ts';
 import { emitBlessing } from '../emit-blessing.ts';
 import { hasSeveralEffects } from '../emit-entry.ts';
 import { noteChange } from '../log-change.ts';
-import { type Transfer, TransferEffects } from './transfer-effects.ts';
+import { type Transfer, TransferEffects, transferOf } from './transfer-effects.ts';
 
 /**
  * Puts the value and expiry of key argument 1's entry `source` under key argument `target` of `db`, in
@@ -22,7 +22,7 @@ import { type Transfer, TransferEffects } from './transfer-effects.ts';
  */
 export function duplicate(call: Call, source: number, target: number, db: number): number {
   const isToBeBlessed = isBlessed(call.keyspaceOf(1).arena, source);
-  const transfer: Transfer = { name: 'COPY', target, db };
+  const transfer = transferOf('COPY', target, db);
   const effects = effectsOf(call, source, transfer);
   const placed = place(call, source, target, db, isString(call, source) ? placeString : placeCopy);
   call.keyspaceOf(target).noteRenewed(db, placed);

@@ -36,7 +36,7 @@ export const migrate = doorRow('migrate', {
 });
 
 /** Finds the keys, which stand behind KEYS or in front. Both do not go together: there are none then. */
-function locateKeys(request: RequestArguments): KeyLocation {
+function locateKeys(request: Pick<RequestArguments, 'argc' | 'text'>): KeyLocation {
   for (let i = firstOption; i < request.argc; i++) {
     const option = request.text(i).toLowerCase();
     if (option === 'keys') return { first: i + 1, count: request.text(keyAt) === '' ? request.argc - i - 1 : 0, spec: 1 };

@@ -12,6 +12,7 @@ import { oneKey } from '../table/key-specs.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { duplicate, needsTransaction, relocateValue } from './duplicate.ts';
 import { shardRow } from './family.ts';
+import { transferOf } from './transfer-effects.ts';
 import { isSmall } from './transfer-effects.ts';
 
 export const rename = shardRow('rename', {
@@ -59,6 +60,7 @@ interface CopyRequest {
   isReplacing: boolean;
 }
 
+const copying = { db: 0, isReplacing: false };
 const copyOptions = new CommandOptions<CopyRequest>()
   .on('replace', 0, (request) => { request.isReplacing = true; })
   .on('db', 1, (request, call, i) => { request.db = parseDb(call, i); });
@@ -87,9 +89,10 @@ function renameKey(call: Call, onlyIfAbsent: boolean): void {
 }
 
 function copyKey(call: Call): void {
-  const request = { db: call.db, isReplacing: false };
-  if (!copyOptions.read(call, 3, request)) return undefined;
-  const { db, isReplacing } = request;
+  copying.db = call.db;
+  copying.isReplacing = false;
+  if (!copyOptions.read(call, 3, copying)) return undefined;
+  const { db, isReplacing } = copying;
   if (db !== call.db && call.control.settings[Setting.clusterEnabled] === 1) return call.fail(errors.dbIndexOutOfRange);
   if (db === call.db && sameKey(call)) return call.fail(errors.sameObject);
   const source = call.findForRead(1);
@@ -129,7 +132,7 @@ function relocate(call: Call, source: number, target: number, db: number, finish
   call.effects.beginTransaction();
   try {
     const clock = accessClock(from.arena, source);
-    const placed = relocateValue(call, source, { name: db === call.db ? 'RENAME' : 'MOVE', target, db });
+    const placed = relocateValue(call, source, transferOf(db === call.db ? 'RENAME' : 'MOVE', target, db));
     // A clock that counts uses means nothing where the time of the last use is wanted, and the other way round.
     if (call.control.countsUses(db) === call.control.countsUses(call.db)) setAccessClock(to.arena, placed, clock);
     finish?.(placed);

@@ -19,9 +19,19 @@ const [smallBytes, smallBlocks] = [16 * 1024, 256];
 
 /** A value's way from key argument 1 to key argument `target` of `db`. */
 export interface Transfer {
-  readonly name: 'RENAME' | 'MOVE' | 'COPY';
-  readonly target: number;
-  readonly db: number;
+  name: 'RENAME' | 'MOVE' | 'COPY';
+  target: number;
+  db: number;
+}
+
+const inHand: Transfer = { name: 'COPY', target: 0, db: 0 };
+
+/** The result is good until the next call. */
+export function transferOf(name: Transfer['name'], target: number, db: number): Transfer {
+  inHand.name = name;
+  inHand.target = target;
+  inHand.db = db;
+  return inHand;
 }
 
 export class TransferEffects {

@@ -2,6 +2,7 @@
 import { isOverdue } from '../../keyspace/hashes/field-record.ts';
 import type { Hashes } from '../../keyspace/hashes/hashes.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
+import { DrawnNumbers } from '../../structures/drawn-numbers.ts';
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
 import { readDrawCount, refusesDraws } from '../call/draw-count.ts';
@@ -11,6 +12,7 @@ import { liveLength, liveRecordDrawer, overdueCount } from '../call/overdue-fiel
 import { findHash } from './key.ts';
 import { shardRow } from './family.ts';
 
+const drawn = new DrawnNumbers();
 const withValuesWord = wordBytes('withvalues');
 /** A hash with at least so many times the fields that are asked for is not walked through: they are drawn. */
 const sparseFactor = 3;
@@ -67,15 +69,16 @@ function readLive(call: Call, hashes: Hashes, entry: number): void {
 
 /** Distinct fields of a table that has many more: drawn until there are enough. */
 function replyDrawn(call: Call, hashes: Hashes, entry: number, count: number, withValues: boolean): void {
-  const drawn = new Set<number>();
-  while (drawn.size < count) {
+  drawn.begin(count);
+  for (let left = count; left > 0;) {
     const record = hashes.randomRecord(entry, call.random);
-    if (drawn.has(record)) continue;
+    if (!drawn.add(record)) continue;
     hashes.readRecord(record);
     if (isOverdue(hashes.expiryMs, call.nowMs)) continue;
-    drawn.add(record);
     replyField(call, hashes, withValues);
+    left--;
   }
+  drawn.end();
 }
 
 /** Distinct fields in the order of a walk, each with the odds that leave all choices equally likely. */

@@ -121,12 +121,13 @@ function moveAmount(call: Call, timeoutAt: number): void {
 
 /** How many elements are to be moved, and whether one by one. */
 interface Amount {
-  readonly count: number;
-  readonly isExact: boolean;
-  readonly isOneByOne: boolean;
+  count: number;
+  isExact: boolean;
+  isOneByOne: boolean;
 }
 
 const one: Amount = { count: 1, isExact: false, isOneByOne: false };
+const given: Amount = { ...one };
 
 function readAmount(call: Call, first: number): Amount | undefined {
   if (call.argc === first) return one;
@@ -135,7 +136,10 @@ function readAmount(call: Call, first: number): Amount | undefined {
   const isOneByOne = isWhole && call.is(first + 2, oneByOneWord);
   const isKnown = isWhole && (isExact || call.is(first, countWord)) && (isOneByOne || call.is(first + 2, bulkWord));
   const count = isKnown ? call.int(first + 1) : 0;
-  if (count > 0) return { count, isExact, isOneByOne };
+  given.count = count;
+  given.isExact = isExact;
+  given.isOneByOne = isOneByOne;
+  if (count > 0) return given;
   call.fail(isKnown ? errors.countNotPositive : errors.syntax);
   return undefined;
 }

@@ -3,7 +3,7 @@ import { ValueType } from '../../keyspace/entry.ts';
 import * as errors from '../../protocol/errors.ts';
 import { readTimeout } from '../call/timeout.ts';
 import { readPopCount } from '../call/pop-count.ts';
-import { popOrWait } from '../call/pop-or-wait.ts';
+import { aboutCountedKey, aboutKeyBeforeTimeout, popOrWait, type Popping } from '../call/pop-or-wait.ts';
 import { type ShardCommand, usualQuickArgc } from '../table/command.ts';
 import { countedKeys, keysBeforeTimeout } from '../table/key-specs.ts';
 import { Extent } from '../call/extent-kinds.ts';
@@ -11,7 +11,12 @@ import { findList, readSide } from './elements.ts';
 import { popOne, popWithKey } from './pop.ts';
 import { shardRow } from './family.ts';
 
-const oneWord = Buffer.from('1');
+/** What the BLMPOP in hand asks for. */
+const inHand = { isLeft: false, count: 0 };
+const severalPopping: Popping = {
+  first: 3, type: ValueType.list, find: findList, about: aboutCountedKey,
+  pop: (call, i, entry) => popWithKey(call, i, entry, inHand.isLeft, inHand.count),
+};
 
 export const blpop = row('blpop', 'Takes the first element of the first list that there is, waiting for one if need be.', true);
 export const brpop = row('brpop', 'Takes the last element of the first list that there is, waiting for one if need be.', false);
@@ -32,15 +37,21 @@ export const blmpop = shardRow('blmpop', {
     if (count === undefined) return;
     const timeoutMs = readTimeout(call, 1);
     if (timeoutMs === undefined) return;
-    popOrWait(call, timeoutMs, {
-      first: 3, end: sideAt, type: ValueType.list, find: findList,
-      pop: (i, entry) => popWithKey(call, i, entry, isLeft, count),
-      about: (i) => [0, 1, oneWord, i, ...Array.from({ length: call.argc - sideAt }, (_, n) => sideAt + n)],
-    });
+    inHand.isLeft = isLeft;
+    inHand.count = count;
+    popOrWait(call, timeoutMs, sideAt, severalPopping);
   },
 });
 
 function row(name: string, summary: string, isLeft: boolean): ShardCommand {
+  const popping: Popping = {
+    first: 1, type: ValueType.list, find: findList, about: aboutKeyBeforeTimeout,
+    pop(call, i, entry) {
+      call.reply.array(2);
+      call.reply.bulk(call.bytes, call.offset(i), call.length(i));
+      popOne(call, i, entry, isLeft);
+    },
+  };
   return shardRow(name, {
     arity: -3, flags: ['write', 'blocking'], keys: keysBeforeTimeout('RW access delete'),
     since: '2.0.0', summary, syntax: `${name.toUpperCase()} key [key ...] timeout`, complexity: 'O(N) with N keys',
@@ -49,16 +60,7 @@ function row(name: string, summary: string, isLeft: boolean): ShardCommand {
     execute(call) {
       const timeoutAt = call.argc - 1;
       const timeoutMs = readTimeout(call, timeoutAt);
-      if (timeoutMs === undefined) return;
-      popOrWait(call, timeoutMs, {
-      first: 1, end: timeoutAt, type: ValueType.list, find: findList,
-        pop: (i, entry) => {
-          call.reply.array(2);
-          call.reply.bulk(call.bytes, call.offset(i), call.length(i));
-          popOne(call, i, entry, isLeft);
-        },
-        about: (i) => [0, i, timeoutAt],
-      });
+      if (timeoutMs !== undefined) popOrWait(call, timeoutMs, timeoutAt, popping);
     },
   });
 }

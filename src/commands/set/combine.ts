@@ -4,7 +4,6 @@
  */
 import { KeyEvent } from '../../effects/key-events.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
-import { ValueType } from '../../keyspace/entry.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
@@ -13,13 +12,12 @@ import type { CommandText, ShardCommand } from '../table/command.ts';
 import { allKeys, countedKeys, oneKey } from '../table/key-specs.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { replyMember } from './members.ts';
-import { each, eachCommon, eachInTurn, eachOfAny, eachOnlyInFirst, isFirstSmall, readOperands, type Operand } from './operands.ts';
+import {
+  beginMembers, common, inTurn, isFirstSmall, nextMember, ofAny, onlyInFirst, type Operand, readOperands, type Walk,
+} from './operands.ts';
 import { replyAll } from './read.ts';
-import { storeSet } from './store.ts';
+import { type Fill, makeSet, storeSet } from './store.ts';
 import { shardRow } from './family.ts';
-
-/** Adds the result to an empty set. */
-type Fill = (operands: readonly Operand[], sets: Sets, entry: number) => void;
 
 /** What a CARD asks for. */
 interface CardRequest {
@@ -27,6 +25,7 @@ interface CardRequest {
   limit: number;
 }
 
+const inHand: CardRequest = { limit: 0 };
 const cardOptions = new CommandOptions<CardRequest>().on('limit', 1, takeLimit);
 /** APPROX allows for an error; there is none. */
 const approximateOptions = new CommandOptions<CardRequest>().on('limit', 1, takeLimit).on('approx', 0, () => {});
@@ -40,16 +39,15 @@ export const sinter = readRow('sinter', 'Returns what all of some sets have.', m
   if (operands === undefined) return;
   const deferred = call.reply.arrayDeferred();
   let count = 0;
-  eachCommon(operands, (member) => {
+  common.begin(operands);
+  for (let member = common.next(operands); member !== undefined; member = common.next(operands), count++) {
     replyMember(call, member);
-    count++;
-    return true;
-  });
+  }
   call.reply.closeSet(deferred, count);
 });
-export const sunion = readRow('sunion', 'Returns what any of some sets has.', allMembers, (call) => replyResult(call, eachInTurn, fillWithAny));
+export const sunion = readRow('sunion', 'Returns what any of some sets has.', allMembers, (call) => replyResult(call, inTurn, fillWithAny));
 export const sdiff = readRow(
-  'sdiff', 'Returns what a set has and none of some others.', allMembers, (call) => replyResult(call, eachOnlyInFirst, fillWithDifference),
+  'sdiff', 'Returns what a set has and none of some others.', allMembers, (call) => replyResult(call, onlyInFirst, fillWithDifference),
 );
 
 export const sinterstore = storeRow('sinterstore', 'Stores what all of some sets have.', manyTimesMany, KeyEvent.sinterstore, fillWithCommon);
@@ -59,13 +57,13 @@ export const sdiffstore = storeRow(
 );
 
 export const sintercard = cardRow(
-  'sintercard', { since: '7.0.0', summary: 'Counts what all of some sets have.', complexity: manyTimesMany }, eachCommon,
+  'sintercard', { since: '7.0.0', summary: 'Counts what all of some sets have.', complexity: manyTimesMany }, common,
 );
 export const sunioncard = cardRow(
-  'sunioncard', { since: '8.10.0', summary: 'Counts what any of some sets has.', complexity: allMembers }, eachOfAny, true,
+  'sunioncard', { since: '8.10.0', summary: 'Counts what any of some sets has.', complexity: allMembers }, ofAny, true,
 );
 export const sdiffcard = cardRow(
-  'sdiffcard', { since: '8.10.0', summary: 'Counts what a set has and none of some others.', complexity: allMembers }, eachOnlyInFirst,
+  'sdiffcard', { since: '8.10.0', summary: 'Counts what a set has and none of some others.', complexity: allMembers }, onlyInFirst,
 );
 
 function readRow(name: string, summary: string, complexity: string, execute: (call: Call) => void): ShardCommand {
@@ -83,13 +81,13 @@ function storeRow(name: string, summary: string, complexity: string, event: KeyE
     since: '1.0.0', summary, syntax: `${name.toUpperCase()} destination key [key ...]`, complexity,
     execute(call) {
       const operands = readOperands(call, 2, call.argc);
-      if (operands !== undefined) storeSet(call, event, (sets, entry) => fillInBatch(fill, operands, sets, entry));
+      if (operands !== undefined) storeSet(call, event, makeSet(call, fill, operands));
     },
   });
 }
 
 function cardRow(
-  name: string, text: Pick<CommandText, 'since' | 'summary' | 'complexity'>, eachOf: typeof eachCommon, mayApproximate = false,
+  name: string, text: Pick<CommandText, 'since' | 'summary' | 'complexity'>, walk: Walk, mayApproximate = false,
 ): ShardCommand {
   return shardRow(name, {
     arity: -3, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'), extent: Extent.all,
@@ -97,10 +95,10 @@ function cardRow(
     execute(call) {
       const end = readKeyCount(call);
       if (end === undefined) return;
-      const request = { limit: 0 };
-      if (!(mayApproximate ? approximateOptions : cardOptions).read(call, end, request)) return;
+      inHand.limit = 0;
+      if (!(mayApproximate ? approximateOptions : cardOptions).read(call, end, inHand)) return;
       const operands = readOperands(call, 2, end);
-      if (operands !== undefined) call.reply.integer(countUpTo(request.limit || Infinity, operands, eachOf));
+      if (operands !== undefined) call.reply.integer(countUpTo(inHand.limit, operands, walk));
     },
   });
 }
@@ -118,87 +116,80 @@ function takeLimit(request: CardRequest, call: Call, i: number): void {
   if (!(request.limit >= 0)) call.fail(errors.limitNegative);
 }
 
-function countUpTo(limit: number, operands: readonly Operand[], eachOf: typeof eachCommon): number {
+/** A limit of 0 is none. */
+function countUpTo(limit: number, operands: Operand[], walk: Walk): number {
   let count = 0;
-  eachOf(operands, () => ++count < limit);
+  walk.begin(operands);
+  while (walk.next(operands) !== undefined) if (++count === limit) break;
   return count;
 }
 
-function replyResult(call: Call, eachOf: typeof eachCommon, fill: Fill): void {
+function replyResult(call: Call, walk: Walk, fill: Fill): void {
   const operands = readOperands(call, 1, call.argc);
   if (operands === undefined) return;
-  if (operands.length > searchedSetsMax || !replyAsFound(call, operands, eachOf)) replyBuilt(call, operands, fill);
+  if (operands.length > searchedSetsMax || !replyAsFound(call, operands, walk)) replyBuilt(call, operands, fill);
 }
 
 /** Answers with members as they are found, unless the first is an integer (false): Redis sorts those that a result begins with. */
-function replyAsFound(call: Call, operands: readonly Operand[], eachOf: typeof eachCommon): boolean {
+function replyAsFound(call: Call, operands: Operand[], walk: Walk): boolean {
+  walk.begin(operands);
+  let member = walk.next(operands);
+  if (member?.isInteger === true) return false;
   const deferred = call.reply.arrayDeferred();
   let count = 0;
-  let isInOrder = true;
-  eachOf(operands, (member) => {
-    if (count++ === 0 && member.isInteger) return (isInOrder = false);
-    replyMember(call, member);
-    return true;
-  });
-  if (isInOrder) call.reply.closeSet(deferred, count);
-  else call.reply.dropDeferred(deferred);
-  return isInOrder;
+  for (; member !== undefined; member = walk.next(operands), count++) replyMember(call, member);
+  call.reply.closeSet(deferred, count);
+  return true;
 }
 
 /** Answers with a result that is built beside the data set, so that its members are in the order that Redis gives them. */
-function replyBuilt(call: Call, operands: readonly Operand[], fill: Fill): void {
+function replyBuilt(call: Call, operands: Operand[], fill: Fill): void {
   const keyspace = call.keyspaceOf(1);
-  const result = keyspace.prepare(call.bytes, 0, 0, ValueType.set, 'none');
+  let result = 0;
   try {
-    fillInBatch(fill, operands, keyspace.sets, result);
+    result = makeSet(call, fill, operands);
     call.reply.set(keyspace.sets.length(result));
     replyAll(call, keyspace.sets, result);
   } finally {
-    keyspace.discard(result);
+    if (result !== 0) keyspace.discard(result);
     // The result was no key.
     changeMark.isSet = false;
   }
 }
 
-function fillInBatch(fill: Fill, operands: readonly Operand[], sets: Sets, entry: number): void {
-  sets.beginBatch(entry, operands.reduce((sum, { size }) => sum + size, 0));
-  try {
-    fill(operands, sets, entry);
-  } finally {
-    sets.endBatch();
-  }
+function fillWithCommon(operands: Operand[], sets: Sets, entry: number): void {
+  addWalked(common, operands, sets, entry);
 }
 
-function fillWithCommon(operands: readonly Operand[], sets: Sets, entry: number): void {
-  eachCommon(operands, (member) => sets.add(entry, member, true));
-}
-
-function fillWithAny(operands: readonly Operand[], sets: Sets, entry: number): void {
-  sets.begin(entry, operands.reduce((most, { size }) => Math.max(most, size), 0));
+function fillWithAny(operands: Operand[], sets: Sets, entry: number): void {
+  let most = 0;
+  for (const { size } of operands) most = Math.max(most, size);
+  sets.begin(entry, most);
   for (const operand of operands) addAll(operand, sets, entry);
 }
 
-function fillWithDifference(operands: readonly Operand[], sets: Sets, entry: number): void {
-  if (isFirstSmall(operands)) {
-    eachOnlyInFirst(operands, (member) => sets.add(entry, member, true));
-    return;
+function fillWithDifference(operands: Operand[], sets: Sets, entry: number): void {
+  if (isFirstSmall(operands)) return addWalked(onlyInFirst, operands, sets, entry);
+  sets.begin(entry, operands[0]!.size);
+  addAll(operands[0]!, sets, entry);
+  for (let i = 1; i < operands.length && sets.length(entry) > 0; i++) {
+    const other = operands[i]!;
+    beginMembers(other);
+    for (let member = nextMember(other); member !== undefined; member = nextMember(other)) sets.remove(entry, member);
   }
-  const [first, ...others] = operands;
-  sets.begin(entry, first!.size);
-  addAll(first!, sets, entry);
-  for (const other of others) {
-    if (sets.length(entry) === 0) return;
-    each(other, (member) => {
-      sets.remove(entry, member);
-      return true;
-    });
+}
+
+function addWalked(walk: Walk, operands: Operand[], sets: Sets, entry: number): void {
+  walk.begin(operands);
+  for (let member = walk.next(operands); member !== undefined; member = walk.next(operands)) {
+    sets.add(entry, member, true);
   }
 }
 
 function addAll(operand: Operand, sets: Sets, entry: number): void {
   const isEmpty = sets.length(entry) === 0;
-  each(operand, (member) => {
+  beginMembers(operand);
+  for (let member = nextMember(operand); member !== undefined; member = nextMember(operand)) {
     sets.add(entry, member, isEmpty);
-    return true;
-  });
+  }
 }

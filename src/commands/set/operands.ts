@@ -1,89 +1,126 @@
 /**
  * Intersections, unions and differences of the sets of several keys, which may lie on several shards.
- * A key that is not there is an empty set. What is found is visited member by member; a visitor that
- * answers false has seen enough.
+ * A key that is not there is an empty set. What is found is walked through member by member.
  */
 import { ValueType } from '../../keyspace/entry.ts';
 import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import type { ListpackRows } from '../../structures/listpack-rows.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
-import { bySize } from '../call/by-size.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
+import { KeptInputs, sortBySize, totalSize } from '../call/inputs.ts';
 import { operandRows } from '../call/operand-rows.ts';
 import { liveLength } from '../call/overdue-fields.ts';
 
-export interface Operand {
-  readonly sets: Sets;
+export class Operand {
+  sets!: Sets;
   /** The set's entry, or 0 for a key that is not there. */
-  readonly entry: number;
-  readonly size: number;
+  entry = 0;
+  size = 0;
   /** Finds the members of a listpack. */
-  readonly rows: ListpackRows | undefined;
+  rows: ListpackRows | undefined = undefined;
   /** Members whose time is over by then do not count. */
-  readonly nowMs: number;
+  nowMs = 0;
 }
 
-/** Looks at a member, which is good until the next one is visited. Returns false when it has seen enough. */
-type Visit = (member: ListpackValue) => boolean;
+/** Goes through the members of a result. One walk is under way at a time. */
+export interface Walk {
+  /** May put the operands in another order. */
+  begin(operands: Operand[]): void;
+  /** Returns the next member, which is good until the next call, or undefined at the end. */
+  next(operands: readonly Operand[]): ListpackValue | undefined;
+}
 
+const kept = new KeptInputs(() => new Operand());
 const cursor = new SetCursor();
+/** The index of the operand that a union has come to. */
+const union = { at: 0 };
 
 /** Finds the sets of the key arguments from `first` to before `end`. Returns undefined after WRONGTYPE. */
 export function readOperands(call: Call, first: number, end: number): Operand[] | undefined {
-  const operands: Operand[] = [];
+  const operands = kept.take(end - first);
   for (let i = first; i < end; i++) {
     const entry = findCollection(call, i, ValueType.set);
     if (entry === wrongTypeEntry) return undefined;
     const keyspace = call.keyspaceOf(i);
     const { arena, sets } = keyspace;
-    const rows = entry !== 0 && sets.isListpack(entry) ? operandRows(i - first, arena, entry, 1) : undefined;
-    operands.push({ sets, entry, size: liveLength(call, keyspace, entry), rows, nowMs: call.nowMs });
+    const operand = operands[i - first]!;
+    operand.sets = sets;
+    operand.entry = entry;
+    operand.size = liveLength(call, keyspace, entry);
+    operand.rows = entry !== 0 && sets.isListpack(entry) ? operandRows(i - first, arena, entry, 1) : undefined;
+    operand.nowMs = call.nowMs;
   }
   return operands;
 }
 
-/** Visits what all sets have, in the order of the smallest. */
-export function eachCommon(operands: readonly Operand[], visit: Visit): void {
-  const smallestFirst = bySize(operands, 1);
-  each(smallestFirst[0]!, (member) => !isInOthers(smallestFirst, member) || visit(member));
+/** What all sets have, in the order of the smallest. */
+export const common: Walk = {
+  begin(operands) {
+    sortBySize(operands, 0, 1);
+    beginMembers(operands[0]!);
+  },
+  next(operands) {
+    let member = nextMember(operands[0]!);
+    while (member !== undefined && !isInOthers(operands, member)) member = nextMember(operands[0]!);
+    return member;
+  },
+};
+
+/** What any of the sets has, each member once, with the sets in their order. */
+export const inTurn: Walk = {
+  begin(operands) {
+    union.at = 0;
+    beginMembers(operands[0]!);
+  },
+  next(operands) {
+    for (;;) {
+      const member = nextMember(operands[union.at]!);
+      if (member !== undefined && !isInAny(operands, 0, union.at, member)) return member;
+      if (member !== undefined) continue;
+      if (union.at === operands.length - 1) return undefined;
+      beginMembers(operands[++union.at]!);
+    }
+  },
+};
+
+/** The same with the larger sets first: they are most likely to have a member, too. */
+export const ofAny: Walk = {
+  begin(operands) {
+    sortBySize(operands, 0, -1);
+    inTurn.begin(operands);
+  },
+  next: inTurn.next,
+};
+
+/** What the first set has and no other. */
+export const onlyInFirst: Walk = {
+  begin(operands) {
+    sortBySize(operands, 1, -1);
+    beginMembers(operands[0]!);
+  },
+  next(operands) {
+    let member = nextMember(operands[0]!);
+    while (member !== undefined && isInAny(operands, 1, operands.length, member)) member = nextMember(operands[0]!);
+    return member;
+  },
+};
+
+/** Begins a walk through the members of one set. */
+export function beginMembers({ sets, entry, nowMs }: Operand): void {
+  if (entry !== 0) cursor.start(sets, entry, nowMs);
 }
 
-/** Visits what any of the sets has, each member once. The larger sets come first: they are most likely to have a member, too. */
-export function eachOfAny(operands: readonly Operand[], visit: Visit): void {
-  eachInTurn(bySize(operands, -1), visit);
-}
-
-/** The same, with the sets in their order. */
-export function eachInTurn(operands: readonly Operand[], visit: Visit): void {
-  for (let i = 0; i < operands.length; i++) {
-    if (!each(operands[i]!, i === 0 ? visit : (member) => isInAny(operands, i, member) || visit(member))) return;
-  }
-}
-
-/** Visits what the first set has and no other. */
-export function eachOnlyInFirst(operands: readonly Operand[], visit: Visit): void {
-  const others = bySize(operands.slice(1), -1);
-  each(operands[0]!, (member) => isInAny(others, others.length, member) || visit(member));
-}
-
-/** Visits the members of one set; false if the visitor has seen enough. */
-export function each({ sets, entry, nowMs }: Operand, visit: Visit): boolean {
-  if (entry === 0) return true;
-  for (cursor.start(sets, entry, nowMs); cursor.next();) if (!visit(cursor.member)) return false;
-  return true;
+export function nextMember({ entry }: Operand): ListpackValue | undefined {
+  return entry !== 0 && cursor.next() ? cursor.member : undefined;
 }
 
 /** Whether it takes fewer steps to look up the first set's members in the others than to go through all of them, as Redis reckons. */
 export function isFirstSmall(operands: readonly Operand[]): boolean {
   let lookUps = 0;
-  let steps = 0;
-  for (const { entry, size } of operands) {
-    if (entry !== 0) lookUps += operands[0]!.size;
-    steps += size;
-  }
-  return Math.floor(lookUps / 2) <= steps;
+  for (const { entry } of operands) if (entry !== 0) lookUps += operands[0]!.size;
+  return Math.floor(lookUps / 2) <= totalSize(operands);
 }
 
 function has({ sets, entry, rows, nowMs }: Operand, member: ListpackValue): boolean {
@@ -97,8 +134,8 @@ function isInOthers(operands: readonly Operand[], member: ListpackValue): boolea
   return true;
 }
 
-/** Whether any of the first `count` sets has a member. */
-function isInAny(operands: readonly Operand[], count: number, member: ListpackValue): boolean {
-  for (let i = 0; i < count; i++) if (has(operands[i]!, member)) return true;
+/** Whether any of the sets from `first` to before `end` has a member. */
+function isInAny(operands: readonly Operand[], first: number, end: number, member: ListpackValue): boolean {
+  for (let i = first; i < end; i++) if (has(operands[i]!, member)) return true;
   return false;
 }

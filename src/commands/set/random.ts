@@ -4,6 +4,7 @@ import { ValueType } from '../../keyspace/entry.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import * as errors from '../../protocol/errors.ts';
+import { DrawnNumbers } from '../../structures/drawn-numbers.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { beginEffect, logDelete, noteChange, removeEmptied } from '../log-change.ts';
@@ -17,6 +18,7 @@ import { shardRow } from './family.ts';
 
 const member = new ListpackValue();
 const cursor = new SetCursor();
+const drawn = new DrawnNumbers();
 /** A set with at least so many times the members that are asked for is not walked through: they are drawn. */
 const sparseFactor = 3;
 
@@ -130,13 +132,14 @@ function replyDrawn(call: Call, entry: number, count: number): void {
 
 /** Draws until there are `count` members, which is soon as they are a small part of the set. */
 function replyDistinct(call: Call, sets: Sets, entry: number, count: number): void {
-  const drawn = new Set<number>();
-  while (drawn.size < count) {
+  drawn.begin(count);
+  for (let left = count; left > 0;) {
     const place = sets.draw(entry, call.random, member);
-    if (drawn.has(place) || sets.isRecordOverdue(entry, place, call.nowMs)) continue;
-    drawn.add(place);
+    if (sets.isRecordOverdue(entry, place, call.nowMs) || !drawn.add(place)) continue;
     replyMember(call, member);
+    left--;
   }
+  drawn.end();
 }
 
 /** Walks through the set once, taking each member with the odds of those still wanted among those still to come (Knuth's algorithm S). */

@@ -4,24 +4,41 @@ import { ValueType } from '../../keyspace/entry.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import type { Call } from '../call/call.ts';
+import { totalSize } from '../call/inputs.ts';
 import { beginEffect, logBlessedValue, noteChange, removeTarget } from '../log-change.ts';
 import { logMember } from './members.ts';
+import type { Operand } from './operands.ts';
+
+/** Adds the result to an empty set. */
+export type Fill = (operands: Operand[], sets: Sets, entry: number) => void;
 
 /** The most members of one effect, so that it is read again with little memory. */
 const membersPerEffect = 1024;
 const cursor = new SetCursor();
 
-/** Stores the set that `fill` makes of an empty one, which is the event, and answers with its size. An empty one leaves no key. */
-export function storeSet(call: Call, event: KeyEvent, fill: (sets: Sets, entry: number) => void): void {
+/** Returns the entry of a set for key argument 1, which is in no table yet. If `fill` throws, the entry is freed. */
+export function makeSet(call: Call, fill: Fill, operands: Operand[]): number {
   const keyspace = call.keyspaceOf(1);
   const { sets } = keyspace;
   const fresh = keyspace.prepare(call.bytes, call.offset(1), call.length(1), ValueType.set, 'none');
   try {
-    fill(sets, fresh);
+    sets.beginBatch(fresh, totalSize(operands));
+    try {
+      fill(operands, sets, fresh);
+    } finally {
+      sets.endBatch();
+    }
   } catch (error) {
     keyspace.discard(fresh);
     throw error;
   }
+  return fresh;
+}
+
+/** Stores a set of `makeSet`, which is the event, and answers with its size. An empty one leaves no key. */
+export function storeSet(call: Call, event: KeyEvent, fresh: number): void {
+  const keyspace = call.keyspaceOf(1);
+  const { sets } = keyspace;
   const size = sets.length(fresh);
   if (size === 0) {
     keyspace.discard(fresh);

@@ -1,5 +1,7 @@
 /** The arguments of SORT and SORT_RO, read for execution; and read before, for the keys that they are about. */
+import { empty } from '../../base/empty.ts';
 import { Setting } from '../../channel/control.ts';
+import { wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
@@ -23,18 +25,29 @@ export interface SortRequest {
 }
 
 const firstOption = 2;
-/** How many values an option takes. */
-const valueCounts: ReadonlyMap<string, number> = new Map([['limit', 2], ['store', 1], ['by', 1], ['get', 1]]);
+const limitWord = wordBytes('limit');
+const storeWord = wordBytes('store');
+const byWord = wordBytes('by');
+const getWord = wordBytes('get');
+const inHand: SortRequest = {
+  isDescending: false, isAlphabetic: false, by: undefined, isUnsorted: false, get: [], offset: 0, count: -1, destination: 0,
+};
 
 const readingOptions = sortOptions();
 const storingOptions = sortOptions().on('store', 1, (request, _call, i) => { request.destination = i; });
 
-/** Reads the arguments. Returns undefined after an error reply. */
+/** Reads the arguments. Returns undefined after an error reply. `endSortRequest` has to follow in either case. */
 export function readSortRequest(call: Call, mayStore: boolean): SortRequest | undefined {
-  const request: SortRequest = {
-    isDescending: false, isAlphabetic: false, by: undefined, isUnsorted: false, get: [], offset: 0, count: -1, destination: 0,
-  };
-  return (mayStore ? storingOptions : readingOptions).read(call, firstOption, request) ? request : undefined;
+  inHand.isDescending = inHand.isAlphabetic = inHand.isUnsorted = false;
+  inHand.offset = inHand.destination = 0;
+  inHand.count = -1;
+  return (mayStore ? storingOptions : readingOptions).read(call, firstOption, inHand) ? inHand : undefined;
+}
+
+/** Forgets the patterns, which may be many and long. */
+export function endSortRequest(): void {
+  inHand.by = undefined;
+  empty(inHand.get);
 }
 
 function sortOptions(): CommandOptions<SortRequest> {
@@ -69,38 +82,33 @@ function takeGet(request: SortRequest, call: Call, i: number): void {
 /** Returns the argument index of the destination, or 0. The last STORE counts. */
 export function destinationOf(request: RequestArguments): number {
   let destination = 0;
-  eachOption(request, (name, i) => {
-    if (name === 'store') destination = i + 1;
-  });
+  for (let i = firstOption; i < request.argc - 1; i = nextOption(request, i)) {
+    if (request.is(i, storeWord)) destination = i + 1;
+  }
   return destination;
 }
 
 /** Whether keys are read that no argument names. */
 export function readsOtherKeys(request: RequestArguments): boolean {
-  let reads = false;
-  eachOption(request, (name, i) => {
-    if ((name === 'by' || name === 'get') && namesKeys(request.text(i + 1))) reads = true;
-  });
-  return reads;
+  for (let i = firstOption; i < request.argc - 1; i = nextOption(request, i)) {
+    if ((request.is(i, byWord) || request.is(i, getWord)) && namesKeys(request.text(i + 1))) return true;
+  }
+  return false;
 }
 
 /** Returns the first option that only a user may give who can read all keys. As in Redis, that is any GET. */
 export function patternOptionOf(request: RequestArguments): string | undefined {
-  let option: string | undefined;
-  eachOption(request, (name, i) => {
-    if (name === 'get' || (name === 'by' && namesKeys(request.text(i + 1)))) option ??= name.toUpperCase();
-  });
-  return option;
+  for (let i = firstOption; i < request.argc - 1; i = nextOption(request, i)) {
+    if (request.is(i, getWord)) return 'GET';
+    if (request.is(i, byWord) && namesKeys(request.text(i + 1))) return 'BY';
+  }
+  return undefined;
 }
 
-function eachOption(request: RequestArguments, visit: (name: string, i: number) => void): void {
-  for (let i = firstOption; i < request.argc - 1; i++) {
-    const name = request.text(i).toLowerCase();
-    const valueCount = valueCounts.get(name) ?? 0;
-    if (valueCount === 0 || i + valueCount >= request.argc) continue;
-    visit(name, i);
-    i += valueCount;
-  }
+/** Returns the index of the argument behind the option at `i` and its values. */
+function nextOption(request: RequestArguments, i: number): number {
+  if (request.is(i, limitWord) && i + 2 < request.argc) return i + 3;
+  return request.is(i, storeWord) || request.is(i, byWord) || request.is(i, getWord) ? i + 2 : i + 1;
 }
 
 /** Whether a pattern may lead to another slot than the sorted key's: in a cluster only keys of that slot are sure to be on this node. */

@@ -14,9 +14,11 @@ import { liveLength } from '../call/overdue-fields.ts';
 import { oneKey } from '../table/key-specs.ts';
 import { byBytes, fillKeysOfStrings, notFound, putInOrder } from './order.ts';
 import { lookUp } from './sort-lookup.ts';
-import { destinationOf, patternOptionOf, readSortRequest, readsOtherKeys, type SortRequest } from './sort-request.ts';
+import {
+  destinationOf, endSortRequest, patternOptionOf, readSortRequest, readsOtherKeys, type SortRequest,
+} from './sort-request.ts';
 import { loadAll, loadIntegers, loadRange } from './sort-source.ts';
-import { storeList } from './sort-store.ts';
+import { stored, storeList } from './sort-store.ts';
 import { weighPatterns } from './sort-weight.ts';
 import { shardRow } from './family.ts';
 
@@ -46,31 +48,41 @@ export const sortRo = shardRow('sort_ro', {
 
 const elements = new ByteStrings();
 const values = new ByteStrings();
-const stored = new ByteStrings();
 const sorter = new DistributionSort();
+const elementsByBytes = byBytes(elements, false);
+const elementsByText = byBytes(elements, true);
+const valuesByBytes = byBytes(values, false);
+const valuesByText = byBytes(values, true);
 
 /** The part of the sorter's order that is wanted. */
 interface Sorted {
-  readonly first: number;
-  readonly count: number;
+  first: number;
+  count: number;
 }
 
+const wanted: Sorted = { first: 0, count: 0 };
+
 function run(call: Call, mayStore: boolean): void {
-  const request = readSortRequest(call, mayStore);
-  if (request === undefined) return;
+  try {
+    const request = readSortRequest(call, mayStore);
+    if (request !== undefined) sortAndAnswer(call, request);
+  } finally {
+    endSortRequest();
+    elements.clear();
+    values.clear();
+    stored.clear();
+    sorter.end();
+  }
+}
+
+function sortAndAnswer(call: Call, request: SortRequest): void {
   const entry = call.findForRead(1);
   if (entry !== 0 && !isSortable(typeOf(call.keyspaceOf(1).arena, entry))) return call.failType();
-  if (entry !== 0 && answersIntegers(call, entry, request)) return sorter.end();
-  elements.clear();
-  values.clear();
+  if (entry !== 0 && answersIntegers(call, entry, request)) return;
   const sorted = sortEntry(call, entry, request);
   if (sorted === undefined) call.fail(errors.sortNotDouble);
   else if (request.destination === 0) reply(call, request, sorted);
   else store(call, request, sorted);
-  elements.clear();
-  values.clear();
-  stored.clear();
-  sorter.end();
 }
 
 /** Answers a plain SORT of integers, which need not be made texts first. Returns false if it is none. */
@@ -82,7 +94,7 @@ function answersIntegers(call: Call, entry: number, request: SortRequest): boole
   const { keys, order } = sorter;
   if (!loadIntegers(call.keyspaceOf(1), entry, length, call.nowMs, keys)) return false;
   sorter.sort(length);
-  const { first, count } = limits(request, length);
+  const { first, count } = limit(request, length);
   call.reply.array(count);
   for (let i = first; i < first + count; i++) call.reply.bulkInteger(keys[order[isDescending ? length - 1 - i : i]!]!);
   return true;
@@ -97,30 +109,32 @@ function sortEntry(call: Call, entry: number, request: SortRequest): Sorted | un
   const keyspace = call.keyspaceOf(1);
   const length = liveLength(call, keyspace, entry);
   const isSet = entry !== 0 && typeOf(keyspace.arena, entry) === ValueType.set;
-  const { first, count } = limits(request, length);
+  const { first, count } = limit(request, length);
   if (request.isUnsorted && !isSet) {
     const { isDescending: isBackwards } = request;
     if (count > 0) loadRange(keyspace, entry, { index: isBackwards ? length - 1 - first : first, count, isBackwards }, elements);
     sorter.begin(count);
-    return { first: 0, count };
+    wanted.first = 0;
+    return wanted;
   }
   if (entry !== 0) loadAll(keyspace, entry, call.nowMs, elements);
   sorter.begin(length);
   // A set has no order, but what is stored, or given to a script, must not depend on that.
-  if (request.isUnsorted && request.destination === 0 && !call.isMade) return { first, count };
+  if (request.isUnsorted && request.destination === 0 && !call.isMade) return wanted;
   const by = request.isUnsorted ? undefined : request.by;
   const ties = request.isUnsorted || request.isAlphabetic ? byText(call, by, request) : byNumber(call, by);
   if (ties === undefined) return undefined;
   const part = by === undefined || count === length ? undefined : { first, last: first + count - 1 };
   putInOrder(sorter, length, ties, request.isDescending, part);
-  return { first, count };
+  return wanted;
 }
 
-/** Returns what LIMIT leaves of the elements that there are. */
-function limits({ offset, count }: SortRequest, length: number): { first: number; count: number } {
-  const first = Math.min(Math.max(offset, 0), length);
-  const left = length - first;
-  return { first, count: count < 0 ? left : Math.min(count, left) };
+/** Sets `wanted` to what LIMIT leaves of the elements that there are, and returns it. */
+function limit({ offset, count }: SortRequest, length: number): Sorted {
+  wanted.first = Math.min(Math.max(offset, 0), length);
+  const left = length - wanted.first;
+  wanted.count = count < 0 ? left : Math.min(count, left);
+  return wanted;
 }
 
 /** Gives the sorter its keys, and returns the order of elements with equal ones. */
@@ -133,7 +147,8 @@ function byText(call: Call, by: SortRequest['by'], { destination }: SortRequest)
   }
   const strings = by === undefined ? elements : values;
   fillKeysOfStrings(keys, strings, isText);
-  return byBytes(strings, isText);
+  if (by === undefined) return isText ? elementsByText : elementsByBytes;
+  return isText ? valuesByText : valuesByBytes;
 }
 
 /** Does the same with weights. Returns undefined if one is no number. */
@@ -149,7 +164,7 @@ function byNumber(call: Call, by: SortRequest['by']): Compare | undefined {
     }
     if (Number.isNaN(keys[i])) areNumbers = false;
   }
-  return areNumbers ? byBytes(elements, false) : undefined;
+  return areNumbers ? elementsByBytes : undefined;
 }
 
 function reply(call: Call, { get }: SortRequest, { first, count }: Sorted): void {
@@ -175,6 +190,6 @@ function store(call: Call, { get, destination }: SortRequest, { first, count }: 
     if (get.length === 0) stored.add(elements.bytes, elements.offsetOf(i), elements.lengthOf(i));
     for (const pattern of get) if (!lookUp(call, pattern, elements, i, stored)) stored.reserve(0);
   }
-  storeList(call, destination, stored);
+  storeList(call, destination);
   call.reply.integer(stored.length);
 }

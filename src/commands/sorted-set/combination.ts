@@ -3,54 +3,56 @@
  * rounded in the order in which Redis adds: from the smallest input to the largest.
  */
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { bySize } from '../call/by-size.ts';
+import { sortBySize, totalSize } from '../call/inputs.ts';
 import type { MadeMembers } from './made-members.ts';
 import type { Operand, ScoredMember } from './operand.ts';
 
 export type Aggregate = 'sum' | 'min' | 'max' | 'count';
 
-export function unite(operands: readonly Operand[], aggregate: Aggregate, keyspace: Keyspace, made: MadeMembers): void {
-  const sorted = bySize(operands, 1);
-  made.beginIndex(sorted.reduce((sum, { size }) => sum + size, 0));
-  for (const operand of sorted) {
-    operand.each((member) => {
+export function unite(operands: Operand[], aggregate: Aggregate, keyspace: Keyspace, made: MadeMembers): void {
+  sortBySize(operands, 0, 1);
+  made.beginIndex(totalSize(operands));
+  for (const operand of operands) {
+    for (let member = operand.first(); member !== undefined; member = operand.next()) {
       const score = orZero(weighted(operand, member.score, aggregate));
       const known = made.findOrAdd(keyspace, member, score);
       if (known >= 0) made.scored.keys[known] = aggregated(aggregate, made.scored.keys[known]!, score);
-      return true;
-    });
+    }
   }
 }
 
-export function intersect(operands: readonly Operand[], aggregate: Aggregate, made: MadeMembers): void {
-  const sorted = bySize(operands, 1);
-  const smallest = sorted[0]!;
-  smallest.each((member) => {
+export function intersect(operands: Operand[], aggregate: Aggregate, made: MadeMembers): void {
+  sortBySize(operands, 0, 1);
+  const smallest = operands[0]!;
+  for (let member = smallest.first(); member !== undefined; member = smallest.next()) {
     let score = orZero(weighted(smallest, member.score, aggregate));
-    for (let i = 1; i < sorted.length; i++) {
-      const further = sorted[i]!.scoreOf(member);
-      if (Number.isNaN(further)) return true;
-      score = aggregated(aggregate, score, weighted(sorted[i]!, further, aggregate));
+    let i = 1;
+    for (; i < operands.length; i++) {
+      const further = operands[i]!.scoreOf(member);
+      if (Number.isNaN(further)) break;
+      score = aggregated(aggregate, score, weighted(operands[i]!, further, aggregate));
     }
-    made.add(member, score);
-    return true;
-  });
+    if (i === operands.length) made.add(member, score);
+  }
 }
 
 /** The number of members that all operands have, counted up to `limit`; 0 is no limit. */
-export function countCommon(operands: readonly Operand[], limit: number): number {
+export function countCommon(operands: Operand[], limit: number): number {
+  sortBySize(operands, 0, 1);
+  const smallest = operands[0]!;
   let count = 0;
-  const sorted = bySize(operands, 1);
-  sorted[0]!.each((member) => !othersAgree(sorted, member, true) || ++count !== limit);
+  for (let member = smallest.first(); member !== undefined; member = smallest.next()) {
+    if (othersAgree(operands, member, true) && ++count === limit) break;
+  }
   return count;
 }
 
 /** Makes what only the first operand has. */
 export function subtract(operands: readonly Operand[], made: MadeMembers): void {
-  operands[0]!.each((member) => {
+  const first = operands[0]!;
+  for (let member = first.first(); member !== undefined; member = first.next()) {
     if (othersAgree(operands, member, false)) made.add(member, member.score);
-    return true;
-  });
+  }
 }
 
 /** Whether all operands but the first have the member, or else all lack it. */

@@ -30,13 +30,15 @@ interface Combining {
 
 /** What a request asks for. */
 interface Request {
-  readonly operands: readonly Operand[];
+  operands: Operand[];
   aggregate: Aggregate;
   hasScores: boolean;
   /** The number at which counting ends; 0 for no limit. */
   limit: number;
 }
 
+const noOperands: Operand[] = [];
+const inHand: Request = { operands: noOperands, aggregate: 'sum', hasScores: false, limit: 0 };
 const countOptions = new CommandOptions<Request>().on('limit', 1, (request, call, i) => {
   request.limit = call.int(i);
   if (!(request.limit >= 0)) call.fail(errors.limitNegative);
@@ -97,10 +99,10 @@ function handlerOf(countAt: number, name: string, combining: Combining): (call: 
 
 /** Executes any of the commands. Argument `countAt` is the number of keys. */
 function combine(call: Call, countAt: number, name: string, combining: Combining): void {
-  const request = readRequest(call, countAt, name, combining);
-  if (request === undefined) return;
+  const operands = readRequest(call, countAt, name, combining);
+  if (operands === undefined) return;
   const { operation, form } = combining;
-  const { operands, aggregate, hasScores, limit } = request;
+  const { aggregate, hasScores, limit } = inHand;
   if (form === 'count') return call.reply.integer(countCommon(operands, limit));
   try {
     if (operation === 'union') unite(operands, aggregate, call.keyspaceOf(countAt + 1), made);
@@ -115,26 +117,33 @@ function combine(call: Call, countAt: number, name: string, combining: Combining
   }
 }
 
-function fill(sortedSets: SortedSets, draft: number): void {
+function fill(_call: Call, sortedSets: SortedSets, draft: number): void {
   fillDraft(sortedSets, draft, made);
 }
 
-/** Reads the arguments. Returns undefined after an error reply. */
-function readRequest(call: Call, countAt: number, name: string, combining: Combining): Request | undefined {
+/** Reads the arguments into `inHand`. Returns the operands, or undefined after an error reply. */
+function readRequest(call: Call, countAt: number, name: string, combining: Combining): Operand[] | undefined {
   const count = call.int(countAt);
   if (Number.isNaN(count)) return refuse(call, errors.notInteger);
   if (count < 1) return refuse(call, errors.inputKeyNeeded(name));
   if (count > call.argc - countAt - 1) return refuse(call, errors.syntax);
   const operands = findOperands(call, countAt + 1, count);
   if (operands === undefined) return undefined;
-  const request: Request = { operands, aggregate: 'sum', hasScores: false, limit: 0 };
-  return combining.options.read(call, countAt + 1 + count, request) ? request : undefined;
+  inHand.operands = operands;
+  inHand.aggregate = 'sum';
+  inHand.hasScores = false;
+  inHand.limit = 0;
+  const isValid = combining.options.read(call, countAt + 1 + count, inHand);
+  // There may be very many.
+  inHand.operands = noOperands;
+  return isValid ? operands : undefined;
 }
 
 /** Takes the weights behind argument `i`, one for each input. Returns the index of the last. */
 function takeWeights({ operands }: Request, call: Call, i: number): number | void {
   if (i + operands.length >= call.argc) return call.fail(errors.syntax);
-  for (const [at, operand] of operands.entries()) {
+  for (let at = 0; at < operands.length; at++) {
+    const operand = operands[at]!;
     operand.weight = parseDouble(call.bytes, call.offset(i + 1 + at), call.length(i + 1 + at));
     if (Number.isNaN(operand.weight)) return call.fail(errors.weightNotFloat);
   }

@@ -1,4 +1,4 @@
-/** The members of a union, an intersection or a difference, outside of the arena. They are found, then put in order. */
+/** Members outside of the arena: those that move, or those of a union, an intersection or a difference. */
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ByteStrings } from '../../structures/byte-strings.ts';
 import { KeyedItems } from '../../structures/keyed-items.ts';

@@ -2,9 +2,9 @@
  * ZMOVE, BZMOVE and ZMOVEMEMBER: members go with their scores from one sorted set into another. They are chosen by an end of the
  * first, a range of scores, or their names.
  */
-import { copyOf } from '../../base/copy-bytes.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
+import { NewMember } from '../../keyspace/sorted-sets/new-member.ts';
 import { areEqual, wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import { memberErrors, membersMissing, numMembersMismatch } from '../../protocol/member-errors.ts';
@@ -17,13 +17,17 @@ import { oneKey } from '../table/key-specs.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { Bounds } from './bounds.ts';
 import { shardRow } from './family.ts';
-import { findTarget, moveMembers, type MovedMember, replyMoved } from './moved-members.ts';
+import { MadeMembers } from './made-members.ts';
+import { findTarget, moveMembers, replyMoved } from './moved-members.ts';
 
 const keys = [...oneKey('RW access delete'), ...oneKey('RW update', 2)];
 const countWord = wordBytes('count');
 const ends = new WordChoice('min', 'max');
 const selections = new WordChoice('min', 'max', 'byscore');
 const bounds = new Bounds();
+/** Copies of the members that move, since both sorted sets change before they are told. */
+const members = new MadeMembers();
+const given = new NewMember();
 
 export const zmove = shardRow('zmove', {
   arity: -4, flags: ['write', 'denyoom'], keys, extent: Extent.all,
@@ -95,9 +99,8 @@ export const zmovemember = shardRow('zmovemember', {
     if (source === 0) return call.reply.nilArray();
     const target = findTarget(call, source);
     if (target === wrongTypeEntry) return;
-    const members = namedMembers(call, source, target, named);
-    if (members.length > 0) moveMembers(call, source, target, members, KeyEvent.zrem);
-    replyMoved(call, members);
+    copyNamed(call, source, target, named);
+    moveAndReply(call, source, target, KeyEvent.zrem);
   },
 });
 
@@ -123,44 +126,48 @@ function moveEnd(call: Call, source: number, target: number, wanted: number): vo
   const length = call.keyspaceOf(1).sortedSets.length(source);
   const isMax = wanted < 0;
   const count = Math.min(Math.abs(wanted), length);
-  const members = membersFrom(call, source, isMax ? length - count : 0, count);
-  moveMembers(call, source, target, members, isMax ? KeyEvent.zpopmax : KeyEvent.zpopmin);
-  replyMoved(call, isMax ? members.toReversed() : members);
+  copyRanks(call, source, isMax ? length - count : 0, count);
+  moveAndReply(call, source, target, isMax ? KeyEvent.zpopmax : KeyEvent.zpopmin);
 }
 
 function moveRange(call: Call, source: number, target: number, wanted: number): void {
   if (!bounds.find(call, call.keyspaceOf(1).sortedSets, source)) return call.reply.nilArray();
-  const members = membersFrom(call, source, bounds.from, Math.min(wanted, bounds.to - bounds.from));
-  moveMembers(call, source, target, members, KeyEvent.zrem);
-  replyMoved(call, members);
+  copyRanks(call, source, bounds.from, Math.min(wanted, bounds.to - bounds.from));
+  moveAndReply(call, source, target, KeyEvent.zrem);
 }
 
-/** Copies the members of `count` ranks of the source from `first` on, since both sorted sets change before they are told. */
-function membersFrom(call: Call, source: number, first: number, count: number): MovedMember[] {
-  const { cursor } = call.keyspaceOf(1).sortedSets;
-  const members: MovedMember[] = [];
-  for (let isThere = cursor.moveTo(source, first); isThere && members.length < count; isThere = cursor.next()) {
-    members.push({ score: cursor.score, bytes: copyOf(cursor.bytes, cursor.offset, cursor.offset + cursor.length) });
+/** `event` is what the source is told. Members from the high end are answered from the highest on. */
+function moveAndReply(call: Call, source: number, target: number, event: KeyEvent): void {
+  try {
+    if (members.count > 0) moveMembers(call, source, target, members, event);
+    replyMoved(call, members, event === KeyEvent.zpopmax);
+  } finally {
+    members.clear();
   }
-  return members;
+}
+
+/** Copies the members of `count` ranks of the source from `first` on. */
+function copyRanks(call: Call, source: number, first: number, count: number): void {
+  const { cursor } = call.keyspaceOf(1).sortedSets;
+  members.clear();
+  for (let isThere = cursor.moveTo(source, first); isThere && members.count < count; isThere = cursor.next()) {
+    members.add(cursor, cursor.score);
+  }
 }
 
 /** Copies the named members that the source has and that fulfil the condition, each once. */
-function namedMembers(call: Call, source: number, target: number, { first, count }: typeof named): MovedMember[] {
-  const from = call.keyspaceOf(1).sortedSets;
+function copyNamed(call: Call, source: number, target: number, { first, count }: typeof named): void {
+  const from = call.keyspaceOf(1);
   const to = call.keyspaceOf(2).sortedSets;
   const isFree = nx.at === 0 && xx.at === 0;
-  const members: MovedMember[] = [];
-  const names = new Set<string>();
+  members.clear();
+  members.beginIndex(count);
   for (let i = first; i < first + count; i++) {
-    const [offset, length] = [call.offset(i), call.length(i)];
-    const score = from.scoreOf(source, call.bytes, offset, length);
-    const name = call.latin1(i);
-    if (Number.isNaN(score) || names.has(name)) continue;
+    const offset = call.offset(i);
+    const length = call.length(i);
+    const score = from.sortedSets.scoreOf(source, call.bytes, offset, length);
+    if (Number.isNaN(score)) continue;
     const isThere = !isFree && target !== 0 && !Number.isNaN(to.scoreOf(target, call.bytes, offset, length));
-    if (!isFree && isThere !== (xx.at !== 0)) continue;
-    names.add(name);
-    members.push({ score, bytes: copyOf(call.bytes, offset, offset + length) });
+    if (isFree || isThere === (xx.at !== 0)) members.findOrAdd(from, given.of(score, call.bytes, offset, length), score);
   }
-  return members;
 }

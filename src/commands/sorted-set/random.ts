@@ -1,6 +1,7 @@
 /** ZRANDMEMBER: one member or some at random, all different or not. */
 import { ValueType } from '../../keyspace/entry.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
+import { DrawnNumbers } from '../../structures/drawn-numbers.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { readDrawCount, refusesDraws } from '../call/draw-count.ts';
@@ -9,6 +10,7 @@ import { beginMembers, replyMember } from './reply-members.ts';
 import { shardRow } from './family.ts';
 
 const withScores = wordBytes('withscores');
+const drawn = new DrawnNumbers();
 
 export const zrandmember = shardRow('zrandmember', {
   arity: -2, flags: ['readonly'], keys: 'RO access', extent: Extent.count,
@@ -41,7 +43,7 @@ function replySome(call: Call): void {
   const size = call.keyspaceOf(1).sortedSets.length(entry);
   if (count >= size) replyAll(call, entry, size, hasScores);
   else if (count < 0) replyRepeating(call, entry, size, -count, hasScores);
-  else replyRanks(call, entry, drawRanks(call, size, count), hasScores);
+  else replyDistinct(call, entry, size, count, hasScores);
 }
 
 /** Answers with all members from the last to the first, as Redis does. */
@@ -60,21 +62,16 @@ function replyRepeating(call: Call, entry: number, size: number, count: number, 
   }
 }
 
-function replyRanks(call: Call, entry: number, ranks: Iterable<number> & { readonly size: number }, hasScores: boolean): void {
+/** Draws `count` different ranks below `size` (Floyd's algorithm: Bentley, "A sample of brilliance", 1987). */
+function replyDistinct(call: Call, entry: number, size: number, count: number, hasScores: boolean): void {
   const { cursor } = call.keyspaceOf(1).sortedSets;
-  beginMembers(call, ranks.size, hasScores);
-  for (const rank of ranks) {
+  beginMembers(call, count, hasScores);
+  drawn.begin(count);
+  for (let top = size - count; top < size; top++) {
+    let rank = call.random.below(top + 1);
+    if (!drawn.add(rank)) drawn.add((rank = top));
     cursor.moveTo(entry, rank);
     replyMember(call, cursor, hasScores);
   }
-}
-
-/** Draws `count` different ranks below `size` (Floyd's algorithm: Bentley, "A sample of brilliance", 1987). */
-function drawRanks(call: Call, size: number, count: number): Set<number> {
-  const ranks = new Set<number>();
-  for (let top = size - count; top < size; top++) {
-    const drawn = call.random.below(top + 1);
-    ranks.add(ranks.has(drawn) ? top : drawn);
-  }
-  return ranks;
+  drawn.end();
 }

@@ -2,6 +2,7 @@
 import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import { NewMember } from '../../keyspace/sorted-sets/new-member.ts';
+import type { SortedSets } from '../../keyspace/sorted-sets/sorted-sets.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { keyRange, oneKey } from '../table/key-specs.ts';
@@ -11,6 +12,8 @@ import { makeDraft, storeDraft } from './store.ts';
 import { shardRow } from './family.ts';
 
 const inHand = new RangeRequest();
+/** The source's entry, and the number of its members that are stored. */
+const found = { entry: 0, count: 0 };
 const copied = new NewMember();
 const source = 2;
 
@@ -22,30 +25,31 @@ export const zrangestore = shardRow('zrangestore', {
   execute(call) {
     if (!inHand.read(call, source + 1, storedRange)) return;
     const entry = findCollection(call, source, ValueType.zset);
-    if (entry !== wrongTypeEntry) storeRange(call, entry, inHand);
+    if (entry === wrongTypeEntry) return;
+    found.entry = entry;
+    found.count = entry === 0 ? 0 : inHand.find(call, call.keyspaceOf(source).sortedSets, entry);
+    storeDraft(call, KeyEvent.zrangestore, makeDraft(call, 1, copyRange));
   },
 });
 
-function storeRange(call: Call, entry: number, request: RangeRequest): void {
-  const from = call.keyspaceOf(source).sortedSets;
-  const count = entry === 0 ? 0 : request.find(call, from, entry);
-  const { bounds, isReverse, offset } = request;
-  const first = isReverse ? bounds.to - offset - count : bounds.from + offset;
+function copyRange(call: Call, sortedSets: SortedSets, draft: number): void {
+  const { entry, count } = found;
+  const { bounds, isReverse, offset } = inHand;
+  const start = isReverse ? bounds.to - offset - 1 : bounds.from + offset;
   const { zsetMaxListpackEntries, zsetMaxListpackValue } = call.keyspaceOf(1).limits;
-  storeDraft(call, KeyEvent.zrangestore, makeDraft(call, 1, (sortedSets, draft) => {
-    sortedSets.create(draft, 0, count);
-    // Redis knows the length of a range of ranks only. It begins any other in the small form, where -0 becomes 0.
-    let smallCount = bounds.areRanks ? 0 : zsetMaxListpackEntries;
-    const { cursor } = from;
-    sortedSets.beginBatch(draft, count);
-    try {
-      for (let i = 0, on = count > 0 && cursor.moveTo(entry, isReverse ? first + count - 1 : first); on && i < count; i++) {
-        if (cursor.length > zsetMaxListpackValue) smallCount = 0;
-        sortedSets.put(draft, copied.of(i < smallCount ? cursor.score + 0 : cursor.score, cursor.bytes, cursor.offset, cursor.length));
-        on = isReverse ? cursor.prev() : cursor.next();
-      }
-    } finally {
-      sortedSets.endBatch();
+  sortedSets.create(draft, 0, count);
+  // Redis knows the length of a range of ranks only. It begins any other in the small form, where -0 becomes 0.
+  let smallCount = bounds.areRanks ? 0 : zsetMaxListpackEntries;
+  const { cursor } = call.keyspaceOf(source).sortedSets;
+  sortedSets.beginBatch(draft, count);
+  try {
+    for (let i = 0, on = count > 0 && cursor.moveTo(entry, start); on && i < count; i++) {
+      if (cursor.length > zsetMaxListpackValue) smallCount = 0;
+      const score = i < smallCount ? cursor.score + 0 : cursor.score;
+      sortedSets.put(draft, copied.of(score, cursor.bytes, cursor.offset, cursor.length));
+      on = isReverse ? cursor.prev() : cursor.next();
     }
-  }));
+  } finally {
+    sortedSets.endBatch();
+  }
 }

@@ -12,14 +12,16 @@ import { emitValueAtomically } from '../emit-entry.ts';
 import { noteChange, removeTarget } from '../log-change.ts';
 import type { ScoredMember } from './operand.ts';
 
+type Fill = (call: Call, sortedSets: SortedSets, draft: number) => void;
+
 const added = new NewMember();
 
 /** A draft in the keyspace of key argument `i`, to which `fill` gives its value; when that throws the draft is freed. */
-export function makeDraft(call: Call, i: number, fill: (sortedSets: SortedSets, draft: number) => void): number {
+export function makeDraft(call: Call, i: number, fill: Fill): number {
   const keyspace = call.keyspaceOf(i);
   const draft = keyspace.prepare(call.bytes, call.offset(i), call.length(i), ValueType.zset, 'none');
   try {
-    fill(keyspace.sortedSets, draft);
+    fill(call, keyspace.sortedSets, draft);
   } catch (error) {
     keyspace.discard(draft);
     throw error;

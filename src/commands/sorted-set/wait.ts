@@ -6,7 +6,7 @@ import type { Call } from '../call/call.ts';
 import { findCollectionForWrite } from '../call/collection.ts';
 import { readTimeout } from '../call/timeout.ts';
 import { readPopCount } from '../call/pop-count.ts';
-import { popOrWait } from '../call/pop-or-wait.ts';
+import { aboutCountedKey, aboutKeyBeforeTimeout, popOrWait, type Popping } from '../call/pop-or-wait.ts';
 import type { ShardCommand } from '../table/command.ts';
 import { countedKeys, keysBeforeTimeout } from '../table/key-specs.ts';
 import { Extent } from '../call/extent-kinds.ts';
@@ -15,8 +15,15 @@ import { shardRow } from './family.ts';
 
 const minWord = wordBytes('min');
 const maxWord = wordBytes('max');
-const oneWord = Buffer.from('1');
 const findSortedSet = (call: Call, i: number): number => findCollectionForWrite(call, i, ValueType.zset);
+/** What the BZMPOP in hand asks for. */
+const inHand = { isMax: false, wanted: 0 };
+const severalPopping: Popping = {
+  first: 3, type: ValueType.zset, find: findSortedSet, about: aboutCountedKey,
+  pop(call, i, entry) {
+    popWithKey(call, i, entry, Math.min(inHand.wanted, call.keyspaceOf(i).sortedSets.length(entry)), inHand.isMax);
+  },
+};
 
 export const bzpopmin = popRow('bzpopmin', 'Removes and returns the member with the lowest score, waiting for one if need be.', false);
 export const bzpopmax = popRow('bzpopmax', 'Removes and returns the member with the highest score, waiting for one if need be.', true);
@@ -38,16 +45,21 @@ export const bzmpop = shardRow('bzmpop', {
     if (wanted === undefined) return;
     const timeoutMs = readTimeout(call, 1);
     if (timeoutMs === undefined) return;
-    const options = Array.from({ length: call.argc - sideAt }, (_, i) => sideAt + i);
-    popOrWait(call, timeoutMs, {
-      first: 3, end: sideAt, type: ValueType.zset, find: findSortedSet,
-      pop: (i, entry) => popWithKey(call, i, entry, Math.min(wanted, call.keyspaceOf(i).sortedSets.length(entry)), isMax),
-      about: (i) => [0, 1, oneWord, i, ...options],
-    });
+    inHand.isMax = isMax;
+    inHand.wanted = wanted;
+    popOrWait(call, timeoutMs, sideAt, severalPopping);
   },
 });
 
 function popRow(name: string, summary: string, isMax: boolean): ShardCommand {
+  const popping: Popping = {
+    first: 1, type: ValueType.zset, find: findSortedSet, about: aboutKeyBeforeTimeout,
+    pop(call, i, entry) {
+      call.reply.array(3);
+      call.reply.bulk(call.bytes, call.offset(i), call.length(i));
+      pop(call, i, entry, 1, isMax ? PopFlag.highest : 0);
+    },
+  };
   return shardRow(name, {
     arity: -3, flags: ['write', 'blocking', 'fast'], keys: keysBeforeTimeout('RW access delete'),
     since: '5.0.0', summary, syntax: `${name.toUpperCase()} key [key ...] timeout`,
@@ -56,16 +68,7 @@ function popRow(name: string, summary: string, isMax: boolean): ShardCommand {
     execute(call) {
       const timeoutAt = call.argc - 1;
       const timeoutMs = readTimeout(call, timeoutAt);
-      if (timeoutMs === undefined) return;
-      popOrWait(call, timeoutMs, {
-        first: 1, end: timeoutAt, type: ValueType.zset, find: findSortedSet,
-        pop: (i, entry) => {
-          call.reply.array(3);
-          call.reply.bulk(call.bytes, call.offset(i), call.length(i));
-          pop(call, i, entry, 1, isMax ? PopFlag.highest : 0);
-        },
-        about: (i) => [0, i, timeoutAt],
-      });
+      if (timeoutMs !== undefined) popOrWait(call, timeoutMs, timeoutAt, popping);
     },
   });
 }

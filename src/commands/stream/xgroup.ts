@@ -47,9 +47,11 @@ const createOptions = new CommandOptions<GroupSettings>({ unknown: syntaxError }
 
 /** The stream and the group that a subcommand is about; 0 for what there is not. */
 interface Subject {
-  readonly head: number;
-  readonly group: number;
+  head: number;
+  group: number;
 }
+
+const found: Subject = { head: 0, group: 0 };
 
 export const xgroup = containerRow('xgroup', {
   since: '5.0.0', summary: 'Holds the commands about groups of consumers.', syntax: 'XGROUP', complexity: 'As of the subcommand',
@@ -204,12 +206,15 @@ function limitEntriesRead(settings: GroupSettings, call: Call, head: number): vo
 function lookUp(call: Call, makesStream: boolean, needsGroup: boolean): Subject | undefined {
   const entry = findCollectionForWrite(call, KEY_AT, ValueType.stream);
   if (entry === wrongTypeEntry) return undefined;
-  if (entry === 0) return makesStream ? { head: 0, group: 0 } : refuse(call, streamErrors.groupNeedsKey);
+  found.head = found.group = 0;
+  if (entry === 0) return makesStream ? found : refuse(call, streamErrors.groupNeedsKey);
   const { streams } = call.keyspaceOf(KEY_AT);
   const head = streams.headOf(entry);
   const group = streams.groups.find(head, call.bytes, call.offset(GROUP_AT), call.length(GROUP_AT));
   if (group === 0 && needsGroup) return refuse(call, streamErrors.noGroup(call.latin1(GROUP_AT), call.latin1(KEY_AT)));
-  return { head, group };
+  found.head = head;
+  found.group = group;
+  return found;
 }
 
 /** Sets `id` to the one the group is to go on from. */

@@ -38,11 +38,13 @@ const [total, other] = [new QuickFloat(), new QuickFloat()];
 /** What is asked for, once its arguments make sense. */
 interface Request<T> {
   readonly kind: NumberKind<T>;
-  readonly increment: T;
-  readonly lower: T;
-  readonly upper: T;
-  readonly atMs: Int64 | undefined;
+  increment: T;
+  lower: T;
+  upper: T;
+  atMs: Int64 | undefined;
 }
+
+const [intRequest, floatRequest] = [requestOf(int64Kind), requestOf(longDoubleKind)];
 
 export const increx = shardRow('increx', {
   arity: -2, flags: ['write', 'denyoom', 'fast'], keys: 'RW access update',
@@ -53,14 +55,18 @@ export const increx = shardRow('increx', {
     if (!options.read(call, 2)) return;
     if (onlyWithoutExpiry.at !== 0 && persist.at !== 0) call.fail(errors.syntax);
     else if (onlyWithoutExpiry.at !== 0 && !expiry.isGiven) call.fail(errors.enxNeedsExpiry);
-    else if (byFloat.at === 0) count(call, int64Kind, byInt);
-    else if (!countsQuickly(call)) count(call, longDoubleKind, byFloat);
+    else if (byFloat.at === 0) count(call, intRequest, byInt);
+    else if (!countsQuickly(call)) count(call, floatRequest, byFloat);
   },
 });
 
-function count<T>(call: Call, kind: NumberKind<T>, by: CommandOption): void {
-  const request = readRequest(call, kind, by);
-  if (request === undefined) return;
+function requestOf<T>(kind: NumberKind<T>): Request<T> {
+  return { kind, increment: kind.one, lower: kind.least, upper: kind.greatest, atMs: undefined };
+}
+
+function count<T>(call: Call, request: Request<T>, by: CommandOption): void {
+  if (readRequest(call, request, by) === undefined) return;
+  const { kind } = request;
   const keyspace = call.keyspaceOf(1);
   const entry = call.findForWrite(1);
   if (entry !== 0 && !call.hasType(keyspace, entry, ValueType.string)) return;
@@ -114,7 +120,8 @@ function readsQuickly(call: Call, { at }: CommandOption, into: QuickFloat): bool
 }
 
 /** Reads the increment, the bounds and the expiry; undefined after an error reply. */
-function readRequest<T>(call: Call, kind: NumberKind<T>, by: CommandOption): Request<T> | undefined {
+function readRequest<T>(call: Call, request: Request<T>, by: CommandOption): Request<T> | undefined {
+  const { kind } = request;
   const increment = numberOr(call, kind, by, 'Increment', kind.one);
   if (increment === undefined) return undefined;
   if (!kind.isInRange(increment)) return refuse(call, kind.errors.amountRange);
@@ -123,8 +130,11 @@ function readRequest<T>(call: Call, kind: NumberKind<T>, by: CommandOption): Req
   const upper = numberOr(call, kind, upperBound, 'UBOUND', kind.greatest);
   if (upper === undefined) return undefined;
   if (kind.compare(lower, upper) > 0) return refuse(call, errors.boundsCrossed);
-  const atMs = expiry.isGiven ? expiry.read(call, 'increx') : undefined;
-  return expiry.isGiven && atMs === undefined ? undefined : { kind, increment, lower, upper, atMs };
+  request.increment = increment;
+  request.lower = lower;
+  request.upper = upper;
+  request.atMs = expiry.isGiven ? expiry.read(call, 'increx') : undefined;
+  return expiry.isGiven && request.atMs === undefined ? undefined : request;
 }
 
 function numberOr<T>(call: Call, kind: NumberKind<T>, { at }: CommandOption, name: string, absent: T): T | undefined {

@@ -126,4 +126,6 @@ export interface RowBase {
 export interface RequestArguments {
   readonly argc: number;
   text(i: number): string;
+  /** Whether an argument is the word, in any letter case. */
+  is(i: number, lowerCaseWord: Uint8Array): boolean;
 }

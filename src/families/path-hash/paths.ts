@@ -20,6 +20,8 @@ export function findPath(call: Call, entry: number, i: number): number {
 
 /** Reads a number from argument `i`. Below `least` it is refused, and the reply is an error. */
 export function readNumber(call: Call, i: number, least = 1): number {
+  const usual = call.int(i);
+  if (Number.isFinite(usual) && usual >= least) return usual;
   const number = call.int64(i);
   if (number === undefined) call.fail(errors.notInteger);
   else if (number < least) call.fail(errors.outOfRangeBetween(least, greatest));

@@ -58,6 +58,11 @@ const checksum = new Crc64();
 
 /** Returns the value of an entry as DUMP sends it. It is valid until the next value is dumped. */
 export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect = 'redis'): Buffer {
+  return writePayload(keyspace, entry, dialect).view();
+}
+
+/** Does the same, and returns the writer that has the payload. */
+export function writePayload(keyspace: Keyspace, entry: number, dialect: RdbDialect): RdbWriter {
   if (kept.bytes.length > 2 * keptBytes) kept = new RdbWriter();
   // A payload is seldom longer than this, and what is not written to takes no memory.
   const likelyBytes = keyspace.entryBytes(entry) + FOOTER_BYTES;
@@ -75,7 +80,7 @@ export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect
   const { low, high } = checksumOf(dumped.bytes, 0, dumped.length);
   dumped.int32(low);
   dumped.int32(high);
-  return dumped.view();
+  return dumped;
 }
 
 /** Writes the RDB type and the value of an entry. Throws ColdReadError. */
@@ -137,23 +142,26 @@ function checksumOf(bytes: Uint8Array, offset: number, length: number): Crc64 {
 
 /** What a payload holds. */
 export interface PayloadSize {
-  readonly rdbType: number;
+  rdbType: number;
   /** The number of its strings, and their bytes without compression. */
-  readonly stringCount: number;
-  readonly stringBytes: number;
+  stringCount: number;
+  stringBytes: number;
 }
 
-/** Measures a payload without building its value. Returns undefined if it is malformed, or its form tells nothing. */
-export function measurePayload(bytes: Uint8Array, offset: number, length: number): PayloadSize | undefined {
-  if (length <= FOOTER_BYTES) return undefined;
+/** Measures a payload without building its value. Returns false if it is malformed, or its form tells nothing. */
+export function measurePayload(bytes: Uint8Array, offset: number, length: number, size: PayloadSize): boolean {
+  if (length <= FOOTER_BYTES) return false;
   const rdbType = beginPayload(bytes, offset, length);
   const shape = rdbType === RdbType.bitmap ? undefined : valueShapes.get(rdbType);
   try {
-    if (shape === undefined) return undefined;
+    if (shape === undefined) return false;
     skipParts(payloadReader, shape);
-    return { rdbType, stringCount: payloadReader.skippedCount, stringBytes: payloadReader.skippedBytes };
+    size.rdbType = rdbType;
+    size.stringCount = payloadReader.skippedCount;
+    size.stringBytes = payloadReader.skippedBytes;
+    return true;
   } catch (error) {
-    if (error instanceof BadFormatError) return undefined;
+    if (error instanceof BadFormatError) return false;
     throw error;
   } finally {
     endPayload();
