@@ -3,35 +3,24 @@
  * client sends pipelines of 16 calls. Before each round of writes the values are restored, which does not count.
  */
 import { readFileSync } from 'node:fs';
-import { addressOf, BareSocket } from '../../src/benchmark/bare-socket.ts';
-import { type RoundTrip, roundTrip } from '../../src/benchmark/exchanges.ts';
+import { BareSocket } from '../../src/benchmark/bare-socket.ts';
 import { type ThreadTime, threadTimes } from '../../src/benchmark/processor-time.ts';
-import { ReplyCounter } from '../../src/benchmark/reply-counter.ts';
 import { median } from '../../src/benchmark/statistics.ts';
 import { fullNames, rows } from '../../src/commands/table/table.ts';
 import { isScript } from '../../src/shard/work-bound.ts';
-import { commandsOf, dependsOnSize, type Example, examples, keyOf } from '../../test/examples/example-calls.ts';
-import { commandsToMake, large, type Size, small } from '../../test/examples/values.ts';
-import type { RespClient, Word } from '../../test/support/resp-client.ts';
+import { dependsOnSize, examples } from '../../test/examples/example-calls.ts';
+import { depth, dumpValues, type Load, prepareRound, type Round, sendAll } from '../../test/examples/rounds.ts';
+import { large, small } from '../../test/examples/values.ts';
 import type { Server } from '../../test/support/server.ts';
-import { type Contestant, withClient, withServers } from '../support/contestants.ts';
+import { type Contestant, withClient, withServer, withServers } from '../support/contestants.ts';
 import { type Report, round, times } from '../support/report.ts';
 import type { Effort } from '../support/workloads.ts';
 
-const depth = 16;
 /** A round has so many calls at most, and fewer if they take longer than this. */
 const [callsMax, roundUs] = [512, 2000];
 const worstCount = 20;
 const compileWaitMsMax = 3000;
 const pause = new Int32Array(new SharedArrayBuffer(4));
-const received = Buffer.allocUnsafeSlow(256 * 1024);
-const receivedAddress = addressOf(received);
-
-interface Load {
-  readonly example: Example;
-  readonly size: Size;
-  readonly payloads: ReadonlyMap<string, Uint8Array>;
-}
 
 interface Result extends Load {
   /** The CPU time of a call. Redis's is NaN if it refuses the call. */
@@ -53,7 +42,8 @@ export function measureCommands(
       await withClient(server, (client) => client.call('CONFIG', 'SET', 'loglevel', 'nothing'));
     const results: Result[] = [];
     for (const size of sizes) {
-      const payloads = await withClient(servers[0]!, (client) => dumpValues(client, chosen, size));
+      // A server would restore its own payloads in the order of its hashes, and walk through them with fewer cache misses.
+      const payloads = await withServer(contestants[0]!, (_, client) => dumpValues(client, chosen, size));
       for (const example of chosen.filter((each) => size === small || dependsOnSize(each))) {
         results.push(compare({ example, size, payloads }, servers, Math.ceil(rounds / hurry)));
         console.error(cellsOf(results.at(-1)!).join('  '));
@@ -61,16 +51,6 @@ export function measureCommands(
     }
     show(results, contestants, report);
   });
-}
-
-async function dumpValues(client: RespClient, chosen: readonly Example[], size: Size): Promise<Load['payloads']> {
-  const payloads = new Map<string, Uint8Array>();
-  for (const value of new Set(chosen.flatMap(({ values, dumped }) => [...values, ...dumped]))) {
-    await client.pipelineRaw([['FLUSHALL'], ...commandsToMake(value, value, size)]);
-    const reply = await client.callRaw('DUMP', value);
-    if (!value.startsWith('new')) payloads.set(value, reply.subarray(reply.indexOf('\n') + 1, -2));
-  }
-  return payloads;
 }
 
 /** The first three quarters of Tessera's rounds warm it up. Then the servers take turns; the median counts. */
@@ -98,29 +78,6 @@ function compare(load: Load, servers: readonly Server[], rounds: number): Result
   return { ...load, ours: ours!, theirs };
 }
 
-interface Round {
-  readonly preparation: readonly RoundTrip[];
-  readonly calls: readonly RoundTrip[];
-  readonly callCount: number;
-}
-
-/** Each call on a small value has keys of its own. Large values serve several calls, unless the first uses them up. */
-function prepareRound({ example, size, payloads }: Load, wantedCount: number): Round {
-  const keySets = !example.text.includes(' @') ? 1 : size === small ? wantedCount : depth;
-  const callCount = example.usesValueUp ? keySets : wantedCount;
-  const preparation: Word[][] = [['FLUSHALL', 'SYNC']];
-  for (let keySet = 0; keySet < keySets; keySet++) {
-    const stored = example.values.filter((value) => payloads.has(value));
-    preparation.push(...stored.map((value) => ['RESTORE', keyOf(value, keySet), 0, payloads.get(value)!]));
-    preparation.push(...commandsOf(example.preparation, { size, keySet, callNumber: 0, payloads }));
-  }
-  const calls = Array.from({ length: callCount }, (_, i) =>
-    commandsOf(example.text, { size, keySet: i % keySets, callNumber: Math.floor(i / keySets), payloads }),
-  );
-  const pipelines = Array.from({ length: callCount / depth }, (_, i) => calls.slice(i * depth, (i + 1) * depth).flat());
-  return { preparation: [roundTrip(preparation)], calls: pipelines.map((each) => roundTrip(each)), callCount };
-}
-
 /** A connection to one of the servers, for one load. */
 class Subject {
   readonly #pid: number;
@@ -138,9 +95,9 @@ class Subject {
   measure({ preparation, calls, callCount }: Round, prepares: boolean): number {
     if (this.#isRefused) return Number.NaN;
     try {
-      if (prepares) this.#send(preparation);
+      if (prepares) sendAll(this.#socket, preparation);
       const before = this.#secondsByThread();
-      this.#send(calls);
+      sendAll(this.#socket, calls);
       let seconds = 0;
       for (const [id, after] of this.#secondsByThread()) seconds += after - (before.get(id) ?? 0);
       return (seconds * 1e6) / callCount;
@@ -172,15 +129,6 @@ class Subject {
         .filter(({ name }) => !name.includes('V8'))
         .map(({ id, seconds }) => [id, seconds]),
     );
-  }
-
-  #send(trips: readonly RoundTrip[]): void {
-    const replies = new ReplyCounter();
-    for (const { address, bytes, replyCount } of trips) {
-      replies.owed = replyCount;
-      this.#socket.write(address, bytes.length);
-      while (replies.owed > 0) replies.take(received, this.#socket.read(receivedAddress, received.length));
-    }
   }
 }
 
