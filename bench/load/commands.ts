@@ -42,7 +42,7 @@ export function measureCommands(
       await withClient(server, (client) => client.call('CONFIG', 'SET', 'loglevel', 'nothing'));
     const results: Result[] = [];
     for (const size of sizes) {
-      // A server would restore its own payloads in the order of its hashes, and walk through them with fewer cache misses.
+      // A server would restore its own payloads in hash order, and walk through them with fewer cache misses.
       const payloads = await withServer(contestants[0]!, (_, client) => dumpValues(client, chosen, size));
       for (const example of chosen.filter((each) => size === small || dependsOnSize(each))) {
         results.push(compare({ example, size, payloads }, servers, Math.ceil(rounds / hurry)));

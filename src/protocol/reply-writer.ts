@@ -318,7 +318,8 @@ export class ReplyWriter {
    * `bytes`, `pos`, `end` and `sink` are those of the scratch buffer.
    */
   arrayDeferred(): DeferredReply {
-    const suspended = (this.#suspended[this.#deferredCount++] ??= { bytes: noBytes, pos: 0, end: 0, sink: scratchSink });
+    const at = this.#deferredCount++;
+    const suspended = (this.#suspended[at] ??= { bytes: noBytes, pos: 0, end: 0, sink: scratchSink });
     suspended.bytes = this.bytes;
     suspended.pos = this.pos;
     suspended.end = this.end;

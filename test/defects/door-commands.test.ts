@@ -26,7 +26,8 @@ describe.runIf(isLong).each([
     for (const command of commands) {
       const pointsMax = command.isTriedWhole === true ? Infinity : 1;
       // After a problem, each further command might wait in vain.
-      expect(await breakCommand({ server: its.server, random, pointsMax }, its.fill(command)), `seed ${seed}`).toEqual([]);
+      const problems = await breakCommand({ server: its.server, random, pointsMax }, its.fill(command));
+      expect(problems, `seed ${seed}`).toEqual([]);
     }
   });
 });

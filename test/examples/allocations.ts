@@ -12,7 +12,7 @@ export interface Allocations {
   /** The bytes of a call's boxed numbers, and those of its other objects. */
   readonly numberBytes: number;
   readonly objectBytes: number;
-  /** The functions that allocate the objects, each with its bytes. Functions that are inlined count for their callers. */
+  /** The functions that allocate the objects, each with its bytes. Inlined ones count for their callers. */
   readonly where: string;
 }
 

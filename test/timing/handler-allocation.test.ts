@@ -11,7 +11,7 @@ import { examples } from '../examples/example-calls.ts';
 /** Each pipeline and each timer allocates a little. The smallest object on top of that would exceed this. */
 const backgroundBytes = 30;
 
-/** The calls that may allocate, by the reason, with the most bytes on small values. bench/results/notes.md has the cost. */
+/** The calls that may allocate, by the reason, with their most bytes. bench/results/notes.md has the cost. */
 const allowed: Readonly<Record<string, readonly [calls: RegExp, bytes: number]>> = {
   'the algorithm takes views of both strings, and returns a list of ranges': [/^LCS /, 1400],
   'patterns are parsed into their parts, and ties are compared by a closure': [/^SORT.* (BY|ALPHA) /, 1400],

@@ -1,4 +1,4 @@
-/** Keeps and orders the inputs of SINTER, ZUNION and their likes. Most calls have few, for which it allocates nothing. */
+/** Keeps and orders the inputs of SINTER, ZUNION and their likes. For few inputs it allocates nothing. */
 
 interface Sized {
   readonly size: number;
@@ -21,7 +21,7 @@ export class KeptInputs<Input> {
   }
 }
 
-/** Sorts the inputs from `first` on by size, ascending for 1 and descending for -1. Those of one size keep their order. */
+/** Sorts the inputs from `first` on by size, ascending for 1 and descending for -1. The sort is stable. */
 export function sortBySize(inputs: Sized[], first: number, direction: 1 | -1): void {
   if (inputs.length > fewMax) return sortMany(inputs, first, direction);
   for (let next = first + 1; next < inputs.length; next++) {

@@ -45,9 +45,12 @@ export const sinter = readRow('sinter', 'Returns what all of some sets have.', m
   }
   call.reply.closeSet(deferred, count);
 });
-export const sunion = readRow('sunion', 'Returns what any of some sets has.', allMembers, (call) => replyResult(call, inTurn, fillWithAny));
+export const sunion = readRow(
+  'sunion', 'Returns what any of some sets has.', allMembers, (call) => replyResult(call, inTurn, fillWithAny),
+);
 export const sdiff = readRow(
-  'sdiff', 'Returns what a set has and none of some others.', allMembers, (call) => replyResult(call, onlyInFirst, fillWithDifference),
+  'sdiff', 'Returns what a set has and none of some others.', allMembers,
+  (call) => replyResult(call, onlyInFirst, fillWithDifference),
 );
 
 export const sinterstore = storeRow('sinterstore', 'Stores what all of some sets have.', manyTimesMany, KeyEvent.sinterstore, fillWithCommon);
@@ -63,7 +66,8 @@ export const sunioncard = cardRow(
   'sunioncard', { since: '8.10.0', summary: 'Counts what any of some sets has.', complexity: allMembers }, ofAny, true,
 );
 export const sdiffcard = cardRow(
-  'sdiffcard', { since: '8.10.0', summary: 'Counts what a set has and none of some others.', complexity: allMembers }, onlyInFirst,
+  'sdiffcard', { since: '8.10.0', summary: 'Counts what a set has and none of some others.', complexity: allMembers },
+  onlyInFirst,
 );
 
 function readRow(name: string, summary: string, complexity: string, execute: (call: Call) => void): ShardCommand {

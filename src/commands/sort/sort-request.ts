@@ -30,7 +30,8 @@ const storeWord = wordBytes('store');
 const byWord = wordBytes('by');
 const getWord = wordBytes('get');
 const inHand: SortRequest = {
-  isDescending: false, isAlphabetic: false, by: undefined, isUnsorted: false, get: [], offset: 0, count: -1, destination: 0,
+  isDescending: false, isAlphabetic: false, by: undefined, isUnsorted: false, get: [],
+  offset: 0, count: -1, destination: 0,
 };
 
 const readingOptions = sortOptions();

@@ -168,6 +168,7 @@ function copyNamed(call: Call, source: number, target: number, { first, count }:
     const score = from.sortedSets.scoreOf(source, call.bytes, offset, length);
     if (Number.isNaN(score)) continue;
     const isThere = !isFree && target !== 0 && !Number.isNaN(to.scoreOf(target, call.bytes, offset, length));
-    if (isFree || isThere === (xx.at !== 0)) members.findOrAdd(from, given.of(score, call.bytes, offset, length), score);
+    if (!isFree && isThere !== (xx.at !== 0)) continue;
+    members.findOrAdd(from, given.of(score, call.bytes, offset, length), score);
   }
 }
