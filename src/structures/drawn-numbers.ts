@@ -9,9 +9,13 @@ const factor = 0x9e3779b1 | 0;
 
 export class DrawnNumbers {
   #index = new NameIndex();
+  #count = 0;
 
   /** Begins without numbers, for about `count`. */
   begin(count: number): void {
+    // The last command may have been abandoned.
+    this.end();
+    this.#count = count;
     this.#index.begin(count, indexedCountMax);
   }
 
@@ -24,6 +28,7 @@ export class DrawnNumbers {
   }
 
   end(): void {
-    if (this.#index.length > keptCount) this.#index = new NameIndex();
+    if (this.#count > keptCount) this.#index = new NameIndex();
+    this.#count = 0;
   }
 }

@@ -35,6 +35,8 @@ function replaceOld(call: Call, query: SearchQuery, points: FoundPoints): void {
   } catch (error) {
     keyspace.discard(fresh);
     throw error;
+  } finally {
+    found.clear();
   }
   const old = call.peek(destination);
   keyspace.install(call.db, call.slotOf(destination), old, fresh);

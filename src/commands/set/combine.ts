@@ -85,7 +85,7 @@ function storeRow(name: string, summary: string, complexity: string, event: KeyE
     since: '1.0.0', summary, syntax: `${name.toUpperCase()} destination key [key ...]`, complexity,
     execute(call) {
       const operands = readOperands(call, 2, call.argc);
-      if (operands !== undefined) storeSet(call, event, makeSet(call, fill, operands));
+      if (operands !== undefined) storeSet(call, event, makeSet(call, call.length(1), fill, operands));
     },
   });
 }
@@ -151,7 +151,7 @@ function replyBuilt(call: Call, operands: Operand[], fill: Fill): void {
   const keyspace = call.keyspaceOf(1);
   let result = 0;
   try {
-    result = makeSet(call, fill, operands);
+    result = makeSet(call, 0, fill, operands);
     call.reply.set(keyspace.sets.length(result));
     replyAll(call, keyspace.sets, result);
   } finally {

@@ -16,11 +16,14 @@ export type Fill = (operands: Operand[], sets: Sets, entry: number) => void;
 const membersPerEffect = 1024;
 const cursor = new SetCursor();
 
-/** Returns the entry of a set for key argument 1, which is in no table yet. If `fill` throws, the entry is freed. */
-export function makeSet(call: Call, fill: Fill, operands: Operand[]): number {
+/**
+ * Returns the entry of a set that is in no table yet. Its name is the first `keyBytes` of argument 1. If `fill` throws,
+ * the entry is freed.
+ */
+export function makeSet(call: Call, keyBytes: number, fill: Fill, operands: Operand[]): number {
   const keyspace = call.keyspaceOf(1);
   const { sets } = keyspace;
-  const fresh = keyspace.prepare(call.bytes, call.offset(1), call.length(1), ValueType.set, 'none');
+  const fresh = keyspace.prepare(call.bytes, call.offset(1), keyBytes, ValueType.set, 'none');
   try {
     sets.beginBatch(fresh, totalSize(operands));
     try {

@@ -171,4 +171,5 @@ function copyNamed(call: Call, source: number, target: number, { first, count }:
     if (!isFree && isThere !== (xx.at !== 0)) continue;
     members.findOrAdd(from, given.of(score, call.bytes, offset, length), score);
   }
+  given.clear();
 }

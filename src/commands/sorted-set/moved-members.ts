@@ -87,9 +87,13 @@ function putAll(call: Call, found: number, members: MadeMembers): number {
 
 function putInto({ sortedSets }: Keyspace, target: number, members: MadeMembers): number {
   let changed = 0;
-  for (let i = 0; i < members.count; i++) {
-    const { score, bytes, offset, length } = members.at(i);
-    if (sortedSets.put(target, given.of(score, bytes, offset, length)) !== PutResult.same) changed++;
+  try {
+    for (let i = 0; i < members.count; i++) {
+      const { score, bytes, offset, length } = members.at(i);
+      if (sortedSets.put(target, given.of(score, bytes, offset, length)) !== PutResult.same) changed++;
+    }
+  } finally {
+    given.clear();
   }
   return changed;
 }

@@ -48,6 +48,7 @@ export function fillDraft(sortedSets: SortedSets, draft: number, members: Member
     }
   } finally {
     sortedSets.endBatch();
+    added.clear();
   }
 }
 

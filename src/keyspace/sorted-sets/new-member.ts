@@ -4,10 +4,12 @@
  */
 import type { Float } from '../../base/float.ts';
 
+const noBytes = new Uint8Array(0);
+
 export class NewMember {
   score: Float = 0;
   /** The member is the `length` bytes of `bytes` from `offset` on. */
-  bytes: Uint8Array = new Uint8Array(0);
+  bytes: Uint8Array = noBytes;
   offset = 0;
   length = 0;
 
@@ -17,5 +19,10 @@ export class NewMember {
     this.offset = offset;
     this.length = length;
     return this;
+  }
+
+  /** Forgets the bytes, whose memory could otherwise not be freed. */
+  clear(): void {
+    this.bytes = noBytes;
   }
 }

@@ -84,3 +84,9 @@ test.each([3, 16, 17, 50])('of %i inputs, those of one size keep their order', (
     expect(inputs).toEqual(expected);
   }
 });
+
+test('a result that is only answered takes no memory for the name of a key', () => {
+  const bench = new CommandBench({ maxBytes: 2 ** 23 });
+  bench.run('SADD s 1 2');
+  expect(bench.read(['SUNION', 'k'.repeat(9e6), 's'])).toEqual(['1', '2']);
+});
