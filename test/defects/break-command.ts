@@ -4,10 +4,9 @@
  */
 import type { Random } from '../../src/base/random.ts';
 import type { RespClient } from '../support/resp-client.ts';
-import { CLOSED } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect } from '../support/start-server.ts';
-import { until } from '../support/until.ts';
+import { until, within } from '../support/until.ts';
 
 export interface BrokenCommand {
   readonly command: string;
@@ -91,8 +90,9 @@ async function execute(server: Server, command: string, call: number): Promise<v
   const client = await connect(server);
   await client.call('CLIENT', 'SETNAME', `throws:${call}`);
   client.write(`${command}\r\n`);
-  const reply = await client.readReply();
-  if (reply !== CLOSED && reply.length === 0) throw new Error('an empty reply');
+  // The answer to a request for a sync is no RESP: it may begin with line feeds, which keep the connection alive.
+  if (!/^P?SYNC/.test(command)) await client.readReply();
+  else await within('an answer', new Promise((resolve) => client.socket.once('data', resolve).once('close', resolve)));
   client.close();
 }
 
