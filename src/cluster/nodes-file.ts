@@ -131,7 +131,10 @@ export async function syncNodesFile(path: string, calls: NodesFileCalls = system
   const directorySync = calls.fsync(dirname(path)).catch((error: unknown) => {
     if (!cannotSyncDirectories(error)) throw error;
   });
-  await Promise.all([calls.fsync(path), directorySync]);
+  const syncs = [calls.fsync(path), directorySync];
+  // If one fails, the other must not go on with its descriptor open.
+  await Promise.allSettled(syncs);
+  await Promise.all(syncs);
   await unlinkIfThere(syncedVersionOf(path));
 }
 
